@@ -113,7 +113,7 @@ impl OperationLog {
                         let now = log_change(&view.state, operation, before);
                         match operation.status {
                             Status::Done | Status::RolledBack => drop(logged.remove(&operation.id)),
-                            // A stuck operation may be resumed.
+                            // An admin can resume a stuck operation.
                             Status::Queued
                             | Status::Running
                             | Status::RollingBack

@@ -19,7 +19,7 @@ use std::{
 /// Resource usage at one time, or averaged over a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Sample {
-    /// Busy CPUs; may be fractional.
+    /// The number of busy CPUs, such as 1.5.
     pub cpus: f32,
     /// Memory, bytes.
     pub memory_bytes: f32,

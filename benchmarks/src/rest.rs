@@ -33,7 +33,7 @@ impl Rest {
     }
 
     fn new(client: ClientBuilder, address: &str, bearer: String) -> Result<Rest> {
-        // Another part of the program may have installed the same provider already.
+        // An error only means that rustls has its crypto provider already.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let client = client.timeout(TIMEOUT).pool_max_idle_per_host(1).no_proxy().build()?;
         Ok(Rest { client, base: format!("https://{address}"), bearer })

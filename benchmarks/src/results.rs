@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// All results of a run, in the order in which they were measured.
+/// The results of a run, oldest first.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Results {
     pub(crate) figures: Vec<Measurement>,

@@ -89,7 +89,8 @@ pub struct Hypervisor {
 }
 
 impl Hypervisor {
-    /// Starts libvirtd on a host of the network. `directory` should have a short path.
+    /// Starts libvirtd on a host of the network. `directory` should have a short path. `ledgers` is the directory for
+    /// the extra disks to which test guests write a running counter.
     ///
     /// # Errors
     /// If it cannot be started or is not ready in time.

@@ -71,7 +71,7 @@ impl InstanceTask {
         };
         let (vm, fence) = (self.row.vm, self.row.fence);
         match self.driver().discard(vm, fence, pool, identity).await {
-            // The disks were never seen to be created, so there may be nothing to remove.
+            // No host has reported creating the disks, so they may not exist.
             Err(error) if !self.launch_spec.disks_created && error.kind != ErrorKind::Fenced => {
                 tracing::warn!(vm = %self.row.vm, %error, "cannot delete the VM's files in its pool, if it has any there; leaving them");
                 Ok(())

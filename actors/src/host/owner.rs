@@ -42,7 +42,7 @@ fn presence(phase: Phase, is_leaving: bool, present: bool) -> DiskPresence {
         Phase::Reserved | Phase::Ready | Phase::Failed | Phase::Arrived | Phase::Yielded => false,
     };
     match (written, present, is_leaving) {
-        // It may have been prepared after the file system was unmounted.
+        // Unwritten disks prove nothing: the driver may have created them while the file system was unmounted.
         (false, _, _) => DiskPresence::Unknown,
         (true, true, _) => DiskPresence::Present,
         // Its disks may have been deleted before the node could report it.

@@ -1,6 +1,6 @@
-//! Instances that wait until some lease time, the cluster's replicated clock. It advances only with log entries, which
-//! may be a second apart in an idle cluster. So a local timer ends the wait, and the instance is evaluated as if that
-//! lease time had been reached.
+//! Timers for instances that wait until a given lease time, the cluster's replicated clock. That clock advances only
+//! with log entries, about once a second in an idle cluster. When a local timer fires, the host's actor evaluates the
+//! instance at the lease time that it was waiting for.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -288,7 +288,7 @@ async fn send(
 }
 
 fn client(receiver: &AlertReceiver) -> Result<reqwest::Client, reqwest::Error> {
-    // Another part of the program may have installed the same provider already.
+    // An error only means that rustls has its crypto provider already.
     let _ = rustls::crypto::ring::default_provider().install_default();
     // A redirect counts as a failed delivery.
     let redirect = reqwest::redirect::Policy::none();

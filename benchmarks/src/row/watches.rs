@@ -75,7 +75,7 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
             let put = |channel| Box::new(EtcdTimeWriter { put: EtcdPut::new(channel), begun }) as _;
             match run_round(watches, channels.map(put).collect(), writes_per_s, bed, begun).await {
                 Ok(seen) => etcd.push(seen),
-                // etcd sometimes fails a write under this load. That does not invalidate NovaCron's result.
+                // etcd sometimes fails a write under this load. NovaCron's result is still valid.
                 Err(error) => eprintln!("etcd has no result for this round: {error:#}"),
             }
             bed.ours.resume(bed.config.settle_time).await?;

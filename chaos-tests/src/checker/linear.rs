@@ -1,6 +1,5 @@
-//! A linearizability checker. It searches for an order of the operations on one object in which each takes effect
-//! between its invocation and its completion, and every result is correct. The algorithm is Wing and Gong's, with
-//! Lowe's memoization.
+//! A linearizability checker: Wing and Gong's search, with Lowe's memoization. It looks for a sequential order of one
+//! object's operations that explains every result. Each operation must take effect between invocation and completion.
 
 use std::{collections::HashSet, hash::Hash};
 

@@ -49,7 +49,7 @@ async fn prepare_migration(
     ok(from.driver().prepare(&launch).await)?;
     ok(from.driver().start(&launch).await)?;
     await_instance(from, launch.vm, |seen| seen == ObservedState::Running).await?;
-    // The project may have been isolated since the start. The guest keeps its old network.
+    // As if the project was isolated after the guest started: the target must accept the guest all the same.
     let target = LaunchSpec { fence: fence(2), isolated: true, ..launch };
     let endpoint = ok(migration(to)?.receive(&target).await)?;
     if ok(migration(to)?.receive(&target).await)? != endpoint {
@@ -83,9 +83,10 @@ async fn running_guest_migrates(from: &dyn Fixture, to: &dyn Fixture) -> Result<
     await_instance(to, vm, |seen| seen == ObservedState::Arrived).await?;
     tokio::time::sleep(Duration::from_millis(300)).await;
     await_instance(to, vm, |seen| seen == ObservedState::Arrived).await?;
+    // The last argument is the lease, which only a guard checks.
     ok(to.driver().resume(vm, fence(4), domain::Fence::ZERO).await)?;
     await_instance(to, vm, |seen| seen == ObservedState::Running).await?;
-    // The source must still report the guest as migrated. Only `prepare` would turn it into an instance that never ran.
+    // The source must report the guest as migrated until it is released or prepared again.
     let seen = ok(from.driver().observe(vm).await)?.observed;
     if seen != ObservedState::Stopped(EndReason::Migrated) {
         return Err(format!("the source is {seen:?} afterwards"));

@@ -99,7 +99,7 @@ fn access_rule(verb: &Verb, path: &str, is_loopback: bool) -> Needs {
 }
 
 /// Passes a request to `next` if its caller is authorized and within the rate limits.
-pub(crate) async fn authenticate<F: Future<Output = Response>>(
+pub(crate) async fn admit<F: Future<Output = Response>>(
     store: &Store,
     limits: &RateLimits,
     mut request: Request,

@@ -37,8 +37,7 @@ pub(super) async fn handle(
     next: Next,
 ) -> Response {
     let Middleware { methods, store, limits } = &*shared;
-    let admit =
-        |request| auth::authenticate(store, limits, request, |request| serve(request, next));
+    let admit = |request| auth::admit(store, limits, request, |request| serve(request, next));
     measure::measure(methods, request, admit).await
 }
 

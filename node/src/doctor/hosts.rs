@@ -135,11 +135,11 @@ fn check_libvirt(check: &str, host: &HostSection) -> Finding {
             "not the local system libvirt: check it with `novacron host probe`",
         );
     }
-    let connection =
+    let attempts =
         LIBVIRT_SOCKETS.iter().map(|socket| UnixStream::connect(socket).map(|_| *socket));
     let mut errors = Vec::new();
-    for connection in connection {
-        match connection {
+    for attempt in attempts {
+        match attempt {
             Ok(socket) => return Finding::good(check, format!("{socket} accepts connections")),
             Err(error) => errors.push(error.to_string()),
         }

@@ -1,4 +1,4 @@
-//! The actor that runs one task on an instance. Its exit reason tells the host's actor when to recheck the instance.
+//! The actor that runs one task on an instance. The host's actor reads its exit reason to schedule the next recheck.
 
 use domain::instance::Action;
 use ractor::{Actor, ActorProcessingErr, ActorRef};
