@@ -39,7 +39,7 @@ pub enum CostTest {
         #[command(flatten)]
         options: CostOptions,
     },
-    /// Let 64 clients compete for a budget that covers one more VM, while the leader is killed.
+    /// Create VMs from 64 clients when the budget covers only one more, and kill the leader meanwhile.
     BudgetRace {
         /// How often. In every fourth round the budget is lowered meanwhile.
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=1_000))]

@@ -241,7 +241,7 @@ impl Output {
 }
 
 /// Escapes a cell that a spreadsheet would run as a formula. Any user could put one into a label.
-/// Some spreadsheets split lines at `;`, so each part between those counts as a cell.
+/// Some spreadsheets split lines at `;`, so the text after each `;` is escaped too.
 pub(crate) fn escape_formula(cell: &str) -> String {
     let is_number = |text: &str| text.bytes().all(|b| b.is_ascii_digit() || b == b'.');
     let escape = |part: &str| {

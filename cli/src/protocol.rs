@@ -7,7 +7,7 @@ use client::v1::{self, clusters_client::ClustersClient};
 use crate::{Exit, Session, call};
 
 /// The protocol that brought budgets, costs, expiry and the rules for places.
-pub(crate) const COSTS: u32 = 6;
+pub(crate) const COSTS: u32 = domain::Feature::Costs.protocol();
 
 impl Session {
     /// Fails if the cluster's protocol is older than `since`. `option` names what needs it.

@@ -77,8 +77,8 @@ pub struct SpecFlags {
     /// Whether to refuse to delete the VM.
     #[arg(long, value_name = "BOOL")]
     deletion_protection: Option<bool>,
-    /// Delete the VM at this time: `8h` from now, `2026-12-31T18:00:00Z`, or `none`; at most 28d ahead. Its volumes
-    /// stay. Budgets count its rented machine only until then.
+    /// Delete the VM at this time: `8h` from now, `2026-12-31T18:00:00Z`, or `none`; at most 28d ahead. Volumes are
+    /// kept. Budgets count a rented machine only until then.
     #[arg(long, value_name = "TIME", value_parser = when::until)]
     until: Option<String>,
     /// Run the VM only on this host.

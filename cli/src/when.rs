@@ -1,5 +1,6 @@
 //! Parses and formats times and durations.
 
+use domain::{cost::DAY_MS, limit::EXPIRY_MS_MAX};
 use jiff::{
     Timestamp, ZonedDateTime,
     civil::{Date, DateTime},
@@ -29,7 +30,7 @@ pub(crate) fn until(text: &str) -> Result<String, String> {
 }
 
 fn until_at(text: &str, now: Timestamp) -> Result<String, String> {
-    const DAYS_MAX: i64 = 28;
+    const DAYS_MAX: i64 = (EXPIRY_MS_MAX / DAY_MS).cast_signed();
     if text == "none" {
         return Ok(String::new());
     }

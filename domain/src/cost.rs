@@ -32,6 +32,7 @@ pub(crate) use ledger::Ledger;
 pub use ledger::{BudgetUse, Payer};
 pub use month::{InvalidMonth, Month};
 pub(crate) use reprice::reprice;
+pub use room::without_amounts;
 pub(crate) use room::{OVER_PROJECT_BUDGET, Room, check_extension};
 pub use statement::Line;
 pub use tariff::{Extra, ExtraPrices, StoppedBilling, Tariff};

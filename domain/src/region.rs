@@ -57,6 +57,17 @@ pub struct Offer {
     pub disk_mib: u32,
 }
 
+impl Offer {
+    /// Whether the type can run an x86-64 guest of this size.
+    #[must_use]
+    pub const fn fits(&self, vcpus: u32, memory_mib: u32, allow_shared_cpu: bool) -> bool {
+        self.vcpus >= vcpus
+            && self.memory_mib >= memory_mib
+            && (allow_shared_cpu || !self.shared_cpu)
+            && !self.arm
+    }
+}
+
 impl Region {
     /// Whether spot machines can be rented there.
     #[must_use]

@@ -262,6 +262,18 @@ impl Rejected {
         Rejected::new(Reason::NotFound, format!("there is no {kind} {name}"))
     }
 
+    /// Refuses a command with more than [`limit::BATCH_MAX`](crate::limit::BATCH_MAX) items, such as `hosts`.
+    pub(crate) fn check_batch(items: &str, count: usize) -> Result<(), Rejected> {
+        let max = crate::limit::BATCH_MAX;
+        if count <= max {
+            return Ok(());
+        }
+        Err(Rejected::new(
+            Reason::TooLarge,
+            format!("{count} {items}; at most {max} fit in one command"),
+        ))
+    }
+
     /// Another object has the name. For names within a project, see [`Rejected::name_taken_in`].
     pub(crate) fn name_taken(kind: &str, name: &Name) -> Rejected {
         Rejected::new(

@@ -37,8 +37,8 @@ pub struct State {
     /// Lease time, milliseconds: the cluster's clock for leases, deadlines and delays. The leader stamps it on each log
     /// entry. It never goes back, and it stops while there is no leader.
     pub now_ms: u64,
-    /// The wall time of the last entry, Unix milliseconds: the clock for costs and dates. It may go back a little when
-    /// the leader changes. 0 before protocol 6.
+    /// The wall time of the last entry, Unix milliseconds: the clock for costs and dates. A new leader can set it
+    /// back a little. 0 before protocol 6.
     pub last_wall_ms: u64,
     /// A chained hash of all log entries so far, each with its effect. Nodes compare it to detect that their states
     /// have diverged.
@@ -69,7 +69,7 @@ pub struct State {
     pub trends: OrdMap<AlertKey, Trend>,
     /// VMs with a pending event: their status changed because their host became unreachable or reachable again.
     pub pending_vm_events: OrdSet<VmId>,
-    /// The time up to which own hosts are billed, Unix milliseconds. It stands still while no host has a price.
+    /// The time up to which own hosts are billed, Unix milliseconds. Not advanced while no host has a price.
     pub hosts_billed_wall_ms: u64,
     /// Recent requests with their responses, for retries.
     pub requests: Requests,

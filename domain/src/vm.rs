@@ -39,7 +39,7 @@ pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
 pub(crate) use decide::{create, ensure_idle, ensure_no_disk_move, ensure_no_rollback, find_vm};
 pub(crate) use deletion::{continue_deletion, delete};
-pub use demand::{demand_refusal, vm_demand_refusal};
+pub use demand::{agreement_last_day, demand_refusal, vm_demand_refusal};
 pub(crate) use demand::{ensure_disks_allowed, ensure_not_demanded};
 pub use evacuate::ensure_migratable;
 pub(crate) use evacuate::{can_migrate, evacuate, migrate_home};

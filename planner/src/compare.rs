@@ -132,10 +132,7 @@ fn quote_zone(
     zone: &Zone,
 ) -> Result<Quote, String> {
     let (prices, currency) = (&provider.prices, state.currency());
-    let price = |offer: &Offer| match query.spot {
-        true => prices.spot_price(offer, &currency),
-        false => prices.on_demand_price(&zone.region, offer, &currency),
-    };
+    let price = |offer: &Offer| prices.price(&zone.region, offer, &currency, query.spot);
     let region = state.regions.get(&(zone.provider, zone.region.clone()));
     let offers = region.into_iter().flat_map(|region| &region.offers);
     let offers = offers.map(|offer| (price(offer), offer)).filter(|(price, _)| *price > 0);
@@ -143,7 +140,9 @@ fn quote_zone(
     if offers.peek().is_none() {
         return Err(format!("without known {}prices", if query.spot { "spot " } else { "" }));
     }
-    let cheapest = offers.filter(|(_, offer)| is_suitable(query, offer)).min();
+    let cheapest = offers
+        .filter(|(_, offer)| offer.fits(query.vcpus, query.memory_mib, query.allow_shared_cpu))
+        .min();
     let (machine, offer) = cheapest.ok_or("without a machine type of this size")?;
     let tariff = state.tariff_of(zone);
     let extras = tariff.extra_prices(prices, &currency, spec, 0);
@@ -162,11 +161,4 @@ fn quote_zone(
         micros_per_hour: machine.saturating_add(extras.total()).saturating_add(egress),
         ..Quote::default()
     })
-}
-
-fn is_suitable(query: &Query, offer: &Offer) -> bool {
-    offer.vcpus >= query.vcpus
-        && offer.memory_mib >= query.memory_mib
-        && (query.allow_shared_cpu || !offer.shared_cpu)
-        && !offer.arm
 }

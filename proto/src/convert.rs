@@ -25,7 +25,6 @@ pub mod vm;
 pub mod volume;
 
 use domain::{
-    Feature, State,
     envelope::Outcome,
     event::RowKey,
     label::{LabelKey, Labels},
@@ -142,22 +141,6 @@ pub fn read_time(field: &str, text: &str) -> Result<Option<u64>, Rejected> {
     let wall_ms = instant.and_then(|instant| u64::try_from(instant.as_millisecond()).ok());
     let refusal = || invalid(field, "is not a time; use the format 2026-12-19T14:00:00Z");
     wall_ms.map(Some).ok_or_else(refusal)
-}
-
-/// Checks that the protocol in force has a feature. Commands are checked when they are proposed; this is for reads.
-///
-/// # Errors
-/// [`Reason::UpgradeFirst`] if it does not.
-pub fn ensure_feature(state: &State, feature: Feature) -> Result<(), Rejected> {
-    if state.has(feature) {
-        return Ok(());
-    }
-    let (needed, current) = (feature.protocol(), state.protocol_version);
-    let message = format!(
-        "this needs protocol {needed}, but the cluster uses {current} until every node runs this version; upgrade the \
-         others first"
-    );
-    Err(Rejected::new(Reason::UpgradeFirst, message))
 }
 
 /// Shortens a caller's input for an error message.

@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use domain::{
     State,
+    cost::without_amounts,
     envelope::Command,
     host::{Host, Status},
     id::{InstanceId, OperationId, VmId},
@@ -41,15 +42,6 @@ impl Explain {
             Explain::Everything => recorded != Some(new),
         }
     }
-}
-
-/// Returns the parts of a reason, without the first amount in `3990.12 of 4000.00 are taken`.
-fn without_amounts(reason: &str) -> impl Iterator<Item = &str> {
-    reason.split_inclusive(" of ").map(|part| {
-        let Some(text) = part.strip_suffix(" of ") else { return part };
-        let rest = text.trim_end_matches(|it: char| it.is_ascii_digit() || it == '.');
-        if text[rest.len()..].contains('.') { rest } else { part }
-    })
 }
 
 /// Runs the planner and proposes its results.

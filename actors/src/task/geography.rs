@@ -8,7 +8,7 @@ use domain::{
     envelope::Command,
     host::{COUNTRY_LABEL, Host, HostCommand},
     limit,
-    location::{Location, LocationCommand, Origin, RoundTripSource},
+    location::{Location, LocationCommand, Origin},
     table::Table,
 };
 
@@ -76,8 +76,7 @@ fn changed_estimates(state: &State) -> Vec<Command> {
             let ms = location.at.and_then(|at| geography::round_trip_ms(kind, region, at));
             let origin = Origin::Region(provider, region.to_owned());
             let old = location.round_trips.get(&origin);
-            let is_set = old.is_some_and(|old| old.source == RoundTripSource::Set);
-            (!is_set && old.map(|old| old.ms) != ms).then_some((origin, ms))
+            (!location.has_override(&origin) && old.map(|old| old.ms) != ms).then_some((origin, ms))
         });
         let changed: Vec<_> = changed.collect();
         commands.extend(changed.chunks(limit::BATCH_MAX).map(|rows| {

@@ -3,14 +3,14 @@
 mod history;
 mod measure;
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, io, time::Duration};
 
 use domain::{
     Feature, Revision,
     envelope::Command,
     id::HostId,
     limit,
-    location::{Location, LocationCommand, Origin, RoundTripSource},
+    location::{Location, LocationCommand, Origin},
     name::Name,
 };
 use raft_store::Store;
@@ -30,7 +30,7 @@ const PARALLEL: usize = 8;
 pub(super) struct Locations {
     targets: BTreeMap<Name, Target>,
     /// Measurements in progress. Each returns the location's `defined` at its start, and the milliseconds.
-    tasks: TaskSet<Name, (Revision, Option<u32>)>,
+    tasks: TaskSet<Name, (Revision, io::Result<u32>)>,
 }
 
 /// A location that this node measures. It is replaced, and so measured at once, when its first two fields change.
@@ -60,10 +60,10 @@ impl PeriodicTask for Locations {
             (view.state.locations.clone(), hosts.collect::<Vec<_>>())
         };
         self.update_targets(locations.values().map(|location| &**location), &hosts);
-        for (name, (defined, ms)) in self.tasks.finished().await {
+        for (name, (defined, result)) in self.tasks.finished().await {
             let target = self.targets.get_mut(&name).filter(|target| target.defined == defined);
             if let Some((target, location)) = target.zip(locations.get(&name)) {
-                target.record(store, location, ms).await;
+                target.record(store, location, result).await;
             }
         }
         for (name, target) in &self.targets {
@@ -83,9 +83,7 @@ impl Locations {
     fn update_targets<'a>(&mut self, all: impl Iterator<Item = &'a Location>, hosts: &[HostId]) {
         let mut old = std::mem::take(&mut self.targets);
         for location in all.filter(|location| location.address.is_some()) {
-            let is_measured = |origin: &Origin| {
-                location.round_trips.get(origin).is_none_or(|it| it.source != RoundTripSource::Set)
-            };
+            let is_measured = |origin: &Origin| !location.has_override(origin);
             let origins = hosts.iter().copied().map(Origin::Host).filter(is_measured);
             let (defined, origins) = (location.defined, origins.collect::<Vec<_>>());
             let target = match old.remove(&location.name) {
@@ -105,7 +103,11 @@ impl Locations {
 
 impl Target {
     /// Reports a measurement for the hosts whose record it changes, and schedules the next one.
-    async fn record(&mut self, store: &Store, location: &Location, ms: Option<u32>) {
+    async fn record(&mut self, store: &Store, location: &Location, result: io::Result<u32>) {
+        if let Some(error) = result.as_ref().err().filter(|_| !self.history.is_failing()) {
+            tracing::warn!(%error, location = %location.name, "cannot measure the round trip; check the address with `novacron location get`");
+        }
+        let ms = result.ok();
         let recorded = |origin: &Origin| location.round_trips.get(origin).map(|it| it.ms);
         self.history.add(ms, self.origins.iter().filter_map(recorded));
         let changed = self.origins.iter().filter(|it| self.history.replaces(recorded(it)));

@@ -1,4 +1,4 @@
-//! A linearizability checker: Wing and Gong's search, with Lowe's memoization. It looks for a sequential order of one
+//! A linearizability checker: Wing and Gong's search, with Lowe's memoization. The search finds a sequential order of one
 //! object's operations that explains every result. Each operation must take effect between invocation and completion.
 
 use std::{collections::HashSet, hash::Hash};

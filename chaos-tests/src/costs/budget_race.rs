@@ -109,7 +109,7 @@ impl Race {
         created.collect()
     }
 
-    /// Lets all clients create a VM, kills and restarts the leader, and lowers the budget if asked to. Returns the
+    /// Creates a VM from each client, kills and restarts the leader, and lowers the budget if asked to. Returns the
     /// delay of the kill, and the revision of the lowering.
     async fn compete(
         &mut self,

@@ -35,7 +35,7 @@ pub enum Verb {
 /// The options of `cost list`.
 #[derive(Args, Clone, Debug)]
 pub struct List {
-    /// What each row stands for. `-o focus` has a row for each project, label value, provider, region and day.
+    /// The grouping of the rows. `-o focus` has a row for each project, label value, provider, region and day.
     #[arg(long, value_enum, default_value_t = Group::Project)]
     by: Group,
     /// A calendar month in UTC, such as 2026-12. Default: the current one. The last 13 are kept.

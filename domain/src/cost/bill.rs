@@ -137,7 +137,7 @@ impl RowId for BillKey {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Bill {
-    /// Its month and account.
+    /// The month and the account.
     pub key: BillKey,
     /// The amounts.
     pub days: Days,

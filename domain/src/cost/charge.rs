@@ -30,9 +30,9 @@ pub struct Charge {
     pub instance: InstanceId,
     /// The account that pays.
     pub account: Account,
-    /// Its current price. It is 0 until a driver has seen the machine.
+    /// The current price; 0 until a driver has reported the machine.
     pub micros_per_hour: u64,
-    /// The price that counts against budgets. It is higher than the current one while the machine is stopped, not
+    /// The price that budgets reserve. It is higher than the current one while the machine is stopped, not
     /// created yet, or about to be enlarged.
     pub reserved_micros_per_hour: u64,
     /// When these terms began, Unix milliseconds. Everything earlier is in bills.
@@ -40,8 +40,8 @@ pub struct Charge {
     /// When the VM expires, Unix milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until_wall_ms: Option<u64>,
-    /// For a stopped machine: whether only its disks and address are billed. That depends on how it stopped, so it is
-    /// decided once.
+    /// For a stopped machine: whether only its disks and address are billed. The value depends on how the machine
+    /// stopped, so it is decided once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stopped_is_free: Option<bool>,
     /// The entry that changed it last.

@@ -10,7 +10,7 @@ use crate::{
     host::Host,
     id::HostId,
     limit,
-    rejected::{Reason, Rejected, Violation},
+    rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     table::Resource,
 };
@@ -51,10 +51,7 @@ fn set_host_prices(
     hosts: &[HostId],
     patch: Option<HostPricePatch>,
 ) -> Result<(), Rejected> {
-    if hosts.len() > limit::BATCH_MAX {
-        let message = format!("{} hosts; at most {} at a time", hosts.len(), limit::BATCH_MAX);
-        return Err(Rejected::new(Reason::TooLarge, message));
-    }
+    Rejected::check_batch("hosts", hosts.len())?;
     Rejected::check_violations(patch.map(|patch| patch.violations(draft)).unwrap_or_default())?;
     let mut prices = Vec::new();
     for id in hosts {

@@ -21,7 +21,7 @@ pub struct HostPrice {
     pub years: u32,
     /// When these years began, Unix milliseconds.
     pub bought_wall_ms: u64,
-    /// Its average power draw.
+    /// The host's average power draw.
     pub watts: u32,
     /// Everything else for a month of 730 hours, such as rack space, uplink or a lease.
     pub monthly_micros: u64,
@@ -98,18 +98,15 @@ impl HostPricePatch {
     /// Returns the values that are out of range.
     pub(super) fn violations(self, draft: &Draft) -> Vec<Violation> {
         let amount = |field, micros: Option<u64>, max| check_plausible(draft, field, micros?, max);
-        let range = |field, value: Option<u32>, min: u32, max: u32| {
-            let value = value.filter(|value| !(min..=max).contains(value))?;
-            Some(Violation::new(field, format!("is {value}; it must be {min} to {max}")))
-        };
+        let range = |field, value: Option<u32>, range| Violation::check_range(field, value?, range);
         // A client's "today" may begin up to a day before that of UTC.
         let tomorrow = draft.wall_ms().saturating_add(super::DAY_MS);
         let future = self.bought_wall_ms.filter(|bought| *bought > tomorrow);
         let violations = [
             amount("purchase_micros", self.purchase_micros, limit::PURCHASE_DOLLARS_MAX),
             amount("monthly_micros", self.monthly_micros, limit::HOST_MONTHLY_DOLLARS_MAX),
-            range("years", self.years, 1, limit::WRITE_OFF_YEARS_MAX),
-            range("watts", self.watts, 0, limit::HOST_WATTS_MAX),
+            range("years", self.years, 1..=limit::WRITE_OFF_YEARS_MAX),
+            range("watts", self.watts, 0..=limit::HOST_WATTS_MAX),
             future.map(|_| Violation::new("bought_at", "is in the future")),
         ];
         violations.into_iter().flatten().collect()

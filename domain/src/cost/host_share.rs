@@ -40,6 +40,15 @@ impl State {
         }
     }
 
+    /// The hourly price that a VM would have if it were placed on `host` now. `None` if no machine can be rented there,
+    /// or an own host has no price.
+    #[must_use]
+    pub fn planned_micros_per_hour(&self, vm: &Vm, host: &Host) -> Option<u64> {
+        let Some(zone) = host.zone() else { return self.host_share(host, vm.required_capacity()) };
+        let machine = self.rental(vm, host).ok()?.price_micros_per_hour;
+        Some(machine.saturating_add(self.extra_prices(vm, zone).total()))
+    }
+
     /// The capacity over which a host's price is divided. The VMs of an overcommitted host pay no more than its price.
     fn priced_capacity(&self, host: &Host) -> Capacity {
         host.allocatable().max_each(self.allocated_on(host.id))
@@ -52,10 +61,7 @@ impl State {
         for row in self.host_prices.values() {
             let price = row.micros_per_hour(self.power_micros_per_kwh(), wall_ms);
             let host = self.hosts.get(&row.host);
-            let labels = host.into_iter().flat_map(|host| &host.labels);
-            let region =
-                labels.filter(|(key, _)| key.as_str() == "region").map(|(_, it)| it).next();
-            let region = region.cloned().unwrap_or_default();
+            let region = host.and_then(|host| host.label("region")).unwrap_or_default().to_owned();
             let total = host.map(|host| self.priced_capacity(host)).unwrap_or_default();
             let mut unused = price;
             for instance in self.instances_on(row.host) {

@@ -1,7 +1,7 @@
 //! The ledger: sums over charges and bills, from which the use of a budget follows at any moment without a scan.
 //!
-//! The cost of many charges between two times is linear in these times. So it is enough to keep the sum of their
-//! prices, and of price × start and price × end, for each month in which charges start or end.
+//! The cost of many charges between two times is linear in these times. So the ledger keeps three sums for each
+//! month: price, price × start and price × end.
 
 use std::ops::Range;
 

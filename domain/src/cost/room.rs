@@ -140,6 +140,15 @@ fn describe(payer: &Payer, used: &BudgetUse, more_next: Option<u64>, budget: Str
     }
 }
 
+/// Returns the parts of a reason, without the first amount in `3990.12 of 4000.00 are taken`.
+pub fn without_amounts(reason: &str) -> impl Iterator<Item = &str> {
+    reason.split_inclusive(" of ").map(|part| {
+        let Some(text) = part.strip_suffix(" of ") else { return part };
+        let rest = text.trim_end_matches(|it: char| it.is_ascii_digit() || it == '.');
+        if text[rest.len()..].contains('.') { rest } else { part }
+    })
+}
+
 /// Refuses a later end for a VM if the budgets do not cover `rental` for that long.
 pub(crate) fn check_extension(state: &State, vm: &Vm, rental: &Rental) -> Result<(), Rejected> {
     let zone = state.host_of(vm).and_then(|host| host.zone());
@@ -150,4 +159,26 @@ pub(crate) fn check_extension(state: &State, vm: &Vm, rental: &Rental) -> Result
     let Some(reason) = Budgets::of(state, vm, provider, zone).refusal(price) else { return Ok(()) };
     let message = format!("VM {} cannot run that long: it would be {reason}", vm.name);
     Err(Rejected::new(Reason::BudgetExceeded, message))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::name::Name;
+
+    #[test]
+    fn refusals_that_differ_in_the_taken_amount_have_the_same_parts() {
+        let payer = Payer::Project(Name::default_project());
+        for more_next in [None, Some(1)] {
+            let [a, b] = [1_000_000, 25_000_000].map(|taken_micros| {
+                let used = BudgetUse {
+                    taken_micros,
+                    taken_next_micros: taken_micros,
+                    ..BudgetUse::default()
+                };
+                describe(&payer, &used, more_next, "30.00".to_owned())
+            });
+            assert!(a != b && without_amounts(&a).eq(without_amounts(&b)), "{a} and {b}");
+        }
+    }
 }

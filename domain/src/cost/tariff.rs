@@ -69,9 +69,9 @@ variants!(Extra: ALL, as_str);
 /// The hourly prices of one VM's disks and address, millionths of the cluster's currency.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ExtraPrices {
-    /// All its disks.
+    /// All the VM's disks.
     pub disk_micros_per_hour: u64,
-    /// Its public address.
+    /// The VM's public address.
     pub address_micros_per_hour: u64,
 }
 

@@ -17,7 +17,7 @@ use crate::{
     limit,
     name::Name,
     provider::NewZone,
-    rejected::{Reason, Rejected},
+    rejected::Rejected,
     territory::country_code,
 };
 
@@ -158,9 +158,7 @@ pub(super) fn set_countries(
     draft: &mut Draft,
     zones: Vec<(HostId, String)>,
 ) -> Result<(), Rejected> {
-    if zones.len() > limit::BATCH_MAX {
-        return Err(Rejected::new(Reason::TooLarge, "too many rows in one command"));
-    }
+    Rejected::check_batch("zones", zones.len())?;
     let key = LabelKey::new(COUNTRY_LABEL).expect("the literal is a label key");
     for (id, country) in zones {
         if let Some(host) = draft.state().hosts.get(&id).filter(|host| host.zone().is_some())

@@ -2,7 +2,7 @@
 
 use super::{InstanceCommand, address, placement, report, stray};
 use crate::{
-    Draft, limit,
+    Draft,
     principal::Principal,
     reconcile::{Effect, reconcile},
     rejected::{Reason, Rejected},
@@ -22,10 +22,7 @@ pub(super) fn decide(draft: &mut Draft, command: InstanceCommand) -> Result<(), 
         InstanceCommand::Addresses(rows) => rows.len(),
         InstanceCommand::ClaimStrays(rows) => rows.len(),
     };
-    if rows > limit::BATCH_MAX {
-        let message = format!("{rows} rows; at most {} fit in one command", limit::BATCH_MAX);
-        return Err(Rejected::new(Reason::TooLarge, message));
-    }
+    Rejected::check_batch("rows", rows)?;
     match command {
         InstanceCommand::Place(rows) => apply_each(draft, rows, placement::place),
         InstanceCommand::Reserve(rows) => apply_each(draft, rows, placement::reserve),

@@ -119,8 +119,8 @@ pub(super) fn record_machine(state: &State, instance: &mut Instance, vm: &Vm, re
     }
 }
 
-/// Counts the type that the machine really has, if that is not the type of its rental. That happens when the VM is
-/// updated again while a resize is under way.
+/// Counts the type that the machine really has, if that is not the type of its rental. The two differ after an update
+/// during a resize.
 pub(super) fn count_actual_machine(state: &State, old: &Instance, new: &mut Instance) {
     let (Some(record), Some(rental)) = (&new.machine, &new.rental) else { return };
     let was_resized = old.machine.as_ref().is_some_and(|it| it.machine_type != record.machine_type);

@@ -9,7 +9,7 @@ use crate::{
     Draft, Revision, State, limit,
     name::Name,
     patch::Patch,
-    rejected::{Reason, Rejected, Violation},
+    rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     table::Resource,
     vm,
@@ -73,7 +73,7 @@ fn set(
     address: Patch<String>,
     overrides: Vec<(Origin, Option<u32>)>,
 ) -> Result<(), Rejected> {
-    ensure_one_batch(overrides.len())?;
+    Rejected::check_batch("round trips", overrides.len())?;
     let state = draft.state();
     check(state, &at, &address, &overrides)?;
     let old = state.locations.get(&name).map(|old| Location::clone(old));
@@ -180,7 +180,7 @@ fn report(
     basis: Revision,
     round_trips: Vec<(Origin, Option<u32>)>,
 ) -> Result<(), Rejected> {
-    ensure_one_batch(round_trips.len())?;
+    Rejected::check_batch("round trips", round_trips.len())?;
     let state = draft.state();
     let Some(old) = state.locations.get(name).filter(|old| old.defined == basis) else {
         return Ok(());
@@ -201,16 +201,10 @@ fn report(
     Ok(())
 }
 
-fn ensure_one_batch(count: usize) -> Result<(), Rejected> {
-    if count <= limit::BATCH_MAX {
-        return Ok(());
-    }
-    let message = format!("{count} round trips; at most {} at a time", limit::BATCH_MAX);
-    Err(Rejected::new(Reason::TooLarge, message))
-}
-
 impl Location {
-    fn has_override(&self, origin: &Origin) -> bool {
+    /// Whether an admin has set the round trip from `origin`.
+    #[must_use]
+    pub fn has_override(&self, origin: &Origin) -> bool {
         self.round_trips.get(origin).is_some_and(|it| it.source == RoundTripSource::Set)
     }
 

@@ -171,7 +171,6 @@ pub enum ProviderCommand {
 }
 
 impl ResourceCommand for ProviderCommand {
-    /// Who may send each command, whether it adds to the state (`grows`), and which protocol feature it needs.
     fn facts(&self) -> Facts {
         match self {
             ProviderCommand::Create { .. }

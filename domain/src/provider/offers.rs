@@ -41,7 +41,7 @@ pub(super) fn record(
     Ok(())
 }
 
-/// Records why a region's machine types cannot be read. Those that were read before stay in use.
+/// Records why a region's machine types cannot be read. The earlier offers stay in use.
 pub(super) fn record_failure(
     draft: &mut Draft,
     provider: ProviderId,

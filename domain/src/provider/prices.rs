@@ -45,6 +45,15 @@ impl Prices {
         self.adjust(offer.spot_price_micros_per_hour, currency)
     }
 
+    /// The price of a spot or an on-demand machine of this type; 0 if it is unknown.
+    #[must_use]
+    pub fn price(&self, region: &str, offer: &Offer, currency: &Currency, spot: bool) -> u64 {
+        match spot {
+            true => self.spot_price(offer, currency),
+            false => self.on_demand_price(region, offer, currency),
+        }
+    }
+
     /// The price of a unit of `extra` in the region with this tariff, millionths of the cluster's currency.
     #[must_use]
     pub fn extra_price(&self, extra: Extra, tariff: &Tariff, currency: &Currency) -> u64 {

@@ -113,10 +113,7 @@ impl Constraints<'_> {
     /// The cheapest acceptable offer, with its price.
     fn cheapest_offer<'a>(&self, offers: &'a [Offer]) -> Result<(u64, &'a Offer), String> {
         let (prices, region) = (&self.provider.prices, &self.zone.region);
-        let price = |offer| match self.rent.spot {
-            true => prices.spot_price(offer, self.currency),
-            false => prices.on_demand_price(region, offer, self.currency),
-        };
+        let price = |offer| prices.price(region, offer, self.currency, self.rent.spot);
         let suitable = offers.iter().filter(|offer| self.is_suitable(offer));
         let suitable = suitable.map(|offer| (price(offer), offer)).filter(|(price, _)| *price > 0);
         let mut suitable: Vec<_> = suitable.collect();
@@ -143,12 +140,9 @@ impl Constraints<'_> {
     fn is_suitable(&self, offer: &Offer) -> bool {
         let (spec, rent) = (&self.vm.spec, self.rent);
         let is_requested_type = rent.machine_type.as_ref() == Some(&offer.machine_type);
-        offer.vcpus >= spec.vcpus
-            && offer.memory_mib >= spec.memory_mib
+        offer.fits(spec.vcpus, spec.memory_mib, is_requested_type || rent.allow_shared_cpu)
             && offer.disk_mib >= self.disk_mib
             && (is_requested_type || rent.machine_type.is_none())
-            && (is_requested_type || rent.allow_shared_cpu || !offer.shared_cpu)
-            && !offer.arm
     }
 
     /// The most that the VM's machine may cost.

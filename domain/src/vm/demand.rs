@@ -148,12 +148,17 @@ fn country_refusal(state: &State, rules: &PlacementRules, label: Option<&str>) -
     Some(format!("in {code} instead of {}", allowed.join(" or ")))
 }
 
+/// Parses the label of an agreement, such as `2027-12-31`.
+#[must_use]
+pub fn agreement_last_day(label: &str) -> Option<Date> {
+    // The parser also accepts a date with a time, which would be ignored.
+    Some(label).filter(|label| label.len() == "2027-12-31".len())?.parse().ok()
+}
+
 /// An agreement is valid through the end of its date in UTC.
 fn agreement_refusal(state: &State, name: &Name, label: Option<&str>) -> Option<String> {
     let Some(label) = label else { return Some(format!("without agreement {name}")) };
-    // The parser also accepts a date with a time, which would be ignored.
-    let date = Some(label).filter(|label| label.len() == "2027-12-31".len());
-    let Some(last_day) = date.and_then(|date| date.parse::<Date>().ok()) else {
+    let Some(last_day) = agreement_last_day(label) else {
         return Some(format!("without a date such as 2027-12-31 in label {name}"));
     };
     let now = i64::try_from(state.last_wall_ms).ok();

@@ -9,9 +9,8 @@ use super::{Vm, deletion};
 use crate::{
     Draft, State,
     id::{OperationId, VmId},
-    limit,
     reconcile::Effect,
-    rejected::{Reason, Rejected},
+    rejected::Rejected,
 };
 
 impl Vm {
@@ -33,9 +32,7 @@ impl State {
 
 /// Requests the deletion of each VM as an effect, so that each sees the operations of those before it.
 pub(super) fn expire_all(draft: &mut Draft, vms: Vec<(VmId, OperationId)>) -> Result<(), Rejected> {
-    if vms.len() > limit::BATCH_MAX {
-        return Err(Rejected::new(Reason::TooLarge, "too many rows in one command"));
-    }
+    Rejected::check_batch("VMs", vms.len())?;
     vms.into_iter().for_each(|(vm, operation)| draft.add_effect(Effect::Expire(vm, operation)));
     Ok(())
 }

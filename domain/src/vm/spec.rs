@@ -161,7 +161,7 @@ pub struct VmSpec {
     /// Limits on the machine that is rented when the cluster's own hosts are full. `None`: never rent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rent: Option<RentalPolicy>,
-    /// When the VM expires and is deleted, Unix milliseconds. Its volumes stay. Since protocol 6.
+    /// When the VM expires and is deleted, Unix milliseconds. Volumes are kept. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until_wall_ms: Option<u64>,
 }

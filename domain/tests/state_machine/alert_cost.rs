@@ -49,7 +49,7 @@ fn copy_of(world: &World, original: &str, copy: &str) -> Rule {
     Rule { name: name(copy), ..Rule::clone(&world.state.alert_rules[&name(original)]) }
 }
 
-/// Evaluates the rules. Lists a rule's firing alerts as `KIND NAME, seen by PROJECT`; `-` is no project.
+/// Evaluates the rules. Lists a rule's firing alerts as `KIND NAME, seen by PROJECT`; `-` means that no project sees it.
 fn firing(world: &mut World, rule: &str) -> Vec<String> {
     world.tick(5_000);
     let rule = name(rule);
@@ -177,7 +177,7 @@ fn vm_alerts_while_its_host_is_in_another_country() {
 }
 
 #[test]
-fn upgrade_adds_the_rules_whose_names_are_free_up_to_the_limit() {
+fn upgrade_adds_default_rules_unless_name_is_taken_or_limit_is_reached() {
     let new = World::new();
     let mut world = World::at_protocol(5);
     for rule in ["budget-50", "prices-doubted", "vm-misplaced"] {

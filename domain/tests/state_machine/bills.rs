@@ -201,7 +201,7 @@ fn machine_keeps_its_price_through_an_upgrade() {
 }
 
 #[test]
-fn time_is_billed_once_when_the_clock_goes_back() {
+fn clock_set_back_does_not_bill_time_twice() {
     check([
         Do(host_price(1, Some(monthly("730")))),
         Run(1, vm(1)),

@@ -177,7 +177,7 @@ fn agreement_is_a_date_that_has_not_passed() {
         let expected = "without a date such as 2027-12-31 in label hipaa";
         check(&format!("hipaa={value}"), "+hipaa", expected);
     }
-    // What was signed is not checked: any name is an agreement.
+    // An agreement's content is not checked, so any name is accepted.
     check("handshake=2027-12-31", "+handshake", "");
 }
 

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use cli::Finding;
 use client::{Client, Code, Error, v1};
-use domain::{host::COUNTRY_LABEL, territory::country_code};
+use domain::{host::COUNTRY_LABEL, territory::country_code, vm::agreement_last_day};
 use jiff::{Timestamp, ToSpan, civil::Date, tz::Offset};
 use v1::{hosts_client::HostsClient, places_client::PlacesClient, vms_client::VmsClient};
 
@@ -128,7 +128,7 @@ impl Places {
         let limit = today.saturating_add(WARNING_DAYS.days());
         let check = |name: &String| {
             let ends = self.hosts.iter().filter_map(|host| {
-                Some((host.labels.get(name)?.parse::<Date>().ok()?, host.name.as_str()))
+                Some((agreement_last_day(host.labels.get(name)?)?, host.name.as_str()))
             });
             let ends: BTreeSet<_> = ends.filter(|(last_day, _)| *last_day <= limit).collect();
             let hosts =

@@ -52,10 +52,9 @@ pub fn host_fits(state: &State, vm: &Vm) -> Vec<HostFit> {
                     Some(instance) => instance.rental.as_deref().cloned(),
                     None => state.rental(vm, host).ok(),
                 },
-                cost_micros_per_hour: match (is_current, host.zone()) {
-                    (Some(_), _) => state.vm_micros_per_hour(vm),
-                    (None, Some(_)) => score::rented_price(state, vm, host),
-                    (None, None) => state.host_share(host, request.allocation),
+                cost_micros_per_hour: match is_current {
+                    Some(_) => state.vm_micros_per_hour(vm),
+                    None => state.planned_micros_per_hour(vm, host),
                 },
             };
             let rank = (fit.refusals.len(), Reverse(score::score(&candidate, &request)), index);

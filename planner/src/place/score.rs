@@ -2,11 +2,7 @@
 
 use std::cmp::Reverse;
 
-use domain::{
-    State,
-    host::{Host, Kind},
-    vm::{Scoring, Vm},
-};
+use domain::{host::Kind, vm::Scoring};
 
 use super::{Candidate, PlacementRequest};
 
@@ -24,18 +20,12 @@ pub(super) enum Score {
 pub(super) fn score(candidate: &Candidate, request: &PlacementRequest) -> Score {
     match (request.vm.spec.placement.scoring, spread_score(candidate)) {
         (_, Score::Price(_)) => {
-            let price = rented_price(request.state, request.vm, candidate.host);
+            let price = request.state.planned_micros_per_hour(request.vm, candidate.host);
             Score::Price(Reverse(price.unwrap_or(u64::MAX)))
         }
         (Scoring::Spread, score) => score,
         (Scoring::Pack, Score::FreeShare(free)) => Score::FreeShare(FULL_PPM - free),
     }
-}
-
-/// The hourly price of the machine that a VM would get in a zone, with its disks and address.
-pub(super) fn rented_price(state: &State, vm: &Vm, host: &Host) -> Option<u64> {
-    let extras = state.extra_prices(vm, host.zone()?).total();
-    Some(state.rental(vm, host).ok()?.price_micros_per_hour.saturating_add(extras))
 }
 
 /// Scores a host for the default strategy: the emptiest machine wins, so that losing one affects the fewest VMs.

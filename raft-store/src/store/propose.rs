@@ -141,16 +141,7 @@ impl Core {
 
     /// Refuses a command that needs a newer protocol than the cluster's. It would stop nodes with an older release.
     fn check_protocol(&self, command: &Command) -> Result<(), Rejected> {
-        let current = self.views.borrow().state.protocol_version;
-        if command.protocol() <= current {
-            return Ok(());
-        }
-        let message = format!(
-            "this needs protocol {}, but the cluster uses {current} until every node runs this version; upgrade \
-             the others first",
-            command.protocol()
-        );
-        Err(Rejected::new(Reason::UpgradeFirst, message))
+        self.views.borrow().state.ensure_protocol(command.protocol())
     }
 
     async fn propose_once(

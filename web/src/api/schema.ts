@@ -451,7 +451,7 @@ export interface components {
             expectedMicros?: string;
             /** @description The project's cost label; empty for VMs without it. */
             labelKey?: string;
-            /** @description Its value. After 100 values in a month, a project's further ones are `other`. */
+            /** @description The label's value. After 100 values in a month, a project's further ones are `other`. */
             labelValue?: string;
             /**
              * Format: uint64
@@ -479,7 +479,7 @@ export interface components {
              * @description The sum of both.
              */
             totalMicros?: string;
-            /** @description Whether it is the part of own hosts that is not allocated to VMs. That is a row of its own in every grouping. */
+            /** @description Whether it is the part of own hosts that is not allocated to VMs. Every grouping has a separate row for it. */
             unused?: boolean;
             /** @description The VM's name. Its row has only micros_per_hour, because bills are not kept by VM. */
             vm?: string;
@@ -929,7 +929,7 @@ export interface components {
             host: string;
             /**
              * Format: uint64
-             * @description Its full price now.
+             * @description The host's current full price.
              */
             microsPerHour?: string;
             /**
@@ -951,7 +951,7 @@ export interface components {
             purchaseMicros?: string;
             /**
              * Format: uint32
-             * @description Its average power draw.
+             * @description The host's average power draw.
              */
             watts?: number;
             /**
@@ -2200,7 +2200,7 @@ export interface components {
         };
         /** @description Absent fields stay as they are. See HostPrice for their meaning. */
         SetHostPricesRequest: {
-            /** @description RFC 3339. Now, for a host that has no price yet. */
+            /** @description RFC 3339. For a host without a price, the default is the time of the call. */
             boughtAt?: string;
             /** @description Names or ids of own hosts, at most 1,024. */
             hosts?: string[];
@@ -2224,7 +2224,7 @@ export interface components {
             address?: string;
             /** @description As in Location; empty to remove it, absent to keep it. */
             at?: string;
-            /** @description Its name. It is created if it does not exist. */
+            /** @description The location's name. A missing location is created. */
             location?: string;
             /** @description Round trips that override measurements and estimates, milliseconds, by a host's name or `PROVIDER/REGION`. */
             ms?: {
@@ -2284,7 +2284,7 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             /** @description Countries to remove. VMs that are there stay, and raise an alert. */
             remove?: string[];
-            /** @description Its name. It is created if it does not exist. */
+            /** @description The territory's name. A missing territory is created. */
             territory?: string;
         };
         /** @description A setting that can change while the cluster runs. */
@@ -2749,7 +2749,7 @@ export interface components {
             runPolicy?: "always" | "on_failure" | "manual";
             /** @description Whether it has a TPM 2.0. Takes effect at the next start. */
             tpm?: boolean;
-            /** @description When the VM expires and is deleted, RFC 3339, at most 28 days ahead; empty for never. Its volumes stay. Budgets count its rented machine only until then. */
+            /** @description When the VM expires and is deleted, RFC 3339, at most 28 days ahead; empty for never. Volumes are kept. Budgets count a rented machine only until then. */
             until?: string;
             /** @description cloud-init user data. Hidden from viewers. */
             userData?: string;

@@ -33,6 +33,11 @@ impl History {
         }
     }
 
+    /// Whether the last measurement failed.
+    pub(super) const fn is_failing(&self) -> bool {
+        self.failures > 0
+    }
+
     /// Whether the last measurement succeeded and contradicts no record.
     pub(super) const fn is_steady(&self) -> bool {
         self.failures == 0 && self.deviations == 0

@@ -1,5 +1,5 @@
-//! The bills that the cluster's are compared with. They use no code of the state machine: those of the clouds follow
-//! from the calls that reached them, and those of own hosts from the VMs that were there.
+//! Reference bills, computed without code of the state machine. A cloud's bill follows from its log of calls. An own
+//! host's bill follows from the VMs on that host.
 //!
 //! Amounts are millionths of a dollar. As in the cluster, an hourly price is a whole number of them.
 

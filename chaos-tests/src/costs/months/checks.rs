@@ -204,10 +204,13 @@ impl Run<'_> {
 
     /// Checks the rules of each VM against each host on which it was seen, and each region that created a machine.
     fn check_placements(&self) -> Vec<String> {
-        let seen = self.record.placements.iter();
-        let mut placements: Vec<_> = seen
-            .filter_map(|((vm, host), time_ms)| Some((vm.clone(), site_of(host)?, *time_ms)))
-            .collect();
+        let mut placements = Vec::new();
+        for ((vm, host), time_ms) in &self.record.placements {
+            let Some(site) = site_of(host) else {
+                return vec![format!("VM {vm} was on {host}, whose place the test does not know")];
+            };
+            placements.push((vm.clone(), site, *time_ms));
+        }
         for site in &REGIONS {
             for LogEntry { wall_ms, change } in self.cloud.regions()[site.region].log() {
                 if let Change::Created { request, .. } = change {

@@ -75,7 +75,7 @@ pub(super) static OWN_HOSTS: [OwnHost; 3] = [
         watts: 220,
         monthly: 0,
     },
-    // It is leased.
+    // A leased host.
     OwnHost {
         site: site(("h3", "boston"), "US", ENDS_LATER, 95),
         purchase: 0,

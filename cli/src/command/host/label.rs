@@ -3,7 +3,7 @@
 use anyhow::Result;
 use clap::Args;
 use client::v1::{self, hosts_client::HostsClient};
-use domain::territory::country_code;
+use domain::{host::COUNTRY_LABEL, territory::country_code, vm::agreement_last_day};
 use jiff::{Timestamp, civil::Date, tz::Offset};
 
 use super::selection;
@@ -57,14 +57,12 @@ pub(super) async fn run(session: &Session, flags: LabelFlags) -> Result<()> {
 
 /// Returns why a label will not satisfy the placement rule that it seems to be meant for.
 fn warning(key: &str, value: &str, today: Date) -> Option<String> {
-    if key == "country" {
+    if key == COUNTRY_LABEL {
         return country_code(value).is_none().then(|| {
             format!("{value:?} is not a country code such as DE or GB, so VMs with --where do not run on such a host")
         });
     }
-    // The parser also accepts a date with a time, which placement does not.
-    let date = value.parse::<Date>().ok().filter(|date| date.to_string() == value);
-    let reason = match date {
+    let reason = match agreement_last_day(value) {
         Some(date) if date < today => "has passed",
         None if AGREEMENTS.contains(&key) => "is not a date such as 2027-12-31",
         Some(_) | None => return None,

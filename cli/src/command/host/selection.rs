@@ -12,7 +12,7 @@ pub(crate) const HELP: &str = "Select all hosts with a label, such as `model=r76
 /// The fields that a selector can name. Every other key is a label.
 const FIELDS: [&str; 5] = ["name", "node", "driver", "status", "schedule"];
 
-/// Returns the hosts that match a selector. Fails if there are none.
+/// Returns the hosts that match a selector. Fails if no host matches.
 pub(crate) async fn matching(session: &Session, selector: &str) -> Result<Vec<v1::Host>> {
     // An empty variable in a script must not select all hosts.
     if selector.trim().is_empty() {

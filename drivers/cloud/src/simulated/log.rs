@@ -8,7 +8,7 @@ use crate::{MachineRequest, State};
 pub struct LogEntry {
     /// When the change was made, by the clock given to [`Simulated::start_log`](super::Simulated::start_log).
     pub wall_ms: u64,
-    /// What changed.
+    /// The change.
     pub change: Change,
 }
 
@@ -33,7 +33,7 @@ pub enum Change {
     Resized {
         /// The machine.
         id: String,
-        /// Its new type.
+        /// The machine's new type.
         machine_type: String,
     },
     /// A machine or a leftover resource was deleted.

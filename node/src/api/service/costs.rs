@@ -91,7 +91,7 @@ async fn respond_blocking<M: Send + 'static>(
 }
 
 fn read_query(state: &State, message: &v1::ComparePricesRequest) -> Result<Query, Rejected> {
-    convert::ensure_feature(state, Feature::Costs)?;
+    state.ensure_protocol(Feature::Costs.protocol())?;
     for (field, value, max) in [
         ("vcpus", message.vcpus, limit::VCPUS_MAX),
         ("memory_mib", message.memory_mib, limit::MEMORY_MIB_MAX),

@@ -1,4 +1,4 @@
-//! Costs. A project sees only its own.
+//! Costs, restricted to the caller's project.
 
 use domain::rejected::Rejected;
 use proto::{

@@ -11,7 +11,7 @@ use domain::{
 
 use super::budget;
 use crate::{
-    convert::{clip, ensure_feature, format_time, invalid},
+    convert::{clip, format_time, invalid},
     v1,
 };
 
@@ -60,7 +60,7 @@ impl CostQuery {
         project: Option<Name>,
         message: &v1::ListCostsRequest,
     ) -> Result<CostQuery, Rejected> {
-        ensure_feature(state, Feature::Costs)?;
+        state.ensure_protocol(Feature::Costs.protocol())?;
         let month = read_month(state, &message.month)?;
         let by = match message.by.as_str() {
             "" | "project" => Grouping::Project,

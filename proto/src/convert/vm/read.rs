@@ -14,7 +14,7 @@ use domain::{
 };
 
 use crate::{
-    convert::{ensure_feature, invalid, name, place, read_time},
+    convert::{invalid, name, place, read_time},
     v1,
 };
 
@@ -101,7 +101,7 @@ fn check_protocol(state: &State, spec: &v1::VmSpec) -> Result<(), Rejected> {
     if spec.until.is_empty() && !spec.placement.as_ref().is_some_and(names_places) {
         return Ok(());
     }
-    ensure_feature(state, Feature::Costs)
+    state.ensure_protocol(Feature::Costs.protocol())
 }
 
 fn read_user_data(problems: &mut Problems, text: String, bytes: &[u8]) -> UserData {

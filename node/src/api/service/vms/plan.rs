@@ -167,13 +167,7 @@ impl Plan {
                 state.rental(vm, host).ok()
             });
             if let Some(host) = planned.get(&vm.id).and_then(|host| state.hosts.get(host)) {
-                row.cost_micros_per_hour = match rental.as_ref().zip(host.zone()) {
-                    Some((rental, zone)) => {
-                        let extras = state.extra_prices(vm, zone).total();
-                        Some(rental.price_micros_per_hour.saturating_add(extras))
-                    }
-                    None => state.host_share(host, vm.required_capacity()),
-                };
+                row.cost_micros_per_hour = state.planned_micros_per_hour(vm, host);
             }
             row.rental = rental.map(|rental| convert::vm::rental(state, &rental));
             if self.row_indexes.len() == 1 {
