@@ -19,14 +19,14 @@ package: ## A Debian package and an archive for Debian 12 and 13, in target/pack
 .PHONY: package-test
 package-test: ## Install the package on fresh Debian 12 and 13 roots, reboot, upgrade and remove it with a VM running; needs root. PROGRAMS=… RELEASES=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard)
+	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup)
 	scripts/cargo-all build --bin novacron-lab-watchdog
 	scripts/package-test
 
 .PHONY: upgrade-test
 upgrade-test: ## Upgrade three machines with the previous release, installed by hand, to the package, with a VM running; needs root. PROGRAMS=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard)
+	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup)
 	scripts/previous
 	scripts/upgrade-test
 
@@ -114,6 +114,10 @@ five-clouds: ## Rent 200 VMs through five cloud drivers at once, inject every fa
 	scripts/cargo-all test --no-run --test=clouds
 	scripts/clouds $(STAND_INS:%=--%) scripts/cargo-all test --test=clouds -- --nocapture || [ $$? = 69 ]
 
+.PHONY: stores
+stores: ## Test the backup program against a mock of S3, with restic as second reader; needs PyPI the first time, and openssh-server for SFTP.
+	scripts/stores || [ $$? = 69 ]
+
 .PHONY: machine
 machine: ## Run a guest under AppArmor on an emulated Debian machine, installed by hand as in docs/install.md; needs root. PROGRAMS=…
 	scripts/packages
@@ -156,7 +160,7 @@ web-check: ## Type-check the dashboard, and check that web/dist is up to date.
 	scripts/web check
 
 .PHONY: web-test
-web-test: ## Test the dashboard in a browser against a cluster with simulated hosts; needs `make build` and Chromium. CHROMIUM=…
+web-test: ## Test the dashboard in a browser against a cluster with simulated hosts; needs `scripts/cargo-all build` and Chromium. CHROMIUM=…
 	scripts/web test
 
 .PHONY: web-guests

@@ -12,7 +12,11 @@ use std::{
 use domain::{alert::Severity, name::Name};
 use raft_store::Store;
 
-use crate::{files::ImageFiles, monitor::Monitor};
+use crate::{
+    backup_program::{BackupProgram, Secrets},
+    files::ImageFiles,
+    monitor::Monitor,
+};
 pub use local_host::{FormerGuard, LocalHost};
 pub(crate) use zones::AuthFailures;
 pub use zones::{Clouds, LeaseRemaining, Zones};
@@ -37,6 +41,10 @@ pub struct NodeContext {
     pub monitor: Arc<Monitor>,
     /// This node's copies of images.
     pub images: Arc<ImageFiles>,
+    /// The program that reads and writes backup stores.
+    pub backup_program: Arc<BackupProgram>,
+    /// Decrypts the passwords of backup stores.
+    pub secrets: Arc<dyn Secrets>,
     /// The data directory. The node reports how full its disk is.
     pub directory: PathBuf,
     /// The address that this node advertises to peers.

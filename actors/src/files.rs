@@ -173,6 +173,17 @@ impl ImageFiles {
         Ok(())
     }
 
+    /// Fetches the missing files of an image from a peer, and waits for the downloads.
+    pub(crate) async fn fetch_all(&self, store: &Store, image: &Image) -> Result<(), DriverError> {
+        for file in &image.files {
+            let _guard = self.fetch_lock(file.sha256).lock_owned().await;
+            if self.path(file.sha256).is_none() {
+                self.fetch(store, image, file).await?;
+            }
+        }
+        Ok(())
+    }
+
     fn fetch_lock(&self, file: Digest) -> Arc<tokio::sync::Mutex<()>> {
         let mut locks = self.locks.lock().unwrap_or_else(PoisonError::into_inner);
         locks.entry(file).or_default().clone()

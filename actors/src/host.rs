@@ -8,6 +8,7 @@ mod act;
 mod claim;
 pub(crate) mod host_guard;
 mod instance;
+mod launch;
 mod machine_record;
 mod migration;
 mod orphan;
@@ -50,6 +51,7 @@ use crate::{
 use claim::Claim;
 pub(crate) use instance::with_timeout;
 use instance::{HostContext, InstanceActor, InstanceTask};
+pub(crate) use launch::launch_spec;
 use probe::{Probe, ProbeActor};
 use shutdown_grace::ShutdownGrace;
 use timed_waits::TimedWaits;
@@ -99,6 +101,8 @@ pub(crate) struct HostState {
     stopping: watch::Receiver<bool>,
     next_sweep: Instant,
     next_driver_check: Instant,
+    /// The protocol that was in force at the last check of the driver. A newer one may let the node report more.
+    checked_protocol: u32,
     /// Earliest time for the next report of disk usage.
     next_space_report: Instant,
     /// Whether this actor has verified that the disks on the host belong to it.
@@ -142,6 +146,7 @@ impl HostActor {
             probed_at: BTreeMap::new(),
             next_sweep: Instant::now(),
             next_driver_check: Instant::now(),
+            checked_protocol: 0,
             next_space_report: Instant::now(),
             owner_verified: false,
             orphans_kept: 0,
@@ -264,6 +269,10 @@ impl HostState {
                         .insert((self.waits.begin(id, state_after_wait.now_ms, until_ms), id));
                     continue;
                 }
+                Action::Receive if self.volumes.is_removing_volume_of(state, instance.vm) => {
+                    self.recheck_at.insert((Instant::now() + POLL_INTERVAL, id));
+                    continue;
+                }
                 Action::Prepare
                 | Action::Start
                 | Action::Shutdown { .. }
@@ -273,6 +282,7 @@ impl HostState {
                 | Action::Resume
                 | Action::Release
                 | Action::ReleaseKeepingDisks
+                | Action::ReleaseRetaining
                 | Action::Receive
                 | Action::Observe
                 | Action::Send

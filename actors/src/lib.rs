@@ -7,12 +7,15 @@
 //!        ├─ operation_log     logs the progress of operations
 //!        ├─ zones             drives zones of providers
 //!        │    └─ host …       one per zone
+//!        ├─ backups           runs the uploads, restores and boot tests of this node's hosts
 //!        ├─ reporter          gathers reports of instances into few entries
 //!        └─ host …            one per machine this node drives
 //!             └─ instance …   one per running action on an instance
 //! ```
 
 mod absence;
+mod backup;
+pub mod backup_program;
 mod context;
 mod disk;
 mod files;

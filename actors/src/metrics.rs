@@ -6,7 +6,7 @@ use telemetry::{CountGuard, Counter, Histogram, Label, MetricDesc, SECONDS, UpDo
 
 const ACTOR: Label = Label {
     name: "actor",
-    values: "`leader`, `reporter`, `chronicle`, `zones`, `host`, `instance`, `probe`, or a [periodic task](#periodic-tasks)",
+    values: "`leader`, `reporter`, `chronicle`, `backups`, `zones`, `host`, `instance`, `probe`, or a [periodic task](#periodic-tasks)",
 };
 const PROVIDERS: [Label; 2] = [
     Label {
@@ -73,6 +73,23 @@ pub(crate) static CANARY_DURATION: Histogram<2> = Histogram::new(
     SECONDS,
 );
 
+static BACKUP_JOBS: Counter<2> = Counter::new(
+    "novacron_backup_jobs_total",
+    "Jobs in backup stores that have ended. Counted by the node that ran them.",
+    [
+        Label {
+            name: "kind",
+            values: "`upload`, `restore`, `image` (extracted for a restore), `copy`, `remove`, `scan`, `check`, `prune`, `cluster_backup`",
+        },
+        Label { name: "status", values: "`done`, `failed`" },
+    ],
+);
+pub(crate) static BACKUP_BYTES: Counter<1> = Counter::new(
+    "novacron_backup_bytes_total",
+    "Data of the backups that this node has written.",
+    [Label { name: "what", values: "`read` from disks and files, `added` to stores" }],
+);
+
 /// All metrics of the actors.
 pub static INVENTORY: &[MetricDesc] = &[
     ACTORS.desc(),
@@ -83,6 +100,8 @@ pub static INVENTORY: &[MetricDesc] = &[
     STEP_DURATION.desc(),
     QUEUE_WAIT.desc(),
     CANARY_DURATION.desc(),
+    BACKUP_JOBS.desc(),
+    BACKUP_BYTES.desc(),
 ];
 
 /// Counts an actor of this kind as running until the result is dropped.
@@ -93,6 +112,11 @@ pub(crate) fn count_running(actor: &'static str) -> CountGuard {
 /// Counts a failure of an actor of this kind.
 pub(crate) fn count_failure(actor: &'static str) {
     FAILURES.of([actor]).increment(1);
+}
+
+/// Counts a job in a backup store that has ended.
+pub(crate) fn count_backup_job(kind: &'static str, is_done: bool) {
+    BACKUP_JOBS.of([kind, if is_done { "done" } else { "failed" }]).increment(1);
 }
 
 /// The message that triggers an actor's next step. Holds the time at which it was sent.

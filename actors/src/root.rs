@@ -7,6 +7,7 @@ use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, RpcReplyPort, Super
 use tokio::sync::watch;
 
 use crate::{
+    backup::HostJobs,
     context::NodeContext,
     host::{self, HostActor},
     leader::Leader,
@@ -64,6 +65,7 @@ fn children(context: &NodeContext) -> Vec<Child> {
         Child::stepper(|arguments| arguments.reporter),
         Child::stepper(|arguments| Leader::new(arguments.context, arguments.ticks)),
         Child::stepper(|arguments| OperationLog::new(arguments.context.store.clone())),
+        Child::stepper(|arguments| HostJobs::new(arguments.context)),
     ];
     children.extend(TASKS.iter().copied().map(Child::task));
     if context.clouds.is_some() {

@@ -25,6 +25,15 @@ impl<K: Ord, T: Send + 'static> TaskSet<K, T> {
         self.0.entry(key).or_insert_with(|| tokio::spawn(task));
     }
 
+    /// Aborts the tasks whose keys are not wanted.
+    pub(crate) fn retain(&mut self, is_wanted: impl Fn(&K) -> bool) {
+        self.0.extract_if(.., |key, _| !is_wanted(key)).for_each(|(_, task)| task.abort());
+    }
+
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &K> {
+        self.0.keys()
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.0.len()
     }

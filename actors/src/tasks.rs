@@ -1,6 +1,6 @@
 //! The list of periodic tasks.
 //!
-//! To add one, write `task/backup_policies.rs` with a type `BackupPolicies` that implements
+//! To add one, write `task/log_rotation.rs` with a type `LogRotation` that implements
 //! [`PeriodicTask`](crate::PeriodicTask), and add its `mod` line here.
 
 pub use task::TASKS;
@@ -9,6 +9,8 @@ pub use task::TASKS;
 mod task {
     mod addresses;
     mod alerts;
+    mod backup_policies;
+    mod backup_stores;
     mod canaries;
     mod expiry;
     mod geography;

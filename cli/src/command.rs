@@ -2,6 +2,7 @@
 
 mod alert;
 mod apply;
+mod backup;
 mod cluster;
 mod context;
 mod cost;
@@ -36,6 +37,7 @@ use crate::{Session, output::Output, source::catalogue};
 
 /// The commands by topic, for `novacron --help`.
 pub const TOPICS: &str = "  VMs           vm, volume, snapshot, image, project, apply, plan
+  Backups       backup, backup-policy, store
   Hosts         host, pool, migration-policy, provider, territory, location
   Costs         cost, price
   Cluster       cluster, setting, token, secret, lock
@@ -57,6 +59,15 @@ pub enum Command {
     /// Take and manage snapshots of VMs.
     #[command(subcommand)]
     Snapshot(snapshot::Verb),
+    /// Back up VMs, restore them, and test their backups.
+    #[command(subcommand)]
+    Backup(backup::Verb),
+    /// Back up VMs or take snapshots on a schedule, by project or label.
+    #[command(subcommand)]
+    BackupPolicy(backup::policy::Verb),
+    /// Manage stores, the restic repositories that hold backups.
+    #[command(subcommand)]
+    Store(backup::store::Verb),
     /// Manage the images that VMs boot from.
     #[command(subcommand)]
     Image(image::ImageVerb),
@@ -164,6 +175,13 @@ impl Command {
             || matches!(self, Command::Host(host::HostVerb::Label(flags)) if flags.selector.is_some())
     }
 
+    /// Whether the command waits for work in a backup store, which can take hours.
+    pub(crate) fn waits_for_store(&self) -> bool {
+        matches!(self, Command::Backup(verb) if verb.copies_disks())
+            || matches!(self, Command::Store(verb) if verb.runs_job())
+            || matches!(self, Command::Cluster(cluster::Verb::Backup { store: Some(_), .. }))
+    }
+
     /// Whether Ctrl-C is left to the command, or to the program that it runs in the terminal.
     pub(crate) fn owns_terminal(&self) -> bool {
         matches!(
@@ -181,6 +199,9 @@ pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> 
         Command::Volume(verb) => volume::run(session, verb).await,
         Command::Pool(verb) => pool::run(session, verb).await,
         Command::Snapshot(verb) => snapshot::run(session, verb).await,
+        Command::Backup(verb) => backup::run(session, verb).await,
+        Command::BackupPolicy(verb) => backup::policy::run(session, verb).await,
+        Command::Store(verb) => backup::store::run(session, verb).await,
         Command::Host(verb) => host::run(session, verb).await,
         Command::Provider(verb) => provider::run(session, verb).await,
         Command::Territory(verb) => territory::run(session, verb).await,
@@ -210,5 +231,19 @@ pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> 
         Command::Plan(apply) => apply::plan(session, apply).await,
         Command::Top(top) => top::run(session, top).await,
         Command::Context(verb) => context::run(verb, &session.output),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Args;
+
+    use super::*;
+
+    /// clap notices a duplicate option or group only when its subcommand is used.
+    #[test]
+    fn options_of_all_commands_are_consistent() {
+        let program = crate::GlobalOptions::augment_args(clap::Command::new("novacron"));
+        Command::augment_subcommands(program).debug_assert();
     }
 }

@@ -1,6 +1,6 @@
 //! Shell completion of object names, appended to the generated completion scripts.
 
-/// Returns the script that completes names of VMs, hosts, images, territories and locations by asking the cluster.
+/// Returns the script that completes the names of VMs, hosts and other objects by asking the cluster.
 /// Empty for shells other than bash and zsh.
 #[must_use]
 pub fn name_completion(shell: &str) -> &'static str {
@@ -47,6 +47,13 @@ mod tests {
         check("novacron territory set ", "territory-1 territory-2");
         check("novacron location get ", "location-1 location-2");
         check("novacron price host host-1 ", "host-1 host-2");
+        check("novacron store check ", "store-1 store-2");
+        check("novacron backup restore ", "vm-1 vm-2");
+        check("novacron backup restore web --from ", "store-1 store-2");
+        check("novacron backup-policy set ", "backup-policy-1 backup-policy-2");
+        check("novacron backup-policy set nightly --store ", "store-1 store-2");
+        check("novacron backup delete ", "static");
+        check("novacron vm undelete ", "static");
         for line in
             ["novacron vm ", "novacron vm get --", "novacron vm create ", "novacron vm list "]
         {

@@ -23,6 +23,7 @@ mod rpc;
 mod scrape;
 mod source;
 mod spec;
+pub mod store_secret;
 mod text;
 mod when;
 
@@ -49,6 +50,11 @@ use serde_json::Value;
 use output::Output;
 use progress::PendingOperations;
 
+/// The default of `--timeout`.
+const TIMEOUT: Duration = Duration::from_secs(300);
+/// The default of `--timeout` for commands that use a backup store.
+const STORE_TIMEOUT: Duration = Duration::from_secs(86_400);
+
 /// The options of every operator command.
 #[derive(Clone, Debug, Args)]
 pub struct GlobalOptions {
@@ -56,9 +62,10 @@ pub struct GlobalOptions {
     output: Output,
     #[command(flatten)]
     access: AccessOptions,
-    /// How long to wait for operations, in seconds. For a node that does not respond, at most 5.
-    #[arg(long, global = true, default_value_t = 300, value_name = "SECONDS")]
-    timeout: u64,
+    /// How long to wait for operations, in seconds. For a node that does not respond, at most 5. Default: 300, and a
+    /// day for backups, restores and the jobs of stores.
+    #[arg(long, global = true, value_name = "SECONDS")]
+    timeout: Option<u64>,
     /// Let any node answer lists with the data it has, which may be outdated. This works without a quorum.
     #[arg(long, global = true)]
     stale: bool,
@@ -104,7 +111,7 @@ impl GlobalOptions {
     /// # Errors
     /// If no cluster is selected or no node responds.
     pub async fn cluster_version(&self) -> Result<client::v1::Version> {
-        let client = self.access.connect(Duration::from_secs(self.timeout)).await?;
+        let client = self.access.connect(self.timeout.map_or(TIMEOUT, Duration::from_secs)).await?;
         let response = client.call(client::v1::GetVersionRequest {}, async |channel, request| {
             client::v1::clusters_client::ClustersClient::new(channel).get_version(request).await
         });
@@ -139,6 +146,12 @@ impl Session {
         self.stale.then(|| client::v1::Freshness { stale: true, ..Default::default() })
     }
 
+    /// Returns a new mutation. With `dry_run` the cluster only checks the change.
+    async fn mutation(&self, dry_run: bool) -> Result<Option<client::v1::Mutation>> {
+        let mutation = self.client.new_mutation().await?;
+        Ok(mutation.map(|mutation| client::v1::Mutation { validate_only: dry_run, ..mutation }))
+    }
+
     fn results(&self) -> MutexGuard<'_, Vec<Value>> {
         self.results.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -170,7 +183,8 @@ async fn execute(command: Command, common: GlobalOptions) -> Result<()> {
     if let Some(done) = command.run_offline(&common.output) {
         return done;
     }
-    let timeout = Duration::from_secs(common.timeout);
+    let default_timeout = if command.waits_for_store() { STORE_TIMEOUT } else { TIMEOUT };
+    let timeout = common.timeout.map_or(default_timeout, Duration::from_secs);
     let own_project = common.access.read()?.project;
     let session = Session {
         client: common.access.connect(timeout).await?,

@@ -105,6 +105,11 @@ pub(crate) fn mib(row: &Value, path: &str) -> String {
     mib.map_or_else(|_| "-".to_owned(), |mib| indicatif::BinaryBytes(mib << 20).to_string())
 }
 
+/// Formats a boolean. JSON omits `false`.
+pub(crate) fn yes_no(row: &Value, field: &str) -> String {
+    if row[field] == true { "yes" } else { "no" }.to_owned()
+}
+
 /// Formats labels as `key=value,…`; `-` for none.
 pub(crate) fn labels(row: &Value) -> String {
     let all = row["labels"].as_object().into_iter().flatten();
@@ -171,6 +176,15 @@ impl Output {
             }
         }
         Ok(())
+    }
+
+    /// Shows a second table below an object. Formats for scripts get none, and neither does `--columns`.
+    pub(crate) fn details<T: Serialize>(&self, rows: &[T], columns: &[Column]) -> Result<()> {
+        if rows.is_empty() || !self.is_table() || !self.columns.is_empty() {
+            return Ok(());
+        }
+        println!();
+        self.rows(rows, columns)
     }
 
     /// Prints the line-based formats.

@@ -231,8 +231,18 @@ fn progress_text(current: &v1::Operation) -> String {
     if !current.step.is_empty() && current.status == "running" {
         text = current.step.clone();
     }
-    if let Some(progress) = current.progress.filter(|_| current.step == "copy") {
-        let mib = |bytes: u64| bytes >> 20;
+    let mib = |bytes: u64| bytes >> 20;
+    let progress = current.progress.filter(|_| current.step == "copy");
+    if matches!(current.kind.as_str(), "backup" | "restore_backup" | "store_job") {
+        if let Some(progress) = progress.filter(|progress| progress.total_bytes > 0) {
+            let total = progress.total_bytes;
+            let done = total.saturating_sub(progress.remaining_bytes);
+            let percent = done.saturating_mul(100) / total;
+            text = format!("{percent} %, {} of {} MiB", mib(done), mib(total));
+        } else if text == "copy" {
+            text.clone_from(&current.status);
+        }
+    } else if let Some(progress) = progress {
         text = format!(
             "{text}, {} of {} MiB left, round {}, {} MiB/s written",
             mib(progress.remaining_bytes),
@@ -293,6 +303,24 @@ mod tests {
         let text =
             failure_text("VM web deleted", &v1::Operation { kind, status, ..Default::default() });
         assert!(text.contains("retry") && !text.contains("abandon"), "{text}");
+    }
+
+    #[test]
+    fn backups_show_how_much_is_done() {
+        // The kind, the step, the total and the remaining MiB, and the text.
+        for (kind, step, total, remaining, expected) in [
+            ("backup", "copy", 400_u64, 300_u64, "25 %, 100 of 400 MiB"),
+            ("restore_backup", "prepare", 0, 0, "prepare"),
+            ("store_job", "copy", 0, 0, "running"),
+            ("migrate", "copy", 400, 300, "copy, 300 of 400 MiB left, round 0, 0 MiB/s written"),
+        ] {
+            let (total_bytes, remaining_bytes) = (total << 20, remaining << 20);
+            let progress =
+                Some(v1::CopyProgress { total_bytes, remaining_bytes, ..Default::default() });
+            let [kind, step, status] = [kind, step, "running"].map(str::to_owned);
+            let current = v1::Operation { kind, step, status, progress, ..Default::default() };
+            assert_eq!(progress_text(&current), expected);
+        }
     }
 
     #[test]

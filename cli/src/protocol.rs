@@ -8,11 +8,13 @@ use crate::{Exit, Session, call};
 
 /// The protocol that brought budgets, costs, expiry and the rules for places.
 pub(crate) const COSTS: u32 = domain::Feature::Costs.protocol();
+/// The protocol that brought backups of VMs, and keeps deleted VMs.
+pub(crate) const BACKUPS: u32 = domain::Feature::Backups.protocol();
 
 impl Session {
     /// Fails if the cluster's protocol is older than `since`. `option` names what needs it.
     pub(crate) async fn ensure_protocol(&self, option: &str, since: u32) -> Result<()> {
-        let request = v1::GetClusterRequest::default();
+        let request = v1::GetClusterRequest { freshness: self.freshness() };
         let cluster = call!(self, ClustersClient<_>, get_cluster, request).await?;
         Ok(check(option, since, cluster.protocol_version)?)
     }

@@ -29,6 +29,20 @@ impl Session {
         Ok(())
     }
 
+    /// Adds a field to the last result in structured formats.
+    pub(crate) fn add_to_result(&self, field: &str, value: impl Into<Value>) {
+        if let Some(Value::Object(result)) = self.results().last_mut() {
+            result.insert(field.to_owned(), value.into());
+        }
+    }
+
+    /// Prints an explanation on standard error, unless the format is meant for scripts.
+    pub(crate) fn hint(&self, text: &str) {
+        if self.output.is_table() {
+            eprintln!("{text}");
+        }
+    }
+
     /// Prints the collected results: always a list if the command accepts several objects, else one object.
     pub(crate) fn print_results(&self, takes_many: bool) -> Result<()> {
         let results = std::mem::take(&mut *self.results());

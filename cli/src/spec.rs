@@ -1,6 +1,7 @@
 //! A VM's spec from flags.
 
 pub(crate) mod place;
+pub(crate) mod restore;
 pub(crate) mod user_data;
 
 use std::collections::BTreeMap;

@@ -22,6 +22,14 @@ pub(crate) fn seconds(text: &str) -> Result<u32, String> {
     number.and_then(|number| number.checked_mul(unit_seconds)).ok_or_else(|| USAGE.to_owned())
 }
 
+/// Formats seconds in the largest unit of [`seconds`] that divides them, up to days.
+pub(crate) fn format_seconds(seconds: u32) -> String {
+    let units = [(86_400, 'd'), (3_600, 'h'), (60, 'm')];
+    let unit = units.into_iter().find(|(size, _)| seconds.is_multiple_of(*size));
+    let (size, letter) = unit.unwrap_or((1, 's'));
+    format!("{}{letter}", seconds / size)
+}
+
 const USAGE: &str = "use a time such as 90s, 6h or 7d";
 
 /// Parses the end of a VM: a duration from now, RFC 3339 or `none`. Returns RFC 3339, or an empty text for `none`.
@@ -87,6 +95,22 @@ fn since_at(text: &str, now: &ZonedDateTime) -> Result<Since, String> {
     })
 }
 
+/// Parses a time in the past as [`since`] does, but a day alone means its end.
+pub(crate) fn moment(text: &str) -> Result<Timestamp, String> {
+    moment_at(text.trim(), &ZonedDateTime::now())
+}
+
+fn moment_at(text: &str, now: &ZonedDateTime) -> Result<Timestamp, String> {
+    let is_day = text.parse::<Date>().is_ok_and(|day| day.to_string() == text);
+    let text = if is_day { format!("{text} 23:59:59") } else { text.to_owned() };
+    match since_at(&text, now) {
+        Ok(Since::Time(time)) => Ok(time),
+        Ok(Since::Revision(_)) | Err(_) => {
+            Err("use a time such as 3d, 2026-12-19 or \"2026-12-19 14:00\"".to_owned())
+        }
+    }
+}
+
 /// Formats an API timestamp in local time. Other text is returned unchanged.
 pub(crate) fn local(text: &str) -> String {
     let Ok(time) = text.parse::<Timestamp>() else { return text.to_owned() };
@@ -115,6 +139,28 @@ mod tests {
             check(wrong, None);
         }
         assert_eq!(since_at("281474976710700", &now), Ok(Since::Revision(281_474_976_710_700)));
+    }
+
+    #[test]
+    fn a_day_as_a_moment_is_its_end() {
+        let now: ZonedDateTime = "2026-12-20T12:00:00+02:00[+02:00]".parse().unwrap();
+        for (text, expected) in [
+            ("2026-12-19", Some("2026-12-19T21:59:59Z")),
+            ("2026-12-19 14:00", Some("2026-12-19T12:00:00Z")),
+            ("3d", Some("2026-12-17T10:00:00Z")),
+            ("20261219", None),
+            ("yesterday", None),
+        ] {
+            let found = moment_at(text, &now).ok().map(|time| time.to_string());
+            assert_eq!(found.as_deref(), expected, "{text:?}");
+        }
+    }
+
+    #[test]
+    fn durations_are_formatted_as_they_are_typed() {
+        for text in ["90s", "10m", "36h", "14d"] {
+            assert_eq!(format_seconds(seconds(text).unwrap()), text);
+        }
     }
 
     #[test]

@@ -144,6 +144,8 @@ pub enum Subject {
     Pool(PoolId),
     /// A project. Since protocol 6.
     Project(Name),
+    /// A backup store. Since protocol 6.
+    Store(Name),
 }
 
 impl Subject {
@@ -159,6 +161,7 @@ impl Subject {
             Subject::Provider(_) => "provider",
             Subject::Pool(_) => "pool",
             Subject::Project(_) => "project",
+            Subject::Store(_) => "store",
         }
     }
 }
@@ -177,7 +180,7 @@ impl RowId for Subject {
             Subject::Queue(class) => format!("{kind}/{}", class.as_str()),
             Subject::Provider(id) => format!("{kind}/{id}"),
             Subject::Pool(id) => format!("{kind}/{id}"),
-            Subject::Project(name) => format!("{kind}/{name}"),
+            Subject::Project(name) | Subject::Store(name) => format!("{kind}/{name}"),
         }
     }
 }

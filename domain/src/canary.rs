@@ -267,7 +267,7 @@ fn atomically(
 /// Deletes the canary's VM. Returns the canary to store: `after` if the deletion is accepted.
 fn delete_vm(draft: &mut Draft, before: &Canary, after: Canary, operation: OperationId) -> Canary {
     let Some(vm) = before.vm else { return after };
-    match atomically(draft, |draft| vm::delete(draft, vm, None, operation)) {
+    match atomically(draft, |draft| vm::delete(draft, vm, None, operation, true)) {
         Ok(()) => after,
         // The limit is temporary, so leave the canary unchanged and retry.
         Err(refused) if refused.reason.category() == Category::Exhausted => before.clone(),

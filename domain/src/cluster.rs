@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::protocol::{PROTOCOL_OLDEST, PROTOCOL_VERSION};
 use crate::{
-    Draft, Feature, Revision, alert, cost,
+    Draft, Feature, Revision, alert, backup, backup_store, cost,
     credential::Credential,
-    host,
+    deleted_vm, host,
     id::{ClusterId, CredentialId, Digest, NodeId, StoreId, TokenId},
     lock,
     name::Name,
@@ -179,9 +179,17 @@ impl ResourceCommand for ClusterCommand {
 /// Handles a tick. Each kind of expiry runs with all its effects before the next. Workers, alerts and pending events
 /// come last, so they see the result.
 pub(crate) fn tick(draft: &mut Draft) {
-    for expire in
-        [host::expire, host::finish_drains, operation::expire, lock::expire, snapshot::expire]
-    {
+    for expire in [
+        host::expire,
+        host::finish_drains,
+        operation::expire,
+        lock::expire,
+        snapshot::expire,
+        deleted_vm::expire,
+        deleted_vm::reclaim_space,
+        backup::check_tests,
+        backup_store::continue_deletions,
+    ] {
         expire(draft);
         reconcile(draft);
     }

@@ -47,6 +47,9 @@ pub struct Resealed {
     /// Client secrets of issuers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub issuers: BTreeMap<Name, Sealed>,
+    /// Passwords and credentials of backup stores. Since protocol 6.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub stores: BTreeMap<Name, Sealed>,
 }
 
 /// A command for the data key. Since protocol 5.
@@ -148,7 +151,7 @@ fn create(draft: &mut Draft, new: DataKey, resealed: Option<Resealed>) -> Result
     Ok(())
 }
 
-/// Names a provider or issuer whose current secret is not in `resealed`. Secrets sealed with a key older than `old`
+/// Names a provider, issuer or store whose current secret is not in `resealed`. Secrets sealed with a key older than `old`
 /// were abandoned earlier and are ignored.
 fn find_unresealed(state: &State, resealed: &Resealed, old: u32) -> Option<String> {
     let is_missed = |secret: &Sealed, is_resealed: bool, revision: Revision| {
@@ -163,7 +166,12 @@ fn find_unresealed(state: &State, resealed: &Resealed, old: u32) -> Option<Strin
         secret.is_some_and(|secret| is_missed(secret, is_resealed, row.revision))
     });
     let provider = provider.map(|row| format!("provider {}", row.name));
-    provider.or_else(|| issuer.map(|row| format!("issuer {}", row.name)))
+    let mut stores = state.backup_stores.values();
+    let store = stores
+        .find(|row| is_missed(&row.secret, resealed.stores.contains_key(&row.name), row.revision));
+    provider
+        .or_else(|| issuer.map(|row| format!("issuer {}", row.name)))
+        .or_else(|| store.map(|row| format!("store {}", row.name)))
 }
 
 /// Builds the error for a command that names the wrong key version.

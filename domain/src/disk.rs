@@ -6,6 +6,7 @@
 mod copies;
 mod desired;
 mod files;
+mod id;
 mod layer;
 mod placement;
 pub(crate) mod protocol5;
@@ -17,6 +18,7 @@ mod work;
 pub use copies::{Copies, DiskMove};
 pub use desired::{AttachedVolume, CloneSource, DesiredDisks, Rollback};
 pub use files::{CopyLocation, CopyReport, DiskFiles, DiskOwner, DiskPlace};
+pub use id::DiskId;
 pub use layer::Layer;
 pub use placement::{disk_refusal, pool_refusal};
 pub(crate) use placement::{migration_blocker, record_created, vm_placed};

@@ -85,8 +85,10 @@ pub struct Host {
     pub node: NodeId,
     /// The driver's kind, such as `libvirt` or `simulator`. For a zone, the provider's kind.
     pub driver: Name,
-    /// The capabilities that its driver lacks.
+    /// The capabilities that its driver lacks, apart from those that are opt-in. See [`Host::supports`].
     pub lacks: BTreeSet<Capability>,
+    /// The opt-in capabilities that its driver has.
+    pub opt_ins: BTreeSet<Capability>,
     /// Whether a node drives it.
     pub status: Status,
     /// The fencing token of its latest lease.

@@ -52,6 +52,8 @@ uuid_kinds! {
     VolumeKind = "volume" => VolumeId;
     /// A point-in-time state of a VM's disks.
     SnapshotKind = "snapshot" => SnapshotId;
+    /// A backup of a VM.
+    BackupKind = "backup" => BackupId;
     /// An account at a cloud.
     ProviderKind = "provider" => ProviderId;
     /// A client's idempotency key.

@@ -47,7 +47,7 @@ pub use command::InstanceCommand;
 pub use next_action::Action;
 pub(crate) use pair::{incoming_instance, retire, source_has_left};
 pub use placement::PlacementProposal;
-pub(crate) use placement::{adopt, allocate, placement_refusal, retry_failed};
+pub(crate) use placement::{adopt, allocate, create_admitted, placement_refusal, retry_failed};
 pub(crate) use removal::{RemovalProof, remove};
 pub(crate) use rented::{ensure_machine_exists, ensure_stoppable, next_rental};
 pub use report::{EndReason, Failure, Liveness, ObservedState, Report};

@@ -3,6 +3,7 @@
 
 mod alert_has_rule;
 mod capacity_kept;
+mod current_copy_kept;
 mod index_consistent;
 mod one_instance;
 mod operation_has_vm;
@@ -30,6 +31,7 @@ pub const ALL: &[(&str, Check)] = &[
     ("revision-bounded", revision_bounded::check),
     ("index-consistent", index_consistent::check),
     ("alert-has-rule", alert_has_rule::check),
+    ("current-copy-kept", current_copy_kept::check),
 ];
 
 /// Checks all invariants. Takes time in proportion to the size of the state.

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use smol_str::SmolStr;
 
 use crate::{
-    Feature,
+    Feature, limit,
     name::{Name, checked_text},
+    rejected::Violation,
 };
 
 /// Labels: keys and their values.
@@ -55,6 +56,17 @@ impl From<Name> for LabelKey {
     fn from(name: Name) -> LabelKey {
         LabelKey(SmolStr::new(name.as_str()))
     }
+}
+
+/// Returns the problems of a set of labels in `field`: too many, or values that are too long.
+pub(crate) fn violations(field: &str, labels: &Labels) -> Vec<Violation> {
+    let most = limit::LABEL_VALUE_BYTES_MAX;
+    let too_long = labels.iter().filter(|(_, value)| value.len() > most).map(|(label, value)| {
+        let message = format!("has {} bytes; at most {most} are allowed", value.len());
+        Violation::new(format!("{field}.{label}"), message)
+    });
+    let too_many = Violation::check_range(field, labels.len(), 0..=limit::LABELS_MAX);
+    too_many.into_iter().chain(too_long).collect()
 }
 
 /// Whether `labels` has each of `wanted`, with the same value.

@@ -41,6 +41,13 @@ pub mod snapshot;
 pub mod vm;
 pub mod volume;
 
+// These resources keep copies of disks, and bring them back.
+pub mod backup;
+pub mod backup_policy;
+pub mod backup_store;
+pub mod deleted_vm;
+pub mod restore;
+
 // These resources say what VMs cost, and where they may run.
 pub mod cost;
 pub mod location;

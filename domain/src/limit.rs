@@ -39,6 +39,14 @@ pub const LOCK_WAIT_MS_MAX: u64 = 86_400_000;
 pub const LOCK_OWNER_BYTES_MAX: usize = 255;
 /// Most VMs in a cluster.
 pub const VMS_MAX: usize = 200_000;
+/// How long a deleted VM can be undeleted, milliseconds.
+pub const DELETED_VM_RETENTION_MS: u64 = 86_400_000;
+/// Deleted VMs in a cluster, beyond which the disks of further ones are removed at once.
+pub const DELETED_VMS_MAX: usize = 10_000;
+/// Deleted VMs of one project, beyond which its oldest is purged.
+pub const DELETED_VMS_PER_PROJECT_MAX: usize = 1_000;
+/// Free space of a host or pool below which its deleted VMs are purged, percent.
+pub const DELETED_VMS_FREE_PERCENT_MIN: u64 = 10;
 /// Most volumes in a cluster.
 pub const VOLUMES_MAX: usize = 200_000;
 /// Volumes that one host copies to other pools at a time.
@@ -53,6 +61,34 @@ pub const SNAPSHOTS_PER_VM_MAX: usize = 30;
 pub const REPLACED_DISKS_RETENTION_MS: u64 = 86_400_000;
 /// Delay before retrying the deletion of a snapshot whose VM was busy, milliseconds.
 pub const SNAPSHOT_RETRY_MS: u64 = 60_000;
+/// Snapshots of one VM that policies and backups may use. The rest of [`SNAPSHOTS_PER_VM_MAX`] is left for users.
+pub const AUTOMATIC_SNAPSHOTS_MAX: usize = 20;
+/// Snapshots that a policy may keep of one VM. Its newest one and two for backups come on top for a while.
+pub const SCHEDULED_SNAPSHOTS_MAX: usize = AUTOMATIC_SNAPSHOTS_MAX - 3;
+/// Most backup stores.
+pub const BACKUP_STORES_MAX: usize = 16;
+/// Most backup policies.
+pub const BACKUP_POLICIES_MAX: usize = 100;
+/// Most backups in a cluster.
+pub const BACKUPS_MAX: usize = 200_000;
+/// Backups that a policy may keep of one VM.
+pub const BACKUPS_KEPT_MAX: usize = 1_000;
+/// Backups of one VM that no policy made.
+pub const MANUAL_BACKUPS_PER_VM_MAX: usize = 100;
+/// Shortest interval of a backup policy, seconds.
+pub const BACKUP_INTERVAL_S_MIN: u32 = 60;
+/// Longest interval of a backup policy, seconds.
+pub const BACKUP_INTERVAL_S_MAX: u32 = 366 * 86_400;
+/// Backups that one host uploads at a time.
+pub const UPLOADS_PER_HOST_MAX: usize = 2;
+/// Backups that one host restores at a time.
+pub const RESTORES_PER_HOST_MAX: usize = 2;
+/// Most unfinished restores in a cluster.
+pub const RESTORES_MAX: usize = 1_000;
+/// Boot tests that run at a time in a cluster.
+pub const BOOT_TESTS_MAX: usize = 4;
+/// Longest time that a guest can be given to respond in a boot test, seconds.
+pub const BOOT_TEST_S_MAX: u32 = 3_600;
 /// Most hosts in a cluster.
 pub const HOSTS_MAX: usize = 10_000;
 /// Most images in a cluster.

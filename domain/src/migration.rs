@@ -21,7 +21,9 @@ pub(crate) use rollback::{
 
 use self::rollback::start_rollback;
 use crate::{
-    Draft,
+    Draft, deleted_vm,
+    disk::DiskPlace,
+    host::Capability,
     id::{HostId, VmId},
     instance::{EndReason, Instance, Liveness, Phase, Role, incoming_instance},
     limit,
@@ -30,6 +32,7 @@ use crate::{
     },
     setting::Key,
     vm::{self, Desired, Vm},
+    volume,
 };
 
 /// The message for a migration that is cancelled because the VM's state has changed since the request.
@@ -40,14 +43,20 @@ pub(crate) fn prepare(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some((operation, migration)) = state.migration_of(id) else { return };
     let Some(vm) = state.vms.get(&id) else { return };
+    let Some((source, target)) = state.instance_of(id).zip(state.secondary_of(id)) else { return };
+    let disk_mib = state.migration_capacity(source).disk_mib;
+    let volumes_mib = disk_mib - source.allocated.disk_mib;
+    let (source, target) = (source.host, target.host);
     let next = Operation {
         status: Status::Running,
         message: String::new(),
         migration: Some(Box::new(Migration { step: Step::Prepare, ..migration.clone() })),
-        deadline_ms: deadline_ms(draft, vm, &migration.options),
+        deadline_ms: deadline_ms(draft, vm, volumes_mib, &migration.options),
         ..Operation::clone(operation)
     };
     draft.put(next.at_step(StepName::Prepare, draft.wall_ms()));
+    volume::reserve_target(draft, id, source, target);
+    deleted_vm::make_room(draft, DiskPlace::Host(target), disk_mib);
 }
 
 /// Records why a queued migration has no target.
@@ -144,7 +153,7 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
         }
         Step::Validate => {}
         // The helper guest that carried a stopped VM's disks has yet to be killed.
-        Step::Retire if active.phase == Phase::Arrived => {}
+        Step::Retire if active.phase == Phase::Arrived || awaits_changes(draft, &vm, &active) => {}
         Step::Retire => {
             if let Some(message) = final_message(draft, secondary.as_deref(), &operation.message) {
                 match home.filter(|home| *home != active.host) {
@@ -154,6 +163,14 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
             }
         }
     }
+}
+
+/// Whether the target has yet to take over the layers that came with the guest. Until then the VM cannot migrate again.
+fn awaits_changes(draft: &Draft, vm: &Vm, active: &Instance) -> bool {
+    let host = draft.state().hosts.get(&active.host);
+    active.changes < vm.changes
+        && active.failure.is_none()
+        && host.is_some_and(|host| host.is_reachable() && host.supports(Capability::MigrateLayers))
 }
 
 /// Returns the operation's final message, or `None` while the other instance still has to be removed. An instance on a
@@ -223,6 +240,7 @@ fn switch(draft: &mut Draft, source: &Instance, target: &Instance) {
         reboots: source.reboots,
         ..Instance::clone(target)
     });
+    volume::switch(draft, source.vm, source.host);
     if let Some((operation, migration)) = draft.state().migration_of(source.vm) {
         let is_back = migration.back_to == Some(target.host);
         let (before, deadline_ms) = (migration.home, operation.deadline_ms);
@@ -277,10 +295,10 @@ fn update_migration(draft: &mut Draft, vm: VmId, change: impl FnOnce(&mut Migrat
 }
 
 /// The deadline of a migration that begins now: lease time (the cluster's clock), milliseconds.
-fn deadline_ms(draft: &Draft, vm: &Vm, options: &MigrationOptions) -> u64 {
+fn deadline_ms(draft: &Draft, vm: &Vm, volumes_mib: u64, options: &MigrationOptions) -> u64 {
     let state = draft.state();
     let allocated = vm.required_capacity();
-    let gib = (allocated.memory_mib + allocated.disk_mib).div_ceil(1_024);
+    let gib = (allocated.memory_mib + allocated.disk_mib + volumes_mib).div_ceil(1_024);
     let per_gib_ms = options.deadline_ms_per_gib;
     let per_gib_ms = per_gib_ms.unwrap_or_else(|| state.setting(Key::MigrationDeadlineMsPerGib));
     let min_ms = options.deadline_ms.unwrap_or_else(|| state.setting(Key::MigrationDeadlineMs));

@@ -3,8 +3,6 @@
 //! Only the most specific matching policy applies; policies are not merged. The one with the most labels wins, then one
 //! with a project, then the first by name. If none matches, the defaults apply.
 
-use std::cmp::Reverse;
-
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -83,13 +81,8 @@ impl Resource for MigrationPolicy {
 }
 
 impl MigrationPolicy {
-    fn applies_to(&self, vm: &Vm) -> bool {
-        Selector { project: self.project.as_ref(), labels: &self.labels }.selects(vm)
-    }
-
-    /// The matching policy with the highest rank applies.
-    fn rank(&self) -> (usize, bool, Reverse<&Name>) {
-        (self.labels.len(), self.project.is_some(), Reverse(&self.name))
+    fn selector(&self) -> Selector<'_> {
+        Selector { project: self.project.as_ref(), labels: &self.labels }
     }
 }
 
@@ -97,8 +90,9 @@ impl State {
     /// Returns the policy that applies to the VM's migrations, if any.
     #[must_use]
     pub fn migration_policy_of(&self, vm: &Vm) -> Option<&MigrationPolicy> {
-        let matching = self.migration_policies.values().filter(|policy| policy.applies_to(vm));
-        matching.map(|policy| &**policy).max_by_key(|policy| policy.rank())
+        let matching =
+            self.migration_policies.values().filter(|policy| policy.selector().selects(vm));
+        matching.map(|policy| &**policy).max_by_key(|policy| policy.selector().rank(&policy.name))
     }
 }
 
@@ -177,13 +171,6 @@ fn check(
             within(field, value, bounds.min, bounds.max);
         }
     }
-    within("policy.labels", labels.len() as u64, 0, limit::LABELS_MAX as u64);
-    for (label, value) in labels {
-        let (field, most) = (format!("policy.labels.{label}"), limit::LABEL_VALUE_BYTES_MAX);
-        if value.len() > most {
-            let message = format!("has {} bytes; at most {most} are allowed", value.len());
-            violations.push(Violation::new(&field, message));
-        }
-    }
+    violations.extend(label::violations("policy.labels", labels));
     Rejected::check_violations(violations)
 }

@@ -39,6 +39,15 @@ impl Name {
         }
     }
 
+    /// Returns `wanted`, or else the first of `wanted-2`, `wanted-3` and so on that is not taken. Shortens it to fit.
+    pub(crate) fn unused(wanted: &str, is_taken: impl Fn(&Name) -> bool) -> Name {
+        let stem = crate::limit::truncate_to(wanted, 56);
+        let numbered = (2..1_000_000).map(|number| format!("{stem}-{number}"));
+        let all = [crate::limit::truncate_to(wanted, 63)].into_iter().chain(numbered);
+        let mut names = all.map_while(|text| Name::new(&text).ok());
+        names.find(|name| !is_taken(name)).unwrap_or_else(Name::first)
+    }
+
     /// The project every cluster has from its first entry.
     #[must_use]
     pub fn default_project() -> Name {

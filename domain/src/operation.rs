@@ -15,6 +15,7 @@
 mod class;
 mod command;
 mod decide;
+mod job;
 mod kind;
 mod lifecycle;
 mod migration;
@@ -24,10 +25,12 @@ mod probe;
 mod queue;
 mod step;
 mod stuck;
+mod subject;
 mod volume;
 
 pub use class::Class;
 pub use command::OperationCommand;
+pub(crate) use job::{extend_deadline, job_done, job_failed, job_progress, open_job};
 pub use kind::{Kind, KindDefinition};
 pub(crate) use lifecycle::{
     end, expire, guest_ended, reconcile, record_failure, record_notification, release_subject,
@@ -45,6 +48,7 @@ pub(crate) use probe::{host_removed, reachability_changed};
 pub use queue::ScaledWorkers;
 pub(crate) use queue::{Queue, assign_workers, scale_down, update_readiness};
 pub use step::StepName;
+pub use subject::Subject;
 pub(crate) use volume::{copy_progress, open_vm_disk_move, open_volume_move};
 
 use std::sync::Arc;
@@ -53,7 +57,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
-    id::{HostId, OperationId, VmId, VolumeId},
+    id::{HostId, OperationId, VmId},
     name::Name,
     principal::Principal,
     project,
@@ -185,64 +189,11 @@ pub struct Operation {
     /// Set only for migrations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub migration: Option<Box<Migration>>,
-    /// The progress of a disk move.
+    /// The progress of a disk move, a backup, a restore or a store's job.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub progress: Option<Progress>,
     /// The entry that changed it last.
     pub revision: Revision,
-}
-
-/// The object of an operation. It includes the name, since the operation may outlive the object.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Subject {
-    /// A VM.
-    Vm {
-        /// The VM's id.
-        id: VmId,
-        /// The VM's project.
-        project: Name,
-        /// The VM's name, unique in the project.
-        name: Name,
-    },
-    /// A host.
-    Host {
-        /// The host's id.
-        id: HostId,
-        /// The host's name.
-        name: Name,
-    },
-    /// The hosts of the cluster.
-    Cluster,
-    /// Alerts.
-    Alerts {
-        /// The number of alerts.
-        count: u32,
-    },
-    /// Several VMs, of one project or of any.
-    Vms {
-        /// The VMs' project. `None`: any project.
-        project: Option<Name>,
-    },
-    /// A volume.
-    Volume {
-        /// The volume's id.
-        id: VolumeId,
-        /// The volume's project.
-        project: Name,
-        /// The volume's name, unique in the project.
-        name: Name,
-    },
-}
-
-impl Subject {
-    fn project(&self) -> Option<&Name> {
-        match self {
-            Subject::Vm { project, .. } | Subject::Volume { project, .. } => Some(project),
-            Subject::Vms { project } => project.as_ref(),
-            Subject::Host { .. } | Subject::Cluster | Subject::Alerts { .. } => None,
-        }
-    }
 }
 
 impl Resource for Operation {
@@ -258,7 +209,9 @@ impl Resource for Operation {
         match &self.subject {
             Subject::Vm { name, .. }
             | Subject::Host { name, .. }
-            | Subject::Volume { name, .. } => name.as_str(),
+            | Subject::Volume { name, .. }
+            | Subject::Backup { name, .. }
+            | Subject::Store { name } => name.as_str(),
             Subject::Cluster | Subject::Alerts { .. } | Subject::Vms { .. } => "",
         }
     }
@@ -309,6 +262,8 @@ impl Operation {
             | Subject::Cluster
             | Subject::Alerts { .. }
             | Subject::Volume { .. }
+            | Subject::Backup { .. }
+            | Subject::Store { .. }
             | Subject::Vms { .. } => None,
         }
     }
@@ -322,6 +277,8 @@ impl Operation {
             | Subject::Cluster
             | Subject::Alerts { .. }
             | Subject::Volume { .. }
+            | Subject::Backup { .. }
+            | Subject::Store { .. }
             | Subject::Vms { .. } => None,
         }
     }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
     State,
-    disk::OwnsDisks,
+    disk::{DiskPlace, OwnsDisks},
     host::FileSystemUsage,
     id::{HostId, PoolId},
     name::Name,
@@ -126,9 +126,14 @@ impl State {
     /// How much more can be allocated in a pool, MiB; `None` until a host has reported its usage. The actual free space
     /// also limits this, since other programs may write there.
     fn available_in_pool(&self, id: PoolId, name: &Name) -> Option<u64> {
-        let usage = self.pool_usage(id)?;
-        let left = self.with_overcommit(usage.size_mib).saturating_sub(self.allocated_in(id, name));
-        Some(left.min(self.with_overcommit(usage.free_mib)))
+        let usage = self.usage_without_deleted_vms(DiskPlace::Pool(id), self.pool_usage(id)?);
+        Some(self.unallocated_in_pool(id, name)?.min(self.with_overcommit(usage.free_mib)))
+    }
+
+    /// The part of a pool's capacity that is not allocated, MiB; `None` until a host has reported its usage.
+    pub(crate) fn unallocated_in_pool(&self, id: PoolId, name: &Name) -> Option<u64> {
+        let size_mib = self.pool_usage(id)?.size_mib;
+        Some(self.with_overcommit(size_mib).saturating_sub(self.allocated_in(id, name)))
     }
 }
 

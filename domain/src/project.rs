@@ -9,7 +9,7 @@ mod usage;
 
 pub use command::ProjectCommand;
 pub use offers::Offers;
-pub(crate) use offers::{forget_provider, offers_for_caller};
+pub(crate) use offers::{forget_provider, is_project_scoped, offers_for_caller};
 pub use quota::Quota;
 pub(crate) use quota::{check_operation_quota, check_vm_quota, check_volume_quota};
 pub(crate) use share::check_row_limit;

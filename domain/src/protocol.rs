@@ -124,6 +124,8 @@ features! {
     6 => {
         /// A node that returns ends its absence with a new lease.
         AbsenceEnds,
+        /// VMs are backed up, deleted VMs are kept for a day, and snapshots and local volumes migrate.
+        Backups,
         /// Cancelling a creation is refused where deleting the VM would be.
         CheckedCancel,
         /// A provider that may still have machines is deleted only with `abandon`.

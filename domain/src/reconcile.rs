@@ -17,9 +17,9 @@ use std::collections::BTreeSet;
 pub(crate) use effect::Effect;
 
 use crate::{
-    Draft, Feature, cost, disk, host,
+    Draft, Feature, backup, cost, disk, host,
     id::{HostId, VmId},
-    operation, vm,
+    operation, restore, vm,
 };
 
 /// The key of something to evaluate again after a change. The lowest key runs first.
@@ -83,6 +83,12 @@ fn run_rechecks(draft: &mut Draft) {
 fn reconcile_vm(draft: &mut Draft, id: VmId) {
     let Some(vm) = draft.state().vms.get(&id) else { return };
     let (deleting, has_changes) = (vm.deleting, vm.has_disk_changes());
+    if vm.restore.is_some() {
+        restore::reconcile(draft, id);
+    }
+    if has_changes {
+        backup::reconcile(draft, id);
+    }
     if deleting {
         vm::continue_deletion(draft, id);
     }

@@ -128,6 +128,9 @@ reasons! {
     /// A VM has the volume, or it is being moved.
     /// Detach it first with `novacron vm detach`, or wait until it has moved.
     VolumeInUse = "VOLUME_IN_USE", Precondition;
+    /// The state of the backup or of its store does not allow this.
+    /// The message says what is in the way.
+    BackupState = "BACKUP_STATE", Precondition;
     /// The placement rules of VMs name the territory or location.
     /// Change their rules first, or delete these VMs.
     PlaceInUse = "PLACE_IN_USE", Precondition;

@@ -7,13 +7,15 @@ pub(crate) use facts::Facts;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Revision, State, alert, canary, cluster, cost, credential, data_key, host, image,
-    instance, issuer, location, lock, member, migration_policy,
+    Draft, Revision, State, alert, backup, backup_policy, backup_store, canary, cluster, cost,
+    credential, data_key, deleted_vm, host, image, instance, issuer, location, lock, member,
+    migration_policy,
     name::Name,
     node, operation,
     principal::Access,
     project, provider, region,
     rejected::Rejected,
+    restore,
     scope::CommandScope,
     session, setting, snapshot,
     table::{AnyRow, Resource, Row, Table},
@@ -178,6 +180,10 @@ resources! {
     power_prices: PowerPrice(cost::PowerPrice) = 27,
     territories: Territory(territory::Territory) = 28,
     locations: Location(location::Location) = 29,
+    backup_stores: BackupStore(backup_store::BackupStore) = 30,
+    backup_policies: BackupPolicy(backup_policy::BackupPolicy) = 31,
+    backups: Backup(backup::Backup) = 32,
+    deleted_vms: DeletedVm(deleted_vm::DeletedVm) = 33,
 }
 
 // `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.
@@ -210,6 +216,18 @@ commands! {
     Cost(cost::CostCommand) since 6 writes [cost::HostPrice, cost::PowerPrice, cost::Bill],
     Territory(territory::TerritoryCommand) since 6 writes [territory::Territory],
     Location(location::LocationCommand) since 6 writes [location::Location],
+    BackupStore(backup_store::StoreCommand) since 6 writes [backup_store::BackupStore],
+    BackupPolicy(backup_policy::BackupPolicyCommand) since 6 writes [backup_policy::BackupPolicy],
+    // A backup owns its snapshot.
+    Backup(backup::BackupCommand) since 6 writes [backup::Backup, snapshot::Snapshot],
+    // A restore has no rows of its own. It creates those that the backup describes, and each of them may be refused.
+    Restore(restore::RestoreCommand) since 6 writes [
+        vm::Vm, volume::Volume, image::Image, snapshot::Snapshot, backup::Backup
+    ],
+    // An undelete admits each row that the deleted VM has kept.
+    DeletedVm(deleted_vm::DeletedVmCommand) since 6 writes [
+        deleted_vm::DeletedVm, vm::Vm, volume::Volume, snapshot::Snapshot
+    ],
 }
 
 fn rows_of<'a, R>(state: &'a State) -> impl Iterator<Item = Change> + Send + 'a

@@ -3,12 +3,16 @@
 //! Taking a snapshot starts a new [`Layer`] and preserves the layers below it. A rollback starts another layer on top
 //! of the preserved ones. The data that it replaces is kept for a day as a separate snapshot.
 
+mod automatic;
 mod command;
 mod decide;
 mod volumes;
 
+pub use automatic::Purpose;
+pub(crate) use automatic::{dated_name, release_for_backups};
 pub use command::SnapshotCommand;
-pub(crate) use decide::{expire, remove, remove_all};
+pub use decide::ensure_can_take;
+pub(crate) use decide::{expire, put_for_next_change, remove, remove_all, take};
 pub use volumes::RollbackCoverage;
 
 use std::sync::Arc;
@@ -20,6 +24,7 @@ use crate::{
     disk::Layer,
     id::{VmId, VolumeId},
     name::Name,
+    reconcile::{Recheck, RecheckQueue},
     table::{Resource, shift},
     vm::VmSpec,
 };
@@ -48,6 +53,9 @@ pub struct Snapshot {
     /// Whether it may be taken only with frozen file systems.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub must_freeze: bool,
+    /// The reason for which the cluster took it. `None`: a user did. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub purpose: Option<Purpose>,
     /// The VM's spec at that time.
     pub spec: Arc<VmSpec>,
     /// The volumes that it covers besides the disks in `spec`. Their names are stored here, since a volume may be
@@ -86,6 +94,12 @@ impl Resource for Snapshot {
 
     fn count_in(state: &State, project: &Name) -> usize {
         usize::try_from(state.indexes.snapshot_counts.of(project)).unwrap_or(usize::MAX)
+    }
+
+    fn rechecks(_: Option<&Snapshot>, new: Option<&Snapshot>, queue: &mut RecheckQueue) {
+        // Its backup may have failed before it was taken.
+        let kept = new.filter(|row| row.taken && row.until_ms == 0 && row.backup().is_some());
+        queue.extend(kept.map(|row| Recheck::Vm(row.vm)));
     }
 
     fn reindex(state: &mut State, old: Option<&Snapshot>, new: Option<&Snapshot>) {

@@ -6,6 +6,7 @@ mod single_member;
 
 pub(crate) use record::is_zero;
 pub use record::{Loader, Meta, Record, RecordError, Records};
+pub(crate) use single_member::CHANGE_COUNT_GAP;
 pub use single_member::NewEpoch;
 
 use std::ops::{Deref, DerefMut};

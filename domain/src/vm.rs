@@ -37,10 +37,12 @@ pub use batch::BatchAction;
 pub(crate) use batch::run_batch;
 pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
-pub(crate) use decide::{create, ensure_idle, ensure_no_disk_move, ensure_no_rollback, find_vm};
-pub(crate) use deletion::{continue_deletion, delete};
+pub(crate) use decide::{
+    create, create_from, ensure_idle, ensure_no_disk_move, ensure_no_rollback, find_vm,
+};
+pub(crate) use deletion::{continue_deletion, delete, discard};
 pub use demand::{agreement_last_day, demand_refusal, vm_demand_refusal};
-pub(crate) use demand::{ensure_disks_allowed, ensure_not_demanded};
+pub(crate) use demand::{ensure_disks_allowed, ensure_not_demanded, store_refusal};
 pub use evacuate::ensure_migratable;
 pub(crate) use evacuate::{can_migrate, evacuate, migrate_home};
 pub(crate) use expiry::{expire, hold_expiries};
@@ -67,12 +69,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
+    deleted_vm::Retention,
     disk::{self, CloneSource, Copies, Rollback},
     host::Capacity,
     id::{HostId, ImageId, OperationId, PoolId, VmId},
     name::Name,
     project,
     reconcile::{Recheck, RecheckQueue},
+    restore::Restore,
     table::{Resource, replace_name, shift},
 };
 
@@ -140,6 +144,12 @@ pub struct Vm {
     pub reset: bool,
     /// Whether it is being deleted. Its phase then stays [`Phase::Deleting`].
     pub deleting: bool,
+    /// Set while it is being deleted, if it can be undeleted afterwards. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retention: Option<Retention>,
+    /// The host that retains its files, from an undelete until its instance is prepared. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undeleted_on: Option<HostId>,
     /// Restarts of a crashing guest.
     #[serde(default)]
     pub restarts: Restarts,
@@ -163,7 +173,8 @@ pub struct Vm {
     /// The pool that holds its disks, from its first placement until they are removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<PoolId>,
-    /// Whether its disks were created in that pool. From then on hosts must find them there, and never recreate them.
+    /// Whether its disks were created in that pool, or it was undeleted. From then on hosts must find the disks, and never
+    /// recreate them.
     #[serde(rename = "disks_made", default, skip_serializing_if = "std::ops::Not::not")]
     pub disks_created: bool,
     /// The copies of its own disks, as opposed to its volumes.
@@ -182,6 +193,9 @@ pub struct Vm {
     /// The pending rollback of its disks to a snapshot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollback: Option<Rollback>,
+    /// The restore that writes its disks, or gives it new ones. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore: Option<Box<Restore>>,
     /// The snapshot of another VM from which it was cloned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<CloneSource>,
@@ -191,6 +205,9 @@ pub struct Vm {
     /// Whether its disks came with a guest that was adopted, and not from its image.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
+    /// Whether it was created from a backup. Since protocol 6.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub restored: bool,
     /// Whether the end in its spec is from before a recovery or restore. Such an end does not delete it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub expiry_on_hold: bool,
@@ -204,10 +221,10 @@ pub struct Vm {
 }
 
 impl Vm {
-    /// Whether it was adopted itself, as opposed to cloned from an adopted VM.
+    /// Whether it was adopted itself, as opposed to cloned or restored from an adopted VM.
     #[must_use]
     pub const fn is_adopted_original(&self) -> bool {
-        self.adopted && self.origin.is_none()
+        self.adopted && self.origin.is_none() && !self.restored
     }
 
     /// Whether its disks may differ from what its image and spec describe.
@@ -282,6 +299,8 @@ impl Resource for Vm {
         let clones =
             |vm: &Vm| vm.origin.filter(|_| !vm.cloned).map(|origin| (origin.vm, origin.to, vm.id));
         shift(&mut state.indexes.pending_clones, old.and_then(clones), new.and_then(clones));
+        let restoring = |vm: &Vm| vm.restore.as_ref().map(|_| vm.id);
+        shift(&mut state.indexes.restoring_vms, old.and_then(restoring), new.and_then(restoring));
         let deleting_in_pool = |vm: &Vm| (vm.deleting && vm.pool.is_some()).then_some(vm.id);
         shift(
             &mut state.indexes.deleting_in_pools,

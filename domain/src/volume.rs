@@ -12,10 +12,14 @@
 mod command;
 mod decide;
 mod deletion;
+mod migration;
 mod relocate;
 
 pub use command::VolumeCommand;
-pub(crate) use deletion::{continue_deletion, forget_project, vm_deleted};
+pub(crate) use decide::{create, placed_for, pool_problem};
+pub(crate) use deletion::{continue_deletion, forget_project, mark_deleting, vm_deleted};
+pub use migration::SecondCopy;
+pub(crate) use migration::{follow_vm, instance_removed, keep_old_copies, reserve_target, switch};
 
 use std::sync::Arc;
 
@@ -46,6 +50,17 @@ pub struct Attachment {
     pub detach_change: Option<u32>,
 }
 
+impl Attachment {
+    /// The value of `change` while a restore fills the volume. The guest does not have it yet.
+    pub(crate) const AFTER_RESTORE: u32 = u32::MAX;
+
+    /// Whether the volume is attached only once a restore has filled it.
+    #[must_use]
+    pub const fn awaits_restore(self) -> bool {
+        self.change == Attachment::AFTER_RESTORE
+    }
+}
+
 /// A volume.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -67,6 +82,9 @@ pub struct Volume {
     /// The copies of its files.
     #[serde(default, skip_serializing_if = "Copies::is_default")]
     pub copies: Copies,
+    /// Its copy on the other host of a migration. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub second_copy: Option<SecondCopy>,
     /// Whether its files were created. From then on hosts must find them, and never recreate them.
     #[serde(rename = "made", default, skip_serializing_if = "std::ops::Not::not")]
     pub created: bool,
@@ -76,6 +94,9 @@ pub struct Volume {
     /// Whether it is deleted with the VM that has it.
     #[serde(rename = "goes_with_vm", default, skip_serializing_if = "std::ops::Not::not")]
     pub delete_with_vm: bool,
+    /// Whether guests can only read it: it holds a disk of a backup. Since protocol 6.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub read_only: bool,
     /// Whether it is being deleted: a host must still remove its files.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deleting: bool,
@@ -158,6 +179,12 @@ impl Resource for Volume {
             .indexes
             .allocated_by_host
             .shift(old.and_then(Volume::host_allocation), new.and_then(Volume::host_allocation));
+        let second = |row: &Volume| row.second_copy.map(|second| (second.vm, row.id));
+        shift(&mut state.indexes.second_copies, old.and_then(second), new.and_then(second));
+        state.indexes.allocated_by_host.shift(
+            old.and_then(Volume::second_allocation),
+            new.and_then(Volume::second_allocation),
+        );
         project::volume_changed(state, old, new);
     }
 }

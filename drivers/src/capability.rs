@@ -61,6 +61,17 @@ pub trait Reconfigure: Send + Sync {
     ) -> Result<Option<Progress>, DriverError>;
 }
 
+/// Keeps the disks of deleted VMs.
+#[async_trait]
+pub trait Undelete: Send + Sync {
+    /// Like [`Driver::release`](crate::Driver::release), but keeps the VM's own disks with their snapshots, and the
+    /// state of its firmware. They are not orphaned disks.
+    ///
+    /// A later [`Driver::prepare`](crate::Driver::prepare) of the VM uses them again. [`Reconfigure::remove_volume`]
+    /// removes a kept copy of the VM's own disks on the host, and all else that was kept once no copy is left there.
+    async fn release_retaining(&self, vm: VmId, fence: Fence) -> Result<(), DriverError>;
+}
+
 /// The largest screenshot, bytes.
 pub const SCREENSHOT_BYTES_MAX: usize = 32 << 20;
 

@@ -1,5 +1,6 @@
 //! The conformance suite that every driver must pass. A driver's test implements [`Fixture`] and calls [`run`].
 
+mod backup;
 mod disks;
 mod migration;
 mod minimal;
@@ -54,7 +55,7 @@ pub struct Failure {
 /// # Errors
 /// The first case that fails.
 pub async fn run(fixture: &dyn Fixture) -> Result<(), Failure> {
-    let cases: [(&'static str, CaseFuture<'_>); 11] = [
+    let cases: [(&'static str, CaseFuture<'_>); 14] = [
         ("the full lifecycle", Box::pin(lifecycle(fixture))),
         ("every call may be repeated", Box::pin(calls_are_idempotent(fixture))),
         ("a lower fence is refused", Box::pin(stale_fence_is_refused(fixture))),
@@ -69,6 +70,12 @@ pub async fn run(fixture: &dyn Fixture) -> Result<(), Failure> {
             Box::pin(storage::missing_disks_are_not_recreated(fixture)),
         ),
         ("disks change while the guest runs", Box::pin(disks::disks_change_live(fixture))),
+        ("the files of a snapshot are named", Box::pin(backup::snapshots_are_readable(fixture))),
+        (
+            "a restore writes only unused disks",
+            Box::pin(backup::unused_disks_are_writable(fixture)),
+        ),
+        ("a deleted VM comes back", Box::pin(backup::retained_vm_comes_back(fixture))),
     ];
     for (case, outcome) in cases {
         outcome.await.map_err(|problem| Failure { case, problem })?;

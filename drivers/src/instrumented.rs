@@ -11,7 +11,7 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{CopyTask, DiskFiles},
+    disk::{CopyTask, DiskFiles, DiskId, Layer},
     host::{Capability, DiskUsage},
     id::{PoolId, VmId},
     instance::MigrationEndpoint,
@@ -23,9 +23,9 @@ use telemetry::trace::{self, Span};
 use tokio::sync::broadcast;
 
 use crate::{
-    Adoptable, Console, Driver, DriverError, ForeignVm, HostObservation, Inventory, LaunchSpec,
-    Market, Migration, Observation, Orphan, OutgoingMigration, Owner, Pause, Reconfigure,
-    ReleaseRequest, Screen, Usage, metrics,
+    Adoptable, Backup, Console, Driver, DriverError, ForeignVm, HostObservation, Inventory,
+    LaunchSpec, Market, Migration, Observation, Orphan, OutgoingMigration, Owner, Pause,
+    Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Undelete, Usage, metrics,
 };
 
 /// Wraps a driver to count, time and trace its calls, without changing their behaviour.
@@ -221,6 +221,14 @@ impl Driver for InstrumentedDriver {
         self.driver.screen().map(|_| self as &dyn Screen)
     }
 
+    fn backup(&self) -> Result<&dyn Backup, DriverError> {
+        self.driver.backup().map(|_| self as &dyn Backup)
+    }
+
+    fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
+        self.driver.undelete().map(|_| self as &dyn Undelete)
+    }
+
     fn market(&self) -> Option<&dyn Market> {
         self.driver.market()
     }
@@ -277,6 +285,10 @@ impl Screen for InstrumentedDriver {
 
 #[async_trait]
 impl Migration for InstrumentedDriver {
+    fn sends_layers(&self) -> bool {
+        self.driver.migration().is_ok_and(Migration::sends_layers)
+    }
+
     async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
         self.traced_call("receive", self.driver.migration()?.receive(launch)).await
     }
@@ -295,5 +307,34 @@ impl Migration for InstrumentedDriver {
 
     async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
         self.call("answers", self.driver.migration()?.ping_agent(vm)).await
+    }
+}
+
+#[async_trait]
+impl Backup for InstrumentedDriver {
+    async fn snapshot_files(
+        &self,
+        launch: &LaunchSpec,
+        snapshot: Layer,
+        since: Option<Layer>,
+    ) -> Result<SnapshotFiles, DriverError> {
+        let call = self.driver.backup()?.snapshot_files(launch, snapshot, since);
+        self.traced_call("snapshot_files", call).await
+    }
+
+    async fn restore_files(
+        &self,
+        launch: &LaunchSpec,
+        disks: &[DiskId],
+    ) -> Result<RestoreFiles, DriverError> {
+        self.traced_call("restore_files", self.driver.backup()?.restore_files(launch, disks)).await
+    }
+}
+
+#[async_trait]
+impl Undelete for InstrumentedDriver {
+    async fn release_retaining(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
+        let call = self.driver.undelete()?.release_retaining(vm, fence);
+        self.traced_call("release_retaining", call).await
     }
 }

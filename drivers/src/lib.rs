@@ -7,6 +7,7 @@
 //! The *guard* is a separate process that kills the host's guests when the host's lease expires.
 
 mod adoption;
+mod backup;
 mod capability;
 mod error;
 mod guard;
@@ -23,9 +24,10 @@ pub mod protocol;
 pub mod simulator;
 
 pub use adoption::{ADOPTED_IMAGE, Adoptable};
+pub use backup::{Backup, RestoreFiles, SnapshotFile, SnapshotFiles};
 pub use capability::{
     Console, ExpectedMachine, Market, Pause, PriceReading, Reconfigure, SCREENSHOT_BYTES_MAX,
-    Screen,
+    Screen, Undelete,
 };
 pub use error::{DriverError, ErrorKind};
 pub use guard::{Guard, GuardProcess};
@@ -184,6 +186,16 @@ pub trait Driver: Send + Sync + 'static {
         Err(unsupported(Capability::Screen))
     }
 
+    /// Returns the interface for backups and restores, or an error if the driver lacks it.
+    fn backup(&self) -> Result<&dyn Backup, DriverError> {
+        Err(unsupported(Capability::Backup))
+    }
+
+    /// Returns the interface for keeping deleted VMs, or an error if the driver lacks it.
+    fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
+        Err(unsupported(Capability::Undelete))
+    }
+
     /// Gives access to offers and prices, if the host is a provider's zone.
     fn market(&self) -> Option<&dyn Market> {
         None
@@ -197,6 +209,9 @@ pub trait Driver: Send + Sync + 'static {
             Capability::Console => self.console().is_err(),
             Capability::Disks => self.reconfiguring().is_err(),
             Capability::Screen => self.screen().is_err(),
+            Capability::Backup => self.backup().is_err(),
+            Capability::Undelete => self.undelete().is_err(),
+            Capability::MigrateLayers => !self.migration().is_ok_and(Migration::sends_layers),
             // These depend on the host's software, not on the driver.
             Capability::Uefi | Capability::Tpm => false,
             // A driver that cannot adopt refuses in `adoptable`.

@@ -16,6 +16,12 @@ use crate::{DriverError, LaunchSpec};
 /// [`crate::Driver::resume`] is called. Neither host runs it on its own initiative, whichever response is lost.
 #[async_trait]
 pub trait Migration: Send + Sync {
+    /// Whether a migration also carries the VM's snapshots, and its volumes that are on the host. The source keeps its
+    /// files of these volumes until [`crate::Reconfigure::remove_volume`] is called.
+    fn sends_layers(&self) -> bool {
+        false
+    }
+
     /// Prepares the target for an incoming guest: creates everything in `launch` except the guest.
     async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError>;
 

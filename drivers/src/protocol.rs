@@ -1,8 +1,10 @@
 //! The driver protocol: the `Driver` trait over a Unix socket. A driver that is heavy or may crash runs in its own
 //! process, so that it cannot take the node down.
 
+mod backup;
 mod client;
 mod foreign;
+mod host;
 mod machine;
 mod server;
 mod storage;
@@ -34,11 +36,13 @@ pub const PROTOCOL: u32 = 5;
 /// The gRPC metadata key that carries the `ErrorKind` of a failure.
 const ERROR_KIND_KEY: &str = "novacron-kind";
 
-fn status(error: &DriverError) -> Status {
-    let mut status = Status::unknown(error.message.clone());
-    let kind = tonic::metadata::MetadataValue::from_static(error.kind.as_str());
-    status.metadata_mut().insert(ERROR_KIND_KEY, kind);
-    status
+impl From<DriverError> for Status {
+    fn from(error: DriverError) -> Status {
+        let mut status = Status::unknown(error.message);
+        let kind = tonic::metadata::MetadataValue::from_static(error.kind.as_str());
+        status.metadata_mut().insert(ERROR_KIND_KEY, kind);
+        status
+    }
 }
 
 /// Converts a gRPC status. One without a kind is a transport error, so the call may have taken effect.

@@ -3,6 +3,7 @@
 //!
 //! Its state is in memory, or in files. With files, instances survive the process, as guests survive a driver.
 
+mod backup;
 mod driver;
 mod faults;
 mod foreign;
@@ -10,6 +11,7 @@ mod guard;
 mod link;
 mod migration;
 mod random;
+mod reconfigure;
 mod record;
 mod storage;
 mod world;
@@ -121,14 +123,21 @@ impl Simulator {
         boot: BootId,
         directories: StateDirectories,
     ) -> io::Result<Simulator> {
-        let LoadedState { records, domains, fences, guard_lease, orphans } =
+        let LoadedState { records, domains, retained, fences, guard_lease, orphans } =
             Records::open(directories)?;
         let records = Some(records);
         // An external guard admits no guest before it has received a lease.
         let guard_lease =
             guard_lease.or_else(|| options.guard_socket.as_ref().map(|_| GuardLease::default()));
-        let mut state =
-            HostState { domains, fences, guard_lease, orphans, records, ..HostState::default() };
+        let mut state = HostState {
+            domains,
+            retained,
+            fences,
+            guard_lease,
+            orphans,
+            records,
+            ..HostState::default()
+        };
         state.enforce_deadline();
         Ok(Simulator::from_state(options, boot, state))
     }

@@ -80,6 +80,8 @@ impl DriverHost {
             .arg(directory.join("d"))
             .args(["--virt-type", "qemu", "--uri", &hypervisor.uri()])
             .args(["--migration-uri", &hypervisor.migration_uri()])
+            .arg("--tpm-state")
+            .arg(files.join("lib/swtpm"))
             .arg("--pool")
             .arg(format!("{POOL}={}", shared.pool().display()))
             .stdin(Stdio::null())

@@ -133,10 +133,12 @@ impl Hypervisor {
         format!("qemu+unix:///system?socket={}", self.directory.join("run/libvirt-sock").display())
     }
 
-    /// Returns the URI at which the lab's other hypervisors reach it.
+    /// Returns the URI at which the lab's other hypervisors and their drivers reach it.
     #[must_use]
     pub fn migration_uri(&self) -> String {
-        format!("qemu+tls://{}/system?pkipath={PKI}", self.address)
+        // Drivers do not see a daemon's own `/etc/libvirt`, so all clients use this host's certificate.
+        let pki = self.directory.join("etc/pki");
+        format!("qemu+tls://{}/system?pkipath={}", self.address, pki.display())
     }
 
     fn await_ready(&mut self) -> Result<()> {

@@ -93,6 +93,8 @@ pub struct Api {
     pub(crate) watch_permits: Arc<PermitPool>,
     /// Limits concurrent backups.
     pub(crate) backup_permits: Arc<tokio::sync::Semaphore>,
+    /// Opens backup stores.
+    pub(crate) backup_program: Arc<actors::backup_program::BackupProgram>,
     /// Cache of converted events, shared by all watchers.
     pub(crate) event_cache: Arc<visible::EventCache>,
     /// Request rates by address and by project.

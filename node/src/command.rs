@@ -3,6 +3,7 @@
 mod dashboard;
 mod dev;
 mod diagnose;
+mod fetch_backup;
 mod membership;
 mod node;
 mod notify;
@@ -71,7 +72,7 @@ enum Command {
     Join(Join),
     /// Run this machine's node in the foreground.
     Run(ConfigFile),
-    /// Reset or recover this machine's node, and prepare its pools and hosts.
+    /// Reset or recover this machine's node, fetch a backup for it, and prepare its pools and hosts.
     #[command(subcommand)]
     Node(Node),
     /// Check the configuration file.

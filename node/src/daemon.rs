@@ -22,6 +22,7 @@ use tower::ServiceExt;
 
 use crate::{
     api::{self, Api, CallerStore, PermitPool},
+    backup_program,
     clouds::Clouds,
     config::ApiSection,
     files::{self, IdentityFiles},
@@ -115,6 +116,7 @@ impl Daemon {
         let (stop, stopped) = watch::channel(false);
         let limits = Limits { connections: options.api.connections, ..Limits::default() };
         let zones = Zones::default();
+        let backup_program = Arc::new(backup_program::open(&options.directory.join("jobs")));
         let api = Api {
             store: CallerStore::new(store.clone()),
             files: files.clone(),
@@ -133,6 +135,7 @@ impl Daemon {
             change_stream_permits: PermitPool::new("streams of changes", limit::CHANGE_STREAMS_MAX),
             watch_permits: PermitPool::new("watches", limit::WATCHES_MAX),
             backup_permits: Arc::new(Semaphore::new(1)),
+            backup_program: backup_program.clone(),
             monitor: monitor.clone(),
             directory: options.directory.clone(),
         };
@@ -147,6 +150,7 @@ impl Daemon {
             let clouds = Clouds::new(Sealer::new(&files.authority), files.node.cluster);
             Arc::new(clouds) as Arc<dyn actors::Clouds>
         });
+        let secrets = Arc::new(Sealer::new(&files.authority));
         let node_files = files.clone();
         let certificate_until_wall_ms = Arc::new(move || {
             let (_, expiry_s) = node_files.certificate_validity_s().unwrap_or_default();
@@ -164,6 +168,8 @@ impl Daemon {
             certificate_until_wall_ms,
             monitor: monitor.clone(),
             images,
+            backup_program,
+            secrets,
             directory: options.directory,
             peer_address: options.peer_address,
             api_address: options.api_address,

@@ -1,5 +1,6 @@
 //! Checks a machine, before and after it becomes a node, and names a remedy for each problem. It changes nothing.
 
+mod backups;
 mod cluster;
 mod disk;
 mod hosts;
@@ -17,6 +18,7 @@ pub(crate) use hosts::{LIBVIRT_SOCKETS, SYSTEM_LIBVIRT};
 pub use ports::running_version;
 
 use crate::{config::Config, files};
+use backups::Programs;
 
 /// Timeout for the checks of this machine's hypervisors and guards.
 const HOST_CHECK_TIMEOUT: Duration = Duration::from_secs(15);
@@ -40,6 +42,7 @@ pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Findi
     findings.extend(system_limits::check(&config));
     findings.extend(identity::check(&config));
     findings.extend(ports::check_ports(&config).await);
+    let programs = Programs::of(&config);
     // Blocks: it connects to the sockets of libvirt and the guards.
     let hosts = tokio::task::spawn_blocking(move || {
         let found = config.host.iter().flat_map(|host| hosts::check_host(&config, host));
@@ -49,14 +52,18 @@ pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Findi
         Ok(hosts) => findings.extend(hosts.unwrap_or_default()),
         Err(_) => findings.push(hosts_timed_out()),
     }
-    findings.extend(check_cluster(client).await);
+    findings.extend(check_cluster_from(client, programs).await);
     findings
 }
 
 /// Runs the checks of the cluster, which also work on a machine that is not a node.
 pub async fn check_cluster(client: Result<Client, String>) -> Vec<Finding> {
+    check_cluster_from(client, Programs::None).await
+}
+
+async fn check_cluster_from(client: Result<Client, String>, programs: Programs) -> Vec<Finding> {
     match client {
-        Ok(client) => cluster::check(&client).await,
+        Ok(client) => cluster::check(&client, programs).await,
         Err(reason) => {
             let remedy = "to check the cluster too, select it with --access FILE or a context";
             vec![Finding::skipped("cluster", reason, remedy)]

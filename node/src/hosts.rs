@@ -107,6 +107,7 @@ fn with_driver_process(
         guard,
         guard_socket,
         guard_deadline_ns: AtomicU64::new(0),
+        lease_deadline_ns: AtomicU64::new(0),
         drive_failure: Default::default(),
         former_guard,
     }))
@@ -259,6 +260,7 @@ pub fn simulated_host(
         guard,
         guard_socket: None,
         guard_deadline_ns,
+        lease_deadline_ns: AtomicU64::new(0),
         drive_failure: Default::default(),
         former_guard: None,
     })

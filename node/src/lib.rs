@@ -3,6 +3,7 @@
 
 pub mod adoption;
 pub mod api;
+pub mod backup_program;
 pub mod bundle;
 pub mod clock;
 mod clouds;

@@ -1,5 +1,6 @@
 //! The node's metrics, and the response to a scrape.
 
+mod backups;
 mod cost;
 mod rented;
 
@@ -218,12 +219,13 @@ static NODE_METRICS: &[MetricDesc] = &[
 /// Returns the metrics of all crates in a node.
 #[must_use]
 pub fn inventory() -> &'static [&'static [MetricDesc]] {
-    static ALL: std::sync::OnceLock<[&[MetricDesc]; 8]> = std::sync::OnceLock::new();
+    static ALL: std::sync::OnceLock<[&[MetricDesc]; 9]> = std::sync::OnceLock::new();
     ALL.get_or_init(|| {
         [
             NODE_METRICS,
             rented::INVENTORY,
             cost::INVENTORY,
+            backups::INVENTORY,
             raft_store::metrics::INVENTORY,
             actors::metrics::INVENTORY,
             drivers::metrics::INVENTORY,
@@ -256,6 +258,7 @@ impl ScrapeSources {
             sample_cluster(&view.state);
             rented::sample(&view.state);
             cost::sample(&view.state);
+            backups::sample(&view.state);
             for host in &self.hosts {
                 if let Some(remaining) = host.guard_time_left() {
                     GUARD_REMAINING.set([host.name.to_string()], remaining);

@@ -32,6 +32,11 @@ use crate::{
     files::{self, IdentityFiles, NodeFile},
 };
 
+/// The file with the cluster's state, in a store's backup and in the directory that it was fetched to.
+pub const FETCHED_STATE: &str = "cluster.backup";
+/// The directory beside [`FETCHED_STATE`] with the files of images, named by their SHA-256.
+pub const FETCHED_IMAGES: &str = "images";
+
 /// Lifetime of the join tokens that `init` prints.
 const TOKEN_TTL_MS: u64 = 60 * 60 * 1000;
 
@@ -76,6 +81,7 @@ pub async fn init(
 
 /// Restores a cluster from a backup into a fresh data directory, with this node alone, a new CA, and an additional
 /// admin credential. `epoch` must be higher than any that the cluster has had; the default is the backup's plus one.
+/// `backup` is a file, or a directory with [`FETCHED_STATE`] and [`FETCHED_IMAGES`].
 ///
 /// # Errors
 /// If the file is not a complete backup, if the epoch is too low, or as [`init`].
@@ -86,15 +92,41 @@ pub async fn restore(
     expected_nodes: &[Option<Name>],
 ) -> Result<InitResult> {
     let restore_source = (backup.to_owned(), epoch);
-    let saved = offline::read_backup(backup)?;
+    let file = if backup.is_dir() { backup.join(FETCHED_STATE) } else { backup.to_owned() };
+    let saved = offline::read_backup(&file)?;
     let cluster = saved.cluster.clone().context("the backup contains no cluster")?;
     let node = saved.index + 1;
     let epoch = epoch.unwrap_or(saved.epoch.saturating_add(1));
     if epoch <= saved.epoch {
         bail!("the backup is from epoch {}; give a later --epoch", saved.epoch);
     }
+    if backup.is_dir() && !files::is_set_up(setup.directory) {
+        copy_images(&saved, &backup.join(FETCHED_IMAGES), setup.directory)?;
+    }
     create_first_node(setup, cluster, node, expected_nodes, Some((saved, epoch, restore_source)))
         .await
+}
+
+/// Copies the files of the state's images that are in `source` to a data directory. The node reports them when it runs.
+fn copy_images(state: &State, source: &Path, data: &Path) -> Result<()> {
+    let target = files::images_directory(data);
+    files::make_directory(data)?;
+    std::fs::create_dir_all(&target)?;
+    for file in state.images.values().flat_map(|image| &image.files) {
+        let (from, to) =
+            (source.join(file.sha256.to_string()), target.join(file.sha256.to_string()));
+        if from.exists() && !to.exists() {
+            // The node removes files with this extension when it starts.
+            let partial = to.with_extension("tmp");
+            std::fs::copy(&from, &partial)
+                .and_then(|_| std::fs::File::open(&partial)?.sync_all())
+                .and_then(|()| std::fs::rename(&partial, &to))
+                .with_context(|| {
+                    format!("cannot copy {} to {}", from.display(), target.display())
+                })?;
+        }
+    }
+    Ok(std::fs::File::open(&target)?.sync_all()?)
 }
 
 /// Makes the first node of a cluster, new or from a backup.

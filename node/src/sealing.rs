@@ -95,6 +95,14 @@ impl Sealer {
         Ok(text)
     }
 
+    /// Checks that secrets can be sealed and opened.
+    ///
+    /// # Errors
+    /// If the cluster's data key is missing or locked.
+    pub fn ensure_ready(&self, state: &State) -> Result<(), Rejected> {
+        self.data_key(state).map(drop).map_err(locked_error)
+    }
+
     /// Returns an HMAC that replaces a secret in request digests. It reveals nothing without the authority's key.
     #[must_use]
     pub fn keyed_hash(&self, text: &[u8]) -> Vec<u8> {
@@ -123,6 +131,12 @@ impl Sealer {
             "secrets are locked, since the cluster was restored from a backup; run `novacron secret unlock` with the recovery key",
         )?;
         Ok((row, derive_aead_key(&bytes, SECRET_LABEL)))
+    }
+}
+
+impl actors::backup_program::Secrets for Sealer {
+    fn open(&self, state: &State, sealed: &Sealed, owner: &str) -> Result<Vec<u8>, String> {
+        Sealer::open(self, state, sealed, owner)
     }
 }
 

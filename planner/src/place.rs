@@ -117,7 +117,7 @@ impl<'a> PlacementRequest<'a> {
     fn for_migration(self, state: &'a State, instance: &'a Instance) -> PlacementRequest<'a> {
         let source_host = state.hosts.get(&instance.host).map(|host| &**host);
         PlacementRequest {
-            allocation: instance.allocated,
+            allocation: state.migration_capacity(instance),
             excluded_host: Some(instance.host),
             spec: &instance.spec,
             source_host,
@@ -140,6 +140,10 @@ impl<'a> PlacementRequest<'a> {
         let spec = &self.vm.spec;
         spec.placement.is_default()
             && spec.pool.is_none()
+            // Clones, restores and volumes need certain hosts.
+            && self.vm.origin.is_none()
+            && self.vm.restore.is_none()
+            && self.vm.changes == 0
             && spec.cpu.is_empty()
             && spec.rent.is_none()
             && self.affinity.is_empty()

@@ -719,6 +719,44 @@ fn host_that_misses_renewals_gets_no_vms() {
 }
 
 #[test]
+fn drain_plans_for_the_volumes_on_the_host() {
+    use domain::{host::Capability, volume::VolumeCommand};
+    let stays = |reason| DrainOutcome::Stays(format!("no host of 2 can run it: {reason}"));
+    // Whether host 2 can receive volumes, its free space, and the outcome for a VM with a volume of 200 MiB.
+    for (can_receive, free_mib, expected) in [
+        (true, 200, DrainOutcome::MigratesTo(id(2))),
+        (true, 199, stays("1 its current host, 1 without enough free disk space")),
+        (false, 200, stays("1 its current host, 1 unable to receive snapshots and volumes")),
+    ] {
+        let (mut state, node) =
+            (build_state(&["4/1000", "4/1000"], &["1/100"]), Principal::Node(1));
+        for host in [id(1), id(2)] {
+            let fence = state.hosts[&host].fence;
+            let has = (can_receive || host == id(1)).then_some(Capability::MigrateLayers);
+            let opt_ins = HostCommand::OptIns { host, fence, has: has.into_iter().collect() };
+            apply(&mut state, node.clone(), Command::Host(opt_ins));
+        }
+        let disk = Some(domain::host::FileSystemUsage { size_mib: 1 << 30, free_mib });
+        let (host, space) = (id(2), domain::host::DiskUsage { disk, ..Default::default() });
+        let space = HostCommand::Space { host, fence: state.hosts[&host].fence, space };
+        apply(&mut state, node.clone(), Command::Host(space));
+        place_and_start(&mut state, id(1), id(1));
+        let (volume, project, name) = (id(1), name("default"), name("data"));
+        let (size_mib, pool, delete_with_vm) = (200, None, false);
+        for command in [
+            VolumeCommand::Create { volume, project, name, size_mib, pool, delete_with_vm },
+            VolumeCommand::Attach { volume, vm: id(1), operation: id(9) },
+        ] {
+            apply(&mut state, Principal::Credential(id(1)), Command::Volume(command));
+        }
+        let row = state.instance_of(id(1)).unwrap();
+        let done = Report { changes: 1, ..Report::new(row.id, row.fence, ObservedState::Running) };
+        apply(&mut state, node, Command::Instance(InstanceCommand::Report(vec![done])));
+        assert_eq!(plan_drain(&state, id(1)), [(id(1), expected)]);
+    }
+}
+
+#[test]
 fn disks_must_fit_into_the_reported_free_space() {
     use domain::host::{DiskUsage, FileSystemUsage};
     // The host offers 2^30 MiB. Each case: file system size, free space, and whether a disk of 200 MiB fits. A host

@@ -2,9 +2,12 @@
 //! succeeds. Reading one may fail, and the error names the invalid fields.
 
 pub mod alert;
+pub mod backup;
+pub mod backup_policy;
 pub mod cost;
 pub mod credential;
 pub mod data_key;
+pub mod deleted_vm;
 pub mod event;
 pub mod host;
 pub mod image;
@@ -20,6 +23,7 @@ pub mod provider;
 pub mod session;
 pub mod setting;
 pub mod snapshot;
+pub mod store;
 pub mod token;
 pub mod vm;
 pub mod volume;
@@ -67,12 +71,20 @@ pub fn name(field: &str, text: &str) -> Result<Name, Rejected> {
     Name::new(text).map_err(|error| invalid(field, error))
 }
 
+/// Parses a name. An empty string gives `None`.
+///
+/// # Errors
+/// If it is invalid; reported for `field`.
+pub fn optional_name(field: &str, text: &str) -> Result<Option<Name>, Rejected> {
+    if text.is_empty() { Ok(None) } else { name(field, text).map(Some) }
+}
+
 /// Parses the name of a pool. An empty string gives `None`, which means the host's local storage.
 ///
 /// # Errors
 /// If it is invalid; reported for the field `pool`.
 pub fn pool(text: &str) -> Result<Option<Name>, Rejected> {
-    if text.is_empty() { Ok(None) } else { name("pool", text).map(Some) }
+    optional_name("pool", text)
 }
 
 /// Parses the key of a label.
@@ -141,6 +153,14 @@ pub fn read_time(field: &str, text: &str) -> Result<Option<u64>, Rejected> {
     let wall_ms = instant.and_then(|instant| u64::try_from(instant.as_millisecond()).ok());
     let refusal = || invalid(field, "is not a time; use the format 2026-12-19T14:00:00Z");
     wall_ms.map(Some).ok_or_else(refusal)
+}
+
+fn text_or_empty(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
+}
+
+fn label_map<M: FromIterator<(String, String)>>(labels: &Labels) -> M {
+    labels.iter().map(|(label, value)| (label.to_string(), value.clone())).collect()
 }
 
 /// Shortens a caller's input for an error message.

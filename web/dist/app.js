@@ -21,9 +21,15 @@ import {
   J,
   Labels,
   Meter,
+  OperationActions,
+  OperationLine,
+  OperationState,
+  Operations,
   Outdated,
+  Progress,
   State,
   StateIcon,
+  Subject,
   Table,
   Tabs,
   Time,
@@ -36,7 +42,6 @@ import {
   allProjects,
   appearance,
   asOf,
-  attach,
   bytes,
   change,
   clockTime,
@@ -45,8 +50,6 @@ import {
   codeRejected,
   count,
   decimal,
-  deleteSnapshot,
-  detach,
   errorMessage,
   followLinks,
   formatDuration,
@@ -73,6 +76,8 @@ import {
   novacron,
   now,
   openDialog,
+  operationName,
+  operationState,
   operations,
   parse,
   perHour,
@@ -83,7 +88,7 @@ import {
   problems,
   recheckSession,
   redirectToIssuer,
-  rollBack,
+  retry,
   roundMoney,
   roundTrips,
   route,
@@ -100,7 +105,6 @@ import {
   signInError,
   signOut,
   start,
-  takeSnapshot,
   terms,
   text,
   toLines,
@@ -134,7 +138,10 @@ var NAV_ENTRIES = [
     { id: "alerts", path: "/alerts", key: "a" },
     { id: "events", path: "/events", key: "e" }
   ],
-  [{ id: "cost", path: "/cost", key: "m" }],
+  [
+    { id: "cost", path: "/cost", key: "m" },
+    { id: "backups", path: "/backups", key: "b" }
+  ],
   [
     { id: "images", path: "/images", key: "i" },
     { id: "volumes", path: "/volumes", key: "d" },
@@ -493,70 +500,13 @@ var lazy = (name) => function Later(props) {
   load2();
   return broken ? a(Failed, {}) : a(Heading, { title: text.footer.connecting });
 };
-
-// src/pages/operations/line.tsx
-var operationState = ({ status }) => status === "running" ? "underway" : status ?? "";
-var operationName = ({ kind, vm, host, volume }) => [text.kinds[kind] ?? kind, vm || host || volume].filter(Boolean).join(" ");
-function Subject({ operation }) {
-  if (operation.vm) return a("a", { href: urlPath`/vms/${operation.project}/${operation.vm}`, children: operation.vm });
-  return operation.host ? a(HostName, { name: operation.host }) : null;
-}
-function Progress({ operation: { done, progress } }) {
-  const total = Number(progress?.totalBytes ?? 0);
-  return done || !total ? null : a("span", { children: text.operations.copied(percent(total - Number(progress?.remainingBytes ?? 0), total)) });
-}
-var OperationLine = ({ operation }) => a("span", { class: "operation-line", children: [
-  a(StateIcon, { state: operationState(operation) }),
-  a("a", { href: urlPath`/operations/${operation.id}`, children: text.kinds[operation.kind ?? ""] ?? operation.kind }),
-  a(Subject, { operation }),
-  a("small", { children: [
-    text.states[operationState(operation)],
-    " ",
-    a(Progress, { operation }),
-    " ",
-    a(Time, { at: operation.endedAt || operation.createdAt })
-  ] })
-] });
-var OperationState = ({ operation }) => a(State, { state: operationState(operation) });
-
-// src/act/operation.tsx
-var t6 = text.operations;
-var send3 = (action, operation) => change("POST", urlPath`/v1/operations/${operation.id}` + `:${action}`);
-async function retry(...operations2) {
-  try {
-    for (const operation of operations2) await send3("retry", operation);
-    showNotice(t6.retried);
-  } catch (error) {
-    showNotice(error.message);
-  }
-}
-var resume = (operation) => void send3("resume", operation).then(() => showNotice(t6.retried), (error) => showNotice(error.message));
-function cancel(operation) {
-  openDialog(
-    a(ActionDialog, { title: t6.cancelTitle(operationName(operation)), verb: t6.cancelVerb, dismiss: t6.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send3("cancel", operation), children: a("p", { children: t6.cancelEffect }) })
-  );
-}
-function abandon(operation) {
-  openDialog(
-    a(ActionDialog, { title: t6.abandonTitle(operationName(operation)), verb: t6.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send3("abandon", operation), children: a("p", { children: t6.abandonEffect }) })
-  );
-}
-
-// src/pages/operations/actions.tsx
-var t7 = text.operations;
-function OperationActions({ operation, small }) {
-  const stuck = operation.status === "stuck";
-  if (!hasRole("operator") || operation.done && !stuck) return null;
-  const style = small ? "small" : "";
-  return a("span", { class: "actions", children: [
-    stuck && a($, { children: [
-      a("button", { type: "button", class: style, onClick: () => void retry(operation), children: t7.retry }),
-      !small && a("button", { type: "button", class: style, onClick: () => resume(operation), children: t7.resume }),
-      a("button", { type: "button", class: `danger-text ${style}`, onClick: () => abandon(operation), children: t7.abandon })
-    ] }),
-    !stuck && operation.status !== "unwinding" && a("button", { type: "button", class: style, onClick: () => cancel(operation), children: t7.cancel })
-  ] });
-}
+var lazyTab = (name) => function Later({ vm }) {
+  const Tab = useCell(loaded)?.[name];
+  const broken = useCell(failed);
+  if (Tab) return a(Tab, { vm });
+  load2();
+  return a("p", { class: "hint", children: broken ? `${text.lazy.failed}. ${text.lazy.why}` : text.vms.loading });
+};
 
 // src/pages/operations/steps.tsx
 var Steps = ({ operation }) => a("article", { class: "operation", children: [
@@ -583,17 +533,17 @@ function StepList({ operation }) {
 }
 
 // src/pages/operations/detail.tsx
-var t8 = text.operations;
+var t6 = text.operations;
 function hostOf(project, name) {
   const vm = name && vms.list().find((vm2) => vm2.name === name && vm2.project === project);
   return vm && vm.host ? a(HostName, { name: vm.host }) : null;
 }
 var CHILD_COLUMNS = [
-  { id: "of", name: t8.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "of", name: t6.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
   { id: "state", name: text.columns.state, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
-  { id: "took", name: t8.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
-  { id: "host", name: t8.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
-  { id: "message", name: t8.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
+  { id: "took", name: t6.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
+  { id: "host", name: t6.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
+  { id: "message", name: t6.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
 ];
 function OperationPage({ names: [id2 = ""] }) {
   const live = useRows(operations);
@@ -602,7 +552,7 @@ function OperationPage({ names: [id2 = ""] }) {
   const operation = cached ?? fetched.value;
   const earlier = useFetch(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id2)}`).value?.operations ?? [];
   const within = [text.pages.operations ?? "", "/operations"];
-  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t8.missing) });
+  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t6.missing) });
   const latest = new Map([...earlier, ...live.filter(({ parent }) => parent === id2)].map((row) => [row.id, row]));
   return a($, { children: [
     a(Heading, { title: operationName(operation), within, actions: a(OperationActions, { operation }), children: [
@@ -615,147 +565,75 @@ function OperationPage({ names: [id2 = ""] }) {
       {
         of: [
           [text.columns.project, operation.project],
-          [t8.class, operation.class],
-          [t8.priority, operation.priority],
-          [t8.failures, operation.failures],
-          [t8.policy, operation.migrationPolicy],
-          [t8.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
-          [t8.asked, a(Time, { at: operation.createdAt })],
-          [t8.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
-          [t8.trace, operation.traceId && a("code", { children: operation.traceId })]
+          [t6.class, operation.class],
+          [t6.priority, operation.priority],
+          [t6.failures, operation.failures],
+          [t6.policy, operation.migrationPolicy],
+          [t6.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
+          [t6.asked, a(Time, { at: operation.createdAt })],
+          [t6.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
+          [t6.trace, operation.traceId && a("code", { children: operation.traceId })]
         ]
       }
     ),
     latest.size > 0 && a("section", { children: [
-      a("h2", { children: t8.parts(latest.size) }),
-      a(Table, { secondary: true, name: t8.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
+      a("h2", { children: t6.parts(latest.size) }),
+      a(Table, { secondary: true, name: t6.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
     ] }),
     a(Command, { line: novacron("operation get", [operation.id]) })
   ] });
 }
 
-// src/pages/operations/page.tsx
-var t9 = text.operations;
-var STATES2 = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back"];
-var took = ({ createdAt = "", endedAt }) => endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0;
-var COLUMNS3 = [
-  { id: "kind", name: t9.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a("a", { href: urlPath`/operations/${row.id}`, children: text.kinds[row.kind ?? ""] ?? row.kind }) },
-  { id: "of", name: t9.of, share: 1.6, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
-  { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
-  {
-    id: "message",
-    name: t9.message,
-    share: 2.4,
-    wide: true,
-    cell: (row) => a("span", { class: "reason", title: row.message, children: row.message || a(Progress, { operation: row }) })
-  },
-  { id: "created", name: t9.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
-  { id: "took", name: t9.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
-  { id: "actions", name: t9.actions, share: 1.4, wide: true, cell: (row) => a(OperationActions, { operation: row, small: true }) }
-];
-var NAMES2 = { state: (state) => `status=${state === "underway" ? "running" : state}`, vm: "vm", host: "host", kind: "kind", project: "project" };
-function Operations() {
-  const live = useRows(operations);
-  const filter = useQuery("q");
-  const older = useFetch("/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc").value?.operations;
-  const all = A(() => {
-    const known = new Set(live.map(({ id: id2 }) => id2));
-    return [...live, ...(older ?? []).filter(({ id: id2 }) => !known.has(id2))];
-  }, [live, older]);
-  const parts = parse(filter);
-  const state = parts.find(({ field }) => field === "state")?.values[0] ?? "";
-  const matching2 = all.filter(
-    (row) => matchesFilter(parts.filter(({ field }) => field !== "state"), {
-      words: [row.kind, text.kinds[row.kind ?? ""], text.states[operationState(row)], row.vm, row.host, row.project, row.message, row.id].join(" ").toLowerCase(),
-      fields: { vm: row.vm, host: row.host, kind: row.kind, project: row.project }
-    })
-  );
-  const states = parts.filter(({ field }) => field === "state");
-  const rows = matching2.filter((row) => matchesFilter(states, { words: "", fields: { state: operationState(row) } }));
-  const selected = selector(parts, NAMES2, all, rows);
-  const choices = STATES2.map((value) => ({ value, part: matching2.filter((row) => operationState(row) === value).length })).filter(({ part, value }) => part || value === state).map(({ value, part }) => ({
-    value,
-    label: a($, { children: [
-      text.states[value],
-      " ",
-      a("b", { children: count(part) })
-    ] })
-  }));
-  return a($, { children: [
-    a(Heading, { title: text.pages.operations ?? "" }),
-    a("div", { class: "toolbar", children: [
-      a(Filter, { label: t9.filter }),
-      a(Choices, { name: text.columns.state, current: state, choices, choose: (value) => setQuery({ q: toggle(filter, "state", value) }) }),
-      selected !== void 0 && a(Command, { line: novacron("operation list", [], { selector: selected }) })
-    ] }),
-    a(Table, { name: text.pages.operations ?? "", columns: COLUMNS3, rows, id: ({ id: id2 = "" }) => id2, order: "-created", empty: a("p", { children: operations.complete ? t9.none : text.vms.loading }), rowLabel: operationName }),
-    !session.get()?.project && a(Queues, {})
-  ] });
-}
-function Queues() {
-  const queues = useFetch("/v1/queues", { pollMs: 5e3 }).value?.queues ?? [];
-  return a("section", { children: [
-    a("h2", { children: t9.queues }),
-    a("table", { class: "plain", children: [
-      a("thead", { children: a("tr", { children: [
-        a("th", { children: t9.class }),
-        a("th", { class: "number", children: t9.running }),
-        a("th", { class: "number", children: t9.waiting }),
-        a("th", { class: "number", children: t9.workers })
-      ] }) }),
-      a("tbody", { children: queues.map((queue) => a("tr", { children: [
-        a("td", { children: queue.class }),
-        a("td", { class: "number", children: count(queue.running) }),
-        a("td", { class: "number", children: count(queue.waiting) }),
-        a("td", { class: "number", children: count(queue.workers) })
-      ] }, queue.class)) })
-    ] })
-  ] });
-}
-
 // src/pages/overview/majority.ts
-var t10 = text.majority;
+var t7 = text.majority;
 var RECOVERY = "https://github.com/novacron/novacron/blob/main/docs/backup.md#recover-from-a-lost-majority";
-var about = ({ node, since }) => t10.about(node.name, node.apiAddress, since ? clockTime(since) : "");
+var about = ({ node, since }) => t7.about(node.name, node.apiAddress, since ? clockTime(since) : "");
 function majorityProblems(cluster2, unreachable) {
   const voters = (cluster2?.nodes ?? []).filter(({ role }) => role === "leader" || role === "voter");
   const lost = unreachable.filter(({ node }) => voters.includes(node));
-  if (!lost.length) return [{ id: "majority", level: "critical", title: t10.noQuorum, advice: t10.noQuorumAdvice, link: [text.problems.show, "/settings/nodes"] }];
+  if (!lost.length) return [{ id: "majority", level: "critical", title: t7.noQuorum, advice: t7.noQuorumAdvice, link: [text.problems.show, "/settings/nodes"] }];
   const needed = Math.floor(voters.length / 2) + 1 - (voters.length - lost.length);
   const names = lost.map(({ node }) => node.name);
   return [
     {
       id: "start",
       level: "critical",
-      title: t10.start(names),
-      advice: [t10.enough(needed, names.length), ...lost.map(about), t10.then].join(" "),
+      title: t7.start(names),
+      advice: [t7.enough(needed, names.length), ...lost.map(about), t7.then].join(" "),
       copy: lost.map(({ node }) => `${node.name} ${node.apiAddress}`).join("\n")
     },
-    { id: "recover", level: "warning", title: t10.never(names.length), advice: t10.alone(cluster2?.answeredBy ?? ""), link: [t10.how, RECOVERY] }
+    { id: "recover", level: "warning", title: t7.never(names.length), advice: t7.alone(cluster2?.answeredBy ?? ""), link: [t7.how, RECOVERY] }
   ];
 }
 
 // src/pages/overview/use-problems.ts
+var BACKUPS_MIN_INTERVAL_MS = 1e4;
+function useBackupStatuses(clusterWide) {
+  const hasStore = useFetch(clusterWide ? "/v1/stores?page.pageSize=1" : void 0, { kinds: ["store"] }).value?.stores?.length;
+  const kinds = ["backup", "backup policy", "vm", "alert"];
+  return useFetch(hasStore ? "/v1/projects/-/backup-statuses?page.pageSize=3" : void 0, { kinds, minIntervalMs: BACKUPS_MIN_INTERVAL_MS }).value;
+}
 function useProblems() {
   const clusterWide = !useCell(session)?.project;
   const clusterInfo = useCell(cluster);
   const state = useCell(freshness);
   const rows = { hosts: useRows(hosts), vms: useRows(vms), operations: useRows(operations), alerts: useRows(alerts) };
   const fetched = useFetch(clusterWide ? "/v1/providers" : void 0, { kinds: ["provider"] });
+  const backups = useBackupStatuses(clusterWide);
   if (state === "frozen") return { ready: true, problems: majorityProblems(clusterInfo, unreachableSince(clusterInfo?.nodes)) };
   const ready = state === "current" && vms.complete && alerts.complete && operations.complete && hosts.complete;
-  return { ready, problems: ready ? problems({ ...rows, cluster: clusterWide ? clusterInfo : void 0, providers: fetched.value?.providers ?? [] }) : [] };
+  return { ready, problems: ready ? problems({ ...rows, backups, cluster: clusterWide ? clusterInfo : void 0, providers: fetched.value?.providers ?? [] }) : [] };
 }
 
 // src/pages/overview/sections.tsx
-var t11 = text.overview;
+var t8 = text.overview;
 var ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "deleting", "pending", "failed", "unknown"];
 function Phases({ vms: vms2 }) {
   const counts = /* @__PURE__ */ new Map();
   for (const { phase = "" } of vms2) counts.set(phase, (counts.get(phase) ?? 0) + 1);
   const rows = [...counts].sort(([a2], [b]) => ORDER.indexOf(a2) - ORDER.indexOf(b));
   return a("section", { class: "phases", children: [
-    a("h2", { children: a("a", { href: "/vms", children: t11.vms(vms2.length) }) }),
+    a("h2", { children: a("a", { href: "/vms", children: t8.vms(vms2.length) }) }),
     a("div", { class: "stack", "aria-hidden": "true", children: rows.map(([phase, part]) => a("span", { class: appearance(phase)[0], style: { flexGrow: `${part}` } }, phase)) }),
     a("ul", { children: rows.map(([phase, part]) => a("li", { children: a("a", { href: `/vms?q=state:${phase}`, children: [
       a("b", { children: count(part) }),
@@ -775,17 +653,17 @@ function Capacity({ hosts: hosts2, providers }) {
   const cost = providers.reduce((total, provider) => total + Number(provider.priceMicrosPerHour ?? 0), 0);
   const machines = providers.reduce((total, provider) => total + (provider.machines ?? 0), 0);
   return a("section", { children: [
-    a("h2", { children: t11.capacity }),
-    a(Meter, { label: t11.cpus, part: cpu2, whole: cpus, caption: t11.of(decimal(cpu2), decimal(cpus)) }),
-    a(Meter, { label: t11.memory, part: memory2, whole: totalMemory, caption: t11.of(mib(memory2), mib(totalMemory)) }),
-    a(Meter, { label: t11.disk, part: disk3, whole: disks, caption: t11.of(mib(disk3), mib(disks)) }),
+    a("h2", { children: t8.capacity }),
+    a(Meter, { label: t8.cpus, part: cpu2, whole: cpus, caption: t8.of(decimal(cpu2), decimal(cpus)) }),
+    a(Meter, { label: t8.memory, part: memory2, whole: totalMemory, caption: t8.of(mib(memory2), mib(totalMemory)) }),
+    a(Meter, { label: t8.disk, part: disk3, whole: disks, caption: t8.of(mib(disk3), mib(disks)) }),
     providers.length > 0 && a("p", { class: "rented", children: [
-      a("a", { href: "/providers", children: t11.rented(machines) }),
+      a("a", { href: "/providers", children: t8.rented(machines) }),
       machines > 0 && a($, { children: [
         " ",
         perHour(cost),
         " ",
-        a("small", { children: t11.month(perMonth(cost)) })
+        a("small", { children: t8.month(perMonth(cost)) })
       ] })
     ] }),
     a(ExpectedCost, {})
@@ -794,15 +672,15 @@ function Capacity({ hosts: hosts2, providers }) {
 function ExpectedCost() {
   const costs = useCosts({ by: "provider" }, true).value;
   if (!costs?.expectedMicros) return null;
-  return a("p", { class: "rented", children: a("a", { href: "/cost", children: t11.expected(roundMoney(costs.expectedMicros), monthName(costs.month)) }) });
+  return a("p", { class: "rented", children: a("a", { href: "/cost", children: t8.expected(roundMoney(costs.expectedMicros), monthName(costs.month)) }) });
 }
 var NAMED_MAX = 24;
 function HostMap({ hosts: hosts2 }) {
   const sorted = [...hosts2].sort((a2, b) => (a2.name ?? "") < (b.name ?? "") ? -1 : 1);
   const named = hosts2.length <= NAMED_MAX;
   return a("section", { class: "host-map", children: [
-    a("h2", { children: a("a", { href: "/hosts", children: t11.hosts(hosts2.length) }) }),
-    a("ul", { class: named ? "named" : "many", children: sorted.map((host) => a("li", { children: a("a", { href: urlPath`/hosts/${host.name}`, title: t11.hostTitle(host.name ?? "", host.vms ?? 0, percent(load(host), 1)), children: [
+    a("h2", { children: a("a", { href: "/hosts", children: t8.hosts(hosts2.length) }) }),
+    a("ul", { class: named ? "named" : "many", children: sorted.map((host) => a("li", { children: a("a", { href: urlPath`/hosts/${host.name}`, title: t8.hostTitle(host.name ?? "", host.vms ?? 0, percent(load(host), 1)), children: [
       a(StateIcon, { state: hostState(host) }),
       a("span", { class: "name", children: host.name }),
       hostState(host) !== "ready" && a("span", { class: "unseen", children: text.states[hostState(host)] ?? hostState(host) }),
@@ -815,11 +693,11 @@ function Nodes({ cluster: cluster2 }) {
   const unreachable = unreachableNodes(cluster2);
   const since = new Map(unreachableSince(cluster2.nodes).flatMap(({ node, since: since2 }) => since2 ? [[node, since2]] : []));
   return a("section", { children: [
-    a("h2", { children: a("a", { href: "/settings/nodes", children: t11.nodes(cluster2.nodes?.length ?? 0) }) }),
+    a("h2", { children: a("a", { href: "/settings/nodes", children: t8.nodes(cluster2.nodes?.length ?? 0) }) }),
     a("ul", { class: "nodes", children: cluster2.nodes?.map((node) => a("li", { children: [
       a(State, { state: unreachable.includes(node) ? "silent" : node.role, word: node.name }),
-      a("span", { children: unreachable.includes(node) ? text.states.silent : cluster2.leader ? text.states[node.role ?? ""] : t11.answers }),
-      a("small", { children: since.has(node) ? t11.since(clockTime(since.get(node) ?? 0)) : `${t11.disk} ${percent(node.diskUsedPercent ?? 0, 100)}` })
+      a("span", { children: unreachable.includes(node) ? text.states.silent : cluster2.leader ? text.states[node.role ?? ""] : t8.answers }),
+      a("small", { children: since.has(node) ? t8.since(clockTime(since.get(node) ?? 0)) : `${t8.disk} ${percent(node.diskUsedPercent ?? 0, 100)}` })
     ] }, node.id)) })
   ] });
 }
@@ -845,7 +723,7 @@ function ProblemRow({ problem }) {
 }
 
 // src/pages/overview/page.tsx
-var t12 = text.overview;
+var t9 = text.overview;
 var RECENT_MAX = 6;
 function Overview() {
   const clusterWide = !useCell(session)?.project;
@@ -864,25 +742,25 @@ function Overview() {
   const handled = raised.filter(({ state: state2, acknowledgedBy, silence }) => state2 === "firing" && (acknowledgedBy || silence)).length;
   const recent = running.filter(({ parent }) => !parent).sort((a2, b) => (a2.createdAt ?? "") < (b.createdAt ?? "") ? 1 : -1);
   const disconnected = state === "silent" || state === "stalled";
-  const [headline, level, sign] = frozen ? [t12.frozen, "critical", "critical"] : disconnected ? [t12.unknown, "warning", "unknown"] : !ready ? [t12.loading, "", ""] : found.length ? [t12.problemCount(found.length), found[0]?.level ?? "", found[0]?.level ?? "warning"] : [t12.healthy, "well", "done"];
+  const [headline, level, sign] = frozen ? [t9.frozen, "critical", "critical"] : disconnected ? [t9.unknown, "warning", "unknown"] : !ready ? [t9.loading, "", ""] : found.length ? [t9.problemCount(found.length), found[0]?.level ?? "", found[0]?.level ?? "warning"] : [t9.healthy, "well", "done"];
   return a("div", { class: "overview", children: [
     a("div", { class: `verdict ${level}`, children: [
       sign && a(StateIcon, { state: sign }),
       a(Heading, { title: headline, showsAge: true, children: frozen ? a("p", { children: [
-        clusterInfo?.nodes && t12.unreachable(unreachable.length, clusterInfo.nodes.length),
+        clusterInfo?.nodes && t9.unreachable(unreachable.length, clusterInfo.nodes.length),
         " · ",
-        a("b", { children: t12.guests }),
+        a("b", { children: t9.guests }),
         " · ",
-        t12.from(asOf() ? clockTime(asOf()) : "", asOf() ? ago(new Date(asOf()).toISOString()) : "")
+        t9.from(asOf() ? clockTime(asOf()) : "", asOf() ? ago(new Date(asOf()).toISOString()) : "")
       ] }) : disconnected ? a("p", { children: [
         state === "silent" ? text.freshness.silent : text.freshness.stalled,
         " ",
         age(asOf())
-      ] }) : clusterWide && clusterInfo && hosts.complete && a("p", { children: t12.sum(clusterInfo.leader ?? "", clusterInfo.fromLeader ? clusterInfo.losable ?? 0 : void 0, own.filter(({ status }) => status === "ready").length, own.length) }) })
+      ] }) : clusterWide && clusterInfo && hosts.complete && a("p", { children: t9.sum(clusterInfo.leader ?? "", clusterInfo.fromLeader ? clusterInfo.losable ?? 0 : void 0, own.filter(({ status }) => status === "ready").length, own.length) }) })
     ] }),
     !frozen && !disconnected && a(Outdated, {}),
-    found.length > 0 && a("ul", { class: "problems", "aria-label": t12.problems, children: found.map((problem) => a(ProblemRow, { problem }, problem.id)) }),
-    handled > 0 && !frozen && a("p", { class: "hint", children: a("a", { href: "/alerts", children: t12.handled(handled) }) }),
+    found.length > 0 && a("ul", { class: "problems", "aria-label": t9.problems, children: found.map((problem) => a(ProblemRow, { problem }, problem.id)) }),
+    handled > 0 && !frozen && a("p", { class: "hint", children: a("a", { href: "/alerts", children: t9.handled(handled) }) }),
     a("div", { class: "ledger", children: [
       a("div", { children: [
         vms.complete && a(Phases, { vms: guests }),
@@ -892,10 +770,10 @@ function Overview() {
       a("div", { children: [
         clusterWide && hosts.complete && a(Capacity, { hosts: machines, providers }),
         operations.complete && a("section", { children: [
-          a("h2", { children: a("a", { href: "/operations", children: t12.recent }) }),
+          a("h2", { children: a("a", { href: "/operations", children: t9.recent }) }),
           a("ul", { class: "lately", children: [
             recent.slice(0, RECENT_MAX).map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
-            !recent.length && a("li", { class: "hint", children: t12.nothing })
+            !recent.length && a("li", { class: "hint", children: t9.nothing })
           ] })
         ] })
       ] })
@@ -906,7 +784,7 @@ function Overview() {
 
 // src/act/vm.tsx
 var VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "migrate", "delete"];
-var t13 = text.vmActions;
+var t10 = text.vmActions;
 var ALLOWED_PHASES = {
   start: ["stopped", "failed"],
   resume: ["paused"],
@@ -926,17 +804,19 @@ function isAvailable(action, vm) {
   return ALLOWED_PHASES[action].includes(vm.phase) && (!needed || supports(vm, needed));
 }
 var path2 = (vm) => urlPath`/v1/projects/${vm.project}/vms/${vm.name}`;
-var force = { name: "force", label: t13.force, hint: t13.forceHint, kind: "check" };
-async function send4(action, vm, body = {}) {
-  const request = action === "delete" ? change("DELETE", `${path2(vm)}?etag=${vm.etag ?? 0}`) : change("POST", `${path2(vm)}:${action}`, body);
-  showNotice(t13.asked(t13.verbs[action], vm.name ?? ""), (await request).operation);
+var force = { name: "force", label: t10.force, hint: t10.forceHint, kind: "check" };
+var now2 = { name: "now", label: t10.now, hint: t10.nowHint, kind: "check" };
+var isRetained = (vm) => Boolean(vm.host) && vm.phase !== "unknown" && supports(vm, "undelete");
+async function send3(action, vm, body = {}) {
+  const request = action === "delete" ? change("DELETE", `${path2(vm)}?etag=${vm.etag ?? 0}${body.now ? "&now=true" : ""}`) : change("POST", `${path2(vm)}:${action}`, body);
+  showNotice(t10.asked(t10.verbs[action], vm.name ?? ""), (await request).operation);
 }
 var inFlight = /* @__PURE__ */ new Set();
 var DEBOUNCE_MS = 1500;
 function sendOnce(action, vm) {
   if (inFlight.has(vm.id)) return;
   inFlight.add(vm.id);
-  void send4(action, vm).catch((error) => showNotice(error.message)).then(() => setTimeout(() => inFlight.delete(vm.id), DEBOUNCE_MS));
+  void send3(action, vm).catch((error) => showNotice(error.message)).then(() => setTimeout(() => inFlight.delete(vm.id), DEBOUNCE_MS));
 }
 function actOn(action, vm) {
   if (action === "migrate") return openDialog(a(Migrate, { vm }));
@@ -945,24 +825,26 @@ function actOn(action, vm) {
   const name = vm.name ?? "";
   if (action === "delete" && vm.spec?.deletionProtection)
     return openDialog(
-      a(ActionDialog, { title: t13.title(t13.verbs.delete, name), verb: t13.verbs.delete, children: a("p", { children: t13.protected }) })
+      a(ActionDialog, { title: t10.title(t10.verbs.delete, name), verb: t10.verbs.delete, children: a("p", { children: t10.protected }) })
     );
   const forced = action === "stop" || action === "reboot";
+  const retained = action === "delete" && isRetained(vm);
+  const flags = (values) => forced ? { force: values.force === "true" } : action === "delete" ? { now: values.now === "true" } : {};
   openDialog(
     a(
       ActionDialog,
       {
-        title: t13.title(t13.verbs[action], name),
-        verb: t13.verbs[action],
+        title: t10.title(t10.verbs[action], name),
+        verb: t10.verbs[action],
         danger: action === "delete",
         confirm: action === "delete" ? name : void 0,
-        fields: forced ? [force] : [],
-        command: (values) => novacron(`vm ${action}`, [name], { project: inProject(vm.project), force: forced && values.force === "true" }),
+        fields: forced ? [force] : retained ? [now2] : [],
+        command: (values) => novacron(`vm ${action}`, [name], { project: inProject(vm.project), ...flags(values) }),
         run: async (values) => {
-          await send4(action, vm, forced ? { force: values.force === "true" } : {});
+          await send3(action, vm, flags(values));
           if (action === "delete") navigate("/vms");
         },
-        children: a("p", { children: t13.effects[action] })
+        children: a("p", { children: retained ? t10.retained : t10.effects[action] })
       }
     )
   );
@@ -971,19 +853,19 @@ function Migrate({ vm }) {
   const clusterWide = !session.get()?.project;
   const { value } = useFetch(clusterWide ? `${path2(vm)}:explain` : void 0);
   const hosts2 = value?.hosts?.filter(({ fits, here }) => fits && !here) ?? [];
-  const options = hosts2.map(({ host = "", freePpm = 0 }) => [host, t13.load(host, percent(1e6 - freePpm, 1e6))]);
-  const fields = clusterWide ? [{ name: "host", label: t13.target, kind: "select", options: [["", t13.best], ...options] }] : [];
+  const options = hosts2.map(({ host = "", freePpm = 0 }) => [host, t10.load(host, percent(1e6 - freePpm, 1e6))]);
+  const fields = clusterWide ? [{ name: "host", label: t10.target, kind: "select", options: [["", t10.best], ...options] }] : [];
   return a(
     ActionDialog,
     {
-      title: t13.title(t13.verbs.migrate, vm.name ?? ""),
-      verb: t13.verbs.migrate,
+      title: t10.title(t10.verbs.migrate, vm.name ?? ""),
+      verb: t10.verbs.migrate,
       fields,
       command: ({ host }) => novacron("vm migrate", [vm.name], { project: inProject(vm.project), to: host }),
-      run: ({ host }) => send4("migrate", vm, { host }),
+      run: ({ host }) => send3("migrate", vm, { host }),
       children: [
-        a("p", { children: vm.phase === "stopped" ? t13.moveDisks : t13.effects.migrate }),
-        value && !options.length && a("p", { class: "wrong", children: t13.noTarget })
+        a("p", { children: vm.phase === "stopped" ? t10.moveDisks : t10.effects.migrate }),
+        value && !options.length && a("p", { class: "wrong", children: t10.noTarget })
       ]
     }
   );
@@ -994,28 +876,31 @@ var BATCH_MAX = 1024;
 function actOnMany(action, chosen, done) {
   const vms2 = chosen.filter((vm) => isAvailable(action, vm));
   const skipped = chosen.length - vms2.length;
-  const many = t13.many(vms2.length);
+  const many = t10.many(vms2.length);
+  const retained = action === "delete" ? vms2.filter(isRetained).length : 0;
   openDialog(
     a(
       ActionDialog,
       {
-        title: t13.title(t13.verbs[action], vms2.length === 1 ? vms2[0]?.name ?? "" : many),
-        verb: t13.verbs[action],
+        title: t10.title(t10.verbs[action], vms2.length === 1 ? vms2[0]?.name ?? "" : many),
+        verb: t10.verbs[action],
         danger: action === "delete",
         confirm: action === "delete" ? many : vms2.length > TYPED_CONFIRM_ABOVE ? String(vms2.length) : void 0,
-        command: vms2.length > TYPED_CONFIRM_ABOVE ? void 0 : () => [...groupBy(vms2, ({ project = "" }) => project)].map(([project, own]) => novacron(`vm ${action}`, own.map(({ name }) => name), { project: inProject(project) })).join("\n"),
-        run: async () => {
+        fields: retained ? [now2] : [],
+        command: vms2.length > TYPED_CONFIRM_ABOVE ? void 0 : (values) => [...groupBy(vms2, ({ project = "" }) => project)].map(([project, own]) => novacron(`vm ${action}`, own.map(({ name }) => name), { project: inProject(project), now: values.now === "true" })).join("\n"),
+        run: async (values) => {
           for (let from = 0; from < vms2.length; from += BATCH_MAX) {
             const part = vms2.slice(from, from + BATCH_MAX).map(({ id: id2 }) => id2);
-            const { operation } = await change("POST", "/v1/projects/-/vms:act", { action, vms: part });
-            showNotice(t13.asked(t13.verbs[action], many), operation);
+            const { operation } = await change("POST", "/v1/projects/-/vms:act", { action, vms: part, now: values.now === "true" || void 0 });
+            showNotice(t10.asked(t10.verbs[action], many), operation);
           }
           done();
         },
         children: [
-          a("p", { children: t13.effects[action] }),
-          a("p", { class: "names", children: t13.names(vms2.slice(0, NAMES_SHOWN).map(({ name }) => name ?? ""), vms2.length - NAMES_SHOWN) }),
-          skipped > 0 && a("p", { class: "hint", children: t13.left(skipped) })
+          a("p", { children: retained ? t10.retained : t10.effects[action] }),
+          retained > 0 && retained < vms2.length && a("p", { children: t10.notRetained(vms2.length - retained) }),
+          a("p", { class: "names", children: t10.names(vms2.slice(0, NAMES_SHOWN).map(({ name }) => name ?? ""), vms2.length - NAMES_SHOWN) }),
+          skipped > 0 && a("p", { class: "hint", children: t10.left(skipped) })
         ]
       }
     )
@@ -1023,71 +908,17 @@ function actOnMany(action, chosen, done) {
 }
 
 // src/pages/vm/guest.tsx
-var t14 = text.vm;
+var t11 = text.vm;
 var Guest = ({ vm: { name = "", project = "" }, to }) => {
   const address = `/console?${new URLSearchParams({ project, vm: name, to })}`;
   return a("section", { children: [
-    a("iframe", { class: "guest", src: address, title: t14[to] }),
-    a("p", { children: a("a", { href: address, target: "_blank", children: t14.window }) }),
+    a("iframe", { class: "guest", src: address, title: t11[to] }),
+    a("p", { children: a("a", { href: address, target: "_blank", children: t11.window }) }),
     a(Command, { line: novacron(`vm ${to}`, [name], { project: inProject(project) }) })
   ] });
 };
 var Console = ({ vm }) => a(Guest, { vm, to: "console" });
 var Screen = ({ vm }) => a(Guest, { vm, to: "screen" });
-
-// src/pages/vm/disks.tsx
-var t15 = text.volumes;
-var s2 = text.snapshots;
-var SNAPSHOTS = [
-  { id: "name", name: text.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text.columns.state, cell: ({ state }) => a(State, { state }) },
-  { id: "created", name: text.columns.created, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
-  { id: "frozen", name: s2.frozen, share: 1.4, wide: true, cell: ({ frozen }) => frozen ? s2.isFrozen : s2.notFrozen },
-  { id: "kept", name: s2.kept, wide: true, cell: ({ expiresInSeconds }) => Number(expiresInSeconds ?? 0) ? formatDuration(Number(expiresInSeconds) * 1e3) : s2.always },
-  {
-    id: "actions",
-    name: text.operations.actions,
-    share: 1.4,
-    cell: (row) => hasRole("operator") && row.state === "ready" && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => rollBack(row), children: s2.rollBack }),
-      a("button", { type: "button", class: "small danger-text", onClick: () => deleteSnapshot(row), children: text.form.delete })
-    ] })
-  }
-];
-var VOLUMES = [
-  { id: "name", name: text.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text.columns.state, share: 1.2, cell: ({ state }) => a(State, { state }) },
-  { id: "size", name: t15.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  {
-    id: "actions",
-    name: text.operations.actions,
-    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t15.detach })
-  }
-];
-function Disks({ vm }) {
-  const path3 = urlPath`/v1/projects/${vm.project}`;
-  const taken = useFetch(`${path3}${urlPath`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
-  const volumes = useFetch(`${path3}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
-  const own = volumes.filter((volume) => volume.vm === vm.name);
-  const free = volumes.filter((volume) => !volume.vm);
-  return a($, { children: [
-    a("section", { children: [
-      a("header", { children: [
-        a("h2", { children: s2.title }),
-        hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => takeSnapshot(vm), children: s2.take })
-      ] }),
-      a(Table, { secondary: true, name: s2.title, columns: SNAPSHOTS, rows: taken, id: ({ name = "" }) => name, order: "-created", empty: a("p", { children: s2.none }) }),
-      a(Command, { line: novacron("snapshot list", [vm.name], { project: inProject(vm.project) }) })
-    ] }),
-    a("section", { children: [
-      a("header", { children: [
-        a("h2", { children: t15.title }),
-        hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t15.attach })
-      ] }),
-      a(Table, { secondary: true, name: t15.title, columns: VOLUMES, rows: own, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t15.noneHere }) })
-    ] })
-  ] });
-}
 
 // src/pages/vm/history.tsx
 function History({ vm }) {
@@ -1122,7 +953,7 @@ function Placement({ vm }) {
 }
 
 // src/pages/vm/summary.tsx
-var t16 = text.vm;
+var t12 = text.vm;
 var f = text.create.fields;
 var RECENT_MAX2 = 5;
 function Summary({ vm }) {
@@ -1135,7 +966,7 @@ function Summary({ vm }) {
     a(UsageCharts, { path: urlPath`/v1/projects/${vm.project}/vms/${vm.name}`, cpus: spec.vcpus, memoryBytes: (spec.memoryMib ?? 0) * 1024 * 1024 }),
     a("div", { children: [
       a("section", { children: [
-        a("h2", { children: t16.what }),
+        a("h2", { children: t12.what }),
         a(
           Facts,
           {
@@ -1148,28 +979,28 @@ function Summary({ vm }) {
               [f.pool, spec.pool],
               [text.devices.firmware, text.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text.devices.diskBus, spec.diskBus],
-              [text.devices.tpm, spec.tpm && t16.yes],
-              [t16.addresses, vm.addresses?.join(", ")],
+              [text.devices.tpm, spec.tpm && t12.yes],
+              [t12.addresses, vm.addresses?.join(", ")],
               [f.network, spec.nics?.map(({ network: network2 }, index) => `${network2} ${vm.macs?.[index] ?? ""}`).join(", ")],
               [f.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
-              [t16.failover, text.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
-              [t16.runPolicy, text.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t16.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
+              [t12.failover, text.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
+              [t12.runPolicy, text.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
+              [t12.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
               [f.countries, spec.placement?.countries?.join(", ")],
               [f.attested, spec.placement?.attested?.join(", ")],
               [f.latency, roundTrips(spec.placement?.latencyMs)],
-              [t16.protected, spec.deletionProtection && t16.yes],
-              [t16.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
-              [t16.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text.overview.month(monthly(vm.costMicrosPerHour))}`],
-              [t16.until, spec.until && a(Time, { at: spec.until })],
+              [t12.protected, spec.deletionProtection && t12.yes],
+              [t12.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
+              [t12.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text.overview.month(monthly(vm.costMicrosPerHour))}`],
+              [t12.until, spec.until && a(Time, { at: spec.until })],
               [text.columns.created, a(Time, { at: vm.createdAt })],
-              [t16.id, a("code", { children: vm.id })]
+              [t12.id, a("code", { children: vm.id })]
             ]
           }
         )
       ] }),
       a("section", { children: [
-        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t16.recent }) }),
+        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t12.recent }) }),
         a("ul", { class: "lately", children: [
           recent?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
           recent?.length === 0 && a("li", { class: "hint", children: text.overview.nothing })
@@ -1185,19 +1016,20 @@ var TABS = [
   { id: "summary", name: text.vm.summary, view: Summary },
   { id: "console", name: text.vm.console, view: Console, allowed: () => hasRole("operator") },
   { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => hasRole("operator") && supports(vm, "screen") },
-  { id: "disks", name: text.vm.disks, view: Disks },
+  { id: "disks", name: text.vm.disks, view: lazyTab("Disks") },
+  { id: "backups", name: text.pages.backups ?? "", view: lazyTab("VmBackups") },
   { id: "placement", name: text.vm.placement, view: Placement, allowed: () => !session.get()?.project },
   { id: "history", name: text.vm.history, view: History }
 ];
 
 // src/pages/vm/page.tsx
-var t17 = text.vm;
+var t13 = text.vm;
 function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const live = useRows(vms).find((vm2) => vm2.name === name && vm2.project === project);
   const fetched = useFetch(live || !vms.complete ? void 0 : urlPath`/v1/projects/${project}/vms/${name}`, { showsError: true });
   const vm = live ?? fetched.value;
   const within = [text.pages.vms ?? "", "/vms"];
-  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t17.missing(project)) });
+  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t13.missing(project)) });
   const parts = TABS.filter(({ allowed }) => allowed?.(vm) ?? true);
   const current = parts.find(({ id: id2 }) => id2 === part) ?? parts[0];
   const View = current?.view;
@@ -1205,7 +1037,7 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
     a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions2, { vm }), children: [
       a(State, { state: vm.phase }),
       vm.host && a("span", { children: [
-        t17.on,
+        t13.on,
         " ",
         a(HostName, { name: vm.host })
       ] }),
@@ -1216,8 +1048,8 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
       ] })
     ] }),
     vm.message && a("p", { class: "message", children: formatMessage(vm.message) }),
-    vm.misplacement && a("p", { class: "message", children: t17.misplaced(vm.misplacement) }),
-    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t17.startNeeded : t17.restartNeeded }),
+    vm.misplacement && a("p", { class: "message", children: t13.misplaced(vm.misplacement) }),
+    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t13.startNeeded : t13.restartNeeded }),
     a(Tabs, { label: name, base: urlPath`/vms/${project}/${name}`, tabs: parts.map(({ id: id2, name: name2 }) => [id2, name2]), current: current?.id ?? "" }),
     View && a(View, { vm })
   ] });
@@ -1225,18 +1057,18 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
 function Actions2({ vm }) {
   return a($, { children: [
     VM_ACTIONS.filter((action) => action !== "delete" && isAvailable(action, vm)).map((action) => a("button", { type: "button", onClick: () => actOn(action, vm), children: text.vmActions.verbs[action] }, action)),
-    a("button", { type: "button", onClick: () => void changeVm(vm), children: t17.change }),
+    a("button", { type: "button", onClick: () => void changeVm(vm), children: t13.change }),
     a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text.vmActions.verbs.delete })
   ] });
 }
 
 // src/pages/vms/page.tsx
-var t18 = text.vms;
+var t14 = text.vms;
 var id = ({ id: id2 = "" }) => id2;
-var NAMES3 = { name: "name", state: "phase", host: "host", project: "project", image: "spec.image" };
+var NAMES2 = { name: "name", state: "phase", host: "host", project: "project", image: "spec.image" };
 function search(parts) {
   const words = parts.filter(({ field, label, not }) => !field && !label && !not);
-  const found = terms(parts.filter((part) => !words.includes(part)), NAMES3).flatMap((term) => term ?? []);
+  const found = terms(parts.filter((part) => !words.includes(part)), NAMES2).flatMap((term) => term ?? []);
   return `/v1/projects/-/vms?${new URLSearchParams({ "page.pageSize": "1000", query: words.map(({ values }) => values[0]).join(" "), "page.filter": found.join(" AND ") })}`;
 }
 var matching = (vms2, parts) => parts.length ? vms2.filter((vm) => matchesFilter(parts, searchData(vm))) : vms2;
@@ -1246,16 +1078,19 @@ function Vms() {
   const parts = A(() => parse(filter), [filter]);
   const searched = useFetch(vms.truncated && parts.length ? search(parts) : void 0, { pollMs: 1e4 }).value?.vms;
   const rows = A(() => matching(searched ?? cached, parts), [cached, parts, searched]);
-  const selected = A(() => vms.truncated && parts.length ? void 0 : selector(parts, NAMES3, cached, rows), [cached, parts, rows]);
+  const selected = A(() => vms.truncated && parts.length ? void 0 : selector(parts, NAMES2, cached, rows), [cached, parts, rows]);
   const showsUsage = cached.length <= USAGE_VMS_MAX;
   const use = useFetch(vms.complete && showsUsage ? "/v1/use/vms" : void 0, { pollMs: 1e4 }).value?.uses;
   const columns = A(() => showsUsage ? withUsage(usageByVm(use)) : COLUMNS, [showsUsage, use]);
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = chosen.size ? rows.filter((vm) => chosen.has(id(vm))) : [];
   return a($, { children: [
-    a(Heading, { title: text.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: vms.truncated ? t18.truncated(vms.size) : vms.complete && t18.count(rows.length, cached.length) }),
+    a(Heading, { title: text.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: [
+      a("span", { children: vms.truncated ? t14.truncated(vms.size) : vms.complete && t14.count(rows.length, cached.length) }),
+      a("a", { href: "/vms/deleted", children: t14.deleted })
+    ] }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t18.filter }),
+      a(Filter, { label: t14.filter }),
       picked.length ? a(Selected, { vms: picked, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm list"), [], { selector: selected }) })
     ] }),
@@ -1268,7 +1103,7 @@ function Vms() {
         id,
         order: "name",
         selection: hasRole("operator") ? { chosen, choose } : void 0,
-        empty: vms.complete ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t18.loading })
+        empty: vms.complete ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t14.loading })
       }
     )
   ] });
@@ -1277,9 +1112,9 @@ var NewVm = () => a("a", { class: "button main", href: "/vms/new", "data-key": "
 function EmptyState({ filtered }) {
   if (!filtered) return a("a", { href: "/vms/new", children: text.create.first });
   return a("p", { children: [
-    t18.none,
+    t14.none,
     " ",
-    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t18.all })
+    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t14.all })
   ] });
 }
 function States({ vms: vms2, filter }) {
@@ -1301,10 +1136,10 @@ function States({ vms: vms2, filter }) {
   return a(Choices, { name: text.columns.state, choices, current, choose: (phase) => setQuery({ q: toggle(filter, "state", phase) }) });
 }
 function Selected({ vms: vms2, clear }) {
-  return a(ActionGroup, { class: "selected", label: t18.selected(vms2.length), children: [
-    a("b", { children: t18.selected(vms2.length) }),
+  return a(ActionGroup, { class: "selected", label: t14.selected(vms2.length), children: [
+    a("b", { children: t14.selected(vms2.length) }),
     VM_ACTIONS.filter((action) => vms2.some((vm) => isAvailable(action, vm))).map((action) => a("button", { type: "button", class: action === "delete" ? "danger-text" : "", onClick: () => actOnMany(action, vms2, clear), children: text.vmActions.verbs[action] }, action)),
-    a("button", { type: "button", class: "quiet", onClick: clear, children: t18.clear })
+    a("button", { type: "button", class: "quiet", onClick: clear, children: t14.clear })
   ] });
 }
 
@@ -1313,6 +1148,7 @@ var PAGES = [
   { path: "/", page: Overview },
   { path: "/vms", page: Vms },
   { path: "/vms/new", page: lazy("CreateVm") },
+  { path: "/vms/deleted", page: lazy("DeletedVmsPage") },
   { path: "/vms/*/*", page: VmPage },
   { path: "/vms/*/*/*", page: VmPage },
   { path: "/hosts", page: Hosts },
@@ -1323,6 +1159,8 @@ var PAGES = [
   { path: "/events", page: lazy("EventsPage") },
   { path: "/cost", page: lazy("CostPage") },
   { path: "/cost/*", page: lazy("CostPage") },
+  { path: "/backups", page: lazy("BackupsPage") },
+  { path: "/backups/*", page: lazy("BackupsPage") },
   { path: "/images", page: lazy("Images") },
   { path: "/volumes", page: lazy("Volumes") },
   { path: "/pools", page: lazy("Pools") },
@@ -1462,8 +1300,8 @@ var HITS_MAX = 12;
 function targets() {
   const pages = navEntries().flat().map(({ id: id2, path: path3 }) => ({ name: text.pages[id2] ?? id2, about: text.palette.page, address: path3 }));
   const tab = (base) => (id2) => ({ name: text.pages[id2] ?? id2, about: text.palette.page, address: `${base}/${id2}` });
-  const parts = [tab("/cost")("prices"), ...["nodes", "secrets", "places"].map(tab("/settings"))];
-  const otherPages = [{ name: text.create.title, about: text.palette.page, address: "/vms/new" }, tab("/cost")("budgets"), ...session.get()?.project ? [] : parts];
+  const parts = [tab("/cost")("prices"), tab("/backups")("stores"), ...["nodes", "secrets", "places"].map(tab("/settings"))];
+  const otherPages = [{ name: text.create.title, about: text.palette.page, address: "/vms/new" }, { name: text.vms.deleted, about: text.palette.page, address: "/vms/deleted" }, tab("/cost")("budgets"), ...session.get()?.project ? [] : parts];
   const machines = hosts.list().map((host) => ({ name: host.name ?? "", about: text.palette.host, address: urlPath`/hosts/${host.name}`, state: host.status }));
   const guests = vms.list().map((vm) => ({ name: vm.name ?? "", about: text.palette.vm(vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase }));
   return [...pages, ...otherPages, ...machines, ...guests];

@@ -28,105 +28,105 @@ function m(r3, i3, f5, u3, o4) {
 function $(n3) {
   return n3.children;
 }
-function x(n3, t9) {
-  this.props = n3, this.context = t9, this.__g = 0;
+function x(n3, t11) {
+  this.props = n3, this.context = t11, this.__g = 0;
 }
-function S(n3, t9) {
-  if (null != t9) {
-    for (var r3; t9 < n3.__k.length; t9++) if ((r3 = n3.__k[t9]) && r3.__e) return r3.__e;
+function S(n3, t11) {
+  if (null != t11) {
+    for (var r3; t11 < n3.__k.length; t11++) if ((r3 = n3.__k[t11]) && r3.__e) return r3.__e;
     if ("function" != typeof n3.type || n3.props.__P) return null;
   }
   return n3.__ && S(n3.__, n3.__i + 1);
 }
-function C(t9) {
-  (8 & t9.__g || (t9.__g |= 8, i.push(t9), u++)) && f == n.debounceRendering || ((f = n.debounceRendering) || queueMicrotask)(j);
+function C(t11) {
+  (8 & t11.__g || (t11.__g |= 8, i.push(t11), u++)) && f == n.debounceRendering || ((f = n.debounceRendering) || queueMicrotask)(j);
 }
 function j() {
   try {
-    for (var t9, r3, e3, l3, c3, a4, s4, p3 = 1; i.length; ) if (n.__k && n.__k(), i.length > p3 && i.sort(o), t9 = i.shift(), p3 = i.length, t9 && 8 & t9.__g && (c3 = t9.__P) && (l3 = (r3 = t9.__v).__e, a4 = [], s4 = [], (e3 = _({ constructor: h }, r3)).__v = r3.__v + 1, n.vnode && n.vnode(e3), N(c3, e3, r3, t9.__n, c3.namespaceURI, 32 & r3.__u ? [l3] : null, a4, l3 || S(r3), 32 & r3.__u, s4), e3.__v = r3.__v, e3.__.__k[e3.__i] = e3, B(a4, e3, s4), r3.__ = r3.__e = null, e3.__e != l3)) for (; (e3 = e3.__) && e3.__c && !e3.props.__P; ) e3.__e = null, e3.__k.some(function(n3) {
+    for (var t11, r3, e3, l3, c3, a4, s3, p3 = 1; i.length; ) if (n.__k && n.__k(), i.length > p3 && i.sort(o), t11 = i.shift(), p3 = i.length, t11 && 8 & t11.__g && (c3 = t11.__P) && (l3 = (r3 = t11.__v).__e, a4 = [], s3 = [], (e3 = _({ constructor: h }, r3)).__v = r3.__v + 1, n.vnode && n.vnode(e3), N(c3, e3, r3, t11.__n, c3.namespaceURI, 32 & r3.__u ? [l3] : null, a4, l3 || S(r3), 32 & r3.__u, s3), e3.__v = r3.__v, e3.__.__k[e3.__i] = e3, B(a4, e3, s3), r3.__ = r3.__e = null, e3.__e != l3)) for (; (e3 = e3.__) && e3.__c && !e3.props.__P; ) e3.__e = null, e3.__k.some(function(n3) {
       return n3 && (e3.__e = n3.__e);
     });
   } finally {
     (u = i.length) && (f || queueMicrotask)(j);
   }
 }
-function L(n3, t9, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
-  var s4, h3, v3, d3, _3, g3, k2, b = i3.__k || y;
-  for (w(t9) || (t9 = [t9]), l3 = H(r3, t9, b, l3, g3 = t9.length), s4 = 0; s4 < g3; s4++) null != (v3 = r3.__k[s4]) && (h3 = ~v3.__i && b[v3.__i] || p, v3.__i = s4, k2 = N(n3, v3, h3, f5, u3, o4, e3, l3, c3, a4), d3 = v3.__e, (h3.ref != v3.ref || 8 & h3.__u) && (h3.ref && E(h3.ref, null, v3, h3), v3.ref && a4.push(v3.ref, v3.__c || d3, v3)), _3 = _3 || d3, !(4 & v3.__u) || v3.__v && l3 && l3 == h3.__e && "function" == typeof v3.type ? "function" == typeof v3.type && void 0 !== k2 ? l3 = k2 : d3 && (l3 = d3.nextSibling) : l3 = I(v3, l3, n3, !h3.__v), h3.__ && (h3.__ = h3.__e = null), v3.__u &= -21);
+function L(n3, t11, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
+  var s3, h3, v3, d3, _3, g3, k2, b = i3.__k || y;
+  for (w(t11) || (t11 = [t11]), l3 = H(r3, t11, b, l3, g3 = t11.length), s3 = 0; s3 < g3; s3++) null != (v3 = r3.__k[s3]) && (h3 = ~v3.__i && b[v3.__i] || p, v3.__i = s3, k2 = N(n3, v3, h3, f5, u3, o4, e3, l3, c3, a4), d3 = v3.__e, (h3.ref != v3.ref || 8 & h3.__u) && (h3.ref && E(h3.ref, null, v3, h3), v3.ref && a4.push(v3.ref, v3.__c || d3, v3)), _3 = _3 || d3, !(4 & v3.__u) || v3.__v && l3 && l3 == h3.__e && "function" == typeof v3.type ? "function" == typeof v3.type && void 0 !== k2 ? l3 = k2 : d3 && (l3 = d3.nextSibling) : l3 = I(v3, l3, n3, !h3.__v), h3.__ && (h3.__ = h3.__e = null), v3.__u &= -21);
   return r3.__e = _3, l3;
 }
-function H(n3, t9, r3, i3, f5) {
-  var u3, o4, e3, l3, c3, a4, s4, p3, y3, v3 = r3.length, d3 = v3, _3 = 0, g3 = 0, k2 = n3.__k = Array(f5);
-  for (u3 = 0; u3 < f5; u3++) null != (o4 = t9[u3]) && "boolean" != typeof o4 && "function" != typeof o4 ? ("object" != typeof o4 || o4.constructor === String ? o4 = k2[u3] = m(null, o4) : w(o4) ? o4 = k2[u3] = m($, { children: o4 }) : o4.constructor === h && o4.__b ? o4 = k2[u3] = m(o4.type, o4.props, o4.key, o4.ref, o4.__v) : k2[u3] = o4, l3 = u3 + _3, o4.__ = n3, o4.__b = n3.__b + 1, e3 = null, ~(c3 = o4.__i = A(o4, r3, l3, d3)) && (d3--, (e3 = r3[c3]) && (e3.__u |= 2)), e3 && e3.__v ? (o4.__u |= 16, c3 == l3 - 1 ? _3-- : c3 == l3 + 1 ? _3++ : c3 != l3 && (c3 > l3 ? _3-- : _3++, g3 = 1)) : (~c3 || (f5 > v3 ? _3-- : f5 < v3 && _3++), "function" != typeof o4.type && (o4.__u |= 4))) : k2[u3] = null;
+function H(n3, t11, r3, i3, f5) {
+  var u3, o4, e3, l3, c3, a4, s3, p3, y3, v3 = r3.length, d3 = v3, _3 = 0, g3 = 0, k2 = n3.__k = Array(f5);
+  for (u3 = 0; u3 < f5; u3++) null != (o4 = t11[u3]) && "boolean" != typeof o4 && "function" != typeof o4 ? ("object" != typeof o4 || o4.constructor === String ? o4 = k2[u3] = m(null, o4) : w(o4) ? o4 = k2[u3] = m($, { children: o4 }) : o4.constructor === h && o4.__b ? o4 = k2[u3] = m(o4.type, o4.props, o4.key, o4.ref, o4.__v) : k2[u3] = o4, l3 = u3 + _3, o4.__ = n3, o4.__b = n3.__b + 1, e3 = null, ~(c3 = o4.__i = A(o4, r3, l3, d3)) && (d3--, (e3 = r3[c3]) && (e3.__u |= 2)), e3 && e3.__v ? (o4.__u |= 16, c3 == l3 - 1 ? _3-- : c3 == l3 + 1 ? _3++ : c3 != l3 && (c3 > l3 ? _3-- : _3++, g3 = 1)) : (~c3 || (f5 > v3 ? _3-- : f5 < v3 && _3++), "function" != typeof o4.type && (o4.__u |= 4))) : k2[u3] = null;
   if (g3) {
-    for (a4 = [], s4 = [], u3 = 0; u3 < f5; u3++) if ((o4 = k2[u3]) && 16 & o4.__u) {
+    for (a4 = [], s3 = [], u3 = 0; u3 < f5; u3++) if ((o4 = k2[u3]) && 16 & o4.__u) {
       for (_3 = 0, p3 = a4.length; _3 < p3; ) a4[y3 = _3 + p3 >> 1] < o4.__i ? _3 = y3 + 1 : p3 = y3;
-      a4[_3] = o4.__i, s4[u3] = _3 + 1;
+      a4[_3] = o4.__i, s3[u3] = _3 + 1;
     }
-    for (_3 = a4.length; u3--; ) s4[u3] && (s4[u3] == _3 ? _3-- : k2[u3].__u |= 4);
+    for (_3 = a4.length; u3--; ) s3[u3] && (s3[u3] == _3 ? _3-- : k2[u3].__u |= 4);
   }
   if (d3) for (u3 = 0; u3 < v3; u3++) !(e3 = r3[u3]) || 2 & e3.__u || (e3.__e == i3 && (i3 = S(e3)), F(e3, e3));
   return i3;
 }
-function I(n3, t9, r3, i3) {
+function I(n3, t11, r3, i3) {
   var f5, u3, o4, e3, l3;
   if ("function" == typeof n3.type) {
-    if (n3.props.__P) return t9;
-    if (f5 = n3.__k) for (u3 = 0; u3 < f5.length; u3++) (o4 = f5[u3]) && (o4.__ = n3, t9 = I(o4, t9, r3, false));
-    return t9;
+    if (n3.props.__P) return t11;
+    if (f5 = n3.__k) for (u3 = 0; u3 < f5.length; u3++) (o4 = f5[u3]) && (o4.__ = n3, t11 = I(o4, t11, r3, false));
+    return t11;
   }
-  for (t9 && !t9.parentNode && (t9 = S(n3)) && !t9.parentNode && (t9 = null), e3 = n3.__e, l3 = t9; l3 && 8 == l3.nodeType; ) l3 = l3.nextSibling;
-  for (e3 != l3 && (!i3 && r3.moveBefore && e3.parentNode ? r3.moveBefore(e3, t9) : r3.insertBefore(e3, t9 || null)), t9 = e3; (t9 = t9 && t9.nextSibling) && 8 == t9.nodeType && !t9.data.startsWith("$s"); ) ;
-  return t9;
+  for (t11 && !t11.parentNode && (t11 = S(n3)) && !t11.parentNode && (t11 = null), e3 = n3.__e, l3 = t11; l3 && 8 == l3.nodeType; ) l3 = l3.nextSibling;
+  for (e3 != l3 && (!i3 && r3.moveBefore && e3.parentNode ? r3.moveBefore(e3, t11) : r3.insertBefore(e3, t11 || null)), t11 = e3; (t11 = t11 && t11.nextSibling) && 8 == t11.nodeType && !t11.data.startsWith("$s"); ) ;
+  return t11;
 }
-function A(n3, t9, r3, i3) {
-  var f5, u3 = n3.key, o4 = n3.type, e3 = t9[r3], l3 = e3 && !(2 & e3.__u);
+function A(n3, t11, r3, i3) {
+  var f5, u3 = n3.key, o4 = n3.type, e3 = t11[r3], l3 = e3 && !(2 & e3.__u);
   if (null === e3 && null == u3 || l3 && u3 == e3.key && o4 == e3.type) return r3;
   if (i3 > (l3 ? 1 : 0)) {
-    for (f5 = r3 - 1; f5 >= 0; f5--) if ((e3 = t9[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
-    for (f5 = r3 + 1; f5 < t9.length; f5++) if ((e3 = t9[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
+    for (f5 = r3 - 1; f5 >= 0; f5--) if ((e3 = t11[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
+    for (f5 = r3 + 1; f5 < t11.length; f5++) if ((e3 = t11[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
   }
   return -1;
 }
-function O(n3, t9, r3) {
-  null == r3 && (r3 = ""), "-" == t9[0] ? n3.setProperty(t9, r3) : n3[t9] = r3;
+function O(n3, t11, r3) {
+  null == r3 && (r3 = ""), "-" == t11[0] ? n3.setProperty(t11, r3) : n3[t11] = r3;
 }
-function P(n3, t9, r3, i3, f5) {
+function P(n3, t11, r3, i3, f5) {
   var u3, o4;
-  if ("style" == t9) if ("string" == typeof r3) n3.style.cssText = r3;
+  if ("style" == t11) if ("string" == typeof r3) n3.style.cssText = r3;
   else {
-    if ("string" == typeof i3 && (n3.style.cssText = i3 = ""), i3) for (t9 in i3) r3 && t9 in r3 || O(n3.style, t9);
-    if (r3) for (t9 in r3) i3 && r3[t9] === i3[t9] || O(n3.style, t9, r3[t9]);
+    if ("string" == typeof i3 && (n3.style.cssText = i3 = ""), i3) for (t11 in i3) r3 && t11 in r3 || O(n3.style, t11);
+    if (r3) for (t11 in r3) i3 && r3[t11] === i3[t11] || O(n3.style, t11, r3[t11]);
   }
-  else if ("o" == t9[0] && "n" == t9[1]) "function" != typeof r3 && (r3 = null), (n3.__e || (n3.__e = {}))[t9] = r3, r3 && "function" == typeof i3 || (o4 = a[t9] || (a[t9] = T(t9)), (n3.__a || (n3.__a = {}))[t9] = c, u3 = t9 != (t9 = t9.replace(l, "$1")), (t9 = t9.slice(2))[0] < "a" && (t9 = t9.toLowerCase()), r3 ? n3.addEventListener(t9, o4, u3) : n3.removeEventListener(t9, o4, u3));
+  else if ("o" == t11[0] && "n" == t11[1]) "function" != typeof r3 && (r3 = null), (n3.__e || (n3.__e = {}))[t11] = r3, r3 && "function" == typeof i3 || (o4 = a[t11] || (a[t11] = T(t11)), (n3.__a || (n3.__a = {}))[t11] = c, u3 = t11 != (t11 = t11.replace(l, "$1")), (t11 = t11.slice(2))[0] < "a" && (t11 = t11.toLowerCase()), r3 ? n3.addEventListener(t11, o4, u3) : n3.removeEventListener(t11, o4, u3));
   else {
-    if ("http://www.w3.org/2000/svg" == f5) t9 = t9.replace(/xlink(H|:h)/, "h").replace(/sName$/, "s");
-    else if ("width" != t9 && "height" != t9 && "href" != t9 && "list" != t9 && "form" != t9 && "tabIndex" != t9 && "download" != t9 && "rowSpan" != t9 && "colSpan" != t9 && "role" != t9 && "popover" != t9 && t9 in n3) try {
-      return void (n3[t9] = null == r3 ? "" : r3);
+    if ("http://www.w3.org/2000/svg" == f5) t11 = t11.replace(/xlink(H|:h)/, "h").replace(/sName$/, "s");
+    else if ("width" != t11 && "height" != t11 && "href" != t11 && "list" != t11 && "form" != t11 && "tabIndex" != t11 && "download" != t11 && "rowSpan" != t11 && "colSpan" != t11 && "role" != t11 && "popover" != t11 && t11 in n3) try {
+      return void (n3[t11] = null == r3 ? "" : r3);
     } catch (n4) {
     }
     if ("function" == typeof r3) return;
-    null == r3 || false === r3 && "-" != t9[4] ? n3.removeAttribute(t9) : n3.setAttribute(t9, "popover" == t9 && 1 == r3 ? "" : r3);
+    null == r3 || false === r3 && "-" != t11[4] ? n3.removeAttribute(t11) : n3.setAttribute(t11, "popover" == t11 && 1 == r3 ? "" : r3);
   }
 }
-function T(t9) {
+function T(t11) {
   return function(r3) {
     var i3 = this.__e;
     if (i3) {
-      if (i3 = i3[t9], null == r3[e]) r3[e] = c++;
-      else if (r3[e] < this.__a[t9]) return;
+      if (i3 = i3[t11], null == r3[e]) r3[e] = c++;
+      else if (r3[e] < this.__a[t11]) return;
       return i3(n.event ? n.event(r3) : r3);
     }
   };
 }
-function N(t9, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
-  var s4, p3, v3, w2, d3, k2, b, m3, M, C3, j3, H2, I2, q, A3, O3, P3, T2, N2 = r3.type;
+function N(t11, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
+  var s3, p3, v3, w2, d3, k2, b, m3, M, C3, j3, H2, I2, q, A3, O3, P3, T2, N2 = r3.type;
   if (r3.constructor !== h) return null;
-  128 & i3.__u && (c3 = 32 & i3.__u, s4 = i3.__c.__z) && (r3.__u |= c3, p3 = o4 = [], 8 == s4.nodeType ? l3 = V(s4, o4) : o4.push(s4), l3 = o4[0] || l3), (s4 = n.__b) && s4(r3);
+  128 & i3.__u && (c3 = 32 & i3.__u, s3 = i3.__c.__z) && (r3.__u |= c3, p3 = o4 = [], 8 == s3.nodeType ? l3 = V(s3, o4) : o4.push(s3), l3 = o4[0] || l3), (s3 = n.__b) && s3(r3);
   n: if ("function" == typeof N2) {
     v3 = e3.length;
     try {
-      if (m3 = r3.props, M = (s4 = N2.prototype) && s4.render, C3 = (s4 = N2.contextType) && f5[s4.__c], j3 = s4 ? C3 ? C3.props.value : s4.__ : f5, (w2 = i3.__c) ? (r3.__c = w2, 2 & w2.__g && (w2.__g |= 1)) : (M ? r3.__c = w2 = new N2(m3, j3) : (r3.__c = w2 = new x(m3, j3), w2.constructor = N2, w2.render = G), C3 && C3.sub(w2), w2.state || (w2.state = {}), w2.__n = f5, w2.__g |= 8, w2.__h = [], w2.__k = []), M && (w2.__s || (w2.__s = w2.state), N2.getDerivedStateFromProps && (w2.__s == w2.state && (w2.__s = _({}, w2.__s)), _(w2.__s, N2.getDerivedStateFromProps(m3, w2.__s)))), d3 = w2.props, k2 = w2.state, w2.__v = r3, i3.__c) {
+      if (m3 = r3.props, M = (s3 = N2.prototype) && s3.render, C3 = (s3 = N2.contextType) && f5[s3.__c], j3 = s3 ? C3 ? C3.props.value : s3.__ : f5, (w2 = i3.__c) ? (r3.__c = w2, 2 & w2.__g && (w2.__g |= 1)) : (M ? r3.__c = w2 = new N2(m3, j3) : (r3.__c = w2 = new x(m3, j3), w2.constructor = N2, w2.render = G), C3 && C3.sub(w2), w2.state || (w2.state = {}), w2.__n = f5, w2.__g |= 8, w2.__h = [], w2.__k = []), M && (w2.__s || (w2.__s = w2.state), N2.getDerivedStateFromProps && (w2.__s == w2.state && (w2.__s = _({}, w2.__s)), _(w2.__s, N2.getDerivedStateFromProps(m3, w2.__s)))), d3 = w2.props, k2 = w2.state, w2.__v = r3, i3.__c) {
         if (m3 !== d3 && M && !N2.getDerivedStateFromProps && w2.componentWillReceiveProps && w2.componentWillReceiveProps(m3, j3), r3.__v == i3.__v && !(8 & w2.__g) || !(4 & w2.__g) && w2.shouldComponentUpdate && false === w2.shouldComponentUpdate(m3, w2.__s, j3)) {
           r3.__v != i3.__v && (w2.props = m3, w2.state = w2.__s, w2.__g &= -9), r3.__e = i3.__e, r3.__k = i3.__k, r3.__k.some(function(n3) {
             n3 && (n3.__ = r3);
@@ -137,15 +137,15 @@ function N(t9, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
           w2.componentDidUpdate(d3, k2, b);
         });
       } else M && !N2.getDerivedStateFromProps && w2.componentWillMount && w2.componentWillMount(), M && w2.componentDidMount && w2.__h.push(w2.componentDidMount);
-      w2.context = j3, w2.props = m3, w2.__P = t9, w2.__g &= -5, H2 = n.__r, I2 = M ? 1 : 25;
+      w2.context = j3, w2.props = m3, w2.__P = t11, w2.__g &= -5, H2 = n.__r, I2 = M ? 1 : 25;
       do {
-        w2.__g &= -9, H2 && H2(r3), s4 = w2.render(w2.props, w2.state = w2.__s, w2.context);
+        w2.__g &= -9, H2 && H2(r3), s3 = w2.render(w2.props, w2.state = w2.__s, w2.context);
       } while (8 & w2.__g && --I2);
-      M && (y.push.apply(w2.__h, w2.__k), w2.__k = []), w2.state = w2.__s, w2.getChildContext && (f5 = _({}, f5, w2.getChildContext())), M && i3.__c && w2.getSnapshotBeforeUpdate && (b = w2.getSnapshotBeforeUpdate(d3, k2)), q = s4 && s4.type === $ && null == s4.key ? s4.props.children : s4, m3.__P && (s4 = l3, u3 = (t9 = m3.__P).namespaceURI, c3 = o4 = null, i3.props && i3.props.__P != t9 && (i3.__k.some(function(n3) {
+      M && (y.push.apply(w2.__h, w2.__k), w2.__k = []), w2.state = w2.__s, w2.getChildContext && (f5 = _({}, f5, w2.getChildContext())), M && i3.__c && w2.getSnapshotBeforeUpdate && (b = w2.getSnapshotBeforeUpdate(d3, k2)), q = s3 && s3.type === $ && null == s3.key ? s3.props.children : s3, m3.__P && (s3 = l3, u3 = (t11 = m3.__P).namespaceURI, c3 = o4 = null, i3.props && i3.props.__P != t11 && (i3.__k.some(function(n3) {
         n3 && F(n3, n3);
-      }), i3.__k = null), l3 = i3.__k && S(i3, 0)), l3 = L(t9, q, r3, i3, f5, u3, o4, e3, l3, c3, a4), m3.__P && (r3.__e = null, l3 = s4), r3.__u &= -161, p3 && p3.some(g), w2.__h.length && e3.push(w2), 1 & w2.__g && (w2.__g &= -4);
-    } catch (t10) {
-      if (e3.length = v3, r3.__v = null, c3 || o4) if (t10 && t10.then) {
+      }), i3.__k = null), l3 = i3.__k && S(i3, 0)), l3 = L(t11, q, r3, i3, f5, u3, o4, e3, l3, c3, a4), m3.__P && (r3.__e = null, l3 = s3), r3.__u &= -161, p3 && p3.some(g), w2.__h.length && e3.push(w2), 1 & w2.__g && (w2.__g &= -4);
+    } catch (t12) {
+      if (e3.length = v3, r3.__v = null, c3 || o4) if (t12 && t12.then) {
         if (r3.__u |= 128 | c3, o4) {
           for (~(P3 = o4.indexOf(l3 || void 0)) || (P3 = o4.length); (T2 = o4[P3 - 1]) && 8 == T2.nodeType; ) P3--;
           for (; P3 < o4.length; P3++) if (T2 = o4[P3]) if (o4[P3] = null, A3) {
@@ -159,106 +159,106 @@ function N(t9, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
           for (; l3 && 8 == l3.nodeType && l3.nextSibling; ) l3 = l3.nextSibling;
           A3 = l3;
         }
-        (s4 = V(A3 = r3.__c.__z || (r3.__c.__z = A3))) ? (r3.__e = A3, l3 = s4) : r3.__e = l3, l3 = l3 && l3.nextSibling;
+        (s3 = V(A3 = r3.__c.__z || (r3.__c.__z = A3))) ? (r3.__e = A3, l3 = s3) : r3.__e = l3, l3 = l3 && l3.nextSibling;
       } else o4 && o4.some(g);
       else r3.__e = i3.__e;
       r3.__k || (r3.__k = i3.__k || []), r3.__k.some(function(n3) {
         n3 && (n3.__ = r3);
-      }), t10 && t10.then || z(r3), (s4 = i3.__c) && s4.__v != r3 && ((r3.__c = s4).__v = r3), n.__e(t10, r3, i3);
+      }), t12 && t12.then || z(r3), (s3 = i3.__c) && s3.__v != r3 && ((r3.__c = s3).__v = r3), n.__e(t12, r3, i3);
     }
-  } else l3 = r3.__e = D(i3.__e, r3, i3, f5, u3, o4, e3, c3, a4, t9);
-  return (s4 = n.diffed) && s4(r3), l3;
+  } else l3 = r3.__e = D(i3.__e, r3, i3, f5, u3, o4, e3, c3, a4, t11);
+  return (s3 = n.diffed) && s3(r3), l3;
 }
-function V(n3, t9) {
+function V(n3, t11) {
   if (n3 && 8 == n3.nodeType && n3.data.startsWith("$s")) for (var r3 = 1; n3 = n3.nextSibling; ) {
     if (8 == n3.nodeType) {
       if (n3.data.startsWith("$s")) r3++;
       else if (n3.data.startsWith("/$s") && !--r3) return n3;
     }
-    t9 && t9.push(n3);
+    t11 && t11.push(n3);
   }
 }
 function z(n3) {
   n3 && (n3.__c && (n3.__c.__g |= 4), n3.__k && n3.__k.some(z));
 }
-function B(t9, r3, i3) {
+function B(t11, r3, i3) {
   for (var f5 = 0; f5 < i3.length; ) E(i3[f5++], i3[f5++], i3[f5++]);
-  n.__c && n.__c(r3, t9), t9.some(function(r4) {
+  n.__c && n.__c(r3, t11), t11.some(function(r4) {
     try {
-      t9 = r4.__h, r4.__h = [], t9.some(function(n3) {
+      t11 = r4.__h, r4.__h = [], t11.some(function(n3) {
         n3.call(r4);
       });
-    } catch (t10) {
-      n.__e(t10, r4.__v);
+    } catch (t12) {
+      n.__e(t12, r4.__v);
     }
   });
 }
-function D(t9, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
-  var s4, h3, y3, w2, _3, k2, b, m3, M = i3.props || p, $2 = r3.props, x3 = r3.type;
+function D(t11, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
+  var s3, h3, y3, w2, _3, k2, b, m3, M = i3.props || p, $2 = r3.props, x3 = r3.type;
   if ("svg" == x3 ? u3 = "http://www.w3.org/2000/svg" : "math" == x3 ? u3 = "http://www.w3.org/1998/Math/MathML" : u3 || (u3 = "http://www.w3.org/1999/xhtml"), o4) {
-    for (s4 = 0; s4 < o4.length; s4++) if ((_3 = o4[s4]) && (x3 ? _3.localName == x3 : 3 == _3.nodeType)) {
-      t9 = _3, o4[s4] = null;
+    for (s3 = 0; s3 < o4.length; s3++) if ((_3 = o4[s3]) && (x3 ? _3.localName == x3 : 3 == _3.nodeType)) {
+      t11 = _3, o4[s3] = null;
       break;
     }
   }
-  if (!t9) {
+  if (!t11) {
     if (m3 = a4.ownerDocument || document, !x3) return m3.createTextNode($2);
-    t9 = m3.createElementNS(u3, x3, $2.is ? $2 : a4), l3 && (n.__m && n.__m(r3, o4), l3 = false), o4 = null;
+    t11 = m3.createElementNS(u3, x3, $2.is ? $2 : a4), l3 && (n.__m && n.__m(r3, o4), l3 = false), o4 = null;
   }
   if (x3) {
-    if (a4 = "template" == x3 && t9.content || t9, o4 = "textarea" == x3 && null != $2.defaultValue ? null : o4 && d.call(a4.childNodes), !l3 && o4) for (M = {}, s4 = 0; s4 < t9.attributes.length; s4++) M[(_3 = t9.attributes[s4]).name] = _3.value;
-    for (s4 in M) _3 = M[s4], "dangerouslySetInnerHTML" == s4 ? y3 = _3 : "children" == s4 || s4 in $2 || "value" == s4 && "defaultValue" in $2 || "checked" == s4 && "defaultChecked" in $2 || P(t9, s4, null, _3, u3);
-    for (s4 in $2) _3 = $2[s4], "children" == s4 ? w2 = _3 : "dangerouslySetInnerHTML" == s4 ? h3 = _3 : "value" == s4 ? k2 = _3 : "checked" == s4 ? b = _3 : l3 && "function" != typeof _3 || M[s4] === _3 || P(t9, s4, _3, M[s4], u3);
-    h3 ? (l3 || y3 && (h3.__html == y3.__html || h3.__html == t9.innerHTML) || (t9.innerHTML = h3.__html), r3.__k = []) : (y3 && (t9.textContent = ""), ("foreignObject" == x3 || "http://www.w3.org/1998/Math/MathML" == u3 && v.test(x3)) && (u3 = "http://www.w3.org/1999/xhtml"), L(a4, w2, r3, i3, f5, u3, o4, e3, o4 ? o4[0] : i3.__k && S(i3, 0), l3, c3), o4 && o4.some(g)), l3 && "textarea" != x3 || (s4 = "value", "progress" == x3 && null == k2 ? t9.removeAttribute(s4) : null == k2 || k2 === t9[s4] && ("progress" != x3 || k2) || P(t9, s4, k2, M[s4], u3), s4 = "checked", null != b && b != t9[s4] && P(t9, s4, b, M[s4], u3));
-  } else M === $2 || l3 && t9.data == $2 || (t9.data = $2);
-  return t9;
+    if (a4 = "template" == x3 && t11.content || t11, o4 = "textarea" == x3 && null != $2.defaultValue ? null : o4 && d.call(a4.childNodes), !l3 && o4) for (M = {}, s3 = 0; s3 < t11.attributes.length; s3++) M[(_3 = t11.attributes[s3]).name] = _3.value;
+    for (s3 in M) _3 = M[s3], "dangerouslySetInnerHTML" == s3 ? y3 = _3 : "children" == s3 || s3 in $2 || "value" == s3 && "defaultValue" in $2 || "checked" == s3 && "defaultChecked" in $2 || P(t11, s3, null, _3, u3);
+    for (s3 in $2) _3 = $2[s3], "children" == s3 ? w2 = _3 : "dangerouslySetInnerHTML" == s3 ? h3 = _3 : "value" == s3 ? k2 = _3 : "checked" == s3 ? b = _3 : l3 && "function" != typeof _3 || M[s3] === _3 || P(t11, s3, _3, M[s3], u3);
+    h3 ? (l3 || y3 && (h3.__html == y3.__html || h3.__html == t11.innerHTML) || (t11.innerHTML = h3.__html), r3.__k = []) : (y3 && (t11.textContent = ""), ("foreignObject" == x3 || "http://www.w3.org/1998/Math/MathML" == u3 && v.test(x3)) && (u3 = "http://www.w3.org/1999/xhtml"), L(a4, w2, r3, i3, f5, u3, o4, e3, o4 ? o4[0] : i3.__k && S(i3, 0), l3, c3), o4 && o4.some(g)), l3 && "textarea" != x3 || (s3 = "value", "progress" == x3 && null == k2 ? t11.removeAttribute(s3) : null == k2 || k2 === t11[s3] && ("progress" != x3 || k2) || P(t11, s3, k2, M[s3], u3), s3 = "checked", null != b && b != t11[s3] && P(t11, s3, b, M[s3], u3));
+  } else M === $2 || l3 && t11.data == $2 || (t11.data = $2);
+  return t11;
 }
-function E(t9, r3, i3, f5) {
+function E(t11, r3, i3, f5) {
   try {
-    "function" == typeof t9 ? r3 ? r3.__x = t9(r3) || 1 : f5 && (f5 = f5.__c || f5.__e) && (r3 = f5.__x) && (f5.__x = null, "function" == typeof r3 ? r3() : t9(null)) : t9.current = r3;
-  } catch (t10) {
-    n.__e(t10, i3);
+    "function" == typeof t11 ? r3 ? r3.__x = t11(r3) || 1 : f5 && (f5 = f5.__c || f5.__e) && (r3 = f5.__x) && (f5.__x = null, "function" == typeof r3 ? r3() : t11(null)) : t11.current = r3;
+  } catch (t12) {
+    n.__e(t12, i3);
   }
 }
-function F(t9, r3, i3) {
+function F(t11, r3, i3) {
   var f5, u3, o4, e3;
-  if (n.unmount && n.unmount(t9), !(f5 = t9.ref) || f5.current && f5.current != t9.__e || E(f5, null, r3, t9), f5 = t9.__c) {
+  if (n.unmount && n.unmount(t11), !(f5 = t11.ref) || f5.current && f5.current != t11.__e || E(f5, null, r3, t11), f5 = t11.__c) {
     if (f5.componentWillUnmount) try {
       f5.componentWillUnmount();
-    } catch (t10) {
-      n.__e(t10, r3);
+    } catch (t12) {
+      n.__e(t12, r3);
     }
     f5.__P = f5.__n = null;
   }
-  if (f5 = t9.__k) for (e3 = 0; e3 < f5.length; e3++) f5[e3] && F(f5[e3], r3, "function" != typeof t9.type || i3 && !t9.props.__P);
-  i3 || ((f5 = t9.__c) && (f5 = f5.__z) && (u3 = V(f5, o4 = [])) && (f5 == t9.__e && o4.some(g), g(u3), g(f5)), g(t9.__e)), t9.__e = t9.__c = t9.__ = null;
+  if (f5 = t11.__k) for (e3 = 0; e3 < f5.length; e3++) f5[e3] && F(f5[e3], r3, "function" != typeof t11.type || i3 && !t11.props.__P);
+  i3 || ((f5 = t11.__c) && (f5 = f5.__z) && (u3 = V(f5, o4 = [])) && (f5 == t11.__e && o4.some(g), g(u3), g(f5)), g(t11.__e)), t11.__e = t11.__c = t11.__ = null;
 }
-function G(n3, t9, r3) {
+function G(n3, t11, r3) {
   return this.constructor(n3, r3);
 }
-function J(t9, r3) {
+function J(t11, r3) {
   var i3, f5, u3, o4;
-  n.__ && n.__(t9, r3), 9 == r3.nodeType && (r3 = r3.documentElement), f5 = (i3 = t9 && 32 & t9.__u) ? null : r3.__k, r3.__k = m($, { children: [t9] }), u3 = [], o4 = [], N(r3, r3.__k, f5 || p, p, r3.namespaceURI, f5 ? null : r3.firstChild ? d.call(r3.childNodes) : null, u3, f5 ? f5.__e : r3.firstChild, i3, o4), B(u3, r3.__k, o4), r3.__k.props.children = null;
+  n.__ && n.__(t11, r3), 9 == r3.nodeType && (r3 = r3.documentElement), f5 = (i3 = t11 && 32 & t11.__u) ? null : r3.__k, r3.__k = m($, { children: [t11] }), u3 = [], o4 = [], N(r3, r3.__k, f5 || p, p, r3.namespaceURI, f5 ? null : r3.firstChild ? d.call(r3.childNodes) : null, u3, f5 ? f5.__e : r3.firstChild, i3, o4), B(u3, r3.__k, o4), r3.__k.props.children = null;
 }
-n = { __e: function(n3, t9, r3, i3) {
-  for (var f5, o4, e3; t9 = t9.__; ) if ((f5 = t9.__c) && (t9 = f5.__v) && !(1 & f5.__g)) {
+n = { __e: function(n3, t11, r3, i3) {
+  for (var f5, o4, e3; t11 = t11.__; ) if ((f5 = t11.__c) && (t11 = f5.__v) && !(1 & f5.__g)) {
     f5.__g |= 4;
     try {
       if ((e3 = (o4 = f5.constructor) && o4.getDerivedStateFromError) && f5.setState(o4.getDerivedStateFromError(n3)), f5.componentDidCatch && (f5.componentDidCatch(n3, i3 || {}), e3 = 1), e3 && 8 & f5.__g) return void (f5.__g |= 2);
-    } catch (t10) {
-      n3 = t10;
+    } catch (t12) {
+      n3 = t12;
     }
   }
   throw u = 0, n3;
 } }, t = 0, r = function(n3) {
   return null != n3 && n3.constructor === h;
-}, x.prototype.setState = function(n3, t9) {
+}, x.prototype.setState = function(n3, t11) {
   var r3 = this.__s;
-  r3 && r3 != this.state || (r3 = this.__s = _({}, this.state)), "function" == typeof n3 && (n3 = n3(_({}, r3), this.props)), n3 && (_(r3, n3), this.__v && (t9 && this.__k.push(t9), C(this)));
+  r3 && r3 != this.state || (r3 = this.__s = _({}, this.state)), "function" == typeof n3 && (n3 = n3(_({}, r3), this.props)), n3 && (_(r3, n3), this.__v && (t11 && this.__k.push(t11), C(this)));
 }, x.prototype.forceUpdate = function(n3) {
   this.__v && (this.__g |= 4, n3 && this.__h.push(n3), C(this));
-}, x.prototype.render = $, i = [], u = 0, o = function(n3, t9) {
-  return n3.__v.__b - t9.__v.__b;
+}, x.prototype.render = $, i = [], u = 0, o = function(n3, t11) {
+  return n3.__v.__b - t11.__v.__b;
 }, e = /* @__PURE__ */ Symbol(), l = /(PointerCapture)$|Capture$/i, c = 0, a = {}, s = 0;
 
 // node_modules/preact/hooks/dist/hooks.mjs
@@ -283,69 +283,69 @@ function m2(n3) {
 function s2(n3) {
   return i2 = 1, p2(D2, n3);
 }
-function p2(n3, t9, u3) {
+function p2(n3, t11, u3) {
   var i3, f5 = m2(2);
-  return f5.t = n3, f5.__c || (f5.__ = [u3 ? u3(t9) : D2(void 0, t9), function(n4) {
-    var t10 = (f5.__N || f5.__)[0], r3 = f5.t(t10, n4);
-    o2(t10, r3) || (f5.__N = [r3, f5.__[1]], f5.__c.setState({}));
-  }], f5.__c = r2, r2.__f || (r2.__f = true, r2.shouldComponentUpdate = (i3 = r2.shouldComponentUpdate, function(n4, t10, r3) {
+  return f5.t = n3, f5.__c || (f5.__ = [u3 ? u3(t11) : D2(void 0, t11), function(n4) {
+    var t12 = (f5.__N || f5.__)[0], r3 = f5.t(t12, n4);
+    o2(t12, r3) || (f5.__N = [r3, f5.__[1]], f5.__c.setState({}));
+  }], f5.__c = r2, r2.__f || (r2.__f = true, r2.shouldComponentUpdate = (i3 = r2.shouldComponentUpdate, function(n4, t12, r3) {
     var u4 = this.__H;
     if (!u4) return true;
     var f6 = false, c3 = this.props != n4;
     if (u4.__.some(function(n5) {
       n5.__N && (f6 = true, o2(n5.__[0], n5.__N[0]) || (c3 = true));
     }), i3) {
-      var e3 = i3.call(this, n4, t10, r3);
+      var e3 = i3.call(this, n4, t12, r3);
       return f6 ? e3 || c3 : e3;
     }
     return !f6 || c3;
   }))), f5.__;
 }
-function y2(n3, t9) {
+function y2(n3, t11) {
   var u3 = m2(3);
-  !e2.__s && C2(u3.__H, t9) && (u3.__P = true, u3.__ = n3, u3.u = t9, r2.__H.__h.push(u3));
+  !e2.__s && C2(u3.__H, t11) && (u3.__P = true, u3.__ = n3, u3.u = t11, r2.__H.__h.push(u3));
 }
-function d2(n3, t9) {
+function d2(n3, t11) {
   var u3 = m2(4);
-  !e2.__s && C2(u3.__H, t9) && (u3.__P = false, u3.__ = n3, u3.u = t9, r2.__h.push(u3));
+  !e2.__s && C2(u3.__H, t11) && (u3.__P = false, u3.__ = n3, u3.u = t11, r2.__h.push(u3));
 }
 function _2(n3) {
   return i2 = 5, A2(function() {
     return { current: n3 };
   }, []);
 }
-function A2(n3, t9) {
+function A2(n3, t11) {
   var r3 = m2(7);
-  return C2(r3.__H, t9) && (r3.__ = n3(), r3.__H = t9), r3.__;
+  return C2(r3.__H, t11) && (r3.__ = n3(), r3.__H = t11), r3.__;
 }
 function j2() {
-  for (var n3 = m2(11), t9 = r2.__v; !n3.__; ) {
-    var u3 = t9.__c || t9, o4 = u3.__m || !t9.__ && (u3.__m = ["P0", 0]);
-    o4 && (n3.__ = o4[0] + "-" + o4[1]++), t9 = t9.__;
+  for (var n3 = m2(11), t11 = r2.__v; !n3.__; ) {
+    var u3 = t11.__c || t11, o4 = u3.__m || !t11.__ && (u3.__m = ["P0", 0]);
+    o4 && (n3.__ = o4[0] + "-" + o4[1]++), t11 = t11.__;
   }
   return n3.__;
 }
 function x2(n3) {
-  for (var t9, r3 = [], u3 = function() {
+  for (var t11, r3 = [], u3 = function() {
     try {
-      z2(t9);
+      z2(t11);
     } catch (u4) {
-      n3 ? e2.__e(u4, { __: (t9 = t9.__P) && t9.__v }) : (t9.__c = function() {
+      n3 ? e2.__e(u4, { __: (t11 = t11.__P) && t11.__v }) : (t11.__c = function() {
         throw u4;
-      }, r3.push(t9));
+      }, r3.push(t11));
     }
-  }; t9 = c2.shift(); ) u3();
+  }; t11 = c2.shift(); ) u3();
   c2 = r3;
 }
 function O2() {
   var n3;
   do {
     for (x2(1); n3 = f2.shift(); ) {
-      var t9 = n3.__H;
-      if (n3.__P && t9) try {
-        t9.__h.some(z2), t9.__h.some(B2), t9.__h = [];
+      var t11 = n3.__H;
+      if (n3.__P && t11) try {
+        t11.__h.some(z2), t11.__h.some(B2), t11.__h = [];
       } catch (r3) {
-        t9.__h = [], e2.__e(r3, n3.__v);
+        t11.__h = [], e2.__e(r3, n3.__v);
       }
     }
   } while (c2.length);
@@ -358,25 +358,25 @@ e2.__k = x2, e2.__r = function(n3) {
   })), r2 = u3, t2 = 0;
 }, e2.diffed = function(n3) {
   v2 && v2(n3);
-  var t9 = n3.__c;
-  t9 && t9.__H && (t9.__H.__h.length && k(f2.push(t9)), t9.__H.__.some(function(n4) {
+  var t11 = n3.__c;
+  t11 && t11.__H && (t11.__H.__h.length && k(f2.push(t11)), t11.__H.__.some(function(n4) {
     n4.u && (n4.__H = n4.u);
   })), r2 = null;
-}, e2.__c = function(n3, t9) {
-  t9.some(function(n4) {
+}, e2.__c = function(n3, t11) {
+  t11.some(function(n4) {
     try {
       n4.__h.some(z2), n4.__h = n4.__h.filter(function(n5) {
         return !n5.__ || B2(n5);
       });
-    } catch (t10) {
+    } catch (t12) {
       n4.__h = [function() {
-        throw t10;
+        throw t12;
       }];
     }
-  }), l2 && l2(n3, t9);
+  }), l2 && l2(n3, t11);
 }, e2.unmount = function(n3) {
   h2 && h2(n3);
-  var t9, r3, u3 = n3.__c;
+  var t11, r3, u3 = n3.__c;
   u3 && u3.__H && (u3.__H.__.some(function(u4) {
     try {
       if (u4.__P && u4.__c) {
@@ -387,33 +387,33 @@ e2.__k = x2, e2.__r = function(n3) {
         u4.__P = r3, k(c2.push(u4));
       } else z2(u4);
     } catch (n4) {
-      t9 = n4;
+      t11 = n4;
     }
-  }), u3.__H = void 0, t9 && e2.__e(t9, u3.__v));
+  }), u3.__H = void 0, t11 && e2.__e(t11, u3.__v));
 };
 var P2 = "function" == typeof requestAnimationFrame;
 function g2(n3) {
-  var t9 = function() {
+  var t11 = function() {
     clearTimeout(r3), P2 && cancelAnimationFrame(u3), setTimeout(n3);
-  }, r3 = setTimeout(t9, 35), u3 = P2 && requestAnimationFrame(t9);
+  }, r3 = setTimeout(t11, 35), u3 = P2 && requestAnimationFrame(t11);
 }
 function k(n3) {
   1 != n3 && u2 == e2.requestAnimationFrame || ((u2 = e2.requestAnimationFrame) || g2)(O2);
 }
 function z2(n3) {
-  var t9 = n3.__c;
-  "function" == typeof t9 && (n3.__c = void 0, t9());
+  var t11 = n3.__c;
+  "function" == typeof t11 && (n3.__c = void 0, t11());
 }
 function B2(n3) {
   n3.__c = n3.__();
 }
-function C2(n3, t9) {
-  return !n3 || n3.length != t9.length || t9.some(function(t10, r3) {
-    return !o2(t10, n3[r3]);
+function C2(n3, t11) {
+  return !n3 || n3.length != t11.length || t11.some(function(t12, r3) {
+    return !o2(t12, n3[r3]);
   });
 }
-function D2(n3, t9) {
-  return "function" == typeof t9 ? t9(n3) : t9;
+function D2(n3, t11) {
+  return "function" == typeof t11 ? t11(n3) : t11;
 }
 
 // src/live/cell.ts
@@ -457,7 +457,7 @@ function useCell(cell) {
 
 // src/api/call.ts
 var camel = (name) => name.replace(/_(\w)/g, (_3, letter) => letter.toUpperCase());
-var ApiError = class extends Error {
+var ApiError = class _ApiError extends Error {
   constructor(status, message, details = []) {
     super(message);
     this.status = status;
@@ -468,6 +468,8 @@ var ApiError = class extends Error {
   reason;
   /** Validation errors, by field name. */
   fields = {};
+  /** An error about one field that the page finds by itself. */
+  static invalid = (field, description) => new _ApiError(400, description, [{ fieldViolations: [{ field, description }] }]);
 };
 var lastSeen = { revision: "0" };
 var renewal = { ask: async () => void 0 };
@@ -475,45 +477,45 @@ var noQuorum = new Cell(false);
 var reads = /* @__PURE__ */ new Set();
 noQuorum.listen(() => reads.forEach((read3) => read3.abort()));
 var NO_FRESHNESS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)\b|:(consoleLog|picture|previewDrain|usage)\b/;
-var withFreshness = (path2) => noQuorum.get() && !NO_FRESHNESS.test(path2) ? `${path2}${path2.includes("?") ? "&" : "?"}freshness.stale=true` : path2;
+var withFreshness = (path) => noQuorum.get() && !NO_FRESHNESS.test(path) ? `${path}${path.includes("?") ? "&" : "?"}freshness.stale=true` : path;
 var TIMEOUT_MS = 2e4;
 var RETRY_DELAYS_MS = [200, 600, 1500, 3e3];
 var UI_HEADER = { "x-novacron-ui": "1" };
-async function get(path2, signal) {
-  return await (await send("GET", path2, void 0, signal)).json();
+async function get(path, signal) {
+  return await (await send("GET", path, void 0, signal)).json();
 }
-async function poll(path2, timeoutMs) {
-  const response = await fetchOnce("GET", path2, void 0, AbortSignal.timeout(timeoutMs));
+async function poll(path, timeoutMs) {
+  const response = await fetchOnce("GET", path, void 0, AbortSignal.timeout(timeoutMs));
   if (response.status === 401) await renewal.ask();
   if (!response.ok) throw await toApiError(response);
   return await response.json();
 }
-async function change(method, path2, body = {}) {
+async function change(method, path, body = {}) {
   if (noQuorum.get()) throw new ApiError(0, "");
   const mutation = { requestId: crypto.randomUUID(), sinceRevision: lastSeen.revision };
   if (method === "DELETE") {
     const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
-    const joined = `${path2}${path2.includes("?") ? "&" : "?"}${query}`;
+    const joined = `${path}${path.includes("?") ? "&" : "?"}${query}`;
     return await (await send(method, joined)).json();
   }
-  return await (await send(method, path2, { ...body, mutation })).json();
+  return await (await send(method, path, { ...body, mutation })).json();
 }
-async function post(path2, body, signal) {
-  return await (await send("POST", path2, body, signal)).json();
+async function post(path, body, signal) {
+  return await (await send("POST", path, body, signal)).json();
 }
-async function stream(path2, signal) {
-  const response = await fetch(path2, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
+async function stream(path, signal) {
+  const response = await fetch(path, { headers: { ...UI_HEADER, accept: "text/event-stream" }, signal });
   if (!response.ok || !response.body) throw await toApiError(response);
   return response.body;
 }
-async function send(method, path2, body, signal) {
+async function send(method, path, body, signal) {
   for (let attempt = 0; ; attempt++) {
-    const response = await (method === "GET" ? read(path2, signal) : fetchOnce(method, path2, body, signal)).catch((error) => {
+    const response = await (method === "GET" ? read(path, signal) : fetchOnce(method, path, body, signal)).catch((error) => {
       if (signal?.aborted) throw error;
       return void 0;
     });
     if (response?.ok) return response;
-    if (response?.status === 401 && !path2.startsWith("/v1/session")) {
+    if (response?.status === 401 && !path.startsWith("/v1/session")) {
       await renewal.ask();
       continue;
     }
@@ -523,18 +525,18 @@ async function send(method, path2, body, signal) {
     await new Promise((wake2) => setTimeout(wake2, delay * (0.5 + Math.random())));
   }
 }
-async function read(path2, signal) {
+async function read(path, signal) {
   const controller = new AbortController();
   reads.add(controller);
   try {
-    return await fetchOnce("GET", withFreshness(path2), void 0, signal ? anySignal(signal, controller.signal) : controller.signal);
+    return await fetchOnce("GET", withFreshness(path), void 0, signal ? anySignal(signal, controller.signal) : controller.signal);
   } finally {
     reads.delete(controller);
   }
 }
-function fetchOnce(method, path2, body, signal) {
+function fetchOnce(method, path, body, signal) {
   const limit = AbortSignal.timeout(TIMEOUT_MS);
-  return fetch(path2, {
+  return fetch(path, {
     method,
     headers: body ? { ...UI_HEADER, "content-type": "application/json" } : UI_HEADER,
     body: body ? JSON.stringify(body) : void 0,
@@ -628,13 +630,13 @@ function hasRole(role, where = "anywhere") {
 
 // src/nav/route.ts
 var read2 = () => ({ path: decodePath(location.pathname), query: new URLSearchParams(location.search) });
-var decodePath = (path2) => path2.replace(/\/+$/, "") || "/";
+var decodePath = (path) => path.replace(/\/+$/, "") || "/";
 var route = new Cell(read2());
 var scrolled = /* @__PURE__ */ new Map();
 var key = () => history.state?.key ?? "";
 var scroller = () => document.querySelector("main");
 function urlPath(strings, ...names) {
-  return strings.reduce((path2, part, index) => path2 + encodeURIComponent(names[index - 1] ?? "") + part);
+  return strings.reduce((path, part, index) => path + encodeURIComponent(names[index - 1] ?? "") + part);
 }
 function navigate(address) {
   scrolled.set(key(), scroller()?.scrollTop ?? 0);
@@ -679,12 +681,12 @@ function followLinks() {
 // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
 var f3 = /* @__PURE__ */ Symbol.for("pv");
 var o3 = 0;
-function a3(t9, e3, n3, u3, a4, i3) {
+function a3(t11, e3, n3, u3, a4, i3) {
   e3 || (e3 = {});
   var c3, l3, p3 = e3;
-  if ("ref" in p3 && "function" != typeof t9) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
-  var s4 = { type: t9, props: p3, key: n3, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
-  return (a4 || i3) && (s4.__source = a4, s4.__self = i3), n.vnode && n.vnode(s4), s4;
+  if ("ref" in p3 && "function" != typeof t11) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
+  var s3 = { type: t11, props: p3, key: n3, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
+  return (a4 || i3) && (s3.__source = a4, s3.__self = i3), n.vnode && n.vnode(s3), s3;
 }
 
 // src/ui/units.ts
@@ -999,13 +1001,13 @@ async function listAll() {
   if (known.length) lastSeen.revision = known.reduce((a4, b) => older(b, a4) ? b : a4);
   invalidateAll();
 }
-async function list(rows, path2, name, query = "", limit = 1e5) {
+async function list(rows, path, name, query = "", limit = 1e5) {
   const listed2 = /* @__PURE__ */ new Set();
   const size = Math.min(limit, PAGE);
   let first;
   let token = "";
   do {
-    const page = await get(`${path2}?page.pageSize=${size}&page.pageToken=${encodeURIComponent(token)}&${query}`);
+    const page = await get(`${path}?page.pageSize=${size}&page.pageToken=${encodeURIComponent(token)}&${query}`);
     const found = page[name] ?? [];
     found.forEach((row) => listed2.add(row));
     rows.put(found);
@@ -1086,6 +1088,8 @@ var pages = {
   cost: "Cost",
   budgets: "Budgets",
   prices: "Prices",
+  backups: "Backups",
+  stores: "Stores",
   images: "Images",
   volumes: "Volumes",
   pools: "Pools",
@@ -1140,7 +1144,10 @@ var kinds = {
   attach: "Attach volume",
   detach: "Detach volume",
   batch: "Many VMs",
-  reset: "Reset"
+  reset: "Reset",
+  backup: "Back up",
+  restore_backup: "Restore backup",
+  store_job: "Job in store"
 };
 var shortcuts = [
   ["Ctrl K", "Go to any page, VM or host"],
@@ -1176,7 +1183,7 @@ var common = {
     projectHint: "You have roles in several projects. Choose one, and sign in again.",
     elsewhere: "Sign in on another page, then come back"
   },
-  missing: { title: "There is no such page", what: (path2) => `${path2} leads nowhere. Use the navigation, or Ctrl K.` },
+  missing: { title: "There is no such page", what: (path) => `${path} leads nowhere. Use the navigation, or Ctrl K.` },
   lazy: { failed: "This page could not be loaded", reload: "Reload", why: "No node answered, or the cluster was upgraded while this was open." },
   freshness: {
     at: (time, ago2) => `As of ${time}, ${ago2}`,
@@ -1310,6 +1317,10 @@ var actions = {
     left: (count2) => `${n2(count2)} of the selected VMs are skipped: their state does not allow it.`,
     force: "Power off at once",
     forceHint: "The guest is not asked. Data that it has not written to disk is lost.",
+    retained: "The guest ends. Its disks are kept for up to a day, unless their space is needed. Until then you can bring it back under Deleted VMs.",
+    notRetained: (count2) => `The disks of ${n2(count2)} of them cannot be kept, and are deleted at once.`,
+    now: "Delete the disks at once",
+    nowHint: "This cannot be undone. Backups stay.",
     protected: "It is protected from deletion. To delete it, first turn that off under Change.",
     target: "To host",
     best: "The best that fits",
@@ -1462,59 +1473,6 @@ var actions = {
   }
 };
 
-// src/text/disks.ts
-var disks = {
-  volumes: {
-    what: "Disks that outlive VMs. One VM at a time can have each.",
-    filter: "Filter volumes",
-    none: "No volumes yet.",
-    noneHere: "No volumes are attached.",
-    title: "Volumes",
-    add: "Create volume",
-    size: "Size",
-    vm: "Attached to",
-    place: "On",
-    placeHint: "A host or a storage pool",
-    pool: "Storage pool",
-    noPool: "The host of its first VM",
-    deleteWithVm: "Delete it with its VM",
-    attach: "Attach",
-    attachTitle: (name) => `Attach ${name}`,
-    attachTo: (vm) => `Attach a volume to ${vm}`,
-    volume: "Volume",
-    attachEffect: "A running guest sees the disk at once.",
-    detach: "Detach",
-    detachTitle: (name) => `Detach ${name}?`,
-    detachEffect: "Unmount its file systems in the guest first. The data stays on the volume.",
-    grow: "Grow",
-    growTitle: (name) => `Grow ${name}`,
-    growHint: "It can only grow. A running guest sees the new size at once.",
-    deleteTitle: (name) => `Delete the volume ${name}?`,
-    deleteEffect: (size) => `${size} with all data on it are deleted. This cannot be undone.`,
-    attached: "Detach it first"
-  },
-  snapshots: {
-    title: "Snapshots",
-    none: "No snapshots yet.",
-    take: "Take snapshot",
-    takeTitle: (vm) => `Take a snapshot of ${vm}`,
-    takeEffect: "All disks are kept as they are now. The guest keeps running.",
-    mustFreeze: "Fail if the guest cannot freeze its file systems",
-    mustFreezeHint: "Otherwise the snapshot is taken anyway, as after a power failure.",
-    frozen: "File systems",
-    isFrozen: "frozen",
-    notFrozen: "as after a power failure",
-    kept: "Kept for",
-    always: "until deleted",
-    rollBack: "Roll back",
-    rollBackTitle: (vm, name) => `Roll ${vm} back to ${name}?`,
-    rollBackSkips: (volume, reason) => `Volume ${volume} is not rolled back: ${reason}.`,
-    rollBackEffect: "Its disks return to that moment. A running guest is powered off and started again. What the disks have now is kept as a snapshot for a day.",
-    deleteTitle: (name) => `Delete the snapshot ${name}?`,
-    deleteEffect: "The VM keeps its data. It can no longer return to that moment."
-  }
-};
-
 // src/text/overview.ts
 var abbreviate = (names) => names.length > 3 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
 var overview = {
@@ -1583,6 +1541,8 @@ var overview = {
     hostEnded: (guests) => `Its guests have ended. ${vms2(guests)} wait for the host or for capacity elsewhere.`,
     pending: (count2, name) => count2 === 1 ? `${name} has no host` : `${n2(count2)} VMs have no host`,
     failed: (count2, name) => count2 === 1 ? `${name} has failed` : `${n2(count2)} VMs have failed`,
+    unsafe: (count2, name) => count2 === 1 ? `${name} has no recent backup` : `${n2(count2)} VMs have no recent backup`,
+    unsafeAdvice: (names, count2) => `A disk failure would lose data of ${names.join(", ")}${count2 > names.length ? ` and ${n2(count2 - names.length)} more` : ""}.`,
     stuck: (kind, name) => `${kind} ${name} is stuck`,
     provider: (name, state) => `Provider ${name} is ${state}`,
     alert: (summary, names) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,
@@ -1610,7 +1570,8 @@ var vmTexts = {
     none: "Nothing matches the filter.",
     all: "Show all",
     selected: (count2) => `${n2(count2)} selected`,
-    clear: "Clear"
+    clear: "Clear",
+    deleted: "Deleted VMs"
   },
   vm: {
     summary: "Summary",
@@ -1724,7 +1685,7 @@ var vmTexts = {
 };
 
 // src/text.ts
-var text = { ...common, ...actions, ...disks, ...overview, ...vmTexts };
+var text = { ...common, ...actions, ...overview, ...vmTexts };
 
 // src/pages/create/pairs.ts
 var words = (typed = "") => typed.split(/[\s,]+/).filter(Boolean);
@@ -1879,13 +1840,13 @@ function Dialog({ title, large, onClose, children }) {
       if (now2?.isConnected) now2.focus();
     };
   }, []);
-  const cancel = (event) => {
+  const cancel2 = (event) => {
     if (event.target !== event.currentTarget) return;
     event.preventDefault();
     onClose?.();
   };
   const closed = () => !unmounted.current && (onClose ? onClose() : dialog.current?.showModal());
-  return a3("dialog", { ref: dialog, class: large ? "large" : "", "aria-labelledby": heading, onCancel: cancel, onClose: closed, children: [
+  return a3("dialog", { ref: dialog, class: large ? "large" : "", "aria-labelledby": heading, onCancel: cancel2, onClose: closed, children: [
     a3("h2", { id: heading, children: title }),
     children
   ] });
@@ -1930,10 +1891,10 @@ function formatFieldError(message, kind) {
 var SECRET = { type: "password" };
 var PLAIN = { type: "text" };
 var LONG = 28;
-function Field({ name, label, hint, kind = "text", options = [], value, placeholder, required, current, error, onChange }) {
+function Field({ name, label, hint, kind = "text", options = [], value, placeholder, required, current, error, autofocus, onChange }) {
   const id = j2();
   const about = [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || void 0;
-  const shared = { id, name, required, "aria-describedby": about, "aria-invalid": error ? true : void 0 };
+  const shared = { id, name, required, autofocus, "aria-describedby": about, "aria-invalid": error ? true : void 0 };
   const onInput = (event) => onChange(event.currentTarget.value);
   const notes = a3($, { children: [
     hint && a3("p", { class: "hint", id: `${id}-hint`, children: hint }),
@@ -1983,13 +1944,13 @@ var Groups = ({ groups, values, input }) => a3($, { children: groups.map(
 function errorMessage(error, shownFields = []) {
   if (!(error instanceof ApiError)) return error instanceof Error ? error.message : String(error);
   if (error.status === 0) return noQuorum.get() ? text.form.noQuorum : text.form.unreachable;
-  const left = Object.entries(error.fields).filter(([field]) => !shownFields.some((path2) => matches(field, path2)));
+  const left = Object.entries(error.fields).filter(([field]) => !shownFields.some((path) => matches(field, path)));
   return formatMessage(Object.keys(error.fields).length ? left.map(([field, what]) => `${field} ${what}`).join("; ") : error.message);
 }
-var matches = (field, path2) => field === path2 || field.endsWith(`.${path2}`) || field.startsWith(`${path2}.`);
-function fieldError(error, path2) {
+var matches = (field, path) => field === path || field.endsWith(`.${path}`) || field.startsWith(`${path}.`);
+function fieldError(error, path) {
   if (!(error instanceof ApiError)) return void 0;
-  return Object.entries(error.fields).find(([field]) => matches(field, path2))?.[1];
+  return Object.entries(error.fields).find(([field]) => matches(field, path))?.[1];
 }
 function placeholderText(error, missing) {
   if (error === void 0) return text.footer.connecting;
@@ -2001,27 +1962,27 @@ var DEBOUNCE_MS = 150;
 var MIN_INTERVAL_MS2 = 1e3;
 var RETRY_DELAY_MS2 = 5e3;
 var failures = new Cell(/* @__PURE__ */ new Map());
-function setFailure(path2, failure) {
+function setFailure(path, failure) {
   const known = failures.get();
-  if (!failure && !known.has(path2)) return;
+  if (!failure && !known.has(path)) return;
   const next = new Map(known);
-  failure ? next.set(path2, failure) : next.delete(path2);
+  failure ? next.set(path, failure) : next.delete(path);
   failures.set(next);
 }
 var isFinal = (error) => error instanceof ApiError && error.status >= 400 && error.status < 500 && error.status !== 429;
-function useFetch(path2, { kinds: kinds2 = [], minIntervalMs = MIN_INTERVAL_MS2, pollMs = 0, showsError = false } = {}) {
+function useFetch(path, { kinds: kinds2 = [], minIntervalMs = MIN_INTERVAL_MS2, pollMs = 0, showsError = false, read: read3 = get } = {}) {
   const [state, setState] = s2({});
   const [generation, setGeneration] = s2(0);
   const refetch = () => setGeneration((before) => before + 1);
   y2(() => {
-    if (!path2) return;
+    if (!path) return;
     const end = new AbortController();
     let timer2;
-    get(path2, end.signal).then(
-      (value) => setState({ path: path2, value, at: Date.now() }),
+    read3(path, end.signal).then(
+      (value) => setState({ path, value, at: Date.now() }),
       (error2) => {
         if (end.signal.aborted) return;
-        setState((before) => before.path === path2 && !isFinal(error2) ? { ...before, error: error2 } : { path: path2, error: error2 });
+        setState((before) => before.path === path && !isFinal(error2) ? { ...before, error: error2 } : { path, error: error2 });
         if (!isFinal(error2)) timer2 = setTimeout(refetch, RETRY_DELAY_MS2);
       }
     );
@@ -2029,14 +1990,14 @@ function useFetch(path2, { kinds: kinds2 = [], minIntervalMs = MIN_INTERVAL_MS2,
       end.abort();
       clearTimeout(timer2);
     };
-  }, [path2, generation]);
-  const { error, at } = state.path === path2 ? state : {};
+  }, [path, generation]);
+  const { error, at } = state.path === path ? state : {};
   y2(() => {
     const denied = error instanceof ApiError && error.status === 403;
-    if (!path2 || error === void 0 || denied || showsError && at === void 0) return;
-    setFailure(path2, { at, error });
-    return () => setFailure(path2);
-  }, [path2, error, at]);
+    if (!path || error === void 0 || denied || showsError && at === void 0) return;
+    setFailure(path, { at, error });
+    return () => setFailure(path);
+  }, [path, error, at]);
   y2(() => {
     let timer2;
     let last = 0;
@@ -2054,8 +2015,8 @@ function useFetch(path2, { kinds: kinds2 = [], minIntervalMs = MIN_INTERVAL_MS2,
       clearTimeout(timer2);
       clearInterval(clock2);
     };
-  }, [path2, pollMs]);
-  return state.path === path2 ? { ...state, refetch } : { refetch };
+  }, [path, pollMs]);
+  return state.path === path ? { ...state, refetch } : { refetch };
 }
 
 // src/ui/outdated.tsx
@@ -2089,7 +2050,7 @@ function ActionGroup({ class: style = "actions", label, children }) {
 }
 
 // src/ui/action-dialog.tsx
-function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, fields: first = [], groups = [], command, run, children }) {
+function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups = [], command, run, children }) {
   const fields = [...first, ...groups.flatMap((group) => group.fields)];
   const { typed, set, discard } = useDraft(title);
   const values = filled(fields, typed);
@@ -2099,7 +2060,7 @@ function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm
   const blocker = useBlocker();
   const open = _2(true);
   y2(() => () => void (open.current = false), []);
-  const cancel = () => {
+  const cancel2 = () => {
     discard();
     closeDialog();
   };
@@ -2117,8 +2078,9 @@ function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm
       setBusy(false);
     }
   };
-  const direct = !danger && !confirm && fields.every(({ kind }) => kind === "check");
-  const paths = fields.map(({ name, path: path2 }) => path2 ?? name);
+  const onlyChecks = fields.every(({ kind }) => kind === "check");
+  const direct = !danger && !confirm && onlyChecks;
+  const paths = fields.map(({ name, path }) => path ?? name);
   const input = (field) => a3(
     Field,
     {
@@ -2129,14 +2091,14 @@ function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm
     },
     field.name
   );
-  return a3(Dialog, { title, large: groups.length > 0, onClose: cancel, children: a3("form", { onSubmit: submit, children: [
+  return a3(Dialog, { title, large: large || groups.length > 0, onClose: cancel2, children: a3("form", { onSubmit: submit, children: [
     children,
     a3(Groups, { groups: [{ id: "", title: "", fields: first }, ...groups], values, input }),
-    confirm && a3(Field, { name: "confirm", label: text.form.confirm(confirm), required: true, current: confirmation, onChange: setConfirmation }),
+    confirm && a3(Field, { name: "confirm", label: text.form.confirm(confirm), required: true, autofocus: onlyChecks, current: confirmation, onChange: setConfirmation }),
     error !== void 0 && a3("p", { class: "wrong", role: "alert", children: errorMessage(error, paths) || text.create.fixFields }),
     run && blocker && a3("p", { class: "wrong", children: blocker }),
     a3("div", { class: "buttons", children: [
-      a3("button", { type: "button", onClick: cancel, children: run ? dismiss : text.form.close }),
+      a3("button", { type: "button", onClick: cancel2, children: run ? dismiss : text.form.close }),
       run && a3("button", { class: danger ? "danger" : "main", autofocus: direct, disabled: busy || blocker !== void 0 || confirm !== void 0 && confirmation !== confirm, children: busy ? text.form.busy : verb })
     ] }),
     command && a3(Command, { line: command(values) })
@@ -2243,6 +2205,7 @@ var OTHER_STATES = {
   attaching: ["busy", "half"],
   attached: ["good", "disc"],
   detaching: ["busy", "half"],
+  restoring: ["busy", "half"],
   taking: ["busy", "half"]
 };
 var SHAPES = {
@@ -2474,14 +2437,14 @@ function term({ not, field, label, values }, names) {
   if (typeof name === "function") return not ? void 0 : name(lower);
   return name && `${name}${not ? "!=" : "="}${lower}`;
 }
-function textAt(row, path2) {
-  const steps = path2.startsWith("labels.") ? [..."labels" in row || !("spec" in row) ? [] : ["spec"], "labels", path2.slice(7)] : path2.split(".");
+function textAt(row, path) {
+  const steps = path.startsWith("labels.") ? [..."labels" in row || !("spec" in row) ? [] : ["spec"], "labels", path.slice(7)] : path.split(".");
   const found = steps.reduce((at, step) => at?.[step], row);
   return found === void 0 || found === null ? "" : String(found);
 }
 function matchesTerm(row, term2) {
-  const [, path2 = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
-  const text2 = textAt(row, path2);
+  const [, path = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
+  const text2 = textAt(row, path);
   return sign === ":" ? text2.includes(value) : text2 === value === (sign === "=");
 }
 var terms = (parts, names) => parts.map((part) => term(part, names)?.split(" AND "));
@@ -2618,6 +2581,9 @@ var PAGES = {
   operation: (change2) => urlPath`/operations/${change2.object}`,
   project: (change2) => urlPath`/projects/${change2.name}`,
   provider: (change2) => urlPath`/providers/${change2.name}`,
+  "deleted vm": (change2) => urlPath`/vms/deleted?q=vm:${change2.name}`,
+  store: () => "/backups/stores",
+  "backup policy": () => "/backups/policies",
   "host price": () => "/cost/prices",
   territory: () => "/settings/places",
   location: () => "/settings/places"
@@ -2628,164 +2594,162 @@ function Subject({ change: change2 }) {
   return address ? a3("a", { href: address, children: name }) : a3("span", { children: name });
 }
 
-// src/ui/merge.ts
-var displayValue = ({ options, kind, value = "" }, typed = value) => kind === "check" ? typed === "true" ? text.merge.on : text.merge.off : options?.find(([option]) => option === typed)?.[1] ?? (typed || text.merge.nothing);
-function saveWithMerge({ shown: shown2, read: read3, fields, send: send2 }) {
-  let base = shown2;
-  return async (_3, typed) => {
-    for (; ; ) {
-      try {
-        return void await send2(base, filled(fields(base), typed));
-      } catch (error) {
-        if (!(error instanceof ApiError) || error.reason !== "ETAG_MISMATCH") throw error;
-      }
-      const now2 = await read3();
-      const before = new Map(fields(base).map(({ name, value = "" }) => [name, value]));
-      const conflicts = fields(now2).filter(({ name, value = "" }) => name in typed && value !== before.get(name) && value !== typed[name]);
-      base = now2;
-      if (conflicts.length) throw new Error([...conflicts.map((field) => text.merge.both(field.label, displayValue(field), displayValue(field, typed[field.name]))), text.merge.again].join(" "));
-    }
-  };
+// src/live/group.ts
+function groupBy(rows, by) {
+  const groups = /* @__PURE__ */ new Map();
+  for (const row of rows) {
+    const group = groups.get(by(row));
+    if (group) group.push(row);
+    else groups.set(by(row), [row]);
+  }
+  return groups;
 }
 
-// src/act/disk.tsx
-var t5 = text.volumes;
-var s3 = text.snapshots;
-var accepted = (kind, name = "") => text.vmActions.asked(text.kinds[kind] ?? kind, name);
-var path = ({ project, name }) => urlPath`/v1/projects/${project}/volumes/${name}`;
-var snapshots = ({ project, name }) => urlPath`/v1/projects/${project}/vms/${name}/snapshots`;
-function createVolume(projects, pools) {
+// src/ui/host-name.tsx
+var HostName = ({ name }) => session.get()?.project ? a3($, { children: name }) : a3("a", { href: urlPath`/hosts/${name}`, children: name });
+
+// src/pages/operations/line.tsx
+var operationState = ({ status }) => status === "running" ? "underway" : status ?? "";
+var operationName = ({ kind, vm, host, volume, store: store2 }) => [text.kinds[kind] ?? kind, vm || host || volume || store2].filter(Boolean).join(" ");
+function Subject2({ operation }) {
+  if (operation.vm) return a3("a", { href: urlPath`/vms/${operation.project}/${operation.vm}`, children: operation.vm });
+  if (operation.store) return a3("a", { href: "/backups/stores", children: operation.store });
+  return operation.host ? a3(HostName, { name: operation.host }) : null;
+}
+function Progress({ operation: { done, progress } }) {
+  const total = Number(progress?.totalBytes ?? 0);
+  return done || !total ? null : a3("span", { children: text.operations.copied(percent(total - Number(progress?.remainingBytes ?? 0), total)) });
+}
+var OperationLine = ({ operation }) => a3("span", { class: "operation-line", children: [
+  a3(StateIcon, { state: operationState(operation) }),
+  a3("a", { href: urlPath`/operations/${operation.id}`, children: text.kinds[operation.kind ?? ""] ?? operation.kind }),
+  a3(Subject2, { operation }),
+  a3("small", { children: [
+    text.states[operationState(operation)],
+    " ",
+    a3(Progress, { operation }),
+    " ",
+    a3(Time, { at: operation.endedAt || operation.createdAt })
+  ] })
+] });
+var OperationState = ({ operation }) => a3(State, { state: operationState(operation) });
+
+// src/act/operation.tsx
+var t5 = text.operations;
+var send2 = (action, operation) => change("POST", urlPath`/v1/operations/${operation.id}` + `:${action}`);
+async function retry(...operations2) {
+  try {
+    for (const operation of operations2) await send2("retry", operation);
+    showNotice(t5.retried);
+  } catch (error) {
+    showNotice(error.message);
+  }
+}
+var resume2 = (operation) => void send2("resume", operation).then(() => showNotice(t5.retried), (error) => showNotice(error.message));
+function cancel(operation) {
   openDialog(
-    a3(
-      ActionDialog,
-      {
-        title: t5.add,
-        verb: t5.add,
-        fields: [
-          { name: "name", label: text.columns.name, required: true },
-          { name: "project", label: text.columns.project, kind: "select", options: projects.map((name) => [name, name]), value: projects.includes("default") ? "default" : projects[0] },
-          { name: "pool", label: t5.pool, kind: "select", options: [["", t5.noPool], ...pools.map((name) => [name, name])] },
-          { name: "size", label: t5.size, kind: "size", required: true, value: "10G", path: "sizeMib" },
-          { name: "deleteWithVm", label: t5.deleteWithVm, kind: "check" }
-        ],
-        command: (v3) => novacron("volume create", [v3.name], { project: inProject(v3.project), size: v3.size, pool: v3.pool, "delete-with-vm": v3.deleteWithVm === "true" }),
-        run: (v3) => change("POST", urlPath`/v1/projects/${v3.project}/volumes`, { name: v3.name, sizeMib: toMib(v3.size ?? ""), pool: v3.pool, deleteWithVm: v3.deleteWithVm === "true" }),
-        children: a3("p", { children: t5.what })
-      }
-    )
+    a3(ActionDialog, { title: t5.cancelTitle(operationName(operation)), verb: t5.cancelVerb, dismiss: t5.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send2("cancel", operation), children: a3("p", { children: t5.cancelEffect }) })
   );
 }
-function attach(volumes, vms3) {
-  const [volume, vm] = [volumes[0]?.name ?? "", vms3[0]?.name ?? ""];
-  const project = volumes[0]?.project;
+function abandon(operation) {
   openDialog(
-    a3(
-      ActionDialog,
-      {
-        title: volumes.length === 1 ? t5.attachTitle(volume) : t5.attachTo(vm),
-        verb: t5.attach,
-        fields: [
-          { name: "volume", label: t5.volume, kind: "select", options: volumes.map(({ name = "" }) => [name, name]), value: volume },
-          { name: "vm", label: "VM", kind: "select", options: vms3.map(({ name = "" }) => [name, name]), value: vm }
-        ],
-        command: ({ vm: vm2, volume: volume2 }) => novacron("vm attach", [vm2, volume2], { project: inProject(project) }),
-        run: async ({ vm: vm2, volume: volume2 }) => showNotice(accepted("attach", volume2), (await change("POST", urlPath`/v1/projects/${project}/volumes/${volume2}` + ":attach", { vm: vm2 })).operation),
-        children: a3("p", { children: t5.attachEffect })
-      }
-    )
+    a3(ActionDialog, { title: t5.abandonTitle(operationName(operation)), verb: t5.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send2("abandon", operation), children: a3("p", { children: t5.abandonEffect }) })
   );
 }
-function detach(volume) {
-  const { name = "", vm, project } = volume;
-  openDialog(
-    a3(
-      ActionDialog,
-      {
-        title: t5.detachTitle(name),
-        verb: t5.detach,
-        command: () => novacron("vm detach", [vm, name], { project: inProject(project) }),
-        run: async () => showNotice(accepted("detach", name), (await change("POST", `${path(volume)}:detach`)).operation),
-        children: a3("p", { children: t5.detachEffect })
-      }
-    )
-  );
+
+// src/pages/operations/actions.tsx
+var t6 = text.operations;
+function OperationActions({ operation, small }) {
+  const stuck = operation.status === "stuck";
+  if (!hasRole("operator") || operation.done && !stuck) return null;
+  const style = small ? "small" : "";
+  return a3("span", { class: "actions", children: [
+    stuck && a3($, { children: [
+      a3("button", { type: "button", class: style, onClick: () => void retry(operation), children: t6.retry }),
+      !small && a3("button", { type: "button", class: style, onClick: () => resume2(operation), children: t6.resume }),
+      a3("button", { type: "button", class: `danger-text ${style}`, onClick: () => abandon(operation), children: t6.abandon })
+    ] }),
+    !stuck && operation.status !== "unwinding" && a3("button", { type: "button", class: style, onClick: () => cancel(operation), children: t6.cancel })
+  ] });
 }
-function grow(volume) {
-  const { name = "", project } = volume;
-  const fields = ({ sizeMib }) => [{ name: "size", label: t5.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
-  const read3 = () => get(path(volume));
-  openDialog(
-    a3(
-      ActionDialog,
-      {
-        title: t5.growTitle(name),
-        verb: t5.grow,
-        fields: fields(volume),
-        command: ({ size }) => novacron("volume resize", [name, size], { project: inProject(project) }),
-        run: saveWithMerge({ shown: volume, read: read3, fields, send: ({ etag }, { size = "" }) => change("PATCH", path(volume), { sizeMib: toMib(size), etag }) }),
-        children: a3("p", { children: t5.growHint })
-      }
-    )
+
+// src/pages/operations/page.tsx
+var t7 = text.operations;
+var STATES = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back"];
+var took = ({ createdAt = "", endedAt }) => endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0;
+var COLUMNS = [
+  { id: "kind", name: t7.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a3("a", { href: urlPath`/operations/${row.id}`, children: text.kinds[row.kind ?? ""] ?? row.kind }) },
+  { id: "of", name: t7.of, share: 1.6, sortKey: ({ vm, host, store: store2 }) => vm || host || store2 || "", cell: (row) => a3(Subject2, { operation: row }) },
+  { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => a3(OperationState, { operation: row }) },
+  {
+    id: "message",
+    name: t7.message,
+    share: 2.4,
+    wide: true,
+    cell: (row) => a3("span", { class: "reason", title: row.message, children: row.message || a3(Progress, { operation: row }) })
+  },
+  { id: "created", name: t7.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a3(Time, { at: createdAt }) },
+  { id: "took", name: t7.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
+  { id: "actions", name: t7.actions, share: 1.4, wide: true, cell: (row) => a3(OperationActions, { operation: row, small: true }) }
+];
+var NAMES = { state: (state) => `status=${state === "underway" ? "running" : state}`, vm: "vm", host: "host", kind: "kind", project: "project" };
+function Operations() {
+  const live = useRows(operations);
+  const filter = useQuery("q");
+  const older2 = useFetch("/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc").value?.operations;
+  const all = A2(() => {
+    const known = new Set(live.map(({ id }) => id));
+    return [...live, ...(older2 ?? []).filter(({ id }) => !known.has(id))];
+  }, [live, older2]);
+  const parts = parse(filter);
+  const state = parts.find(({ field }) => field === "state")?.values[0] ?? "";
+  const matching = all.filter(
+    (row) => matchesFilter(parts.filter(({ field }) => field !== "state"), {
+      words: [row.kind, text.kinds[row.kind ?? ""], text.states[operationState(row)], row.vm, row.host, row.store, row.project, row.message, row.id].join(" ").toLowerCase(),
+      fields: { vm: row.vm, host: row.host, kind: row.kind, project: row.project }
+    })
   );
+  const states2 = parts.filter(({ field }) => field === "state");
+  const rows = matching.filter((row) => matchesFilter(states2, { words: "", fields: { state: operationState(row) } }));
+  const selected = selector(parts, NAMES, all, rows);
+  const choices = STATES.map((value) => ({ value, part: matching.filter((row) => operationState(row) === value).length })).filter(({ part, value }) => part || value === state).map(({ value, part }) => ({
+    value,
+    label: a3($, { children: [
+      text.states[value],
+      " ",
+      a3("b", { children: count(part) })
+    ] })
+  }));
+  return a3($, { children: [
+    a3(Heading, { title: text.pages.operations ?? "" }),
+    a3("div", { class: "toolbar", children: [
+      a3(Filter, { label: t7.filter }),
+      a3(Choices, { name: text.columns.state, current: state, choices, choose: (value) => setQuery({ q: toggle(filter, "state", value) }) }),
+      selected !== void 0 && a3(Command, { line: novacron("operation list", [], { selector: selected }) })
+    ] }),
+    a3(Table, { name: text.pages.operations ?? "", columns: COLUMNS, rows, id: ({ id = "" }) => id, order: "-created", empty: a3("p", { children: operations.complete ? t7.none : text.vms.loading }), rowLabel: operationName }),
+    !session.get()?.project && a3(Queues, {})
+  ] });
 }
-function deleteVolume(volume) {
-  const { name = "", project, sizeMib } = volume;
-  openDialog(
-    a3(ActionDialog, { title: t5.deleteTitle(name), verb: text.form.delete, danger: true, confirm: name, command: () => novacron("volume delete", [name], { project: inProject(project) }), run: () => change("DELETE", path(volume)), children: a3("p", { children: t5.deleteEffect(mib(sizeMib)) }) })
-  );
-}
-var defaultName = () => (/* @__PURE__ */ new Date()).toISOString().slice(0, 16).replace(/[T:]/g, "-");
-function takeSnapshot(vm) {
-  openDialog(
-    a3(
-      ActionDialog,
-      {
-        title: s3.takeTitle(vm.name),
-        verb: s3.take,
-        fields: [
-          { name: "name", label: text.columns.name, required: true, value: defaultName() },
-          { name: "mustFreeze", label: s3.mustFreeze, hint: s3.mustFreezeHint, kind: "check" }
-        ],
-        command: ({ name, mustFreeze }) => novacron("snapshot create", [vm.name, name], { project: inProject(vm.project), "must-freeze": mustFreeze === "true" }),
-        run: async ({ name, mustFreeze }) => showNotice(accepted("snapshot", vm.name), (await change("POST", snapshots(vm), { name, mustFreeze: mustFreeze === "true" })).operation),
-        children: a3("p", { children: s3.takeEffect })
-      }
-    )
-  );
-}
-function rollBack({ vm = "", name = "", project = "", skippedVolumes = [] }) {
-  openDialog(
-    a3(
-      ActionDialog,
-      {
-        title: s3.rollBackTitle(vm, name),
-        verb: s3.rollBack,
-        danger: true,
-        confirm: vm,
-        command: () => novacron("vm rollback", [vm, name], { project: inProject(project) }),
-        run: async () => showNotice(accepted("rollback", vm), (await change("POST", `${snapshots({ project, name: vm })}${urlPath`/${name}`}:rollBack`)).operation),
-        children: [
-          a3("p", { children: s3.rollBackEffect }),
-          skippedVolumes.map((volume) => a3("p", { children: a3("strong", { children: s3.rollBackSkips(volume.name ?? "", volume.message ?? "") }) }, volume.name))
-        ]
-      }
-    )
-  );
-}
-function deleteSnapshot({ vm = "", name = "", project = "" }) {
-  openDialog(
-    a3(
-      ActionDialog,
-      {
-        title: s3.deleteTitle(name),
-        verb: text.form.delete,
-        danger: true,
-        command: () => novacron("snapshot delete", [vm, name], { project: inProject(project) }),
-        run: () => change("DELETE", `${snapshots({ project, name: vm })}${urlPath`/${name}`}`),
-        children: a3("p", { children: s3.deleteEffect })
-      }
-    )
-  );
+function Queues() {
+  const queues = useFetch("/v1/queues", { pollMs: 5e3 }).value?.queues ?? [];
+  return a3("section", { children: [
+    a3("h2", { children: t7.queues }),
+    a3("table", { class: "plain", children: [
+      a3("thead", { children: a3("tr", { children: [
+        a3("th", { children: t7.class }),
+        a3("th", { class: "number", children: t7.running }),
+        a3("th", { class: "number", children: t7.waiting }),
+        a3("th", { class: "number", children: t7.workers })
+      ] }) }),
+      a3("tbody", { children: queues.map((queue) => a3("tr", { children: [
+        a3("td", { children: queue.class }),
+        a3("td", { class: "number", children: count(queue.running) }),
+        a3("td", { class: "number", children: count(queue.waiting) }),
+        a3("td", { class: "number", children: count(queue.workers) })
+      ] }, queue.class)) })
+    ] })
+  ] });
 }
 
 // src/pages/hosts/load.ts
@@ -2802,7 +2766,7 @@ function hostState(host) {
 }
 
 // src/ui/candidates.tsx
-var t6 = text.candidates;
+var t8 = text.candidates;
 var zonesOf = (hosts2) => new Set(hosts2.filter(isZone).map(({ name }) => name));
 function useCandidates(all, rents) {
   const zones = zonesOf(useRows(hosts));
@@ -2810,13 +2774,13 @@ function useCandidates(all, rents) {
 }
 function explainReason(reason, host) {
   const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
-  if (reason === "without enough cpu" && cpus) return t6.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
-  if (reason === "without enough memory" && all) return t6.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
+  if (reason === "without enough cpu" && cpus) return t8.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
+  if (reason === "without enough memory" && all) return t8.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
   return reason;
 }
 var DETAILS = [
-  [t6.country, ({ country }) => country],
-  [t6.latency, ({ latencyMs }) => roundTrips(latencyMs)],
+  [t8.country, ({ country }) => country],
+  [t8.latency, ({ latencyMs }) => roundTrips(latencyMs)],
   [text.columns.month, ({ costMicrosPerHour }) => costMicrosPerHour && monthly(costMicrosPerHour)]
 ];
 function Candidates({ hosts: hosts2, chosen }) {
@@ -2826,9 +2790,9 @@ function Candidates({ hosts: hosts2, chosen }) {
   return a3("table", { class: "plain verdicts", children: [
     a3("thead", { children: a3("tr", { children: [
       a3("th", { children: text.columns.host }),
-      a3("th", { children: t6.free }),
+      a3("th", { children: t8.free }),
       details.map(([name]) => a3("th", { class: "wide", children: name }, name)),
-      a3("th", { children: t6.verdict })
+      a3("th", { children: t8.verdict })
     ] }) }),
     a3("tbody", { children: hosts2.map((row) => a3("tr", { class: row.here || row.host === chosen ? "chosen" : "", children: [
       a3("td", { children: a3("a", { href: urlPath`/hosts/${row.host}`, children: row.host }) }),
@@ -2840,32 +2804,21 @@ function Candidates({ hosts: hosts2, chosen }) {
       a3("td", { children: [
         a3(StateIcon, { state: row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked" }),
         " ",
-        row.here ? t6.here : row.host === chosen ? t6.chosen : row.fits ? t6.fits : formatMessage(row.reasons?.map((reason) => explainReason(reason, hostNamed(row.host))).join("; ")),
+        row.here ? t8.here : row.host === chosen ? t8.chosen : row.fits ? t8.fits : formatMessage(row.reasons?.map((reason) => explainReason(reason, hostNamed(row.host))).join("; ")),
         row.rental && a3("small", { children: [
           " ",
-          t6.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))
+          t8.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))
         ] })
       ] })
     ] }, row.host)) })
   ] });
 }
 
-// src/live/group.ts
-function groupBy(rows, by) {
-  const groups = /* @__PURE__ */ new Map();
-  for (const row of rows) {
-    const group = groups.get(by(row));
-    if (group) group.push(row);
-    else groups.set(by(row), [row]);
-  }
-  return groups;
-}
-
 // src/pages/overview/problems.ts
 var UNREACHABLE_MS = 1e4;
 var PENDING_MS = 1e4;
-var t7 = text.problems;
-var list2 = (address) => [t7.show, address];
+var t9 = text.problems;
+var list2 = (address) => [t9.show, address];
 function unreachableNodes(cluster2) {
   if (!cluster2?.fromLeader) return unreachableSince(cluster2?.nodes).map(({ node }) => node);
   const follows = ({ role }) => role === "voter" || role === "learner";
@@ -2876,7 +2829,7 @@ function problems(state) {
   const guests = vmProblems(state.vms, stuck);
   const covered = new Set(guests.flatMap((problem) => problem.stuck ?? []));
   const others = operationProblems(stuck.filter((operation) => !covered.has(operation)));
-  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers)];
+  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...backupProblems(state.backups)];
   const broken = new Set(state.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
   const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken));
   return [...found, ...alertProblems(rest)].sort((a4, b) => rank(a4) - rank(b));
@@ -2892,14 +2845,14 @@ function nodeProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
     return {
       id: `node ${node.name}`,
       level: "critical",
-      title: t7.node(node.name ?? ""),
-      advice: t7.nodeAdvice(own.length, countVmsOn(vms3, own), Boolean(noTolerance)),
+      title: t9.node(node.name ?? ""),
+      advice: t9.nodeAdvice(own.length, countVmsOn(vms3, own), Boolean(noTolerance)),
       link: own.length ? list2(`/hosts?q=${encodeURIComponent(`node:${node.name}`)}`) : list2("/settings/nodes"),
       confirm: only && isUnfenced(only) ? only : void 0
     };
   });
-  if (cluster2 && !cluster2.leader) found.push({ id: "leader", level: "critical", title: t7.leaderless, advice: t7.leaderlessAdvice, link: list2("/settings/nodes") });
-  else if (noTolerance && !unreachable2.length) found.push({ id: "quorum", level: "critical", title: t7.quorum, advice: t7.quorumAdvice, link: list2("/settings/nodes") });
+  if (cluster2 && !cluster2.leader) found.push({ id: "leader", level: "critical", title: t9.leaderless, advice: t9.leaderlessAdvice, link: list2("/settings/nodes") });
+  else if (noTolerance && !unreachable2.length) found.push({ id: "quorum", level: "critical", title: t9.quorum, advice: t9.quorumAdvice, link: list2("/settings/nodes") });
   return found;
 }
 var countVmsOn = (vms3, hosts2) => {
@@ -2912,9 +2865,9 @@ function hostProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
   return lost.map((host) => ({
     id: `host ${host.id}`,
     level: "critical",
-    title: t7.host(host.name ?? ""),
-    advice: isUnfenced(host) ? t7.hostAdvice(countVmsOn(vms3, [host])) : t7.hostEnded(countVmsOn(vms3, [host])),
-    link: [t7.open, urlPath`/hosts/${host.name}`],
+    title: t9.host(host.name ?? ""),
+    advice: isUnfenced(host) ? t9.hostAdvice(countVmsOn(vms3, [host])) : t9.hostEnded(countVmsOn(vms3, [host])),
+    link: [t9.open, urlPath`/hosts/${host.name}`],
     confirm: isUnfenced(host) ? host : void 0
   }));
 }
@@ -2930,9 +2883,9 @@ function grouped(vms3, phase, stuck) {
   return [...groupBy(vms3, ({ message = "" }) => message)].map(([reason, same]) => ({
     id: `${phase} ${reason}`,
     level: phase === "failed" ? "critical" : "warning",
-    title: t7[phase](same.length, same[0]?.name ?? ""),
-    advice: reason || t7.noReason,
-    link: same.length === 1 ? [t7.why, urlPath`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list2(`/vms?q=state:${phase}`),
+    title: t9[phase](same.length, same[0]?.name ?? ""),
+    advice: reason || t9.noReason,
+    link: same.length === 1 ? [t9.why, urlPath`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list2(`/vms?q=state:${phase}`),
     stuck: same.flatMap(({ project, name }) => operations2.get(nameOf(project, name)) ?? [])
   }));
 }
@@ -2940,9 +2893,9 @@ function operationProblems(stuck) {
   return stuck.map((operation) => ({
     id: `operation ${operation.id}`,
     level: "critical",
-    title: t7.stuck(text.kinds[operation.kind ?? ""] ?? "", operation.vm || operation.host || ""),
-    advice: operation.message || t7.noReason,
-    link: [t7.open, urlPath`/operations/${operation.id}`],
+    title: t9.stuck(text.kinds[operation.kind ?? ""] ?? "", operation.vm || operation.host || operation.store || ""),
+    advice: operation.message || t9.noReason,
+    link: [t9.open, urlPath`/operations/${operation.id}`],
     stuck: [operation]
   }));
 }
@@ -2950,19 +2903,24 @@ function providerProblems(providers) {
   return providers.filter(({ status }) => status === "refused" || status === "on_hold").map((provider) => ({
     id: `provider ${provider.id}`,
     level: "warning",
-    title: t7.provider(provider.name ?? "", text.states[provider.status ?? ""] ?? ""),
+    title: t9.provider(provider.name ?? "", text.states[provider.status ?? ""] ?? ""),
     advice: provider.message ?? "",
-    link: [t7.open, urlPath`/providers/${provider.name}`]
+    link: [t9.open, urlPath`/providers/${provider.name}`]
   }));
+}
+function backupProblems({ statuses = [], counts } = {}) {
+  const count2 = Number(counts?.missing ?? 0);
+  const names = statuses.slice(0, count2).map(({ vm = "" }) => vm);
+  return count2 ? [{ id: "backups", level: "warning", title: t9.unsafe(count2, names[0] ?? ""), advice: t9.unsafeAdvice(names, count2), link: list2("/backups") }] : [];
 }
 var CLUSTER_RULES = ["quorum-at-risk", "node-silent", "operation-stuck"];
 var BROKEN = ["pending", "failed", "unknown"];
-function isCovered({ of, name, project, rule = "" }, { hosts: hosts2, cluster: cluster2, providers }, broken) {
+function isCovered({ of, name, project, rule = "" }, { hosts: hosts2, cluster: cluster2, providers, backups }, broken) {
   switch (of) {
     case "host":
       return hosts2.some((host) => host.name === name && host.status === "lost");
     case "vm":
-      return broken.has(nameOf(project, name));
+      return broken.has(nameOf(project, name)) || rule === "backup-overdue" && Number(backups?.counts?.missing) > 0;
     case "node":
       return unreachableNodes(cluster2).some((node) => node.name === name);
     case "provider":
@@ -2975,18 +2933,15 @@ function alertProblems(alerts2) {
   return [...groupBy(alerts2, ({ rule = "" }) => rule)].map(([rule, same]) => ({
     id: `alert ${rule}`,
     level: same.some(({ severity }) => severity === "critical") ? "critical" : "warning",
-    title: t7.alert(same[0]?.summary || rule, same.map(({ name }) => name ?? "")),
-    advice: t7.alertAdvice(rule),
-    link: [t7.open, `/alerts?q=${encodeURIComponent(rule)}`],
+    title: t9.alert(same[0]?.summary || rule, same.map(({ name }) => name ?? "")),
+    advice: t9.alertAdvice(rule),
+    link: [t9.open, `/alerts?q=${encodeURIComponent(rule)}`],
     alert: same.length === 1 ? same[0] : void 0
   }));
 }
 
-// src/ui/host-name.tsx
-var HostName = ({ name }) => session.get()?.project ? a3($, { children: name }) : a3("a", { href: urlPath`/hosts/${name}`, children: name });
-
 // src/pages/vms/columns.tsx
-var t8 = text.columns;
+var t10 = text.columns;
 function HostCell({ vm }) {
   if (vm.host) return a3(HostName, { name: vm.host });
   return a3("span", { class: "reason", title: vm.message, children: vm.message });
@@ -2999,27 +2954,27 @@ var CpuUse = ({ vm, uses }) => vm.phase === "running" ? a3("span", { class: "ful
   a3("span", { children: percent(cpuShare(vm, uses), 1) })
 ] }) : null;
 var withUsage = (uses) => [
-  ...COLUMNS.slice(0, 4),
+  ...COLUMNS2.slice(0, 4),
   {
     id: "use",
-    name: t8.use,
+    name: t10.use,
     share: 1.1,
     wide: true,
     sortKey: (vm) => cpuShare(vm, uses),
     cell: (vm) => a3(CpuUse, { vm, uses })
   },
-  ...COLUMNS.slice(4)
+  ...COLUMNS2.slice(4)
 ];
-var COLUMNS = [
-  { id: "name", name: t8.name, share: 2.1, sortKey: ({ name = "" }) => name, cell: (vm) => a3("a", { href: urlPath`/vms/${vm.project}/${vm.name}`, children: vm.name }) },
-  { id: "state", name: t8.state, share: 1.3, sortKey: ({ phase = "" }) => phase, cell: (vm) => a3(State, { state: vm.phase }) },
-  { id: "host", name: t8.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a3(HostCell, { vm }) },
-  { id: "project", name: t8.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "cpus", name: t8.cpus, share: 0.7, number: true, wide: true, sortKey: ({ spec }) => spec?.vcpus ?? 0, cell: ({ spec }) => spec?.vcpus },
-  { id: "memory", name: t8.memory, share: 0.9, number: true, wide: true, sortKey: ({ spec }) => spec?.memoryMib ?? 0, cell: ({ spec }) => mib(spec?.memoryMib) },
-  { id: "cost", name: t8.month, share: 1.1, number: true, wide: true, sortKey: (vm) => Number(vm.costMicrosPerHour ?? -1), cell: (vm) => vm.costMicrosPerHour && monthly(vm.costMicrosPerHour) },
-  { id: "image", name: t8.image, share: 1.7, wide: true, sortKey: ({ spec }) => spec?.image ?? "", cell: ({ spec }) => spec?.image },
-  { id: "address", name: t8.address, share: 1.4, wide: true, sortKey: ({ addresses }) => addresses?.[0] ?? "", cell: ({ addresses }) => a3("span", { title: addresses?.join(", "), children: addresses?.[0] }) }
+var COLUMNS2 = [
+  { id: "name", name: t10.name, share: 2.1, sortKey: ({ name = "" }) => name, cell: (vm) => a3("a", { href: urlPath`/vms/${vm.project}/${vm.name}`, children: vm.name }) },
+  { id: "state", name: t10.state, share: 1.3, sortKey: ({ phase = "" }) => phase, cell: (vm) => a3(State, { state: vm.phase }) },
+  { id: "host", name: t10.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a3(HostCell, { vm }) },
+  { id: "project", name: t10.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
+  { id: "cpus", name: t10.cpus, share: 0.7, number: true, wide: true, sortKey: ({ spec }) => spec?.vcpus ?? 0, cell: ({ spec }) => spec?.vcpus },
+  { id: "memory", name: t10.memory, share: 0.9, number: true, wide: true, sortKey: ({ spec }) => spec?.memoryMib ?? 0, cell: ({ spec }) => mib(spec?.memoryMib) },
+  { id: "cost", name: t10.month, share: 1.1, number: true, wide: true, sortKey: (vm) => Number(vm.costMicrosPerHour ?? -1), cell: (vm) => vm.costMicrosPerHour && monthly(vm.costMicrosPerHour) },
+  { id: "image", name: t10.image, share: 1.7, wide: true, sortKey: ({ spec }) => spec?.image ?? "", cell: ({ spec }) => spec?.image },
+  { id: "address", name: t10.address, share: 1.4, wide: true, sortKey: ({ addresses }) => addresses?.[0] ?? "", cell: ({ addresses }) => a3("span", { title: addresses?.join(", "), children: addresses?.[0] }) }
 ];
 var family = (image = "") => image.replace(/(-\d+)+$/, "");
 var cache = /* @__PURE__ */ new WeakMap();
@@ -3086,6 +3041,7 @@ export {
   hosts,
   operations,
   alerts,
+  VMS_MAX,
   hostNamed,
   start,
   useHostsWithAllocation,
@@ -3096,6 +3052,7 @@ export {
   useQuery,
   followLinks,
   n2 as n,
+  vms2,
   listed,
   text,
   words,
@@ -3110,6 +3067,7 @@ export {
   showExactTimes,
   ago,
   clockTime,
+  exactTime,
   Time,
   formatDuration,
   durationInput,
@@ -3155,7 +3113,7 @@ export {
   usageByVm,
   CpuUse,
   withUsage,
-  COLUMNS,
+  COLUMNS2 as COLUMNS,
   searchData,
   load,
   isZone,
@@ -3169,23 +3127,24 @@ export {
   acknowledge,
   silence,
   alertState,
+  groupBy,
   Tabs,
+  operationState,
+  operationName,
+  Subject2 as Subject,
+  Progress,
+  OperationLine,
+  OperationState,
+  retry,
+  OperationActions,
+  COLUMNS as COLUMNS2,
+  Operations,
   REFRESH,
   useCosts,
   monthName,
   useCandidates,
   Candidates,
   Events,
-  saveWithMerge,
-  groupBy,
   unreachableNodes,
-  problems,
-  createVolume,
-  attach,
-  detach,
-  grow,
-  deleteVolume,
-  takeSnapshot,
-  rollBack,
-  deleteSnapshot
+  problems
 };

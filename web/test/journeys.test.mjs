@@ -161,7 +161,7 @@ test("deleting shows what is lost and requires the name", async () => {
   const page = await browser.visit("/vms/default/seed-00059");
   await page.getByRole("button", { name: "Delete" }).click();
   const dialog = page.getByRole("dialog", { name: "Delete seed-00059?" });
-  await dialog.getByText("all its disks are deleted").waitFor();
+  await dialog.getByText("Its disks are kept for up to a day").waitFor();
   const button = dialog.getByRole("button", { name: "Delete" });
   assert.equal(await button.isDisabled(), true);
   await dialog.getByLabel(/Type .seed-00059. to confirm/).fill("seed-00059");

@@ -39,6 +39,8 @@ pub struct LocalHost {
     pub guard_socket: Option<PathBuf>,
     /// The guard's deadline, nanoseconds since boot. 0: unknown.
     pub guard_deadline_ns: AtomicU64,
+    /// The time until which the lease cannot have expired, with or without a guard: nanoseconds since boot. 0: unknown.
+    pub lease_deadline_ns: AtomicU64,
     /// Start and reason of the current failure to drive the host.
     pub drive_failure: Mutex<Option<(Instant, String)>>,
     /// A previously configured guard that must be dismissed.
@@ -66,6 +68,16 @@ impl LocalHost {
     pub(crate) fn set_guard_deadline(&self, until: Option<Duration>) {
         let until_ns = until.map_or(0, |until| u64::try_from(until.as_nanos()).unwrap_or(u64::MAX));
         self.guard_deadline_ns.store(until_ns, Ordering::Relaxed);
+    }
+
+    pub(crate) fn set_lease_deadline(&self, until: Duration) {
+        let until_ns = u64::try_from(until.as_nanos()).unwrap_or(u64::MAX);
+        self.lease_deadline_ns.store(until_ns, Ordering::Relaxed);
+    }
+
+    /// Whether the lease was renewed so recently that it cannot have expired.
+    pub(crate) fn has_certain_lease(&self) -> bool {
+        since_boot() < Duration::from_nanos(self.lease_deadline_ns.load(Ordering::Relaxed))
     }
 
     /// Returns the time until the guard ends the guests unless the lease is renewed.

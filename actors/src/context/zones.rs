@@ -96,6 +96,7 @@ impl Zones {
             guard: None,
             guard_socket: None,
             guard_deadline_ns: AtomicU64::new(0),
+            lease_deadline_ns: AtomicU64::new(0),
             drive_failure: Mutex::default(),
             former_guard: None,
         });

@@ -39,6 +39,10 @@ impl InstanceTask {
                     self.discard_pool_disks().await?;
                     details.released = self.vm_is_deleting;
                 }
+                Action::ReleaseRetaining => {
+                    driver.undelete()?.release_retaining(vm, fence).await?;
+                    details.released = self.vm_is_deleting;
+                }
                 Action::ReleaseKeepingDisks => {
                     let orphan = ReleaseRequest {
                         vm,

@@ -61,6 +61,7 @@ pub(crate) async fn forward_renewal(
     let current = host_if_leased(store, state, local).filter(|host| host.fence == lease);
     let (Some(host), Some(row)) = (current, state.leases.get(&local.id)) else { return };
     let mut ttl = Duration::from_millis(row.ttl_ms);
+    local.set_lease_deadline(guard::deadline(requested_at, ttl));
     if guard::InjectedBug::TargetBeforeSource.is_active() {
         ttl *= 4;
     }

@@ -5,13 +5,13 @@ mod actor;
 
 pub(super) use actor::InstanceActor;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
 use domain::{
     Feature, State,
     id::VmId,
-    instance::{Action, Instance, Liveness, MigrationEndpoint, ObservedState, Phase, Report, Role},
+    instance::{Action, Instance, Liveness, MigrationEndpoint, ObservedState, Phase, Report},
     limit,
     name::Name,
     operation::{Operation, Progress},
@@ -22,7 +22,7 @@ use drivers::{Driver, DriverError, ErrorKind, LaunchSpec, Observation, OutgoingM
 use raft_store::{Consistency, Store};
 use telemetry::trace::Span;
 
-use super::{LocalHost, rented};
+use super::{LocalHost, launch_spec, rented};
 use crate::{context::AuthFailures, files::ImageFiles, reporter::Reporter};
 
 /// Exit reason: the action is done.
@@ -87,6 +87,10 @@ pub(super) struct InstanceTask {
     span: tracing::Span,
 }
 
+fn is_release(action: Option<Action>) -> bool {
+    matches!(action, Some(Action::Release | Action::ReleaseKeepingDisks | Action::ReleaseRetaining))
+}
+
 /// Creates the logging span of an action.
 fn span(
     vm: VmId,
@@ -94,8 +98,7 @@ fn span(
     driver: &Name,
     operation: Option<&Operation>,
 ) -> tracing::Span {
-    let is_source =
-        matches!(action, Some(Action::Release | Action::ReleaseKeepingDisks | Action::Send));
+    let is_source = is_release(action) || action == Some(Action::Send);
     let step = operation.and_then(|operation| operation.steps.last());
     // Use the error level, so that the span is enabled at every log level.
     tracing::error_span!(
@@ -117,28 +120,7 @@ impl InstanceTask {
     ) -> Option<InstanceTask> {
         let vm = state.vms.get(&instance.vm)?;
         let host = state.hosts.get(&instance.host)?;
-        let mut launch_spec = LaunchSpec {
-            vm: vm.id,
-            fence: instance.fence,
-            lease_fence: host.fence,
-            project: vm.project.clone(),
-            isolated: state.projects.get(&vm.project).is_some_and(|project| project.isolated),
-            name: vm.name.clone(),
-            spec: vm.spec.clone(),
-            generation: vm.generation,
-            reboots: instance.reboots,
-            pool: vm.pool,
-            disks_created: match &vm.spec.pool {
-                Some(_) => vm.disks_created,
-                None => instance.role == Role::Active && instance.starts > 0,
-            },
-            rental: instance.rental.clone(),
-            disks: state.disks_of(vm),
-            macs: vm.nic_macs(),
-            always_seed: vm.seeded,
-            image: state.images.get(&vm.image)?.clone(),
-            image_paths: BTreeMap::new(),
-        };
+        let mut launch_spec = launch_spec(state, instance)?;
         if action == Some(Action::Receive) {
             // An incoming guest has the spec with which it is running, not the VM's newest one.
             launch_spec.spec = instance.spec.clone();
@@ -313,13 +295,12 @@ impl InstanceTask {
         // A provider words the same error differently each time.
         let is_known_failure = is_same_failure
             || (is_waited_out && self.context.provider.is_some() && self.row.failure.is_some());
-        let is_release = matches!(self.action, Some(Action::Release | Action::ReleaseKeepingDisks));
         // Only a report frees the volumes of a failed instance.
         let detaches = self.action == Some(Action::Reconfigure) && self.row.phase == Phase::Failed;
         let must_report = failed && (self.operation_waits || detaches) && !is_waited_out;
         if !self.is_progress(seen)
             && is_known_failure
-            && !is_release
+            && !is_release(self.action)
             && !must_report
             && details == ReportDetails::default()
         {

@@ -26,6 +26,9 @@ impl HostState {
         let host = self.context.host.id;
         match new_changes {
             Some(changes) => {
+                // The VM of a restore may wait until this node holds its image.
+                let has_new_image = changes.iter().any(|change| matches!(change, Change::Image(_)));
+                let restoring = has_new_image.then(|| state.restores().map(|(vm, _)| vm.id));
                 let vms = changes.into_iter().filter_map(|change| {
                     if let Change::Vm(Row::Put(vm)) = change {
                         Some(vm.id)
@@ -40,7 +43,7 @@ impl HostState {
                     }
                 });
                 // Changes usually come several per VM, so deduplicate.
-                let vms: BTreeSet<VmId> = vms.collect();
+                let vms: BTreeSet<VmId> = vms.chain(restoring.into_iter().flatten()).collect();
                 let instances = vms.into_iter().filter_map(|vm| state.instance_on(vm, host));
                 instances.for_each(|instance| self.ready.push(instance.id));
             }

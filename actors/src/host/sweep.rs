@@ -150,7 +150,9 @@ impl HostState {
         else {
             return;
         };
-        if Instant::now() < self.next_driver_check {
+        if Instant::now() < self.next_driver_check
+            && self.checked_protocol == state.protocol_version
+        {
             return;
         }
         let both = async { tokio::try_join!(host.driver.cpus(), host.driver.lacks()) };
@@ -160,15 +162,14 @@ impl HostState {
         };
         let (id, fence) = (host.id, row.fence);
         let cpus = (cpus != *row.cpus()).then_some(HostCommand::Cpus { host: id, fence, cpus });
-        let lacks =
-            (lacks != row.lacks).then_some(HostCommand::Capabilities { host: id, fence, lacks });
-        for command in [cpus, lacks].into_iter().flatten() {
+        for command in cpus.into_iter().chain(row.capability_reports(state, &lacks)) {
             if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
                 tracing::debug!(host = %host.name, %error, "cannot report the capabilities of the host's driver");
                 return;
             }
         }
         self.next_driver_check = Instant::now() + MIN_INTERVAL;
+        self.checked_protocol = state.protocol_version;
     }
 
     pub(super) fn belongs_here(&self, state: &State, vm: VmId) -> bool {

@@ -8,6 +8,7 @@ use domain::{
     disk::{CopyReport, DiskFiles, DiskOwner},
     envelope::Command,
     host::Capability,
+    id::VmId,
     operation::Progress,
     vm::Vm,
     volume::VolumeCommand,
@@ -46,6 +47,14 @@ impl VolumeTasks {
     /// Whether files are being removed.
     pub(super) fn is_removing(&self) -> bool {
         !self.removing.is_empty()
+    }
+
+    /// Whether files of one of the VM's volumes are being removed from the host. A volume that migrates back gets the
+    /// directory of its old copy, so a removal that is still running would delete the incoming files.
+    pub(super) fn is_removing_volume_of(&self, state: &State, vm: VmId) -> bool {
+        self.removing.keys().filter(|files| files.pool.is_none()).any(|files| {
+            state.volumes_of(vm).any(|volume| files.owner == DiskOwner::Volume(volume.id))
+        })
     }
 
     /// The time of the next attempt after a failed removal, if it is still to come.

@@ -28,7 +28,9 @@ impl PeriodicTask for ImageReplicas {
         for image in state.images.values().filter(|image| !image.files.is_empty()) {
             let has_files = image.files.iter().all(|file| files.path(file.sha256).is_some());
             let is_holder = image.holders.contains(&me);
-            let wanted = is_holder || image.is_kept_by(me, state.nodes.keys().copied());
+            // An image from a backup has no holder until a restore has extracted it.
+            let wanted = is_holder
+                || !image.holders.is_empty() && image.is_kept_by(me, state.nodes.keys().copied());
             if (has_files != is_holder || wanted && !has_files)
                 && let Err(error) = files.fetch_missing(store, image).await
             {

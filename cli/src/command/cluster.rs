@@ -12,9 +12,11 @@ use client::v1::{self, clusters_client::ClustersClient};
 use indicatif::ProgressBar;
 use serde_json::json;
 
+use super::backup::store::run_job;
 use crate::{
     Session, call,
     output::{Column, Format, at, column, number, plain, wide},
+    protocol,
 };
 
 /// Subcommands for the cluster.
@@ -34,14 +36,18 @@ pub enum Verb {
     /// Back up the cluster's state while it runs.
     ///
     /// The backup has everything except image files and the disks of VMs. `novacron init --restore FILE` restores it.
+    /// A backup in a store has the image files too.
     #[command(
-        after_help = "Examples:\n  novacron cluster backup --out monday.backup\n  novacron cluster backup --out - | gpg --encrypt -r ops > monday.backup.gpg"
+        after_help = "Examples:\n  novacron cluster backup --out monday.backup\n  novacron cluster backup --out - | gpg --encrypt -r ops > monday.backup.gpg\n  novacron cluster backup --store nas"
     )]
     Backup {
         /// The file to write, or `-` for standard output. It contains hashes of secrets and the user data of VMs: keep
         /// it safe.
-        #[arg(long, value_name = "FILE")]
-        out: PathBuf,
+        #[arg(long, value_name = "FILE", required_unless_present = "store")]
+        out: Option<PathBuf>,
+        /// Write it to this store instead, with the images. Stores also get one every day.
+        #[arg(long, value_name = "STORE", conflicts_with = "out")]
+        store: Option<String>,
     },
     /// Make another node the leader.
     TransferLeader {
@@ -74,8 +80,16 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let outcome = call!(session, ClustersClient<_>, remove_node, request).await?;
             session.finish(&what, Some(outcome)).await
         }
-        Verb::Backup { out } if out.as_os_str() == "-" => back_up_to_stdout(session).await,
-        Verb::Backup { out } => back_up(session, &out).await,
+        Verb::Backup { out: Some(out), .. } if out.as_os_str() == "-" => {
+            back_up_to_stdout(session).await
+        }
+        Verb::Backup { out: Some(out), .. } => back_up(session, &out).await,
+        Verb::Backup { out: None, store } => {
+            session.ensure_protocol("--store", protocol::BACKUPS).await?;
+            let store = store.unwrap_or_default();
+            let done = format!("backup of the cluster in store {store} created");
+            run_job(session, &store, "cluster_backup", 0, &done).await
+        }
         Verb::TransferLeader { node } => {
             let request = v1::TransferLeaderRequest { node };
             let response = call!(session, ClustersClient<_>, transfer_leader, request).await?;

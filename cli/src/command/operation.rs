@@ -70,6 +70,7 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("PARENT", |row| at(row, "parent")),
     wide("POLICY", |row| at(row, "migrationPolicy")),
     column("MESSAGE", |row| at(row, "message")),
+    wide("STORE", |row| at(row, "store")),
 ];
 
 const QUEUE_COLUMNS: &[Column] = &[

@@ -6,11 +6,11 @@ use client::v1::{self, snapshots_client::SnapshotsClient};
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::vm::Project;
+use super::{backup::short_id, vm::Project};
 use crate::{
     Session, all_pages, call,
     confirm::Confirm,
-    output::{Column, at, column, wide},
+    output::{Column, at, column, wide, yes_no},
 };
 
 /// A snapshot, by VM and name.
@@ -82,7 +82,7 @@ const COLUMNS: &[Column] = &[
     column("VM", |row| at(row, "vm")),
     column("NAME", |row| at(row, "name")),
     column("STATE", |row| at(row, "state")),
-    column("FROZEN", |row| if row["frozen"] == true { "yes" } else { "no" }.to_owned()),
+    column("FROZEN", |row| yes_no(row, "frozen")),
     column("CREATED", |row| at(row, "createdAt")),
     wide("EXPIRES IN", |row| {
         let seconds = row["expiresInSeconds"].as_str().and_then(|text| text.parse::<u64>().ok());
@@ -90,7 +90,17 @@ const COLUMNS: &[Column] = &[
     }),
     wide("VOLUMES", |row| names(&row["volumes"], |volume| volume)),
     wide("NOT ROLLED BACK", |row| names(&row["skippedVolumes"], |volume| &volume["name"])),
+    column("TAKEN FOR", purpose),
 ];
+
+/// Describes why the cluster took a snapshot; `-` for a user's.
+fn purpose(row: &Value) -> String {
+    match (at(row, "takenForBackup").as_str(), at(row, "takenForPolicy").as_str()) {
+        ("-", "-") => "-".to_owned(),
+        ("-", policy) => format!("policy {policy}"),
+        (backup, _) => format!("backup {}", short_id(backup)),
+    }
+}
 
 /// Joins the names in a list.
 fn names(list: &Value, name: fn(&Value) -> &Value) -> String {
@@ -121,15 +131,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.output.row(&snapshot, COLUMNS)
         }
         Verb::List { vm, project } => {
-            let request = v1::ListSnapshotsRequest {
-                project: project.resolve(session),
-                vm,
-                page: Some(v1::Page { page_size: 1000, ..Default::default() }),
-                freshness: None,
-            };
-            let (snapshots, _) =
-                all_pages!(session, SnapshotsClient<_>, list_snapshots, request, snapshots);
-            session.output.rows(&snapshots, COLUMNS)
+            session.output.rows(&list(session, project.resolve(session), vm).await?, COLUMNS)
         }
         Verb::Delete { which, confirm } => {
             confirm.ask(&format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm)).await?;
@@ -139,6 +141,17 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.finish(&done, Some(outcome)).await
         }
     }
+}
+
+/// Returns the snapshots of a VM, or of all VMs for `-`.
+pub(crate) async fn list(
+    session: &Session,
+    project: String,
+    vm: String,
+) -> Result<Vec<v1::Snapshot>> {
+    let page = Some(v1::Page { page_size: 1000, ..Default::default() });
+    let request = v1::ListSnapshotsRequest { project, vm, page, freshness: None };
+    Ok(all_pages!(session, SnapshotsClient<_>, list_snapshots, request, snapshots).0)
 }
 
 pub(crate) async fn get(

@@ -4,8 +4,10 @@ mod adopt;
 mod bulk;
 mod console;
 mod delete;
+mod deleted;
 pub(super) mod identity;
 pub(super) mod import;
+mod listing;
 mod placement;
 mod screen;
 mod ssh;
@@ -14,7 +16,7 @@ mod verb;
 pub use adopt::Adopt;
 pub use verb::{MigrateFlags, Project, Selection, Verb};
 
-use std::{collections::BTreeSet, slice};
+use std::slice;
 
 use anyhow::Result;
 use bulk::Action;
@@ -111,18 +113,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             show_manifest(session, slice::from_ref(&vm))
                 .unwrap_or_else(|| session.output.row(&vm, &columns_of(&vm)))
         }
-        Verb::List { project, all_projects, selector, sort, watch } => {
-            let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
-            let page = v1::Page {
-                filter: selector,
-                order_by: sort,
-                page_size: 1000,
-                ..Default::default()
-            };
-            let (vms, revision) = list(session, &project, page.clone()).await?;
-            show_manifest(session, &vms).unwrap_or_else(|| session.output.rows(&vms, COLUMNS))?;
-            if watch { follow(session, &project, page, &vms, revision).await } else { Ok(()) }
-        }
+        Verb::List(options) => listing::run(session, options).await,
         Verb::Describe { name, project } => {
             describe(session, &project.resolve(session), &name).await
         }
@@ -173,9 +164,9 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             volume::detach(session, project, volume).await
         }
         Verb::Rollback(which) => snapshot::roll_back(session, which).await,
-        Verb::Delete { selection, confirm, dry_run } => {
-            delete::run(session, selection, confirm, dry_run).await
-        }
+        Verb::Delete(options) => delete::run(session, options).await,
+        Verb::Undelete(options) => deleted::undelete(session, options).await,
+        Verb::Purge(options) => deleted::purge(session, options).await,
     }
 }
 
@@ -295,49 +286,6 @@ async fn list(session: &Session, project: &str, page: v1::Page) -> Result<(Vec<v
     let request =
         v1::ListVmsRequest { project: project.to_owned(), page: Some(page), ..Default::default() };
     Ok(all_pages!(session, VmsClient<_>, list_vms, request, vms))
-}
-
-/// Prints changes to the listed VMs, and to VMs that match the filter later.
-async fn follow(
-    session: &Session,
-    project: &str,
-    page: v1::Page,
-    listed: &[v1::Vm],
-    revision: u64,
-) -> Result<()> {
-    let ids = |vms: &[v1::Vm]| vms.iter().map(|vm| vm.id.clone()).collect::<BTreeSet<_>>();
-    let mut listed = ids(listed);
-    let project_filter = if project == "-" { String::new() } else { project.to_owned() };
-    let kinds = vec!["vm".to_owned()];
-    let request = v1::WatchRequest {
-        since_revision: revision,
-        kinds,
-        project: project_filter,
-        ..Default::default()
-    };
-    let mut watch = session.client.watch(request);
-    loop {
-        let mut changes = watch.next().await?.changes;
-        if !page.filter.is_empty() && !changes.is_empty() {
-            // A watch has no filter. VMs that no longer match stay in the set, or their deletion would be missed.
-            listed.extend(ids(&list(session, project, page.clone()).await?.0));
-            changes.retain(|it| listed.contains(&it.object));
-        }
-        for change in changes {
-            match change.vm {
-                Some(vm) => {
-                    let host = if vm.host.is_empty() { "-" } else { &vm.host };
-                    println!("{:<24} {:<12} {host}", vm.name, vm.phase);
-                }
-                None if change.deleted => {
-                    let name = if change.name.is_empty() { &change.object } else { &change.name };
-                    println!("{name:<24} deleted");
-                }
-                // An event for its deletion follows.
-                None => {}
-            }
-        }
-    }
 }
 
 async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {

@@ -8,7 +8,7 @@ use super::vm::Project;
 use crate::{
     Session, all_pages, call,
     confirm::Confirm,
-    output::{Column, at, column, number, wide},
+    output::{Column, at, column, number, wide, yes_no},
     spec::parse_mib,
 };
 
@@ -124,11 +124,10 @@ const COLUMNS: &[Column] = &[
     column("VM", |row| at(row, "vm")),
     column("HOST", |row| at(row, "host")),
     column("POOL", |row| at(row, "pool")),
-    wide("DELETED WITH VM", |row| {
-        if row["deleteWithVm"] == true { "yes" } else { "no" }.to_owned()
-    }),
+    wide("DELETED WITH VM", |row| yes_no(row, "deleteWithVm")),
     wide("CREATED", |row| at(row, "createdAt")),
     wide("ID", |row| at(row, "id")),
+    column("READ-ONLY", |row| yes_no(row, "readOnly")),
 ];
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {

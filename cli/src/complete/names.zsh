@@ -1,5 +1,5 @@
 
-# The names of VMs, hosts, images, territories and locations, as the cluster has them now.
+# The names of VMs, hosts, images, stores, backup policies, territories and locations, as the cluster has them now.
 _novacron_names() {
     local noun='' before=$words[CURRENT-1]
     local -a names
@@ -7,9 +7,11 @@ _novacron_names() {
         (--image\ *) noun=image ;;
         (--host\ *|--to\ *) noun=host ;;
         (--where\ *) noun=territory ;;
-        (-*|*\ create|*\ list|*\ ls|*\ top) ;;
+        (--store\ *|--copy-to\ *|--from\ backup\ *) noun=store ;;
+        (--attach-to\ *|create\ backup\ *|list\ backup\ *|get\ backup\ *|restore\ backup\ *|test\ backup\ *) noun=vm ;;
+        (-*|*\ create|*\ list|*\ ls|*\ top|*\ undelete|*\ purge) ;;
         (*\ price\ host) (( CURRENT > 3 )) && noun=host ;;
-        (*\ vm\ *|*\ host\ *|*\ image\ *|*\ territory\ *|*\ location\ *) (( CURRENT > 3 )) && noun=$words[2] ;;
+        (*\ vm\ *|*\ host\ *|*\ image\ *|*\ store\ *|*\ backup-policy\ *|*\ territory\ *|*\ location\ *) (( CURRENT > 3 )) && noun=$words[2] ;;
     esac
     if [[ -n $noun && $words[CURRENT] != -* ]]; then
         names=(${(f)"$(novacron $noun list -o name --stale --timeout 2 2>/dev/null)"})

@@ -6,7 +6,7 @@ use client::v1;
 use crate::exit::Exit;
 
 /// Rules for the places where a VM may be.
-#[derive(Clone, Debug, Default, Args)]
+#[derive(Clone, Debug, Default, PartialEq, Args)]
 pub(crate) struct PlaceFlags {
     /// Only in these countries, such as DE, or territories, such as eu; `none` for anywhere. The host's label `country`
     /// must be one of them. `territory list` shows the territories.

@@ -6,7 +6,7 @@ use crate::{Draft, Revision, label::Labels, limit, name::Name};
 /// A rule's name, signal, condition, `for_ms`, severity and summary.
 type DefaultRule = (&'static str, Signal, RuleCondition, u64, Severity, &'static str);
 
-const RULES_OF_PROTOCOL_6: [DefaultRule; 5] = [
+const RULES_OF_PROTOCOL_6: [DefaultRule; 9] = [
     (
         "budget-50",
         Signal::BudgetUsedPercent,
@@ -46,6 +46,38 @@ const RULES_OF_PROTOCOL_6: [DefaultRule; 5] = [
         0,
         Severity::Warning,
         "the VM's host no longer meets its rules; the VM stays there until it is moved",
+    ),
+    (
+        "backup-overdue",
+        Signal::VmBackupOverdue,
+        RuleCondition::Above(0),
+        0,
+        Severity::Warning,
+        "the VM has no backup that is as recent as its policy requires",
+    ),
+    (
+        "boot-test-failed",
+        Signal::VmBootTestFailed,
+        RuleCondition::Above(0),
+        0,
+        Severity::Warning,
+        "a backup of the VM did not boot",
+    ),
+    (
+        "store-problem",
+        Signal::StoreProblem,
+        RuleCondition::Above(0),
+        60_000,
+        Severity::Warning,
+        "the backup store needs attention",
+    ),
+    (
+        "store-filling",
+        Signal::StoreUsedPercent,
+        RuleCondition::Above(80),
+        0,
+        Severity::Warning,
+        "the backup store is more than 80 % full; once it is full, backups fail",
     ),
 ];
 

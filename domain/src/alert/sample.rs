@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::{Rule, Signal, Subject};
 use crate::{
     State,
+    backup_store::BackupStore,
     cost::Payer,
     host::{FileSystemUsage, Host, Schedule},
     id::ProviderId,
@@ -127,7 +128,34 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             let vms = state.vms_with_demands().filter(|vm| selector.selects(vm));
             vms.map(|vm| (Subject::Vm(vm.id), state.misplacement(vm).is_some().into())).collect()
         }
+        Signal::VmBackupOverdue => {
+            sample_backups(state, &selector, |vm| state.is_backup_overdue(vm))
+        }
+        Signal::VmBootTestFailed => sample_backups(state, &selector, |vm| {
+            state.backup_policy_of(vm).map(|_| state.failed_boot_test(vm.id).is_some())
+        }),
+        Signal::StoreProblem => {
+            sample_stores(state, |it| Some(state.store_problem(it).is_some().into()))
+        }
+        Signal::StoreUsedPercent => sample_stores(state, |it| it.usage?.used_percent()),
     }
+}
+
+fn sample_backups(
+    state: &State,
+    selector: &Selector,
+    value: impl Fn(&Vm) -> Option<bool>,
+) -> Vec<Sample> {
+    if state.backup_policies.is_empty() {
+        return Vec::new();
+    }
+    let vms = state.vms.values().filter(|vm| selector.selects(vm) && !vm.deleting);
+    vms.filter_map(|vm| Some((Subject::Vm(vm.id), value(vm)?.into()))).collect()
+}
+
+fn sample_stores(state: &State, value: impl Fn(&BackupStore) -> Option<u8>) -> Vec<Sample> {
+    let stores = state.backup_stores.values().filter(|store| !store.deleting);
+    stores.filter_map(|it| Some((Subject::Store(it.name.clone()), value(it)?.into()))).collect()
 }
 
 fn sample_budgets(state: &State) -> Vec<Sample> {
@@ -175,5 +203,6 @@ pub(super) fn project_and_name(state: &State, subject: &Subject) -> (Option<Name
         Subject::Provider(id) => (None, name(state.providers.get(&id).map(|it| &it.name))),
         Subject::Pool(id) => (None, name(state.name_of_pool(id))),
         Subject::Project(ref project) => (Some(project.clone()), project.to_string()),
+        Subject::Store(ref store) => (None, store.to_string()),
     }
 }

@@ -51,6 +51,14 @@ pub enum Signal {
     PricesDoubted,
     /// Whether a VM's host breaks its rules for countries, agreements or latency.
     VmMisplaced,
+    /// Whether a VM's newest backup is older than its policy allows.
+    VmBackupOverdue,
+    /// Whether the last conclusive boot test of a VM's backups failed.
+    VmBootTestFailed,
+    /// Whether a backup store has a problem.
+    StoreProblem,
+    /// Use of a backup store, percent.
+    StoreUsedPercent,
 }
 
 variants!(Signal: ALL);
@@ -211,6 +219,24 @@ impl Signal {
                 "vm-misplaced",
                 "1 for a VM whose host breaks its `--where`, `--attested` or `--latency`, else 0; only for VMs with such rules",
             ),
+            Signal::VmBackupOverdue => vm_signal(
+                "vm-backup-overdue",
+                "1 for a VM whose newest backup is older than its policy allows, else 0; only for VMs with a backup policy",
+            ),
+            Signal::VmBootTestFailed => vm_signal(
+                "vm-boot-test-failed",
+                "1 for a VM whose backup failed its last conclusive boot test, else 0; only for VMs with a backup policy",
+            ),
+            Signal::StoreProblem => boolean_signal(
+                "store-problem",
+                "store",
+                "1 for a backup store that has damaged backups, whose jobs fail, or that waits for `novacron store confirm`, else 0",
+            ),
+            Signal::StoreUsedPercent => gauge_signal(
+                "store-used-percent",
+                "store",
+                "the backup store's share of its own and the free space, in percent; only if its free space is known",
+            ),
         }
     }
 
@@ -237,6 +263,10 @@ impl Signal {
             | Signal::EmergencyAccess => Some(Feature::MoreSignals),
             Signal::BudgetUsedPercent | Signal::PricesDoubted => Some(Feature::Costs),
             Signal::VmMisplaced => Some(Feature::PlaceRules),
+            Signal::VmBackupOverdue
+            | Signal::VmBootTestFailed
+            | Signal::StoreProblem
+            | Signal::StoreUsedPercent => Some(Feature::Backups),
         }
     }
 

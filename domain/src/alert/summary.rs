@@ -33,6 +33,13 @@ fn detail(state: &State, signal: Signal, subject: &Subject) -> Option<String> {
         }
         (Signal::PricesDoubted, Subject::Provider(id)) => doubt(state, *id),
         (Signal::VmMisplaced, Subject::Vm(id)) => state.misplacement(state.vms.get(id)?),
+        (Signal::VmBackupOverdue, Subject::Vm(id)) => {
+            Some(state.backup_status(state.vms.get(id)?).message).filter(|it| !it.is_empty())
+        }
+        (Signal::VmBootTestFailed, Subject::Vm(id)) => state.failed_boot_test(*id),
+        (Signal::StoreProblem, Subject::Store(name)) => {
+            state.store_problem(state.backup_stores.get(name)?)
+        }
         _ => None,
     }
 }

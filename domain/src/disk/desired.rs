@@ -39,6 +39,9 @@ pub struct DesiredDisks {
     /// Whether the VM's own disks came from an adopted guest, not from the image.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
+    /// Whether these adopted disks were restored from a backup, so that the driver creates them, empty at first.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub restored: bool,
     /// The number of the current copy of the VM's own disks.
     #[serde(skip_serializing_if = "is_zero")]
     pub copy: u64,
@@ -54,7 +57,7 @@ impl DesiredDisks {
     /// Whether the VM's own disks are the original files of an adopted guest. Drivers never create those.
     #[must_use]
     pub const fn are_adopted_originals(&self) -> bool {
-        self.adopted && self.origin.is_none() && self.copy == 0
+        self.adopted && !self.restored && self.origin.is_none() && self.copy == 0
     }
 
     /// Whether any disk may have pivoted to a copy that the log does not yet record as current.
@@ -118,6 +121,10 @@ pub struct AttachedVolume {
     /// unknown ones here.
     #[serde(skip)]
     pub earlier_layers: Vec<Layer>,
+    /// Whether the guest can only read it. No snapshot includes such a volume. Only drivers with
+    /// [`Capability::Backup`](crate::host::Capability::Backup) get one.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub read_only: bool,
 }
 
 impl AttachedVolume {
@@ -136,11 +143,23 @@ impl State {
     /// Returns the desired state of a VM's disks, in addition to its spec.
     #[must_use]
     pub fn disks_of(&self, vm: &Vm) -> DesiredDisks {
+        self.desired_disks(vm, |attachment| !attachment.awaits_restore())
+    }
+
+    /// Like [`State::disks_of`], but with the volumes that the guest gets only after its restore. Only for the driver's
+    /// `restore_files`.
+    #[must_use]
+    pub fn disks_to_restore(&self, vm: &Vm) -> DesiredDisks {
+        self.desired_disks(vm, |_| true)
+    }
+
+    fn desired_disks(&self, vm: &Vm, includes: fn(Attachment) -> bool) -> DesiredDisks {
         let (copy, pivot_target) =
             (vm.copies.current, vm.copies.pivot_target(DiskOwner::Vm(vm.id)));
-        if vm.changes == 0 && vm.origin.is_none() {
+        if vm.changes == 0 && vm.origin.is_none() && vm.restore.is_none() {
             return DesiredDisks {
                 adopted: vm.adopted,
+                restored: vm.restored && vm.adopted,
                 copy,
                 pivot_target,
                 ..DesiredDisks::default()
@@ -156,17 +175,18 @@ impl State {
             rollback: vm.rollback,
             origin: vm.origin,
             adopted: vm.adopted,
+            restored: vm.restored && vm.adopted,
             copy,
             pivot_target,
-            volumes: self.attached_volumes(vm.id),
+            volumes: self.attached_volumes(vm.id, includes),
         }
     }
 
     /// Returns the volumes that `vm` should have, in the order of attachment.
-    fn attached_volumes(&self, vm: VmId) -> Vec<AttachedVolume> {
+    fn attached_volumes(&self, vm: VmId, includes: fn(Attachment) -> bool) -> Vec<AttachedVolume> {
         let attached = |row: &Arc<Volume>| Some((row.attached?, row.clone()));
         let mut all: Vec<_> = self.volumes_of(vm).filter_map(attached).collect();
-        all.retain(|(attached, _)| attached.detach_change.is_none());
+        all.retain(|(attached, _)| attached.detach_change.is_none() && includes(*attached));
         all.sort_by_key(|(attached, row)| (attached.since, row.id));
         let attached_volumes =
             |(Attachment { since, .. }, row): (Attachment, Arc<Volume>)| AttachedVolume {
@@ -181,6 +201,7 @@ impl State {
                     .kept_layers_of(row.id)
                     .filter(|layer| *layer <= since)
                     .collect(),
+                read_only: row.read_only,
             };
         all.into_iter().map(attached_volumes).collect()
     }
@@ -188,11 +209,23 @@ impl State {
     /// Returns a VM that has yet to be cloned from the snapshot of `vm` at `layer`. Without a layer: from any snapshot
     /// of `vm`.
     pub(crate) fn pending_clone_of(&self, vm: VmId, layer: Option<Layer>) -> Option<&Arc<Vm>> {
+        self.pending_clones_of(vm, layer).next()
+    }
+
+    /// Returns a clone whose disks the VM's host is creating from the VM's local ones. A clone without a host follows
+    /// the VM if it migrates.
+    pub(crate) fn clone_in_progress(&self, vm: &Vm) -> Option<&Arc<Vm>> {
+        let mut clones = self.pending_clones_of(vm.id, None).filter(|_| vm.pool.is_none());
+        clones.find(|clone| self.instance_of(clone.id).is_some())
+    }
+
+    fn pending_clones_of(&self, vm: VmId, layer: Option<Layer>) -> impl Iterator<Item = &Arc<Vm>> {
         use newtype_uuid::GenericUuid;
         let first = VmId::from_untyped_uuid(uuid::Uuid::nil());
         let clones = self.indexes.pending_clones.range((vm, layer.unwrap_or_default(), first)..);
-        let mut clones = clones
-            .take_while(|(source, it, _)| *source == vm && layer.is_none_or(|layer| *it == layer));
-        clones.find_map(|(_, _, clone)| self.vms.get(clone))
+        let clones = clones.take_while(move |(source, it, _)| {
+            *source == vm && layer.is_none_or(|layer| *it == layer)
+        });
+        clones.filter_map(|(_, _, clone)| self.vms.get(clone))
     }
 }

@@ -23,6 +23,9 @@ impl Layer {
     /// The layer that a disk is created with.
     pub const FIRST: Layer = Layer(0);
 
+    /// Higher than every layer. No snapshot includes a volume that is attached since this one.
+    pub const NEVER: Layer = Layer(u64::MAX);
+
     /// The first layer that the entry with this revision begins.
     #[must_use]
     pub const fn for_revision(revision: Revision) -> Layer {

@@ -3,7 +3,16 @@
 //! A pool is known by the identity stored in it, not by its name alone: a host on which it is not mounted does not have
 //! it, and neither does a host with another pool of the same name.
 
-use crate::{Draft, State, host::Host, id::VmId, vm::Vm};
+use super::DiskPlace;
+use crate::{
+    Draft, Feature, State,
+    host::{Capability, Host},
+    id::{HostId, VmId},
+    instance::Role,
+    restore,
+    vm::Vm,
+    volume::Volume,
+};
 
 /// Returns why a host cannot access the VM's own disks, as a phrase for a placement summary such as "3 without pool
 /// fast".
@@ -27,7 +36,7 @@ pub(super) fn current_pool_refusal(vm: &Vm, host: &Host) -> Option<String> {
 }
 
 /// Returns why a host cannot access the VM's volumes or the snapshot that it is cloned from, as a phrase for a
-/// placement summary such as "3 without volume data".
+/// placement summary such as "3 without volume data". Volumes on the VM's present host can migrate with it.
 #[must_use]
 pub fn disk_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     let origin = vm.origin.filter(|_| !vm.cloned && vm.pool.is_none());
@@ -36,7 +45,40 @@ pub fn disk_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     {
         return Some("without the snapshot that the VM is cloned from".to_owned());
     }
-    state.volumes_of(vm.id).find_map(|volume| volume.host_refusal(host))
+    let is_leaving = |vm| state.secondary_of(vm).is_some_and(|it| it.role == Role::Incoming);
+    if state.has(Feature::Backups) && origin.is_some_and(|origin| is_leaving(origin.vm)) {
+        return Some("from which the VM that it is cloned from is migrating".to_owned());
+    }
+    let source = layer_source(state, vm).filter(|source| *source != host.id);
+    let migrates =
+        |volume: &Volume| source.is_some_and(|it| volume.place == Some(DiskPlace::Host(it)));
+    let mut staying = state.volumes_of(vm.id).filter(|volume| !migrates(volume));
+    staying
+        .find_map(|volume| volume.host_refusal(host))
+        .or_else(|| layer_refusal(state, vm, source?, host))
+        .or_else(|| restore::host_refusal(state, vm, host))
+}
+
+/// The VM's host, if it can send snapshots and volumes along with the guest. No host can before protocol 6.
+fn layer_source(state: &State, vm: &Vm) -> Option<HostId> {
+    state.host_of(vm).filter(|host| host.supports(Capability::MigrateLayers)).map(|host| host.id)
+}
+
+/// Returns why a host cannot receive the snapshots and volumes that the VM has on `source`.
+fn layer_refusal(state: &State, vm: &Vm, source: HostId, host: &Host) -> Option<String> {
+    let volumes = || state.local_volumes(vm.id, source);
+    let has_layers = vm.origin.is_some() || state.snapshots_of(vm.id).next().is_some();
+    if !(has_layers && vm.pool.is_none()) && volumes().next().is_none() {
+        return None;
+    }
+    if !host.supports(Capability::MigrateLayers) {
+        return Some("unable to receive snapshots and volumes".to_owned());
+    }
+    if let Some(clone) = state.clone_in_progress(vm) {
+        return Some(format!("waiting until VM {} is cloned", clone.name));
+    }
+    let volume = volumes().find(|it| it.second_copy.is_some() || it.has_old_copy_on(host.id))?;
+    Some(format!("waiting until an old copy of volume {} is removed", volume.name))
 }
 
 /// Returns why the VM's disks prevent it from leaving its host.
@@ -50,6 +92,9 @@ pub(crate) fn migration_blocker(state: &State, vm: &Vm) -> Option<String> {
         state.instance_of(vm.id).is_none_or(|instance| instance.changes >= vm.changes);
     if !is_up_to_date {
         return Some("a change of its disks is not finished".to_owned());
+    }
+    if layer_source(state, vm).is_some() {
+        return None;
     }
     if let Some(volume) = state.volumes_of(vm.id).find(|volume| volume.host_allocation().is_some())
     {
@@ -76,11 +121,11 @@ pub(crate) fn vm_placed(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// Records that the VM's disks exist in its pool, after an instance was prepared.
+/// Records that the VM's disks exist in its pool, or are back from its deletion, after an instance was prepared.
 pub(crate) fn record_created(draft: &mut Draft, id: VmId) {
     let Some(vm) = draft.state().vms.get(&id) else { return };
-    if vm.pool.is_some() && !vm.disks_created {
-        let vm = Vm { disks_created: true, ..Vm::clone(vm) };
+    if (vm.pool.is_some() && !vm.disks_created) || vm.undeleted_on.is_some() {
+        let vm = Vm { disks_created: true, undeleted_on: None, ..Vm::clone(vm) };
         draft.put(vm);
     }
 }

@@ -93,7 +93,7 @@ fn cancel_late_snapshot(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| !vm.deleting) else { return };
     let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
-    if operation.is_some_and(|operation| operation.kind == Kind::Snapshot) {
+    if vm.restore.is_some() || operation.is_some_and(|it| it.kind == Kind::Snapshot) {
         return;
     }
     // A rollback's own snapshot is taken with the rollback.

@@ -144,9 +144,12 @@ fn owners_moved_by(state: &State, operation: &Operation) -> Vec<DiskOwner> {
         Subject::Vm { id, .. } => {
             state.volumes_of(id).map(|row| row.owner()).chain([DiskOwner::Vm(id)]).collect()
         }
-        Subject::Host { .. } | Subject::Cluster | Subject::Alerts { .. } | Subject::Vms { .. } => {
-            Vec::new()
-        }
+        Subject::Host { .. }
+        | Subject::Cluster
+        | Subject::Alerts { .. }
+        | Subject::Vms { .. }
+        | Subject::Backup { .. }
+        | Subject::Store { .. } => Vec::new(),
     }
 }
 

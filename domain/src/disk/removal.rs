@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::{CopyLocation, DiskFiles, DiskOwner, DiskPlace};
-use crate::{Draft, Fence, host, id::HostId, reconcile::Effect, rejected::Rejected, volume};
+use crate::{
+    Draft, Fence, deleted_vm, host, id::HostId, reconcile::Effect, rejected::Rejected, volume,
+};
 
 /// Records a host's report of removed files. Fails if the host's lease was granted again in the meantime.
 pub(crate) fn files_removed(
@@ -26,7 +28,9 @@ pub(crate) fn copy_removed(
     owner: DiskOwner,
     is_removed: impl Fn(&CopyLocation) -> bool,
 ) {
-    let Some(row) = draft.state().disk_owner(owner) else { return };
+    let Some(row) = draft.state().disk_owner(owner) else {
+        return deleted_vm::copy_removed(draft, owner, is_removed);
+    };
     let copies = row.copies().after_removal(&is_removed);
     match owner {
         DiskOwner::Volume(id) if row.is_deleting() => {
@@ -40,6 +44,7 @@ pub(crate) fn copy_removed(
 
 /// Drops the copies on a host that was removed. Files that were moving to it stay where they were.
 pub(crate) fn host_removed(draft: &mut Draft, host: HostId) {
+    deleted_vm::host_removed(draft, host);
     let (work, place) = (&draft.state().indexes.file_work, DiskPlace::Host(host));
     let removals = work.removals_in(place, None).map(|(owner, _)| owner);
     let owners: BTreeSet<DiskOwner> = work.moves().chain(removals).collect();

@@ -119,13 +119,10 @@ pub(crate) struct FileWork {
     removals: OrdSet<Removal>,
 }
 
-/// One row's entries in the index of removals.
-fn removals_of(row: &impl OwnsDisks) -> BTreeSet<Removal> {
-    let (owner, current) = (row.owner(), row.deleted_copy());
-    let removal = |location: &CopyLocation| {
-        (location.place, location.files(owner).pool.map(|it| it.0), owner, location.copy)
-    };
-    row.copies().unused.iter().chain(&current).map(removal).collect()
+/// One row's copies that await removal.
+fn removals_of(row: &impl OwnsDisks) -> Vec<(DiskOwner, CopyLocation)> {
+    let all = row.copies().unused.iter().cloned().chain(row.deleted_copy());
+    all.map(|location| (row.owner(), location)).collect()
 }
 
 impl FileWork {
@@ -133,7 +130,16 @@ impl FileWork {
     pub(super) fn update<R: OwnsDisks>(&mut self, old: Option<&R>, new: Option<&R>) {
         let moves = |row: &R| row.copies().moving.is_some().then(|| row.owner());
         shift(&mut self.moves, old.and_then(moves), new.and_then(moves));
-        let [old, new] = [old, new].map(|row| row.map(removals_of).unwrap_or_default());
+        self.update_removals([old, new].map(|row| row.map(removals_of).unwrap_or_default()));
+    }
+
+    /// Replaces a row's removals, given as they were before and are after its change.
+    pub(crate) fn update_removals(&mut self, removals: [Vec<(DiskOwner, CopyLocation)>; 2]) {
+        let entry = |(owner, location): (DiskOwner, CopyLocation)| {
+            (location.place, location.files(owner).pool.map(|it| it.0), owner, location.copy)
+        };
+        let [old, new]: [BTreeSet<Removal>; 2] =
+            removals.map(|all| all.into_iter().map(entry).collect());
         for removal in old.difference(&new) {
             self.removals.remove(removal);
         }

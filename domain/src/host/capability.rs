@@ -1,12 +1,16 @@
 //! Optional driver capabilities. Not every hypervisor or provider supports more than the basic life cycle of instances.
 //!
 //! The host's node reports the capabilities that are missing. A node of protocol 4 reports none, so its hosts are
-//! assumed to have all.
+//! assumed to have all. Capabilities of protocol 6 are *opt-in*: older drivers and nodes cannot name them as missing,
+//! so a host has them only once its node has reported that.
+
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::Host;
+use super::{Host, HostCommand};
 use crate::{
+    Feature, State,
     rejected::{Reason, Rejected},
     variants::variants,
 };
@@ -33,11 +37,23 @@ pub enum Capability {
     Tpm,
     /// Adopt VMs that the cluster did not create.
     Adopt,
+    /// Give access to disk files for backups and restores.
+    Backup,
+    /// Keep the disks of a deleted VM, so that it can be brought back.
+    Undelete,
+    /// Migrate a VM together with its snapshots and the volumes on its host.
+    MigrateLayers,
 }
 
 variants!(Capability: as_str, ALL);
 
 impl Capability {
+    /// Whether a driver has it only if it says so.
+    #[must_use]
+    pub const fn is_opt_in(self) -> bool {
+        matches!(self, Capability::Backup | Capability::Undelete | Capability::MigrateLayers)
+    }
+
     /// The error text for a driver that lacks it, with an alternative.
     const fn refusal(self) -> &'static str {
         match self {
@@ -57,6 +73,11 @@ impl Capability {
                 "finds no TPM emulator on the host; install the package swtpm-tools there"
             }
             Capability::Adopt => "cannot adopt VMs; create a new one, and copy the data",
+            Capability::Backup => "cannot back up or restore disks; use a backup tool in the guest",
+            Capability::Undelete => "cannot keep the disks of deleted VMs",
+            Capability::MigrateLayers => {
+                "cannot migrate snapshots or volumes that are on the host; use a pool"
+            }
         }
     }
 }
@@ -65,7 +86,32 @@ impl Host {
     /// Whether the host's driver has this capability.
     #[must_use]
     pub fn supports(&self, capability: Capability) -> bool {
-        !self.lacks.contains(&capability)
+        match capability.is_opt_in() {
+            true => self.opt_ins.contains(&capability),
+            false => !self.lacks.contains(&capability),
+        }
+    }
+
+    /// Returns the reports that bring this row in line with a driver that lacks `missing`, as far as the protocol in
+    /// force allows.
+    #[must_use]
+    pub fn capability_reports(
+        &self,
+        state: &State,
+        missing: &BTreeSet<Capability>,
+    ) -> Vec<HostCommand> {
+        let (host, fence) = (self.id, self.fence);
+        let lacks: BTreeSet<_> = missing.iter().copied().filter(|it| !it.is_opt_in()).collect();
+        let has = Capability::ALL.into_iter().filter(|it| it.is_opt_in() && !missing.contains(it));
+        let has: BTreeSet<_> = has.collect();
+        let mut reports = Vec::new();
+        if lacks != self.lacks {
+            reports.push(HostCommand::Capabilities { host, fence, lacks });
+        }
+        if has != self.opt_ins && state.has(Feature::Backups) {
+            reports.push(HostCommand::OptIns { host, fence, has });
+        }
+        reports
     }
 
     /// Checks that the host's driver has this capability.

@@ -94,7 +94,7 @@ pub enum HostCommand {
         host: HostId,
         /// The lease's fence.
         fence: Fence,
-        /// The missing capabilities.
+        /// The missing capabilities. Opt-in capabilities are ignored here.
         lacks: BTreeSet<Capability>,
     },
     /// Reports the mechanism that ends a host's guests if the lease with this fence is not renewed. The node reports
@@ -132,6 +132,15 @@ pub enum HostCommand {
     },
     /// Sets the label `country` of those of these zones that lack it. Since protocol 6.
     ZoneCountries(Vec<(HostId, String)>),
+    /// The lease holder's report of the opt-in capabilities that a host's driver has. Since protocol 6.
+    OptIns {
+        /// The host.
+        host: HostId,
+        /// The lease's fence.
+        fence: Fence,
+        /// Capabilities that are not opt-in are ignored.
+        has: BTreeSet<Capability>,
+    },
 }
 
 impl ResourceCommand for HostCommand {
@@ -144,6 +153,10 @@ impl ResourceCommand for HostCommand {
             | HostCommand::PoweredOff { .. } => Facts::NODE,
             HostCommand::Away { .. } => Facts::NODE.needs(Feature::Absences),
             HostCommand::Space { .. } => Facts::NODE.needs(Feature::DiskSpace),
+            HostCommand::Capabilities { lacks, .. } if lacks.iter().any(|it| it.is_opt_in()) => {
+                Facts::NODE.needs(Feature::Backups)
+            }
+            HostCommand::OptIns { .. } => Facts::NODE.needs(Feature::Backups),
             HostCommand::Cpus { .. } | HostCommand::Capabilities { .. } => {
                 Facts::NODE.needs(Feature::Capabilities)
             }

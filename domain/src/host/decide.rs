@@ -7,9 +7,9 @@ use super::{
     lease, pending_events, schedule, space, zone,
 };
 use crate::{
-    Draft, Feature, canary,
+    Draft, Feature, State, canary,
     disk::DiskPlace,
-    id::HostId,
+    id::{BootId, HostId, NodeId},
     label::LabelKey,
     limit,
     principal::Principal,
@@ -60,9 +60,16 @@ pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Reje
             draft.put(host.with_machine(|machine| machine.cpus = cpus));
             Ok(())
         }
-        HostCommand::Capabilities { host, fence, lacks } => {
+        HostCommand::Capabilities { host, fence, mut lacks } => {
             let host = fencing::host_of_caller(draft, host, fence)?;
+            lacks.retain(|it| !it.is_opt_in());
             draft.put(Host { lacks, ..host });
+            Ok(())
+        }
+        HostCommand::OptIns { host, fence, mut has } => {
+            let host = fencing::host_of_caller(draft, host, fence)?;
+            has.retain(|it| it.is_opt_in());
+            draft.put(Host { opt_ins: has, ..host });
             Ok(())
         }
         HostCommand::Fencing { host, fence, fencing } => {
@@ -105,37 +112,8 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         let violation = Violation::new("hosts.reserved", "exceeds the host's capacity");
         return Rejected::check_violations(vec![violation]);
     }
-    // A host can be taken over from another node only after that node's lease has expired.
-    if let Some(old) = &old
-        && old.node != node
-        && old.is_reachable()
-    {
-        let message = format!("host {} is controlled by node {}", old.name, old.node);
-        return Err(Rejected::new(Reason::Fenced, message));
-    }
-    // The host was confirmed to be off, but has not rebooted. Its guests may still run, and may have been started
-    // elsewhere too.
-    if let Some(old) = &old
-        && old.boot() == Some(grant.boot)
-        && matches!(old.fencing_evidence(), Some(Evidence::Agent | Evidence::Person))
-    {
-        let message = format!(
-            "host {} was confirmed to be off, but is back without having rebooted; its guests may also be running \
-             elsewhere: reboot it",
-            old.name
-        );
-        return Err(Rejected::new(Reason::HostSaidDead, message));
-    }
-    if let Some(zone) = old.as_ref().and_then(|old| old.zone())
-        && let Some(provider) =
-            state.providers.get(&zone.provider).filter(|row| row.is_on_hold(state))
-    {
-        let message = format!(
-            "provider {0} is on hold, since the cluster was recovered or restored; make sure that no other cluster uses \
-             the account, then run `novacron provider confirm {0}`",
-            provider.name
-        );
-        return Err(Rejected::new(Reason::HostUnfit, message));
+    if let Some(old) = &old {
+        check_regrant(state, old, node, grant.boot)?;
     }
     let was_unknown = old.as_ref().is_some_and(|old| !old.is_guest_state_known());
     let fence = draft.revision();
@@ -155,6 +133,7 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         node,
         driver: grant.driver,
         lacks: old.as_ref().map(|old| old.lacks.clone()).unwrap_or_default(),
+        opt_ins: old.as_ref().map(|old| old.opt_ins.clone()).unwrap_or_default(),
         status: Status::Ready,
         fence,
         schedule: old.as_ref().map(|old| old.schedule).unwrap_or_default(),
@@ -168,6 +147,39 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         pending_events::queue(draft, grant.host);
     }
     draft.reply_object(Host::KIND, grant.host);
+    Ok(())
+}
+
+/// Checks that `node` may get the lease of a known host.
+fn check_regrant(state: &State, old: &Host, node: NodeId, boot: BootId) -> Result<(), Rejected> {
+    // A host can be taken over from another node only after that node's lease has expired.
+    if old.node != node && old.is_reachable() {
+        let message = format!("host {} is controlled by node {}", old.name, old.node);
+        return Err(Rejected::new(Reason::Fenced, message));
+    }
+    // The host was confirmed to be off, but has not rebooted. Its guests may still run, and may have been started
+    // elsewhere too.
+    if old.boot() == Some(boot)
+        && matches!(old.fencing_evidence(), Some(Evidence::Agent | Evidence::Person))
+    {
+        let message = format!(
+            "host {} was confirmed to be off, but is back without having rebooted; its guests may also be running \
+             elsewhere: reboot it",
+            old.name
+        );
+        return Err(Rejected::new(Reason::HostSaidDead, message));
+    }
+    if let Some(zone) = old.zone()
+        && let Some(provider) =
+            state.providers.get(&zone.provider).filter(|row| row.is_on_hold(state))
+    {
+        let message = format!(
+            "provider {0} is on hold, since the cluster was recovered or restored; make sure that no other cluster uses \
+             the account, then run `novacron provider confirm {0}`",
+            provider.name
+        );
+        return Err(Rejected::new(Reason::HostUnfit, message));
+    }
     Ok(())
 }
 

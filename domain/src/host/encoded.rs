@@ -56,6 +56,8 @@ pub(super) struct Encoded {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     zone: Option<Zone>,
     revision: Revision,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    opt_ins: BTreeSet<Capability>,
 }
 
 impl From<Encoded> for Host {
@@ -81,6 +83,7 @@ impl From<Encoded> for Host {
             node: row.node,
             driver: row.driver,
             lacks: row.lacks,
+            opt_ins: row.opt_ins,
             status: row.status,
             fence: row.fence,
             schedule: row.schedule,
@@ -123,6 +126,7 @@ impl From<Host> for Encoded {
             lacks: host.lacks,
             zone,
             revision: host.revision,
+            opt_ins: host.opt_ins,
         }
     }
 }

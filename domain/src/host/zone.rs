@@ -140,7 +140,8 @@ pub(crate) fn add_zones(
             node: 0,
             driver: driver.clone(),
             // No cloud driver has any capability. The driver reports that too, but only once a node drives the zone.
-            lacks: Capability::ALL.into(),
+            lacks: Capability::ALL.into_iter().filter(|it| !it.is_opt_in()).collect(),
+            opt_ins: Default::default(),
             status: Status::Unattended,
             fence: draft.revision(),
             schedule: Schedule::Open,

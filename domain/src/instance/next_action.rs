@@ -52,6 +52,8 @@ pub enum Action {
     Validate,
     /// Reconcile the disks and NICs with the VM's desired state.
     Reconfigure,
+    /// End the guest and remove the instance, but retain its files so that the VM can be undeleted.
+    ReleaseRetaining,
 }
 
 impl State {
@@ -67,8 +69,7 @@ impl State {
             return Action::ReleaseKeepingDisks;
         }
         if vm.deleting {
-            let is_queued = instance.role == Role::Active && self.awaits_worker(vm);
-            return if is_queued { Action::Idle } else { Action::Release };
+            return self.next_for_deleting(instance, vm);
         }
         match instance.role {
             Role::Active => {}
@@ -85,6 +86,12 @@ impl State {
             {
                 return Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10);
             }
+            // The migration may have ended differently in the lost part of the log, with the only disks here.
+            Role::Retiring
+                if instance.inherited && vm.pool.is_none() && self.has(Feature::Backups) =>
+            {
+                return Action::ReleaseKeepingDisks;
+            }
             Role::Retiring => return Action::Release,
         }
         if let Some(action) = self.next_for_migrating(instance) {
@@ -97,6 +104,9 @@ impl State {
         }
         if self.may_run_elsewhere(instance) && instance.phase != Phase::Running {
             return Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10);
+        }
+        if let Some(action) = self.next_for_restoring(instance, vm) {
+            return action;
         }
         let has_pending_changes = instance.changes < vm.changes;
         if has_pending_changes && vm.rollback.is_some() && instance.phase.is_in_memory() {
@@ -111,6 +121,19 @@ impl State {
             && has_pending_changes
             && (instance.phase.has_disks() || releases_volume);
         if should_reconfigure { Action::Reconfigure } else { next }
+    }
+
+    fn next_for_deleting(&self, instance: &Instance, vm: &Vm) -> Action {
+        if instance.role == Role::Active && self.awaits_worker(vm) {
+            return Action::Idle;
+        }
+        if vm.retention.is_none_or(|retention| retention.host != instance.host) {
+            return Action::Release;
+        }
+        // Removing an unused copy afterwards could take the retained state of the firmware with it.
+        let has_unused_copy =
+            vm.copies.unused.iter().any(|it| it.place.host() == Some(instance.host));
+        if has_unused_copy { Action::Idle } else { Action::ReleaseRetaining }
     }
 
     /// Returns the action that brings the active instance towards the VM's desired state.

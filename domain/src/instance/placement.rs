@@ -113,10 +113,21 @@ pub(crate) fn placement_refusal(state: &State, vm: &Vm, host: &Host) -> Option<S
     let shortage = vm.required_capacity().shortage(host.allocatable(), state.allocated_on(host.id));
     let reason = label_refusal(&vm.spec.placement, host)
         .or_else(|| vm_demand_refusal(state, vm, host))
+        .or_else(|| pool_refusal(vm, host))
+        .or_else(|| disk_refusal(state, vm, host))
         .or_else(|| Affinity::of(state, vm, &[]).refusal(host))
         .or_else(|| hardware_refusal(&vm.spec, None, host))
         .or_else(|| shortage.map(|shortage| format!("without enough {shortage}")));
     Some(reason.unwrap_or_else(|| "with no free capacity beyond the failover reserve".to_owned()))
+}
+
+/// Creates the instance of a VM whose handler has already checked that it fits on this machine.
+pub(crate) fn create_admitted(draft: &mut Draft, row: &PlacementProposal) {
+    let state = draft.state();
+    let (vm, host) = (state.vms.get(&row.vm).cloned(), state.hosts.get(&row.host).cloned());
+    if let Some((vm, host)) = vm.zip(host) {
+        create_instance(draft, row, &vm, &host, None);
+    }
 }
 
 /// Creates the instance of an adopted guest. The VM's handler has already checked that it fits.
@@ -202,7 +213,7 @@ pub(super) fn reserve(draft: &mut Draft, row: PlacementProposal) {
         && hardware_refusal(&source.spec, Some(from), host).is_none()
         && (!state.has(Feature::Capabilities) || migration_refusal(from, host).is_none())
         && migration.to.is_none_or(|to| to == host.id)
-        && source.allocated.fits(host.allocatable(), state.allocated_on(host.id));
+        && state.migration_capacity(source).fits(host.allocatable(), state.allocated_on(host.id));
     let can_begin =
         operation.status == Status::Queued && state.has_migration_slot(source.host, host.id);
     let is_taken =
@@ -210,6 +221,9 @@ pub(super) fn reserve(draft: &mut Draft, row: PlacementProposal) {
     if !fits || !can_begin || is_taken {
         return;
     }
+    // The target merges the layers of deleted snapshots only once it is reconfigured.
+    let gets_layers = [from, host].iter().all(|host| host.supports(Capability::MigrateLayers))
+        && (vm.pool.is_none() || state.local_volumes(vm.id, source.host).next().is_some());
     let (source, fence) = (source.clone(), draft.revision());
     draft.put(Instance {
         id: row.instance,
@@ -218,6 +232,7 @@ pub(super) fn reserve(draft: &mut Draft, row: PlacementProposal) {
         fence,
         phase: Phase::Reserved,
         starts: 0,
+        changes: if gets_layers { 0 } else { source.changes },
         ended: None,
         failure: None,
         endpoint: None,

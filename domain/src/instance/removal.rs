@@ -1,7 +1,7 @@
 //! The removal of an instance's row. The cluster then no longer manages its guest, its disks or its rented machine.
 
 use super::Instance;
-use crate::{Draft, id::InstanceId};
+use crate::{Draft, id::InstanceId, reconcile::Effect};
 
 /// The reason why an instance's row can be removed safely.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,5 +27,9 @@ pub(crate) fn remove(draft: &mut Draft, id: InstanceId, proof: RemovalProof) {
             || draft.state().instances.get(&id).is_none_or(|row| row.rental.is_none()),
         "{proof:?} does not show that the machine of instance {id} is released"
     );
+    let row = draft.state().instances.get(&id).cloned();
     draft.delete::<Instance>(id);
+    if let Some(row) = row {
+        draft.add_effect(Effect::InstanceRemoved(row));
+    }
 }

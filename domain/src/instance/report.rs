@@ -185,7 +185,8 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
         return;
     }
     let Some(vm) = draft.state().vms.get(&old.vm).cloned() else { return };
-    if report.observed != ObservedState::Absent && vm.pool.is_some() && !vm.disks_created {
+    let awaits_disks = (vm.pool.is_some() && !vm.disks_created) || vm.undeleted_on.is_some();
+    if report.observed != ObservedState::Absent && awaits_disks {
         draft.add_effect(Effect::DisksCreated(vm.id));
     }
     if !vm.deleting && pair::record(draft, &old, &report) {
@@ -206,6 +207,8 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
         match (vm.pool, failed) {
             // Only a release guarantees that no delayed call recreates files in the pool.
             (Some(_), None) if !report.released => return,
+            // A missing guest does not show that its files were retained.
+            (None, None) if vm.retention.is_some() && !report.released => return,
             (Some(_), _) if draft.state().has(Feature::UnifiedRemoval) => {}
             (Some(_), _) if report.released => draft.add_effect(Effect::DisksRemoved(vm.id)),
             // Its host has released the instance but cannot remove the disks. Let another host try.

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::{EndReason, Instance, ObservedState, Phase, RemovalProof};
 use crate::{
     Draft, Feature, Fence, State,
-    host::Capacity,
+    deleted_vm::Stage,
+    host::{Capability, Capacity},
     id::{HostId, InstanceId, NodeId, VmId},
     reconcile::Effect,
 };
@@ -60,6 +61,10 @@ impl State {
             }
             Some(_) => StrayAction::Keep,
             None if in_memory => StrayAction::Keep,
+            // It was undeleted in the lost part of the log, and needs these disks to be undeleted again.
+            None if self.deleted_vms.get(&vm).is_some_and(|row| row.stage == Stage::OnHold) => {
+                StrayAction::Keep
+            }
             None => StrayAction::ReleaseKeepingDisks,
         }
     }
@@ -123,12 +128,16 @@ pub(super) fn claim(draft: &mut Draft, node: NodeId, report: StrayReport) {
         return;
     }
     // The guest exists whether or not it fits. Rows of VMs that have left the host may still hold its capacity.
+    let has_volumes = host.supports(Capability::MigrateLayers);
     let fits = state
         .allocated_on(host.id)
-        .plus(old.allocated)
+        .plus(if has_volumes { state.migration_capacity(&old) } else { old.allocated })
         .fits(host.allocatable(), Capacity::default());
     if !fits {
         draft.add_effect(Effect::Overcommitted(report.host));
+    }
+    if has_volumes {
+        draft.add_effect(Effect::FoundElsewhere(report.vm, old.host, report.host));
     }
     super::remove(draft, old.id, RemovalProof::FoundElsewhere);
     draft.put(Instance {

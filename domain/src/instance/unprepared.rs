@@ -43,6 +43,7 @@ fn is_movable(state: &State, instance: &Instance) -> bool {
             && vm.spec.host.is_none()
             && vm.origin.is_none()
             && vm.changes == 0
+            && !vm.disks_created
             && !vm.deleting
             && state.secondary_of(vm.id).is_none()
     })

@@ -14,7 +14,9 @@ pub(super) fn check(state: &State) -> Result<(), String> {
             return Err(format!("instance {} needs more than its allocation", instance.id));
         }
     }
-    for (host, allocation) in state.volumes.values().filter_map(|volume| volume.host_allocation()) {
+    let volumes = state.volumes.values();
+    let volumes = volumes.flat_map(|volume| [volume.host_allocation(), volume.second_allocation()]);
+    for (host, allocation) in volumes.flatten() {
         let sum = sums.entry(host).or_default();
         *sum = sum.plus(allocation);
     }

@@ -1,5 +1,6 @@
 //! The kinds of operation. Each has a file with its steps and its [`KindDefinition`], which the shared code reads.
 
+mod backups;
 mod batch;
 mod create;
 mod delete;
@@ -75,6 +76,12 @@ pub enum Kind {
     Batch,
     /// Move a volume to another pool.
     Move,
+    /// Upload a backup.
+    Backup,
+    /// Restore a backup to a VM.
+    RestoreBackup,
+    /// Scan, check or prune a backup store, or back up the cluster to it.
+    StoreJob,
 }
 
 variants!(Kind: ALL);
@@ -139,6 +146,9 @@ impl Kind {
             Kind::Detach => &disks::DETACH,
             Kind::Batch => &batch::DEFINITION,
             Kind::Move => &relocate::DEFINITION,
+            Kind::Backup => &backups::BACKUP,
+            Kind::RestoreBackup => &backups::RESTORE,
+            Kind::StoreJob => &backups::STORE_JOB,
         }
     }
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use newtype_uuid::GenericUuid;
 
-use super::{Kind, Operation, Status, kind, parent, step};
+use super::{Kind, Operation, Status, Subject, job, kind, parent, step};
 use crate::{
-    Draft, Feature, State, alert, disk,
+    Draft, Feature, State, alert, backup, backup_store, disk,
     id::{OperationId, VmId},
     instance::{EndReason, Phase as InstancePhase},
     limit, migration,
@@ -114,7 +114,13 @@ pub(crate) fn guest_ended(draft: &mut Draft, vm: VmId, ended: EndReason) {
         EndReason::Crashed | EndReason::Migrated => "the guest crashed",
     };
     match operation.kind {
-        Kind::Create | Kind::Start | Kind::Reboot | Kind::Pause | Kind::Resume | Kind::Failover => {
+        Kind::Create
+        | Kind::Start
+        | Kind::Reboot
+        | Kind::Pause
+        | Kind::Resume
+        | Kind::Failover
+        | Kind::RestoreBackup => {
             end(
                 draft,
                 operation.id,
@@ -136,6 +142,8 @@ pub(crate) fn guest_ended(draft: &mut Draft, vm: VmId, ended: EndReason) {
         | Kind::Notify
         | Kind::Batch
         | Kind::Move
+        | Kind::Backup
+        | Kind::StoreJob
         | Kind::Restore => {}
     }
 }
@@ -191,10 +199,9 @@ pub(crate) fn expire(draft: &mut Draft) {
         let has_children =
             state.unfinished_children(id).next().is_some() && operation.kind != Kind::Drain;
         // A disk copy has no time limit; only failures end it.
-        if operation.is_waiting() || has_children || operation.kind == Kind::Move {
-            let deadline_ms =
-                state.now_ms + state.setting(operation.kind.definition().deadline_key);
-            draft.put(Operation { deadline_ms, ..Operation::clone(&operation) });
+        let is_copying = operation.kind == Kind::Move || job::is_attended(state, &operation);
+        if operation.is_waiting() || has_children || is_copying {
+            job::extend_deadline(draft, id);
             continue;
         }
         let reason = match operation.message.as_str() {
@@ -212,6 +219,10 @@ pub(crate) fn expire(draft: &mut Draft) {
             }
             Some(_) | None => "its host did not get it done".to_owned(),
         });
+        if matches!(operation.kind, Kind::Backup | Kind::RestoreBackup) {
+            job::job_failed(draft, id, &format!("the deadline passed: {reason}"));
+            continue;
+        }
         // A new operation will send the notifications that this one did not.
         let is_notification = operation.kind == Kind::Notify;
         let status = if is_notification { Status::RolledBack } else { Status::Stuck };
@@ -283,6 +294,12 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
         draft.reply_operation(id);
         return Ok(());
     }
+    let is_restoring = state.restores().any(|(_, restore)| restore.operation == id);
+    if is_restoring || matches!(operation.kind, Kind::Backup | Kind::StoreJob) {
+        end(draft, id, Status::RolledBack, "cancelled".to_owned());
+        draft.reply_operation(id);
+        return Ok(());
+    }
     let Some(vm) = operation.vm() else { return refuse("cannot be undone") };
     if operation.kind == Kind::Migrate {
         return cancel_migration(draft, &operation, vm);
@@ -337,6 +354,12 @@ pub(crate) fn release_subject(draft: &mut Draft, ended: &Operation) {
     }
     if ended.kind == Kind::Move {
         disk::move_ended(draft, ended);
+    }
+    if let Subject::Backup { id, .. } = &ended.subject {
+        backup::operation_ended(draft, *id, &ended.message);
+    }
+    if let Subject::Store { name } = &ended.subject {
+        backup_store::operation_ended(draft, name, ended);
     }
 }
 

@@ -71,9 +71,10 @@ fn current_step(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) ->
         return migration.step.into();
     }
     match operation.kind {
-        Kind::Create | Kind::Failover => match phase() {
+        Kind::Create | Kind::Failover | Kind::RestoreBackup => match phase() {
             None => StepName::Place,
             Some(Phase::Reserved | Phase::Failed) => StepName::Prepare,
+            Some(_) if operation.kind == Kind::RestoreBackup => StepName::Copy,
             Some(_) => StepName::Start,
         },
         Kind::Start
@@ -93,6 +94,8 @@ fn current_step(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) ->
         | Kind::Detach
         | Kind::Batch
         | Kind::Move
+        | Kind::Backup
+        | Kind::StoreJob
         | Kind::Restore => operation.kind.definition().steps[0],
     }
 }

@@ -161,7 +161,9 @@ fn stuck_operation(draft: &Draft, id: OperationId) -> Result<Operation, Rejected
         if row.deleting && operation.kind != Kind::Delete {
             return refuse(format!("VM {} is being deleted", row.name));
         }
-        if row.desired_since_ms > operation.accepted_ms {
+        // A stuck restore blocks its VM, so it must stay possible to retry or abandon it after a kill.
+        let is_restore = row.restore.as_ref().is_some_and(|restore| restore.operation == id);
+        if row.desired_since_ms > operation.accepted_ms && !is_restore {
             let name = &row.name;
             return refuse(format!(
                 "VM {name} was given another operation since, or its guest ended by itself; request the change again"

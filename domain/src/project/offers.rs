@@ -62,7 +62,7 @@ pub(crate) fn forget_provider(draft: &mut Draft, provider: &Name) {
 }
 
 /// Whether the command's author has a role in one project only.
-pub(super) fn is_project_scoped(draft: &Draft) -> bool {
+pub(crate) fn is_project_scoped(draft: &Draft) -> bool {
     match draft.principal() {
         Principal::Credential(id) => {
             let author = draft.state().credentials.get(id);

@@ -99,11 +99,14 @@ pub(crate) fn check_operation_quota(
         | Kind::Snapshot
         | Kind::Rollback
         | Kind::Attach
+        | Kind::RestoreBackup
         | Kind::Detach => true,
         // These free resources or keep VMs running.
         Kind::Kill | Kind::Delete | Kind::Migrate | Kind::Move | Kind::Failover => false,
         // These belong to no project.
-        Kind::Drain | Kind::Restore | Kind::Probe | Kind::Notify => false,
+        Kind::Drain | Kind::Restore | Kind::Probe | Kind::Notify | Kind::StoreJob => false,
+        // The operation that takes its snapshot is counted instead.
+        Kind::Backup => false,
         // Its children are counted instead.
         Kind::Batch => false,
     };

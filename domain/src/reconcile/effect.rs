@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use crate::{
-    Draft, alert, canary, cluster, cost, credential,
+    Draft, alert, backup_store, canary, cluster, cost, credential,
     data_key::Resealed,
+    deleted_vm,
     disk::{self, CopyReport, DiskOwner, Rollback},
     host,
-    id::{HostId, ImageId, NodeId, OperationId, ProviderId, TokenId, VmId},
+    id::{BackupId, HostId, ImageId, NodeId, OperationId, ProviderId, TokenId, VmId},
     image,
     instance::{self, EndReason, Liveness, ObservedState, PlacementProposal, ReportSummary},
     issuer, location,
@@ -18,7 +19,7 @@ use crate::{
     project,
     provider::{self, NewZone},
     rental::Rental,
-    token, vm, volume,
+    snapshot, token, vm, volume,
 };
 
 /// A change that a handler requests in other rows, with the data needed to apply it.
@@ -67,6 +68,12 @@ pub(crate) enum Effect {
     Adopt(PlacementProposal, Option<Arc<Rental>>),
     /// The host has taken over an adopted guest, and observed this state.
     Adopted(VmId, ObservedState),
+    /// A deleted VM gets an instance on its old host. Carries whether it was on hold.
+    Undeleted(PlacementProposal, bool),
+    /// This instance was removed.
+    InstanceRemoved(Arc<instance::Instance>),
+    /// After a restore, a VM that this state had on the first host was found on the second.
+    FoundElsewhere(VmId, HostId, HostId),
     /// A VM without a host was placed.
     Placed(VmId),
     /// A waiting migration got its target.
@@ -85,7 +92,7 @@ pub(crate) enum Effect {
     GuestAbsent(VmId),
     /// A host has more instances than it has capacity for.
     Overcommitted(HostId),
-    /// A VM's disks were created in its pool.
+    /// A VM's disks were created in its pool, or are back from its deletion.
     DisksCreated(VmId),
     /// A deleted VM's disks were removed from its pool.
     DisksRemoved(VmId),
@@ -139,6 +146,19 @@ pub(crate) enum Effect {
     SpecChanged(VmId),
     /// A waiting migration has no target, for this reason.
     NoTarget(VmId, String),
+
+    /// A node has reported the progress of this operation's job, and the error of its last attempt.
+    JobProgress(OperationId, Progress, String),
+    /// This operation's job has succeeded, with this summary.
+    JobDone(OperationId, String),
+    /// This operation's job has failed, for this reason.
+    JobFailed(OperationId, String),
+    /// An operation has finished a step without a deadline, and gets its full time for the next.
+    ExtendDeadline(OperationId),
+    /// This backup of a VM is complete, so the snapshots of earlier backups are no longer needed.
+    ReleaseBackupSnapshots(VmId, BackupId),
+    /// A VM that the cluster created for its own purposes is no longer needed.
+    DiscardVm(VmId),
 }
 
 impl Effect {
@@ -159,8 +179,12 @@ impl Effect {
                 alert::forget_project(draft, &name);
                 volume::forget_project(draft, &name);
                 cost::forget_project(draft, &name);
+                deleted_vm::project_deleted(draft, &name);
             }
-            Effect::ImageDeleted(id) => provider::forget_image(draft, id),
+            Effect::ImageDeleted(id) => {
+                provider::forget_image(draft, id);
+                deleted_vm::image_deleted(draft, id);
+            }
             Effect::ZonesAdded(id, name, kind, zones) => {
                 host::add_zones(draft, id, &name, &kind, zones)
             }
@@ -172,6 +196,7 @@ impl Effect {
             Effect::Resealed(resealed) => {
                 provider::reseal(draft, resealed.providers);
                 issuer::reseal(draft, resealed.issuers);
+                backup_store::reseal(draft, resealed.stores);
             }
             Effect::IssuerDeleted(name) => {
                 member::forget_issuer(draft, &name);
@@ -191,6 +216,9 @@ impl Effect {
             }
             Effect::Adopt(place, rental) => instance::adopt(draft, place, rental),
             Effect::Adopted(vm, observed) => vm::finish_adoption(draft, vm, observed),
+            Effect::Undeleted(place, was_on_hold) => deleted_vm::resume(draft, &place, was_on_hold),
+            Effect::InstanceRemoved(instance) => volume::instance_removed(draft, &instance),
+            Effect::FoundElsewhere(vm, from, to) => volume::follow_vm(draft, vm, from, to),
             Effect::Placed(vm) => disk::vm_placed(draft, vm),
             Effect::TargetReserved(vm) => migration::prepare(draft, vm),
             Effect::Evacuate(vm, operation) => vm::evacuate(draft, vm, operation),
@@ -241,6 +269,16 @@ impl Effect {
             Effect::Reconfigure(vm, rollback) => disk::request_change(draft, vm, rollback),
             Effect::SpecChanged(vm) => instance::allocate(draft, vm),
             Effect::NoTarget(vm, reason) => migration::record_no_target(draft, vm, &reason),
+            Effect::JobProgress(id, progress, message) => {
+                operation::job_progress(draft, id, progress, &message)
+            }
+            Effect::JobDone(id, message) => operation::job_done(draft, id, &message),
+            Effect::JobFailed(id, message) => operation::job_failed(draft, id, &message),
+            Effect::ExtendDeadline(id) => operation::extend_deadline(draft, id),
+            Effect::ReleaseBackupSnapshots(vm, newest) => {
+                snapshot::release_for_backups(draft, vm, |_, backup| backup == newest)
+            }
+            Effect::DiscardVm(vm) => vm::discard(draft, vm),
         }
     }
 }

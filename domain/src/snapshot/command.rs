@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::decide;
+use super::{SnapshotKey, decide};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     id::{OperationId, VmId},
     name::Name,
     rejected::Rejected,
@@ -44,6 +44,15 @@ pub enum SnapshotCommand {
         /// The operation's id.
         operation: OperationId,
     },
+    /// Take the snapshot that the VM's policy wants. Since protocol 6.
+    CreateByPolicy {
+        /// The VM.
+        vm: VmId,
+        /// The operation's id.
+        operation: OperationId,
+    },
+    /// Delete snapshots that their policies no longer keep. Since protocol 6.
+    Expire(Vec<SnapshotKey>),
 }
 
 impl ResourceCommand for SnapshotCommand {
@@ -51,13 +60,18 @@ impl ResourceCommand for SnapshotCommand {
         match self {
             SnapshotCommand::Create { .. } => Facts::OPERATOR.grows(),
             SnapshotCommand::Delete { .. } | SnapshotCommand::RollBack { .. } => Facts::OPERATOR,
+            SnapshotCommand::CreateByPolicy { .. } => Facts::NODE.grows().needs(Feature::Backups),
+            SnapshotCommand::Expire(_) => Facts::NODE.needs(Feature::Backups),
         }
     }
 
     fn scope(&self, state: &State) -> CommandScope {
         let (SnapshotCommand::Create { vm, .. }
         | SnapshotCommand::Delete { vm, .. }
-        | SnapshotCommand::RollBack { vm, .. }) = self;
+        | SnapshotCommand::RollBack { vm, .. }) = self
+        else {
+            return CommandScope::Cluster;
+        };
         CommandScope::object("VM", vm, state.vms.get(vm).and_then(|row| row.project()))
     }
 

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{Snapshot, SnapshotCommand};
+use super::{Purpose, Snapshot, SnapshotCommand, automatic};
 use crate::{
     Draft, Feature, Revision, State,
     disk::{Layer, OwnsDisks, Rollback},
@@ -29,6 +29,10 @@ pub(super) fn decide(draft: &mut Draft, command: SnapshotCommand) -> Result<(), 
             Ok(())
         }
         SnapshotCommand::RollBack { vm, name, operation } => roll_back(draft, vm, name, operation),
+        SnapshotCommand::CreateByPolicy { vm, operation } => {
+            automatic::take_by_policy(draft, vm, operation)
+        }
+        SnapshotCommand::Expire(snapshots) => automatic::expire_by_policy(draft, &snapshots),
     }
 }
 
@@ -45,6 +49,14 @@ fn create(
         let message = format!("VM {} has a snapshot {name} already; choose another name", vm.name);
         return Err(Rejected::new(Reason::NameTaken, message));
     }
+    ensure_not_rebuilt(&vm)?;
+    take(draft, &vm, name.clone(), must_freeze, None, operation)?;
+    draft.reply_operation(operation);
+    draft.reply_object("snapshot", name);
+    Ok(())
+}
+
+fn ensure_not_rebuilt(vm: &Vm) -> Result<(), Rejected> {
     if vm.spec.failover == Failover::Rebuild {
         let message = format!(
             "VM {} is recreated from its image when its host is lost, which would lose its snapshots; set its \
@@ -53,15 +65,58 @@ fn create(
         );
         return Err(Rejected::new(Reason::VmState, message));
     }
-    check_limits(draft, &vm)?;
-    let opened = operation::open(draft, operation, Kind::Snapshot, &vm)?;
-    let layer = Layer::for_revision(draft.revision());
-    draft.put(Snapshot { must_freeze, ..Snapshot::new(draft, &vm, name.clone(), layer) });
-    draft.add_effect(Effect::Reconfigure(id, None));
-    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
-    draft.reply_operation(operation);
-    draft.reply_object("snapshot", name);
     Ok(())
+}
+
+/// Checks whether a snapshot of the VM can be taken now. `is_automatic`: for a backup or a policy.
+///
+/// # Errors
+/// If the VM is busy, has too many snapshots, or would lose them in a failover, or if its host cannot take any.
+pub fn ensure_can_take(state: &State, vm: &Vm, is_automatic: bool) -> Result<(), Rejected> {
+    ensure_not_rebuilt(vm)?;
+    check_vm_limits(state, vm)?;
+    if is_automatic {
+        automatic::ensure_stays_migratable(state, vm)?;
+        let max = limit::AUTOMATIC_SNAPSHOTS_MAX;
+        if state.snapshots_of(vm.id).filter(|row| row.purpose.is_some()).count() >= max {
+            let message = format!(
+                "VM {} has {max} automatic snapshots, which is the limit; delete those of former policies",
+                vm.name
+            );
+            return Err(Rejected::new(Reason::LimitReached, message));
+        }
+    }
+    ensure_modifiable(state, vm)
+}
+
+/// Takes a snapshot in a new operation, and returns its layer.
+pub(crate) fn take(
+    draft: &mut Draft,
+    vm: &Vm,
+    name: Name,
+    must_freeze: bool,
+    purpose: Option<Purpose>,
+    operation: OperationId,
+) -> Result<Layer, Rejected> {
+    check_limits(draft, vm)?;
+    let opened = operation::open(draft, operation, Kind::Snapshot, vm)?;
+    let layer = put_for_next_change(draft, vm, name, must_freeze, purpose);
+    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
+    Ok(layer)
+}
+
+/// Stores a snapshot, and requests the change of the VM's disks that takes it. Returns its layer.
+pub(crate) fn put_for_next_change(
+    draft: &mut Draft,
+    vm: &Vm,
+    name: Name,
+    must_freeze: bool,
+    purpose: Option<Purpose>,
+) -> Layer {
+    let layer = Layer::for_revision(draft.revision());
+    draft.put(Snapshot { must_freeze, purpose, ..Snapshot::new(draft, vm, name, layer) });
+    draft.add_effect(Effect::Reconfigure(vm.id, None));
+    layer
 }
 
 fn delete(draft: &mut Draft, id: VmId, name: &Name) -> Result<(), Rejected> {
@@ -71,6 +126,11 @@ fn delete(draft: &mut Draft, id: VmId, name: &Name) -> Result<(), Rejected> {
     let snapshot = find_snapshot(draft.state(), &vm, name)?;
     if let Some(clone) = draft.state().pending_clone_of(id, Some(snapshot.layer)) {
         let message = format!("VM {} is still being cloned from it; try again later", clone.name);
+        return Err(Rejected::new(Reason::VmBusy, message));
+    }
+    let upload = draft.state().upload_of(id).filter(|row| snapshot.backup() == Some(row.id()));
+    if let Some(backup) = upload {
+        let message = format!("backup {} is being read from it; try again later", backup.id());
         return Err(Rejected::new(Reason::VmBusy, message));
     }
     remove(draft, &snapshot);
@@ -121,6 +181,7 @@ impl Snapshot {
             taken: false,
             frozen: false,
             must_freeze: false,
+            purpose: None,
             spec: vm.spec.clone(),
             until_ms: 0,
             created_wall_ms: draft.wall_ms(),
@@ -132,21 +193,29 @@ impl Snapshot {
 /// The VM, if the layers of its disks can change now.
 fn modifiable_vm(draft: &Draft, id: VmId) -> Result<Vm, Rejected> {
     let vm = vm::find_vm(draft, id, None)?;
-    vm::ensure_idle(&vm)?;
-    vm::ensure_no_disk_move(draft.state(), &vm)?;
-    let Some(host) = draft.state().host_of(&vm) else {
+    ensure_modifiable(draft.state(), &vm)?;
+    Ok(vm)
+}
+
+fn ensure_modifiable(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    vm::ensure_idle(vm)?;
+    vm::ensure_no_disk_move(state, vm)?;
+    let Some(host) = state.host_of(vm) else {
         let message = format!("VM {} has no disks yet; wait until it has a host", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     };
     host.require(Capability::Disks)?;
-    vm::ensure_no_rollback(&vm)?;
-    Ok(vm)
+    vm::ensure_no_rollback(vm)
 }
 
 fn check_limits(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
     let state = draft.state();
     let project = state.has(Feature::ProjectShares).then_some(&vm.project);
     project::check_row_limit::<Snapshot>(draft, project, "snapshots", limit::SNAPSHOTS_MAX)?;
+    check_vm_limits(state, vm)
+}
+
+fn check_vm_limits(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let max = limit::SNAPSHOTS_PER_VM_MAX;
     let message = if state.snapshots_of(vm.id).count() >= max {
         format!("VM {} has {max} snapshots, which is the limit; delete some first", vm.name)

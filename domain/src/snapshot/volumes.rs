@@ -38,9 +38,9 @@ impl State {
         found.map(|row| (row.id, row.name.clone())).collect()
     }
 
-    /// The volumes of a VM, without those that are being detached.
+    /// The volumes of a VM, without those that are being detached or are read-only.
     pub(super) fn volumes_not_detaching(&self, vm: VmId) -> Vec<(VolumeId, Name)> {
-        self.volumes_where(vm, |it| it.detach_change.is_none())
+        self.volumes_where(vm, |it| it.detach_change.is_none() && it.since != Layer::NEVER)
     }
 
     /// The volumes that a VM has had since before this layer. In protocol 5, these are the volumes of its snapshot.

@@ -4,10 +4,12 @@ use imbl::{OrdMap, OrdSet};
 
 use crate::{
     Revision,
+    backup::CopyState,
     cost::Ledger,
+    deleted_vm::DeletedVmIndex,
     disk::{FileWork, Layer},
     host::{Capacity, PoolLabels},
-    id::{HostId, ImageId, InstanceId, OperationId, ProviderId, VmId, VolumeId},
+    id::{BackupId, HostId, ImageId, InstanceId, OperationId, ProviderId, VmId, VolumeId},
     lock::LockKey,
     name::Name,
     operation::{Class, Queue},
@@ -37,6 +39,8 @@ pub(crate) struct Indexes {
     pub(crate) pending_clones: OrdSet<(VmId, Layer, VmId)>,
     pub(crate) volume_names: ByName<(Name, Name), VolumeId>,
     pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
+    /// Volumes that have a second copy, by the VM with which they migrate.
+    pub(crate) second_copies: OrdSet<(VmId, VolumeId)>,
     /// The disk space that is allocated in each pool.
     pub(crate) pool_allocations: pool::Allocations,
     pub(crate) pool_labels: PoolLabels,
@@ -46,6 +50,19 @@ pub(crate) struct Indexes {
     /// The layers of volumes that snapshots keep.
     pub(crate) kept_layers: OrdSet<(VolumeId, Layer)>,
     pub(crate) snapshots_by_expiry: OrdSet<(u64, SnapshotKey)>,
+    /// Backups by their VM's id and their time.
+    pub(crate) backups_by_vm: OrdSet<(VmId, u64, BackupId)>,
+    /// Backups by project, their VM's name and their time.
+    pub(crate) backups_by_name: OrdSet<(Name, Name, u64, BackupId)>,
+    /// Backups by store.
+    pub(crate) backup_copies: OrdSet<(Name, CopyState, BackupId)>,
+    pub(crate) backup_uploads: OrdSet<(VmId, BackupId)>,
+    /// Backups whose boot test is running.
+    pub(crate) backup_tests: OrdSet<BackupId>,
+    /// Backups that have a boot test, by their VM's id and their time.
+    pub(crate) tested_backups: OrdSet<(VmId, u64, BackupId)>,
+    pub(crate) restoring_vms: OrdSet<VmId>,
+    pub(crate) deleted_vms: DeletedVmIndex,
     pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,
     pub(crate) secondaries_by_vm: OrdMap<VmId, InstanceId>,
     pub(crate) instances_by_host: OrdSet<(HostId, InstanceId)>,

@@ -5,19 +5,21 @@ use super::State;
 use crate::{
     Draft, Feature,
     credential::Credential,
-    disk,
+    deleted_vm, disk,
     host::{self, Capability, Fencing},
     image,
     instance::{Instance, Role},
     node::Node,
     principal::Principal,
     reconcile::reconcile,
+    restore,
     token::JoinToken,
     vm::{self, Vm},
+    volume,
 };
 
 /// More disk changes than a host can have applied to one VM since the state was saved.
-const CHANGE_COUNT_GAP: u32 = 1 << 20;
+pub(crate) const CHANGE_COUNT_GAP: u32 = 1 << 20;
 
 /// The node, epoch and credentials with which the cluster continues.
 #[derive(Clone, Debug)]
@@ -59,6 +61,9 @@ impl State {
         tokens.into_iter().for_each(|row| draft.put(row));
         disk::assume_pivoted(&mut draft);
         vm::hold_expiries(&mut draft);
+        restore::hold_all(&mut draft);
+        deleted_vm::hold_all(&mut draft);
+        volume::keep_old_copies(&mut draft);
         for id in self.hosts.keys().copied() {
             host::mark_unreachable(&mut draft, id);
             if let Some(host) = draft.state().hosts.get(&id) {

@@ -36,6 +36,8 @@ pub enum BatchAction {
     Migrate,
     /// See [`VmCommand::Delete`].
     Delete,
+    /// A [`VmCommand::Delete`] that cannot be undone. Since protocol 6.
+    DeleteNow,
 }
 
 impl BatchAction {
@@ -55,7 +57,10 @@ impl BatchAction {
                 let (to, overrides, priority) = (None, CopyOverrides::default(), 0);
                 (Kind::Migrate, VmCommand::Migrate { vm, to, overrides, priority, operation })
             }
-            BatchAction::Delete => (Kind::Delete, VmCommand::Delete { vm, etag: None, operation }),
+            BatchAction::Delete | BatchAction::DeleteNow => {
+                let now = self == BatchAction::DeleteNow;
+                (Kind::Delete, VmCommand::Delete { vm, etag: None, operation, now })
+            }
         }
     }
 }

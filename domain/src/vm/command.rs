@@ -115,6 +115,9 @@ pub enum VmCommand {
         etag: Option<Revision>,
         /// The operation's id.
         operation: OperationId,
+        /// Remove the disks at once, so that the VM cannot be undeleted. Since protocol 6; before, they always are.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        now: bool,
     },
     /// Move the VM to another host, with its guest if that runs or is paused.
     Migrate {
@@ -180,11 +183,13 @@ impl ResourceCommand for VmCommand {
             | VmCommand::Stop { .. }
             | VmCommand::Pause { .. }
             | VmCommand::Resume { .. }
-            | VmCommand::Migrate { .. }
-            | VmCommand::Delete { .. } => Facts::OPERATOR,
+            | VmCommand::Migrate { .. } => Facts::OPERATOR,
+            VmCommand::Delete { now, .. } => Facts::OPERATOR.needs_if(*now, Feature::Backups),
             VmCommand::Reboot { force, .. } => Facts::OPERATOR.needs_if(*force, Feature::Reboots),
             VmCommand::MoveDisks { .. } => Facts::OPERATOR.needs(Feature::DiskChanges),
-            VmCommand::Batch { .. } => Facts::OPERATOR.needs(Feature::Batches),
+            VmCommand::Batch { action, .. } => Facts::OPERATOR
+                .needs(Feature::Batches)
+                .needs_if(*action == BatchAction::DeleteNow, Feature::Backups),
             VmCommand::Unplaceable(_) => Facts::NODE,
             VmCommand::Expire(_) => Facts::NODE.needs(Feature::Costs),
         }

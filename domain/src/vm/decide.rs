@@ -50,7 +50,7 @@ pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Reject
             set_power_state(draft, vm, operation, Kind::Resume, Desired::Running)
         }
         VmCommand::Reboot { vm, force, operation } => reboot(draft, vm, force, operation),
-        VmCommand::Delete { vm, etag, operation } => delete(draft, vm, etag, operation),
+        VmCommand::Delete { vm, etag, operation, now } => delete(draft, vm, etag, operation, now),
         VmCommand::Migrate { vm, to, overrides, priority, operation } => {
             evacuate::migrate(draft, vm, to, overrides, priority, operation)
         }
@@ -80,23 +80,29 @@ pub(crate) fn create(
     start: bool,
     operation: OperationId,
 ) -> Result<(), Rejected> {
-    create_from(draft, id, (project, name), spec, start, operation, None)
+    create_from(draft, id, (project, name), spec, start, (operation, Kind::Create), None)
 }
 
 /// Creates a VM. A clone of `source` uses its image, even if another image has that name by now.
-fn create_from(
+pub(crate) fn create_from(
     draft: &mut Draft,
     id: VmId,
     (project, name): (Name, Name),
     spec: Arc<VmSpec>,
     start: bool,
-    operation: OperationId,
+    (operation, kind): (OperationId, Kind),
     source: Option<&Vm>,
 ) -> Result<(), Rejected> {
     let state = draft.state();
     let offers = project::offers_for_caller(draft, &project)?;
     if state.vm_named(&project, &name).is_some() {
         return Err(Rejected::name_taken_in(&project, "VM", &name));
+    }
+    // An adopted guest brings its id along.
+    if state.deleted_vms.contains_key(&id) && source.is_none_or(|source| source.id != id) {
+        let message =
+            format!("a deleted VM has the id {id}; undelete it, or purge it and try again");
+        return Err(Rejected::new(Reason::NameTaken, message));
     }
     project::check_row_limit::<Vm>(
         draft,
@@ -132,6 +138,8 @@ fn create_from(
         reboots: 0,
         reset: false,
         deleting: false,
+        retention: None,
+        undeleted_on: None,
         restarts: Restarts::default(),
         operation: None,
         migration_failed_ms: 0,
@@ -145,9 +153,11 @@ fn create_from(
         seeded,
         changes: 0,
         rollback: None,
+        restore: None,
         origin: None,
         cloned: false,
         adopted: false,
+        restored: false,
         expiry_on_hold: false,
         placement_failure: None,
         created_wall_ms: wall,
@@ -155,7 +165,7 @@ fn create_from(
     };
     project::check_vm_quota(state, &vm)?;
     ensure_pool_capacity_for_vm(state, &vm)?;
-    let opened = operation::open(draft, operation, Kind::Create, &vm)?;
+    let opened = operation::open(draft, operation, kind, &vm)?;
     draft.put(Vm { operation: Some(operation), ..vm });
     draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
@@ -173,8 +183,14 @@ pub(crate) fn find_vm(draft: &Draft, id: VmId, etag: Option<Revision>) -> Result
     Ok(Vm::clone(vm))
 }
 
-/// Refuses while the VM has an unfinished operation.
+/// Refuses while the VM has an unfinished operation, or a restore that is stuck.
 pub(crate) fn ensure_idle(vm: &Vm) -> Result<(), Rejected> {
+    if let Some(restore) = vm.restore.as_ref().filter(|_| vm.operation.is_none()) {
+        let (name, operation) = (&vm.name, restore.operation);
+        let message =
+            format!("VM {name} is not restored yet; retry or abandon operation {operation}");
+        return Err(Rejected::new(Reason::VmBusy, message));
+    }
     let Some(operation) = vm.operation else { return Ok(()) };
     let message =
         format!("VM {} is busy with operation {operation}; wait for it or cancel it", vm.name);

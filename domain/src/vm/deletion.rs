@@ -3,6 +3,8 @@
 //! ```text
 //!  ensure_deletable ─► deleting ─► instances released ─► files in pools removed ─► row deleted, with its snapshots
 //! ```
+//!
+//! With a retention, the current copy of the disks is not removed, and a [`deleted_vm::DeletedVm`] takes it over.
 
 use std::sync::Arc;
 
@@ -11,26 +13,28 @@ use super::{
     decide::{find_vm, set_desired_state},
 };
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Feature, Revision, State, deleted_vm,
     disk::{self, CopyLocation, DiskPlace, OwnsDisks},
     host::Evidence,
     id::{OperationId, VmId},
     instance::{self, Instance, RemovalProof},
-    operation::{self, Kind},
+    operation::{self, Kind, Status},
     rejected::{Reason, Rejected},
     snapshot, volume,
 };
 
-/// Deletes a VM by a new operation.
+/// Deletes a VM by a new operation. With `now`, it cannot be undeleted.
 pub(crate) fn delete(
     draft: &mut Draft,
     id: VmId,
     etag: Option<Revision>,
     operation: OperationId,
+    now: bool,
 ) -> Result<(), Rejected> {
     let vm = find_vm(draft, id, etag)?;
     ensure_deletable(draft.state(), &vm)?;
-    set_desired_state(draft, vm, operation, Kind::Delete, mark_deleting)
+    let retention = deleted_vm::retention_for(draft.state(), &vm).filter(|_| !now);
+    set_desired_state(draft, Vm { retention, ..vm }, operation, Kind::Delete, mark_deleting)
 }
 
 /// Refuses if the VM is protected or is being cloned.
@@ -55,8 +59,20 @@ pub(super) fn mark_deleting(vm: &mut Vm) {
     vm.deleting = true;
 }
 
+/// Deletes a VM that holds no data of a user, without an operation.
+pub(crate) fn discard(draft: &mut Draft, id: VmId) {
+    let Some(vm) = draft.state().vms.get(&id).filter(|vm| !vm.deleting) else { return };
+    let (mut vm, operation) = (Vm::clone(vm), vm.operation);
+    mark_deleting(&mut vm);
+    draft.put(vm);
+    if let Some(operation) = operation {
+        operation::end(draft, operation, Status::RolledBack, "the VM was deleted".to_owned());
+    }
+}
+
 /// Takes the next step in the deletion of a VM.
 pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
+    deleted_vm::check_retention(draft, id);
     forget_powered_off(draft, id);
     let state = draft.state();
     let is_released = state.instance_of(id).is_none() && state.secondary_of(id).is_none();
@@ -64,10 +80,11 @@ pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
     if vm.pool.is_some() && !state.has(Feature::UnifiedRemoval) {
         return disk::protocol5::place_cleanup_instance(draft, id, None);
     }
-    if vm.pool.is_some() || vm.copies.has_pending_work() {
+    if (vm.pool.is_some() && vm.retention.is_none()) || vm.copies.has_pending_work() {
         return remove_files(draft, &vm);
     }
     draft.delete::<Vm>(id);
+    deleted_vm::record(draft, &vm);
     snapshot::remove_all(draft, id);
     volume::vm_deleted(draft, id);
     operation::vm_deleted(draft, id, vm.operation);
@@ -88,7 +105,7 @@ fn forget_powered_off(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// Lists all copies in pools for removal. Those on a host were removed with the instance there.
+/// Lists all copies in pools for removal, except a retained one. Those on a host were removed with the instance there.
 fn remove_files(draft: &mut Draft, vm: &Vm) {
     let state = draft.state();
     let mut copies = vm.copies.without_move();
@@ -96,11 +113,11 @@ fn remove_files(draft: &mut Draft, vm: &Vm) {
     let has_pool = |location: &CopyLocation| {
         state.hosts.values().any(|host| location.is_accessible_from(host))
     };
-    copies.unused.extend(
-        vm.current_location(state).filter(|location| vm.disks_created || has_pool(location)),
-    );
+    let current = vm.current_location(state).filter(|_| vm.retention.is_none());
+    copies.unused.extend(current.filter(|location| vm.disks_created || has_pool(location)));
     let copies = copies.after_removal(|location| matches!(location.place, DiskPlace::Host(_)));
-    if vm.pool.is_some() || copies != vm.copies {
-        draft.put(Vm { pool: None, copies, ..vm.clone() });
+    let pool = vm.pool.filter(|_| vm.retention.is_some());
+    if pool != vm.pool || copies != vm.copies {
+        draft.put(Vm { pool, copies, ..vm.clone() });
     }
 }

@@ -15,6 +15,7 @@ use crate::{
     disk::DiskPlace,
     host::{COUNTRY_LABEL, Host},
     id::PoolId,
+    label::Labels,
     name::Name,
     rejected::{Reason, Rejected},
     territory::country_code,
@@ -114,6 +115,16 @@ fn place_refusal(state: &State, rules: &PlacementRules, place: DiskPlace) -> Opt
             Some(format!("pool {} is shared with a host {reason}", state.name_of_pool(id)?))
         }
     }
+}
+
+/// Returns why a backup store with these labels may not hold a VM's data, as a phrase such as "in US instead of eu".
+pub(crate) fn store_refusal(
+    state: &State,
+    rules: &PlacementRules,
+    labels: &Labels,
+) -> Option<String> {
+    let value = |wanted: &str| labels.iter().find(|(key, _)| key.as_str() == wanted);
+    data_refusal(state, rules, |key| [value(key).map(|(_, value)| value.as_str())])
 }
 
 fn pool_refusal(state: &State, rules: &PlacementRules, pool: PoolId) -> Option<String> {

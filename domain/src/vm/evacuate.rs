@@ -87,6 +87,11 @@ pub fn ensure_migratable(state: &State, vm: &Vm) -> Result<(), Rejected> {
         let message = format!("VM {} is pinned to host {pinned} and cannot be migrated", vm.name);
         return Err(Rejected::new(Reason::VmState, message));
     }
+    if let Some(clone) = state.clone_in_progress(vm).filter(|_| state.has(Feature::Backups)) {
+        let message =
+            format!("VM {} is still being cloned from VM {}; try again later", clone.name, vm.name);
+        return Err(Rejected::new(Reason::VmBusy, message));
+    }
     if let Some(reason) = migration_blocker(state, vm) {
         let message = format!("VM {} cannot be migrated: {reason}", vm.name);
         return Err(Rejected::new(Reason::VmState, message));

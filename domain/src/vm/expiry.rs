@@ -43,7 +43,7 @@ pub(crate) fn expire(draft: &mut Draft, id: VmId, operation: OperationId) {
     let end = state.vms.get(&id).and_then(|vm| vm.expires_wall_ms());
     if end.is_some_and(|end| end <= state.last_wall_ms) {
         // The leader proposes a refused deletion again.
-        let _ = deletion::delete(draft, id, None, operation);
+        let _ = deletion::delete(draft, id, None, operation, false);
     }
 }
 

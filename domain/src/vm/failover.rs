@@ -26,8 +26,11 @@ pub fn awaits_failover(state: &State, vm: &Vm) -> bool {
         Desired::Stopped | Desired::Killed => false,
     };
     let Some(instance) = state.instance_of(vm.id) else { return false };
+    // A user who undeletes a VM wants its old disks, not new ones from its image.
+    let awaits_old_disks = vm.undeleted_on.is_some() && vm.pool.is_none();
     should_run
         && vm.spec.failover.is_enabled()
+        && !awaits_old_disks
         && has_ended(state, instance)
         && !state.may_run_elsewhere(instance)
         && match state.secondary_of(vm.id) {
@@ -100,10 +103,12 @@ pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
         true => Copies::default(),
         false => vm.copies.clone(),
     };
+    let updated =
+        Vm { restarts, copies, disks_created: vm.disks_created && !keep_disks, ..Vm::clone(&vm) };
     // An unfinished operation continues with the new instance.
     if vm.operation.is_some() {
-        if restarts != vm.restarts || copies != vm.copies {
-            draft.put(Vm { restarts, copies, ..Vm::clone(&vm) });
+        if updated != *vm {
+            draft.put(updated);
         }
         return draft.recheck(Recheck::Readiness(id));
     }
@@ -114,7 +119,7 @@ pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
             None => "its disks are made anew from the image".to_owned(),
         };
         let message = format!("{}; {disks}", stored_loss_message(&host));
-        draft.put(Vm { restarts, copies, ..Vm::clone(&vm) });
+        draft.put(updated);
         let priority = vm.spec.failover_priority;
         operation::accept(draft, Operation { message, priority, ..opened });
     }

@@ -1,7 +1,7 @@
 //! The restart policy: whether and when a guest that ended or was halted is started again.
 
 use super::{Desired, Restarts, RunPolicy, Vm, host_shutdown};
-use crate::{Draft, Feature, id::VmId, instance::EndReason, limit, operation};
+use crate::{Draft, Feature, id::VmId, instance::EndReason, limit, operation, restore::Mode};
 
 /// Updates a VM whose guest has started or ended.
 pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: Option<EndReason>) {
@@ -22,13 +22,14 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
         Desired::Running | Desired::Paused => true,
         Desired::Stopped | Desired::Killed => false,
     };
-    // The guest ended for a reboot or for a rollback to a snapshot.
+    // The guest ended for a reboot, a rollback to a snapshot or a restore of its disks.
+    let is_restored = vm.restore.as_ref().is_some_and(|restore| restore.mode != Mode::Attach);
     let is_rebooting = || {
         let instance =
             draft.state().instance_of(id).filter(|_| draft.state().has(Feature::Reboots));
         instance.is_some_and(|instance| instance.reboots < vm.reboots)
     };
-    if ended.is_some() && should_run && (vm.rollback.is_some() || is_rebooting()) {
+    if ended.is_some() && should_run && (vm.rollback.is_some() || is_restored || is_rebooting()) {
         vm.restarts = vm.restarts.reset_backoff();
         if vm != *old {
             draft.put(vm);

@@ -109,7 +109,7 @@ fn assign(
 
 impl State {
     /// Whether this address is allocated to a NIC.
-    pub(super) fn has_mac(&self, mac: Mac) -> bool {
+    pub(crate) fn has_mac(&self, mac: Mac) -> bool {
         let from = (mac, VmId::from_untyped_uuid(uuid::Uuid::nil()));
         self.indexes.macs.range(from..).next().is_some_and(|(taken, _)| *taken == mac)
     }

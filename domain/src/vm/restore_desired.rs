@@ -15,7 +15,12 @@ use crate::{
 
 /// Refuses to cancel or abandon the creation of a VM that must not be deleted.
 pub(crate) fn ensure_undoable(state: &State, operation: &Operation) -> Result<(), Rejected> {
-    let would_delete = |vm: &&Arc<Vm>| operation.kind == Kind::Create && !vm.is_adopted_original();
+    let would_delete = |vm: &&Arc<Vm>| {
+        // An undelete has a previous state.
+        operation.kind == Kind::Create
+            && operation.previous_desired.is_none()
+            && !vm.is_adopted_original()
+    };
     match operation.vm().and_then(|vm| state.vms.get(&vm)).filter(would_delete) {
         Some(vm) if state.has(Feature::CheckedCancel) => ensure_deletable(state, vm),
         Some(_) | None => Ok(()),
@@ -56,6 +61,9 @@ pub(crate) fn restore_desired(draft: &mut Draft, operation: &Operation) {
         | Kind::Notify
         | Kind::Batch
         | Kind::Move
+        | Kind::Backup
+        | Kind::RestoreBackup
+        | Kind::StoreJob
         | Kind::Restore => return,
     }
     vm.desired_since_ms = state.now_ms;

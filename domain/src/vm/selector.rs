@@ -1,5 +1,7 @@
 //! Selects VMs by project and labels.
 
+use std::cmp::Reverse;
+
 use super::Vm;
 use crate::{
     label::{self, Labels},
@@ -18,5 +20,10 @@ impl Selector<'_> {
     pub(crate) fn selects(&self, vm: &Vm) -> bool {
         self.project.is_none_or(|project| *project == vm.project)
             && label::has_all(&vm.spec.labels, self.labels)
+    }
+
+    /// Orders the policies that select a VM. The highest applies: most labels, then a project, then the first `name`.
+    pub(crate) fn rank<'a>(&self, name: &'a Name) -> (usize, bool, Reverse<&'a Name>) {
+        (self.labels.len(), self.project.is_some(), Reverse(name))
     }
 }

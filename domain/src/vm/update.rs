@@ -172,7 +172,7 @@ pub(super) fn ensure_fits(state: &State, vm: &Vm) -> Result<(), Rejected> {
         total = total.max_each(used);
     }
     let lacks_space = state.has(Feature::FreeSpaceChecks)
-        && host.lacks_free_space(allocated.minus(instance.allocated).disk_mib);
+        && state.lacks_free_space(host, allocated.minus(instance.allocated).disk_mib);
     match allocated
         .shortage(total, used.minus(instance.allocated))
         .or(lacks_space.then_some("disk"))

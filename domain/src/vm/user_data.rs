@@ -58,7 +58,7 @@ impl<'de> Deserialize<'de> for UserData {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<UserData, D::Error> {
         struct TextOrBytesVisitor;
 
-        impl de::Visitor<'_> for TextOrBytesVisitor {
+        impl<'de> de::Visitor<'de> for TextOrBytesVisitor {
             type Value = UserData;
 
             fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -69,6 +69,11 @@ impl<'de> Deserialize<'de> for UserData {
             }
             fn visit_bytes<E: de::Error>(self, bytes: &[u8]) -> Result<UserData, E> {
                 Ok(bytes.into())
+            }
+            // JSON, as in the manifests of backups, writes bytes as a list.
+            fn visit_seq<A: de::SeqAccess<'de>>(self, list: A) -> Result<UserData, A::Error> {
+                let bytes = Vec::<u8>::deserialize(de::value::SeqAccessDeserializer::new(list))?;
+                Ok(bytes.as_slice().into())
             }
         }
         deserializer.deserialize_any(TextOrBytesVisitor)

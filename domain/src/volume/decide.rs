@@ -29,9 +29,11 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
                 pool,
                 place: None,
                 copies: Copies::default(),
+                second_copy: None,
                 created: false,
                 attached: None,
                 delete_with_vm,
+                read_only: false,
                 deleting: false,
                 project_deleted: false,
                 created_wall_ms: draft.wall_ms(),
@@ -70,7 +72,7 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
     }
 }
 
-fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
+pub(crate) fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
     let offers = project::offers_for_caller(draft, &volume.project)?;
     let state = draft.state();
     let mut violations = Vec::new();
@@ -102,7 +104,7 @@ fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> {
 }
 
 /// Why a volume of `project` cannot use a pool.
-pub(super) fn pool_problem(
+pub(crate) fn pool_problem(
     state: &State,
     offers: Option<&Offers>,
     project: &Name,
@@ -137,6 +139,9 @@ fn update(
         );
         return Rejected::check_violations(vec![Violation::new("size_mib", message)]);
     }
+    if size_mib != old.size_mib {
+        ensure_writable(&old)?;
+    }
     let delete_with_vm = delete_with_vm.unwrap_or(old.delete_with_vm);
     let new = Volume { size_mib, delete_with_vm, ..Volume::clone(&old) };
     draft.reply_object("volume", id);
@@ -163,6 +168,16 @@ fn update(
     }
     draft.put(new);
     Ok(())
+}
+
+/// Refuses to resize or move a volume that holds a disk of a backup.
+pub(super) fn ensure_writable(volume: &Volume) -> Result<(), Rejected> {
+    if !volume.read_only {
+        return Ok(());
+    }
+    let message =
+        format!("volume {} is a read-only disk of a backup; leave it as it is", volume.name);
+    Err(Rejected::new(Reason::FieldImmutable, message))
 }
 
 fn attach(
@@ -198,22 +213,37 @@ fn attach(
         );
         return Err(Rejected::new(Reason::LimitReached, message));
     }
-    let place = place(&old, &vm, &host)?;
-    vm::ensure_disks_allowed(state, &vm, place)?;
+    let placed = placed_for(state, &old, &vm, &host)?;
     // A volume that is being detached is missing from the snapshots taken meanwhile.
     let since = current.filter(|it| it.detach_change.is_none()).map(|it| it.since);
     let since = since.unwrap_or(Layer::for_revision(draft.revision()));
+    let since = if old.read_only { Layer::NEVER } else { since };
     let change = current.map_or(vm.changes + 1, |it| it.change);
     let attached = Some(Attachment { vm: vm.id, since, change, detach_change: None });
-    let new = Volume { place: Some(place), attached, ..Volume::clone(&old) };
-    ensure_fits(state, &host, &old, &new)?;
     let opened = operation::open(draft, operation, Kind::Attach, &vm)?;
-    draft.put(new);
+    draft.put(Volume { attached, ..placed });
     draft.add_effect(Effect::Reconfigure(vm.id, None));
     draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
     draft.reply_object("volume", id);
     Ok(())
+}
+
+/// Returns the volume with the place that it has, or gets, as a disk of this VM on this host.
+pub(crate) fn placed_for(
+    state: &State,
+    volume: &Volume,
+    vm: &Vm,
+    host: &Host,
+) -> Result<Volume, Rejected> {
+    if volume.read_only {
+        host.require(Capability::Backup)?;
+    }
+    let place = place(volume, vm, host)?;
+    vm::ensure_disks_allowed(state, vm, place)?;
+    let placed = Volume { place: Some(place), ..volume.clone() };
+    ensure_fits(state, host, volume, &placed)?;
+    Ok(placed)
 }
 
 /// Where the volume is stored if it is attached to this VM on this host.
@@ -257,7 +287,7 @@ pub(super) fn ensure_fits(
         return Ok(());
     }
     let lacks_space = (state.has(Feature::FreeSpaceChecks)
-        && host.lacks_free_space(extra.disk_mib))
+        && state.lacks_free_space(host, extra.disk_mib))
     .then_some("disk");
     match extra.shortage(host.allocatable(), state.allocated_on(host.id)).or(lacks_space) {
         Some(shortage) => {

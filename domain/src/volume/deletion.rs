@@ -46,12 +46,13 @@ pub(crate) fn vm_deleted(draft: &mut Draft, vm: VmId) {
 }
 
 /// Marks a volume for removal by a host. A volume without files is deleted at once.
-fn mark_deleting(draft: &mut Draft, volume: &Volume) {
+pub(crate) fn mark_deleting(draft: &mut Draft, volume: &Volume) {
     match volume.place {
         None => draft.delete::<Volume>(volume.id),
         Some(_) => {
+            let volume = volume.without_second_copy();
             let copies = volume.copies.without_move();
-            draft.put(Volume { deleting: true, attached: None, copies, ..Volume::clone(volume) });
+            draft.put(Volume { deleting: true, attached: None, copies, ..volume });
         }
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{
     Volume,
-    decide::{ensure_fits, find_volume, pool_problem},
+    decide::{ensure_fits, ensure_writable, find_volume, pool_problem},
 };
 use crate::{
     Draft, State,
@@ -26,6 +26,7 @@ pub(super) fn begin(
     operation: OperationId,
 ) -> Result<(), Rejected> {
     let old = find_volume(draft.state(), id, None)?;
+    ensure_writable(&old)?;
     let state = draft.state();
     let offers = project::offers_for_caller(draft, &old.project)?;
     let problem = match &pool {

@@ -310,7 +310,12 @@ fn an_adopted_machine_is_resized_and_never_replaced() {
     let refused = world.apply_as_admin(start).unwrap_err();
     assert!(refused.message.contains("no image has its disks; delete it"), "{refused:?}");
     world
-        .apply_as_admin(Command::Vm(VmCommand::Delete { vm, etag: None, operation: id(42) }))
+        .apply_as_admin(Command::Vm(VmCommand::Delete {
+            vm,
+            etag: None,
+            operation: id(42),
+            now: false,
+        }))
         .unwrap();
     report(&mut world, ObservedState::Absent, None);
     assert!(world.state.vms.is_empty());

@@ -154,7 +154,7 @@ fn failures(world: &World, host: u128) -> u32 {
 }
 
 fn delete(world: &mut World, vm: VmId) {
-    let delete = VmCommand::Delete { vm, etag: None, operation: id(900) };
+    let delete = VmCommand::Delete { vm, etag: None, operation: id(900), now: false };
     world.apply_as_admin(Command::Vm(delete)).unwrap();
 }
 

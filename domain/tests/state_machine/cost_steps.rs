@@ -334,7 +334,11 @@ pub fn stop(world: &mut World, n: u128) {
 pub fn delete(world: &mut World, n: u128) {
     if !world.state.vms[&id(n)].deleting {
         let operation = new_id(world);
-        apply(world, Command::Vm(VmCommand::Delete { vm: id(n), etag: None, operation })).unwrap();
+        apply(
+            world,
+            Command::Vm(VmCommand::Delete { vm: id(n), etag: None, operation, now: false }),
+        )
+        .unwrap();
     }
     if world.state.instance_of(id(n)).is_some() {
         report(world, n, ObservedState::Absent, |report| report.released = true);

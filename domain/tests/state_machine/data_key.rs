@@ -40,7 +40,12 @@ fn resealed_now(
     providers: impl IntoIterator<Item = (ProviderId, Sealed)>,
 ) -> Resealed {
     let providers = providers.into_iter().collect();
-    Resealed { seen: world.state.revision(), providers, issuers: Default::default() }
+    Resealed {
+        seen: world.state.revision(),
+        providers,
+        issuers: Default::default(),
+        stores: Default::default(),
+    }
 }
 
 /// Creates provider `n` with these credentials.

@@ -34,7 +34,7 @@ fn deleted(protocol: u32) -> Vec<String> {
         Command::Project(ProjectCommand::Create { name: project }),
         Command::Vm(create),
         Command::Image(create_image),
-        Command::Vm(VmCommand::Delete { vm, etag: None, operation: id(101) }),
+        Command::Vm(VmCommand::Delete { vm, etag: None, operation: id(101), now: false }),
         Command::Image(ImageCommand::Delete { image }),
     ] {
         world.apply_as_admin(command).unwrap();

@@ -304,7 +304,7 @@ fn volume_of_dead_host(from: Option<&str>, to: Option<&str>) -> World {
     refused(move_to(&mut world, VOLUME(), Some("c")), Reason::VolumeInUse, "once the host is back");
     let confirm = HostCommand::ConfirmDead { host: id(1), boot: id(1) };
     world.apply_as_admin(Command::Host(confirm)).unwrap();
-    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9) };
+    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9), now: false };
     world.apply_as_admin(Command::Vm(delete)).unwrap();
     assert!(world.state.vms.is_empty());
     world
@@ -538,7 +538,7 @@ proptest! {
                 // A user deletes the volume's VM.
                 (9, _) if !moves_vm_disks && variant == 0 => {
                     let operation = id(1_000 + u128::from(world.state.index));
-                    let delete = VmCommand::Delete { vm: id(1), etag: None, operation };
+                    let delete = VmCommand::Delete { vm: id(1), etag: None, operation, now: false };
                     drop(world.apply_as_admin(Command::Vm(delete)));
                 }
                 _ => {}

@@ -170,7 +170,7 @@ fn volumes_outlive_their_vm_unless_marked_for_deletion_with_it() {
         let changes = world.state.vms[&id(1)].changes;
         report(&mut world, id(1), ObservedState::Running, changes);
     }
-    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9) };
+    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9), now: false };
     world.apply_as_admin(Command::Vm(delete)).unwrap();
     report(&mut world, id(1), ObservedState::Absent, 2);
     assert!(world.state.vms.is_empty());
@@ -336,7 +336,7 @@ fn snapshot_cannot_be_deleted_until_its_clone_is_created() {
     assert_eq!(world.state.vms[&id(2)].image, id(1));
     let delete = || Command::Snapshot(SnapshotCommand::Delete { vm: id(1), name: name("gold") });
     assert_eq!(world.apply_as_admin(delete()).unwrap_err().reason, Reason::VmBusy);
-    let remove = VmCommand::Delete { vm: id(1), etag: None, operation: id(51) };
+    let remove = VmCommand::Delete { vm: id(1), etag: None, operation: id(51), now: false };
     assert_eq!(world.apply_as_admin(Command::Vm(remove)).unwrap_err().reason, Reason::VmBusy);
     place(&mut world, id(2), 2);
     assert!(world.state.instance_of(id(2)).is_none(), "its disks are on the first host");

@@ -111,7 +111,7 @@ fn golden_rows_of_costs_and_places() {
     insta::assert_snapshot!(golden);
 }
 
-fn hex(bytes: &[u8]) -> String {
+pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 

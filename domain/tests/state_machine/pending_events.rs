@@ -114,7 +114,7 @@ fn deleted_vm_has_no_pending_event() {
     let confirm = HostCommand::ConfirmDead { host: id(1), boot: id(1) };
     world.tick(100 * SECOND);
     world.apply_as_node(large_grant()).unwrap();
-    let delete = VmCommand::Delete { vm: id(100), operation: id(50), etag: None };
+    let delete = VmCommand::Delete { vm: id(100), operation: id(50), etag: None, now: false };
     world.apply_as_admin(Command::Vm(delete)).unwrap();
     world.tick(100 * SECOND);
     world.apply_as_admin(Command::Host(confirm)).unwrap();

@@ -35,7 +35,8 @@ fn only_an_empty_project_can_be_deleted() {
         start: true,
         operation: id(2),
     });
-    let delete = Command::Vm(VmCommand::Delete { vm: id(1), etag: None, operation: id(3) });
+    let delete =
+        Command::Vm(VmCommand::Delete { vm: id(1), etag: None, operation: id(3), now: false });
     let lock = Command::Lock(LockCommand::Acquire {
         lock: (name("p"), name("deploy")),
         ticket: id(1),

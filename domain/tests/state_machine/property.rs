@@ -113,7 +113,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
                 3 => VmCommand::Reboot { vm, force: false, operation },
                 4 => VmCommand::Pause { vm, operation },
                 5 => VmCommand::Resume { vm, operation },
-                _ => VmCommand::Delete { vm, etag: None, operation },
+                _ => VmCommand::Delete { vm, etag: None, operation, now: false },
             })
         }
         Step::Patch { vm, memory } => {

@@ -34,7 +34,7 @@ fn with_deleting_vm(protocol: u32, is_running: bool) -> World {
     }
     let in_use = world.apply_as_admin(delete(protocol >= 6)).unwrap_err();
     assert_eq!(in_use.reason, Reason::ProviderInUse, "only deleted VMs are abandoned");
-    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9) };
+    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9), now: false };
     world.apply_as_admin(Command::Vm(delete)).unwrap();
     world
 }

@@ -45,7 +45,12 @@ fn stuck_operation_is_not_pruned() {
     // Ends twice as many operations as the cluster keeps.
     for n in 2..2 + limit::OPERATIONS_KEPT_MAX as u128 {
         apply(create(n));
-        apply(VmCommand::Delete { vm: id(n), etag: None, operation: id(2_000_000 + n) });
+        apply(VmCommand::Delete {
+            vm: id(n),
+            etag: None,
+            operation: id(2_000_000 + n),
+            now: false,
+        });
     }
     world.state = applier.finish();
     assert!(world.state.operations.len() <= limit::OPERATIONS_KEPT_MAX + 1);

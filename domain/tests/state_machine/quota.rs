@@ -53,8 +53,9 @@ fn quota_refuses_growth_and_keeps_existing_usage() {
         Command::Instance(InstanceCommand::Place(vec![PlacementProposal { vm, instance, host }]))
     };
     let kill = Command::Vm(VmCommand::Stop { vm: id(1), force: true, operation: id(12) });
-    let delete =
-        |n| Command::Vm(VmCommand::Delete { vm: id(n), etag: None, operation: id(n + 20) });
+    let delete = |n| {
+        Command::Vm(VmCommand::Delete { vm: id(n), etag: None, operation: id(n + 20), now: false })
+    };
     let large = VmSpec { vcpus: 3, ..VmSpec::new(name("tiny"), 1, 400) };
     let two_vms = Quota { vms: Some(2), memory_mib: Some(600), ..Quota::default() };
     let one_operation = Quota { operations: Some(1), ..Quota::default() };

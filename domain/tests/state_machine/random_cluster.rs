@@ -29,6 +29,8 @@ use crate::world::{FIRST_WALL_MS, World, grant, id, name, spec};
 
 #[path = "random_cluster/costs.rs"]
 mod costs;
+#[path = "random_cluster/deleted_vms.rs"]
+mod deleted_vms;
 #[path = "random_cluster/newer.rs"]
 mod newer;
 
@@ -247,7 +249,7 @@ impl RandomCluster {
             7 => ("reset", VmCommand::Reboot { vm, force: true, operation }),
             8 => ("pause", VmCommand::Pause { vm, operation }),
             9 => ("resume", VmCommand::Resume { vm, operation }),
-            10 | 11 => ("delete", VmCommand::Delete { vm, etag: None, operation }),
+            10 | 11 => ("delete", VmCommand::Delete { vm, etag: None, operation, now: false }),
             12 | 13 => {
                 let patch = match self.rng.below(3) {
                     0 => SpecPatch { failover: Some(Failover::Stay), ..SpecPatch::default() },
@@ -485,7 +487,7 @@ impl RandomCluster {
             Action::Kill => seen(ObservedState::Stopped(EndReason::Killed)),
             Action::Reboot => Report { reboots: vm.reboots, ..running },
             Action::Pause => seen(ObservedState::Paused),
-            Action::Release | Action::ReleaseKeepingDisks => {
+            Action::Release | Action::ReleaseKeepingDisks | Action::ReleaseRetaining => {
                 Report { released: vm.deleting, ..seen(ObservedState::Absent) }
             }
             Action::Receive => {

@@ -38,7 +38,12 @@ fn with_deleting_vm(protocol: u32, has_disks: bool) -> World {
         report(&mut world, id(1), ObservedState::Ready, 0);
     }
     world
-        .apply_as_admin(Command::Vm(VmCommand::Delete { vm: id(1), etag: None, operation: id(9) }))
+        .apply_as_admin(Command::Vm(VmCommand::Delete {
+            vm: id(1),
+            etag: None,
+            operation: id(9),
+            now: false,
+        }))
         .unwrap();
     world
 }

@@ -386,7 +386,7 @@ fn only_a_release_ends_a_rental() {
         grant_default_zone(&mut world);
         create(&mut world, 1, rented_spec(90_000)).unwrap();
         place(&mut world, 1, ZONE);
-        let delete = VmCommand::Delete { vm: id(1), operation: id(900), etag: None };
+        let delete = VmCommand::Delete { vm: id(1), operation: id(900), etag: None, now: false };
         world.apply_as_admin(Command::Vm(delete)).unwrap();
         let row = world.state.instance_of(id(1)).unwrap().clone();
         let reason = failure.as_ref().map(|failure| failure.message.clone());
@@ -591,7 +591,12 @@ fn account_is_unique_and_can_be_deleted_only_when_empty() {
     let used = world.apply_as_admin(delete()).unwrap_err();
     assert_eq!(used.message, "1 VMs run at provider cloud; delete them first");
     world
-        .apply_as_admin(Command::Vm(VmCommand::Delete { vm: id(1), etag: None, operation: id(9) }))
+        .apply_as_admin(Command::Vm(VmCommand::Delete {
+            vm: id(1),
+            etag: None,
+            operation: id(9),
+            now: false,
+        }))
         .unwrap();
     report_state(&mut world, 1, ObservedState::Absent, None);
     world.apply_as_admin(delete()).unwrap();

@@ -3,6 +3,10 @@
 //! The samples do not form a scenario, and most values are arbitrary. Usually the host, image and provider have id 1,
 //! the VM 2, the operation 3, the instance 4 and the volume 8. Each function returns the samples of one resource.
 
+// Benchmarks and other crates include this file by its path, which changes where submodules are looked for.
+#[path = "sample/backups.rs"]
+pub mod backups;
+
 use std::{net::Ipv6Addr, sync::Arc};
 
 use novacron_domain::{
@@ -79,6 +83,7 @@ pub fn commands() -> Vec<Command> {
     all.push(Command::Canary(CanaryCommand::Turn { host: id(1), vm: id(2), operation: id(3) }));
     all.extend(costs());
     all.extend(places());
+    all.extend(backups::commands());
     all
 }
 
@@ -189,7 +194,7 @@ fn data_key() -> [DataKeyCommand; 2] {
     let (by_authority, by_recovery) = (vec![1, 2], vec![3, 4]);
     let sealed = Sealed { key: 1, bytes: vec![5, 6] };
     let (providers, issuers) = ([(id(1), sealed)].into(), Default::default());
-    let resealed = Some(Resealed { seen: fence(), providers, issuers });
+    let resealed = Some(Resealed { seen: fence(), providers, issuers, stores: Default::default() });
     [
         DataKeyCommand::Create { version: 1, by_authority, by_recovery, resealed },
         DataKeyCommand::Wrap { version: 1, by_authority: vec![7] },
@@ -403,7 +408,7 @@ fn vm() -> [VmCommand; 14] {
         VmCommand::Reboot { vm, force: false, operation },
         VmCommand::Pause { vm, operation },
         VmCommand::Resume { vm, operation },
-        VmCommand::Delete { vm, etag: None, operation },
+        VmCommand::Delete { vm, etag: None, operation, now: false },
         VmCommand::Migrate { vm, to: Some(id(1)), overrides, priority: 7, operation },
         VmCommand::MoveDisks { vm, pool: Some(name("fast")), operation },
         VmCommand::Batch {

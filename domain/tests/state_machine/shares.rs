@@ -241,7 +241,7 @@ fn a_new_project_does_not_inherit_the_volumes_of_a_deleted_one() {
     world.apply_as_admin(create_volume(1, RED.0)).unwrap();
     attach(&mut world, 1, RED.1).unwrap();
     report(&mut world, id(RED.1), ObservedState::Running, 1);
-    let delete = VmCommand::Delete { vm: id(RED.1), etag: None, operation: id(9) };
+    let delete = VmCommand::Delete { vm: id(RED.1), etag: None, operation: id(9), now: false };
     world.apply_as_admin(Command::Vm(delete)).unwrap();
     report(&mut world, id(RED.1), ObservedState::Absent, 1);
     world

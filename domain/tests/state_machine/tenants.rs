@@ -137,7 +137,7 @@ fn commands_on(n: u128, project_name: &str) -> Vec<Command> {
             priority: 0,
             operation,
         },
-        VmCommand::Delete { vm: vm_id, etag: None, operation },
+        VmCommand::Delete { vm: vm_id, etag: None, operation, now: false },
     ];
     let operation = id(n);
     let operations = [

@@ -333,7 +333,7 @@ impl Interpreter {
             ["pause", vm] => Command::Vm(VmCommand::Pause { vm: vm_id(vm), operation }),
             ["resume", vm] => Command::Vm(VmCommand::Resume { vm: vm_id(vm), operation }),
             ["delete", vm] => {
-                Command::Vm(VmCommand::Delete { vm: vm_id(vm), etag: None, operation })
+                Command::Vm(VmCommand::Delete { vm: vm_id(vm), etag: None, operation, now: false })
             }
             ["cancel" | "retry" | "go-on" | "abandon", n] => {
                 let operation = id(n.parse().unwrap());
@@ -481,6 +481,8 @@ fn subject(operation: &Operation) -> &str {
         Subject::Cluster => "the cluster",
         Subject::Alerts { .. } => "alerts",
         Subject::Vms { .. } => "VMs",
+        Subject::Backup { .. } => "a backup",
+        Subject::Store { name } => name.as_str(),
     }
 }
 

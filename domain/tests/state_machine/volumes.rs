@@ -150,7 +150,8 @@ fn earlier_layers(world: &World) -> usize {
 
 #[test]
 fn another_vm_merges_a_layer_once_its_snapshot_is_deleted() {
-    let delete_vm = Command::Vm(VmCommand::Delete { vm: id(1), etag: None, operation: id(9) });
+    let delete_vm =
+        Command::Vm(VmCommand::Delete { vm: id(1), etag: None, operation: id(9), now: false });
     let delete_snapshot = Command::Snapshot(SnapshotCommand::Delete { vm: id(1), name: name("s") });
     for command in [delete_snapshot, delete_vm] {
         let mut world = reattach_to_vm2(with_snapshot(with_running_vms(&[(1, 1), (2, 1)])));
@@ -205,7 +206,7 @@ fn a_volume_that_is_being_detached_is_not_deleted_with_its_vm() {
     attach(&mut world, 6, 1).unwrap();
     complete_changes(&mut world, 1);
     detach(&mut world, 6).unwrap();
-    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9) };
+    let delete = VmCommand::Delete { vm: id(1), etag: None, operation: id(9), now: false };
     world.apply_as_admin(Command::Vm(delete)).unwrap();
     report(&mut world, id(1), ObservedState::Absent, 1);
     assert!(world.state.vms.is_empty());

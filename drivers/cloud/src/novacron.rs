@@ -218,7 +218,7 @@ impl RemoteCluster {
             vm.operation
         } else {
             let (mutation, project) = (self.mutation().await?, self.project.clone());
-            let request = v1::DeleteVmRequest { mutation, project, vm: vm.id, etag: 0 };
+            let request = v1::DeleteVmRequest { mutation, project, vm: vm.id, etag: 0, now: true };
             self.finish_change(vms!(self, delete_vm, request).await).await?.operation
         };
         let finished = self.client.wait(&operation, DELETE_TIMEOUT, |_| ()).await;

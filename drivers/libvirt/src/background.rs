@@ -27,6 +27,8 @@ pub(crate) enum Recheck {
 /// Polling interval.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const RECHECK_DELAY: Duration = Duration::from_secs(15);
+/// How long a hold keeps a VM's layers from being merged.
+const HOLD: Duration = Duration::from_secs(60);
 /// Most VMs that are processed at once. Merging takes disk bandwidth from guests.
 const CONCURRENCY_MAX: usize = 4;
 
@@ -36,11 +38,25 @@ pub(crate) struct BackgroundTasks {
     due: Mutex<BTreeMap<VmId, Instant>>,
     /// VMs whose guests the driver has paused or frozen. Each is polled by its own task.
     held_guests: Mutex<BTreeSet<VmId>>,
+    /// VMs whose layers must not be merged, and until when.
+    merge_holds: Mutex<BTreeMap<VmId, Instant>>,
 }
 
 impl BackgroundTasks {
     pub(crate) fn add(&self, vm: VmId) {
         lock(&self.due).insert(vm, Instant::now());
+    }
+
+    /// Keeps a VM's layers from being merged for a minute from now. Running merges continue: see
+    /// `CallContext::hold_merges`.
+    pub(crate) fn hold(&self, vm: VmId) {
+        let (mut holds, now) = (lock(&self.merge_holds), Instant::now());
+        holds.retain(|_, until| *until > now);
+        holds.insert(vm, now + HOLD);
+    }
+
+    pub(crate) fn is_on_hold(&self, vm: VmId, now: Instant) -> bool {
+        lock(&self.merge_holds).get(&vm).is_some_and(|until| *until > now)
     }
 
     /// Returns up to `CONCURRENCY_MAX` VMs that are due, the longest overdue first.
@@ -128,6 +144,16 @@ impl LibvirtHost {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn hold_covers_one_vm_and_expires() {
+        let (tasks, before) = (BackgroundTasks::default(), Instant::now());
+        let [held, other] = [1, 2].map(VmId::from_u128);
+        tasks.hold(held);
+        assert!(tasks.is_on_hold(held, before + HOLD / 2));
+        assert!(!tasks.is_on_hold(other, before));
+        assert!(!tasks.is_on_hold(held, Instant::now() + HOLD));
+    }
 
     #[test]
     fn vm_with_work_in_progress_stays_first_in_the_queue() {

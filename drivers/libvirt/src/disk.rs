@@ -2,12 +2,14 @@
 //!
 //! A VM's *own* disks are its root disk and the data disks in its spec, as opposed to attached volumes.
 
+mod backup;
 mod clone;
 pub(crate) mod commit;
 pub(crate) mod copy;
 pub(crate) mod definition;
 pub(crate) mod disk_space;
 mod freeze;
+mod hold;
 pub(crate) mod in_use;
 pub(crate) mod layer;
 mod marker;
@@ -17,7 +19,9 @@ pub(crate) mod pool;
 pub(crate) mod qcow2;
 pub(crate) mod reconcile;
 mod relocate;
+pub(crate) mod removals;
 pub(crate) mod repair;
+mod retain;
 pub(crate) mod snapshot;
 mod space;
 pub(crate) mod storage;
@@ -74,7 +78,7 @@ pub(crate) fn ensure_on_host(
         }
     }
     if base.is_none() && launch.disks.adopted && !root_disk_path(directory).exists() {
-        // Only for a guest that migrates here. A guest that was adopted here already has its first disk.
+        // Only for a guest that migrates here or is restored. A guest that was adopted here already has its first disk.
         create_empty(launch, &root_disk_path(directory), launch.spec.root_disk_mib)?;
     }
     ensure_data_disks(launch, directory)
@@ -109,6 +113,9 @@ pub(crate) fn ensure_in_pool(
             }
             finalize(&partial_path, &path)?;
         }
+    }
+    if base.is_none() && launch.disks.restored && !root_disk_path(directory).exists() {
+        create_empty(launch, &root_disk_path(directory), launch.spec.root_disk_mib)?;
     }
     ensure_data_disks(launch, directory)
 }

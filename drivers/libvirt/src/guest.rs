@@ -7,6 +7,7 @@ mod controller;
 mod cpu;
 pub(crate) mod display;
 pub(crate) mod firmware;
+pub(crate) mod firmware_state;
 pub(crate) mod process;
 mod screen;
 pub(crate) mod seed;

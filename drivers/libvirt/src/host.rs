@@ -18,9 +18,9 @@ use domain::{
     vm::Cpus,
 };
 use drivers::{
-    Adoptable, Console, Driver, DriverError, ErrorKind, ForeignVm, HaltReason, HostObservation,
-    Inventory, LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure,
-    ReleaseRequest, Screen, Usage,
+    Adoptable, Backup, Console, Driver, DriverError, ErrorKind, ForeignVm, HaltReason,
+    HostObservation, Inventory, LaunchSpec, Migration, Observation, Orphan, Owner, Pause,
+    Reconfigure, ReleaseRequest, Screen, Undelete, Usage,
 };
 use tokio::sync::broadcast;
 
@@ -28,6 +28,7 @@ pub(crate) use crate::calls::CallContext;
 use crate::{
     background::BackgroundTasks,
     calls::{CallKind, CallLimits},
+    disk::removals::Removals,
     disk::{
         commit::OfflineMerge,
         copy::{self, CopyJob},
@@ -58,6 +59,8 @@ pub(crate) struct Host {
     /// The socket of the host's guard, if any: the process that kills guests when the host's lease expires.
     pub(crate) guard_socket: Option<PathBuf>,
     pub(crate) pools: Pools,
+    /// The directory in which libvirt keeps the state of TPMs.
+    pub(crate) tpm_state_dir: PathBuf,
     pub(crate) connections: Connections,
     pub(crate) events: Arc<EventHandler>,
     listener: Mutex<Option<Listener>>,
@@ -81,6 +84,7 @@ pub(crate) struct Host {
     pub(crate) offline_merges: Mutex<HashMap<VmId, Arc<OfflineMerge>>>,
     /// Disk copies in progress.
     pub(crate) copy_jobs: Mutex<HashMap<copy::CopyKey, Arc<CopyJob>>>,
+    pub(crate) removals: Removals,
 }
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -95,6 +99,7 @@ impl LibvirtHost {
         migration_address: Option<String>,
         guard_socket: Option<PathBuf>,
         pools: Pools,
+        tpm_state_dir: PathBuf,
     ) -> Result<LibvirtHost> {
         let instances = state.join("bodies");
         std::fs::create_dir_all(&instances)
@@ -104,6 +109,7 @@ impl LibvirtHost {
             migration_address,
             guard_socket,
             pools,
+            tpm_state_dir,
             connections: Connections::new(uri),
             events: Arc::new(EventHandler::new()),
             listener: Mutex::default(),
@@ -119,6 +125,7 @@ impl LibvirtHost {
             background: BackgroundTasks::default(),
             offline_merges: Mutex::default(),
             copy_jobs: Mutex::default(),
+            removals: Removals::default(),
         };
         Ok(LibvirtHost { host: Arc::new(host) })
     }
@@ -307,7 +314,9 @@ impl Driver for LibvirtHost {
     }
 
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {
-        self.run_read_only(|_| Ok(firmware::missing_capabilities())).await
+        let mut lacks = self.run_read_only(|_| Ok(firmware::missing_capabilities())).await?;
+        lacks.extend((!self.sends_layers()).then_some(Capability::MigrateLayers));
+        Ok(lacks)
     }
 
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
@@ -340,6 +349,14 @@ impl Driver for LibvirtHost {
     }
 
     fn reconfiguring(&self) -> Result<&dyn Reconfigure, DriverError> {
+        Ok(self)
+    }
+
+    fn backup(&self) -> Result<&dyn Backup, DriverError> {
+        Ok(self)
+    }
+
+    fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
         Ok(self)
     }
 }

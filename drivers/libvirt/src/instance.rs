@@ -34,6 +34,7 @@ impl CallContext {
     }
 
     pub(crate) fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        self.bring_back_retained(launch)?;
         let is_adopted = launch.disks.are_adopted_originals();
         if is_adopted {
             self.adopt(launch)?;
@@ -129,6 +130,7 @@ impl CallContext {
         // definition has been removed.
         let instance_files = self.instance_files(launch, true)?;
         let domain = self.define(launch, &instance_files)?;
+        self.install_restored_firmware(id, &domain)?;
         self.record_changes(launch, &mut record)?;
         let before = record.clone();
         record.starts += 1;
@@ -279,7 +281,7 @@ impl CallContext {
     }
 
     /// Ends the guest and removes the instance with its disks. Succeeds when libvirt has reported twice that the domain
-    /// is missing. Files are removed first, so that a missing instance never leaves files behind.
+    /// is missing. Files are removed first, so that a missing instance never leaves files behind. Retained files stay.
     pub(crate) fn release(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
         let mut record = self.claim_to_release(id, fence)?;
         let domain = self.find_domain(id)?;
@@ -287,6 +289,7 @@ impl CallContext {
         if !record.foreign && !record.sending {
             self.remove_original_paths(id)?;
         }
+        let is_retained = self.is_retained(id)?;
         if let Some(domain) = domain {
             self.remove_files(id)?;
             // Also remove what a backup tool may have left, or libvirt refuses. UEFI variables are removed with the
@@ -295,6 +298,9 @@ impl CallContext {
                 | sys::VIR_DOMAIN_UNDEFINE_MANAGED_SAVE
                 | sys::VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA
                 | sys::VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA;
+            // libvirt before 8.9 refuses this flag, so pass it only where it matters.
+            let keeps_tpm = is_retained && self.has_tpm(&domain)?;
+            let flags = flags | if keeps_tpm { sys::VIR_DOMAIN_UNDEFINE_KEEP_TPM } else { 0 };
             match domain.undefine_flags(flags) {
                 Err(error) if !is_no_domain(&error) => {
                     return Err(self.failed(&error));
@@ -310,7 +316,9 @@ impl CallContext {
         }
         self.remove_files(id)?;
         let Record { fence, foreign, .. } = record;
-        let released = Record { fence, foreign, released: true, ..Record::default() };
+        // A retained VM keeps its project's network, which has the DHCP lease of its address.
+        let network = record.network.clone().filter(|_| is_retained);
+        let released = Record { fence, foreign, network, released: true, ..Record::default() };
         self.records.write(id, &released)?;
         if record.network.is_some() {
             self.remove_idle_networks();

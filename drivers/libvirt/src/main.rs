@@ -28,6 +28,7 @@ use clap::Parser;
 use rustix::fs::{FlockOperation, flock};
 
 use disk::pool;
+use guest::firmware_state;
 use host::LibvirtHost;
 use libvirt::event;
 
@@ -60,6 +61,9 @@ struct Options {
     /// The socket of the host's guard. Guests then run only with the guard's permission.
     #[arg(long, value_name = "PATH")]
     guard: Option<PathBuf>,
+    /// The directory in which libvirt keeps the state of TPMs, if that is not the usual one for the URI.
+    #[arg(long, value_name = "DIRECTORY", env = "NOVACRON_TPM_STATE")]
+    tpm_state: Option<PathBuf>,
 }
 
 fn main() -> ExitCode {
@@ -98,6 +102,7 @@ fn run(options: Options) -> Result<()> {
         options.migration_uri,
         options.guard,
         pool::Pools::new(options.pools),
+        options.tpm_state.unwrap_or_else(|| firmware_state::default_tpm_state_dir(&options.uri)),
     )?;
     let host = Arc::new(host);
     host.listen()?;
@@ -118,6 +123,7 @@ fn run(options: Options) -> Result<()> {
             .await
     });
     runtime.spawn(LibvirtHost::clone(&host).run_background_tasks());
+    runtime.spawn(LibvirtHost::clone(&host).receive_layers());
     tracing::info!(uri = options.uri, "the driver is ready");
     runtime.block_on(drivers::protocol::serve(host, &options.socket))?;
     Ok(())

@@ -4,8 +4,13 @@
 //! guest arrives paused (`VIR_MIGRATE_PAUSED`). It runs only when the driver resumes it, even if a response between the
 //! daemons is lost.
 
+mod incoming;
+mod layers;
+mod mailbox;
+mod message;
 mod outgoing;
 mod parameters;
+mod staging;
 mod stall;
 mod target_paths;
 
@@ -36,7 +41,6 @@ use crate::{
     record::Record,
 };
 use stall::StallDetector;
-use target_paths::TargetPaths;
 
 /// Interval at which a job is polled.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -87,37 +91,6 @@ impl Drop for JobRegistration<'_> {
 }
 
 impl CallContext {
-    fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
-        let Some(address) = self.migration_address.clone() else {
-            let message = "the host has no migration_uri; set it in its node's configuration";
-            return Err(DriverError::new(ErrorKind::Permanent, message));
-        };
-        let mut record = self.records.claim_to_create(launch.vm, launch.fence)?;
-        if self.find_domain(launch.vm)?.is_some() {
-            let message = "the host already has an instance of the VM";
-            return Err(DriverError::new(ErrorKind::Conflict, message));
-        }
-        // Reset any record from an earlier stay of the VM on this host.
-        if !record.receiving || record.sending || record.offline {
-            record = Record {
-                fence: record.fence,
-                generation: Some(launch.generation),
-                // The guest was started on another host.
-                starts: 1,
-                reboots: launch.reboots,
-                receiving: true,
-                process: record.process,
-                ..Record::default()
-            };
-            self.records.write(launch.vm, &record)?;
-        }
-        self.create_incoming_networks(launch, &mut record)?;
-        let files = self.instance_files(launch, false)?;
-        self.record_merge_work(launch, &mut record)?;
-        self.records.write(launch.vm, &record)?;
-        Ok(MigrationEndpoint { address, definition: TargetPaths::of(launch, &files).to_json()? })
-    }
-
     /// Migrates a guest, or waits for the migration that is already running.
     fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
         let vm = outgoing.vm;
@@ -127,7 +100,10 @@ impl CallContext {
         };
         let sent = match started {
             StartedBy::ThisCall(job) => {
-                let sent = self.run_migration(outgoing, &job.job);
+                let sent = self.require_domain(vm).and_then(|domain| {
+                    let frozen_bytes = self.send_layers(outgoing, &domain, &job.job)?;
+                    self.run_migration(outgoing, &domain, &job.job, frozen_bytes)
+                });
                 drop(job);
                 if let Err(error) = self.end_migration(vm) {
                     tracing::warn!(%vm, %error, "cannot record the end of the migration");
@@ -188,7 +164,7 @@ impl CallContext {
         if !outgoing.offline {
             self.repair_layers(vm, &mut record, &domain)?;
         }
-        self.check_migratable(&domain)?;
+        self.cancel_merges_for_migration(vm, &domain)?;
         record.sending = true;
         if let ObservedState::Stopped(ended) = observed {
             record.ended = Some(ended);
@@ -196,6 +172,7 @@ impl CallContext {
         if outgoing.offline {
             record.offline = true;
             self.records.write(vm, &record)?;
+            self.install_restored_firmware(vm, &domain)?;
             self.start_for_offline_migration(&domain, &record)?;
         }
         record.process = Process::find_qemu(vm);
@@ -206,18 +183,19 @@ impl CallContext {
     }
 
     /// Runs and monitors the migration. The libvirt call has its own thread, which only the exit of the process
-    /// interrupts.
+    /// interrupts. The progress includes `frozen_bytes`, which were sent before.
     fn run_migration(
         &self,
         outgoing: &OutgoingMigration,
+        domain: &Domain,
         job: &MigrationJob,
+        frozen_bytes: u64,
     ) -> Result<(), DriverError> {
-        let domain = self.require_domain(outgoing.vm)?;
         let migrating = self.connections.open()?;
         let id = outgoing.vm.to_string();
         let migrating =
             migrating.lookup_domain_by_uuid_string(&id).map_err(|error| self.failed(&error))?;
-        let (flags, parameters) = self.migration_parameters(outgoing, &domain)?;
+        let (flags, parameters) = self.migration_parameters(outgoing, domain)?;
         let address = outgoing.target.address.clone();
         let (sender, ended) = mpsc::channel();
         std::thread::spawn(move || {
@@ -238,15 +216,16 @@ impl CallContext {
                 }
             }
             if job.aborted.load(Ordering::SeqCst) || failure.is_some() {
-                job::abort(&domain);
+                job::abort(domain);
                 continue;
             }
-            let Ok(Some(progress)) = job::progress(&domain) else { continue };
+            let Ok(Some(progress)) = job::progress(domain) else { continue };
             if applied_ms != allowed_ms && progress.rounds > 0 {
                 let is_set = domain.migrate_set_max_downtime(u64::from(allowed_ms), 0).is_ok();
                 applied_ms = if is_set { allowed_ms } else { applied_ms };
             }
-            let progress = Progress { downtime_max_ms: allowed_ms, ..progress };
+            let total_bytes = progress.total_bytes + frozen_bytes;
+            let progress = Progress { total_bytes, downtime_max_ms: allowed_ms, ..progress };
             job.set_progress(progress);
             if !detector.is_stalled(progress) {
                 continue;
@@ -360,6 +339,10 @@ fn has_job(domain: &Domain) -> Result<bool, virt::error::Error> {
 
 #[async_trait]
 impl Migration for LibvirtHost {
+    fn sends_layers(&self) -> bool {
+        true
+    }
+
     async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
         let launch = launch.clone();
         self.with_lock(launch.vm, move |ctx| ctx.receive(&launch)).await

@@ -102,6 +102,7 @@ impl CallContext {
         for id in expired {
             if let Some(_lock) = self.locks.try_take(id)
                 && !self.directory(id).exists()
+                && self.is_retained(id) == Ok(false)
             {
                 self.records.delete(id);
             }

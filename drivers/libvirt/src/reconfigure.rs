@@ -4,7 +4,7 @@
 
 use async_trait::async_trait;
 use domain::{
-    disk::{CopyTask, DiskFiles},
+    disk::{CopyTask, DiskFiles, DiskOwner},
     instance::{EndReason, ObservedState},
     operation::Progress,
 };
@@ -166,7 +166,9 @@ impl CallContext {
                 continue;
             }
             let file = self.ensure_volume(launch, attachment)?.top_file()?;
-            disk::grow(&file, attachment.size_mib)?;
+            if !attachment.read_only {
+                disk::grow(&file, attachment.size_mib)?;
+            }
             let is_free = |name: &String| !attached.iter().any(|disk| disk.target == *name);
             let target = volume::target_names().find(is_free).ok_or_else(|| {
                 DriverError::new(ErrorKind::Permanent, "the guest has too many volumes")
@@ -177,7 +179,7 @@ impl CallContext {
                 self.source(file)?,
                 attachment.pool.is_some(),
             );
-            self.plug(domain, &device.to_xml()?)?;
+            self.plug(domain, &device.read_only(attachment.read_only).to_xml()?)?;
         }
         Ok(())
     }
@@ -217,8 +219,13 @@ impl Reconfigure for LibvirtHost {
     }
 
     async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
-        let files = files.clone();
-        self.call(CallKind::Change, None, move |ctx| ctx.remove_copy(&files)).await
+        if let (DiskOwner::Vm(vm), copy, None) = (files.owner, files.copy, &files.pool)
+            && self.run_read_only(move |ctx| ctx.is_retained(vm)).await?
+        {
+            self.with_lock(vm, move |ctx| ctx.remove_retained(vm, copy)).await?;
+        }
+        let removal = self.host.removals.begin(files)?;
+        self.call(CallKind::Change, None, move |ctx| ctx.remove_copy(removal.files())).await
     }
 
     async fn copy_volume(

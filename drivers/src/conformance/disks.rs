@@ -17,18 +17,47 @@ use super::{Fixture, await_instance, expect_error, fence, ok, supports};
 use crate::{Driver, DriverError, ErrorKind, LaunchSpec};
 
 /// A `LaunchSpec` that the test changes step by step.
-struct DiskScenario<'a> {
+pub(super) struct DiskScenario<'a> {
     fixture: &'a dyn Fixture,
-    launch: LaunchSpec,
+    pub(super) launch: LaunchSpec,
+}
+
+/// A volume of 1 MiB on the host that was not created yet.
+pub(super) fn new_volume() -> AttachedVolume {
+    AttachedVolume {
+        volume: VolumeId::from_untyped_uuid(uuid::Uuid::now_v7()),
+        size_mib: 1,
+        pool: None,
+        copy: 0,
+        pivot_target: None,
+        created: false,
+        since: Layer::FIRST,
+        earlier_layers: Vec::new(),
+        read_only: false,
+    }
 }
 
 impl DiskScenario<'_> {
+    /// A new VM with one data disk of 1 MiB, under fence 2.
+    pub(super) fn new(fixture: &dyn Fixture) -> DiskScenario<'_> {
+        let launch = fixture.launch_spec(fence(2));
+        let spec = VmSpec { disks: vec![Disk { size_mib: 1 }], ..VmSpec::clone(&launch.spec) };
+        DiskScenario { fixture, launch: LaunchSpec { spec: Arc::new(spec), ..launch } }
+    }
+
+    /// Prepares the VM and waits until its guest runs.
+    pub(super) async fn boot(&self) -> Result<(), String> {
+        ok(self.fixture.driver().prepare(&self.launch).await)?;
+        ok(self.fixture.driver().start(&self.launch).await)?;
+        await_instance(self.fixture, self.launch.vm, |seen| seen == ObservedState::Running).await
+    }
+
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         self.fixture.driver().reconfiguring()?.reconfigure(launch).await
     }
 
     /// Changes the desired disks and applies the change twice, with a driver restart in between.
-    async fn change(
+    pub(super) async fn change(
         &mut self,
         what: &str,
         change: impl FnOnce(&mut LaunchSpec),
@@ -132,36 +161,20 @@ pub(super) async fn disks_change_live(fixture: &dyn Fixture) -> Result<(), Strin
     if !supports(driver, Capability::Disks).await? {
         return Ok(());
     }
-    let launch = fixture.launch_spec(fence(2));
-    let disks_of_size = |size_mib| vec![Disk { size_mib }];
-    let spec = VmSpec { disks: disks_of_size(1), ..VmSpec::clone(&launch.spec) };
-    let mut scenario =
-        DiskScenario { fixture, launch: LaunchSpec { spec: Arc::new(spec), ..launch } };
+    let mut scenario = DiskScenario::new(fixture);
     let vm = scenario.launch.vm;
     expect_error(scenario.reconfigure(&scenario.launch).await, ErrorKind::NotFound)?;
-    ok(driver.prepare(&scenario.launch).await)?;
-    ok(driver.start(&scenario.launch).await)?;
-    await_instance(fixture, vm, |seen| seen == ObservedState::Running).await?;
+    scenario.boot().await?;
 
-    let volume = VolumeId::from_untyped_uuid(uuid::Uuid::now_v7());
-    let (since, pool) = (Layer::FIRST, None);
-    let attachment = AttachedVolume {
-        volume,
-        size_mib: 1,
-        pool,
-        copy: 0,
-        pivot_target: None,
-        created: false,
-        since,
-        earlier_layers: Vec::new(),
-    };
+    let attachment = new_volume();
+    let volume = attachment.volume;
     let [first, second] = [5, 6].map(|entry| Layer::for_revision(Revision::from_u64(entry)));
     scenario.change("attach", |launch| launch.disks.volumes.push(attachment)).await?;
     scenario
         .change("grow", |launch| {
             launch.disks.volumes[0].created = true;
             launch.disks.volumes[0].size_mib = 2;
-            Arc::make_mut(&mut launch.spec).disks = disks_of_size(2);
+            Arc::make_mut(&mut launch.spec).disks = vec![Disk { size_mib: 2 }];
         })
         .await?;
     let files = DiskFiles { owner: DiskOwner::Volume(volume), copy: 0, pool: None };

@@ -6,12 +6,19 @@ use std::{
 };
 
 use domain::{
+    Revision,
+    disk::Layer,
+    host::Capability,
     id::VmId,
     instance::{EndReason, ObservedState},
     operation::CopyPolicy,
 };
 
-use super::{CaseFuture, Failure, Fixture, await_instance, expect_error, fence, ok, pause};
+use super::{
+    CaseFuture, Failure, Fixture, await_instance,
+    disks::{DiskScenario, new_volume},
+    expect_error, fence, ok, pause, supports,
+};
 use crate::{DriverError, ErrorKind, LaunchSpec, Migration, OutgoingMigration};
 
 /// Runs every case, one after the other, from one host to another of the same kind.
@@ -19,7 +26,7 @@ use crate::{DriverError, ErrorKind, LaunchSpec, Migration, OutgoingMigration};
 /// # Errors
 /// The first case that fails.
 pub async fn run_migration(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), Failure> {
-    let cases: [(&'static str, CaseFuture<'_>); 5] = [
+    let cases: [(&'static str, CaseFuture<'_>); 6] = [
         (
             "a guest migrates, and stays paused until it is resumed",
             Box::pin(running_guest_migrates(from, to)),
@@ -28,6 +35,7 @@ pub async fn run_migration(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), F
         ("only a stopped instance migrates offline", Box::pin(stopped_guest_migrates(from, to))),
         ("nothing is sent under a lower fence", Box::pin(stale_fence_is_refused(from, to))),
         ("an aborted migration leaves one guest", Box::pin(aborted(from, to))),
+        ("snapshots and volumes migrate with their guest", Box::pin(layers_migrate(from, to))),
     ];
     for (case, outcome) in cases {
         outcome.await.map_err(|problem| Failure { case, problem })?;
@@ -171,4 +179,33 @@ async fn aborted(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
         }
     }
     clean_up(from, to, vm).await
+}
+
+async fn layers_migrate(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), String> {
+    if !supports(from.driver(), Capability::MigrateLayers).await? {
+        return Ok(());
+    }
+    let (mut scenario, volume) = (DiskScenario::new(from), new_volume());
+    let (files, snapshot) = (volume.files(), Layer::for_revision(Revision::from_u64(5)));
+    scenario.launch.disks.volumes.push(volume);
+    scenario.boot().await?;
+    scenario.launch.disks.volumes[0].created = true;
+    scenario.change("take a snapshot", |launch| launch.disks.kept_layers.push(snapshot)).await?;
+    let launch = LaunchSpec { fence: fence(3), ..scenario.launch };
+    let (vm, target) = (launch.vm, ok(migration(to)?.receive(&launch).await)?);
+    let (policy, offline, pooled) = (CopyPolicy::default(), false, false);
+    let outgoing = OutgoingMigration { vm, fence: fence(3), target, policy, offline, pooled };
+    ok(migration(from)?.send(&outgoing).await)?;
+    await_instance(to, vm, |seen| seen == ObservedState::Arrived).await?;
+    ok(to.driver().resume(vm, launch.fence, domain::Fence::ZERO).await)?;
+    if supports(to.driver(), Capability::Backup).await? {
+        ok(ok(to.driver().backup())?.snapshot_files(&launch, snapshot, None).await)?;
+    }
+    let in_use = ok(to.driver().reconfiguring())?.remove_volume(&files).await;
+    expect_error(in_use, ErrorKind::Transient)?;
+    clean_up(from, to, vm).await?;
+    for fixture in [from, to] {
+        ok(ok(fixture.driver().reconfiguring())?.remove_volume(&files).await)?;
+    }
+    Ok(())
 }

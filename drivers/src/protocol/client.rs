@@ -3,20 +3,17 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
-    path::{Path, PathBuf},
+    path::Path,
     time::Duration,
 };
 
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{CopyTask, DiskFiles},
-    host::{Capability, Capacity, DiskUsage},
+    host::{Capability, DiskUsage},
     id::{PoolId, VmId},
-    instance::MigrationEndpoint,
     limit::ADDRESSES_MAX,
     name::Name,
-    operation::Progress,
     vm::Cpus,
 };
 use proto::driver::{self as pb, driver_client::DriverClient};
@@ -26,17 +23,16 @@ use tonic::transport::{Channel, Endpoint};
 use super::{
     PROTOCOL,
     foreign::read_adoptable,
-    from_status, parse_kind, parse_vm, protocol_error, read_observation,
-    storage::{
-        read_orphan, read_owner, read_progress, read_space, write_copy_task, write_files,
-        write_owner,
-    },
-    write_launch, write_outgoing,
+    from_status,
+    host::{read_inventory, read_lacks, read_usage},
+    parse_kind, parse_vm, protocol_error, read_observation,
+    storage::{read_orphan, read_space, write_owner},
+    write_launch,
 };
 use crate::{
-    Adoptable, Console, Driver, DriverError, ErrorKind, FOREIGN_MAX, ForeignVm, HostObservation,
-    Inventory, LaunchSpec, Migration, ORPHANS_MAX, Observation, Orphan, OutgoingMigration, Owner,
-    Ownership, Pause, Reconfigure, ReleaseRequest, SCREENSHOT_BYTES_MAX, Screen, Usage,
+    Adoptable, Backup, Console, Driver, DriverError, ErrorKind, FOREIGN_MAX, ForeignVm,
+    HostObservation, Inventory, LaunchSpec, Migration, ORPHANS_MAX, Observation, Orphan, Owner,
+    Pause, Reconfigure, ReleaseRequest, SCREENSHOT_BYTES_MAX, Screen, Undelete, Usage,
 };
 
 /// A driver in another process. Connects on first use, and reconnects after the driver restarts.
@@ -109,6 +105,9 @@ macro_rules! call {
     };
 }
 
+// Declared here, because it uses `call!`.
+mod capabilities;
+
 #[async_trait]
 impl Driver for RemoteDriver {
     async fn inventory(&self) -> Result<Inventory, DriverError> {
@@ -118,23 +117,7 @@ impl Driver for RemoteDriver {
                 format!("the driver speaks protocol {}, not {PROTOCOL}", handshake.protocol);
             return Err(DriverError::new(ErrorKind::Protocol, message));
         }
-        let inventory = call!(self.get_inventory(pb::InventoryRequest {}))?;
-        Ok(Inventory {
-            kind: Name::new(&inventory.kind).map_err(protocol_error)?,
-            capacity: Capacity {
-                cpu_millicores: inventory.cpu_millicores,
-                memory_mib: inventory.memory_mib,
-                disk_mib: inventory.disk_mib,
-            },
-            boot_id: inventory.boot.parse().map_err(protocol_error)?,
-            foreign_count: inventory.foreign,
-            guard_socket: Some(inventory.guard).filter(|guard| !guard.is_empty()).map(Into::into),
-            ownership: match (inventory.owner, inventory.keeps_nothing) {
-                (Some(owner), _) => Ownership::Marked(read_owner(&owner)?),
-                (None, true) => Ownership::Stateless,
-                (None, false) => Ownership::Unmarked,
-            },
-        })
+        read_inventory(call!(self.get_inventory(pb::InventoryRequest {}))?)
     }
 
     async fn observe(&self, vm: VmId) -> Result<Observation, DriverError> {
@@ -249,14 +232,7 @@ impl Driver for RemoteDriver {
 
     async fn usage(&self, vm: VmId) -> Result<Usage, DriverError> {
         let usage = call!(self.get_usage(pb::UsageRequest { vm: vm.to_string() }))?;
-        Ok(Usage {
-            cpu_ns: usage.cpu_ns,
-            memory_mib: usage.memory_mib,
-            disk_read_bytes: usage.disk_read_bytes,
-            disk_written_bytes: usage.disk_written_bytes,
-            network_received_bytes: usage.network_received_bytes,
-            network_sent_bytes: usage.network_sent_bytes,
-        })
+        Ok(read_usage(&usage))
     }
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {
@@ -307,85 +283,15 @@ impl Driver for RemoteDriver {
         Ok(self)
     }
 
+    fn backup(&self) -> Result<&dyn Backup, DriverError> {
+        Ok(self)
+    }
+
+    fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
+        Ok(self)
+    }
+
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {
-        let lacks = call!(self.get_inventory(pb::InventoryRequest {}))?.lacks;
-        // Ignore capabilities that this node does not know: it never uses them.
-        let lacks = |it: &Capability| lacks.iter().any(|lacks| lacks == it.as_str());
-        Ok(Capability::ALL.into_iter().filter(lacks).collect())
-    }
-}
-
-#[async_trait]
-impl Pause for RemoteDriver {
-    async fn pause(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        call!(self.pause(RemoteDriver::call(vm, fence))).map(drop)
-    }
-}
-
-#[async_trait]
-impl Console for RemoteDriver {
-    async fn console_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        let request = pb::ConsoleSocketRequest { vm: vm.to_string() };
-        call!(self.get_console_socket(request)).map(|socket| socket.path.into())
-    }
-}
-
-#[async_trait]
-impl Reconfigure for RemoteDriver {
-    async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self.reconfigure(write_launch(launch))).map(drop)
-    }
-
-    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
-        call!(self.remove_volume(write_files(files))).map(drop)
-    }
-
-    async fn copy_volume(
-        &self,
-        task: &CopyTask,
-        launch: Option<&LaunchSpec>,
-    ) -> Result<Option<Progress>, DriverError> {
-        let launch = launch.map(write_launch);
-        let request = pb::CopyVolumeRequest { order: launch, ..write_copy_task(task) };
-        call!(self.copy_volume(request)).map(|seen| read_progress(&seen))
-    }
-}
-
-#[async_trait]
-impl Screen for RemoteDriver {
-    async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        let request = pb::ScreenSocketRequest { vm: vm.to_string() };
-        call!(self.get_screen_socket(request)).map(|socket| socket.path.into())
-    }
-
-    async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
-        let request = pb::PictureRequest { vm: vm.to_string() };
-        call!(self.get_picture(request)).map(|picture| picture.png.into())
-    }
-}
-
-#[async_trait]
-impl Migration for RemoteDriver {
-    async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
-        let endpoint = call!(self.receive(write_launch(launch)))?;
-        Ok(MigrationEndpoint { address: endpoint.address, definition: endpoint.definition })
-    }
-
-    async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
-        call!(self.send(write_outgoing(outgoing))).map(drop)
-    }
-
-    async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        call!(self.abort(RemoteDriver::call(vm, fence))).map(drop)
-    }
-
-    async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
-        let seen = call!(self.get_progress(pb::ProgressRequest { vm: vm.to_string() }))?;
-        Ok(read_progress(&seen))
-    }
-
-    async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
-        let response = call!(self.get_answer(pb::AnswerRequest { vm: vm.to_string() }))?;
-        Ok(response.has_agent.then_some(response.answers))
+        Ok(read_lacks(&call!(self.get_inventory(pb::InventoryRequest {}))?))
     }
 }

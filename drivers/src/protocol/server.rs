@@ -2,7 +2,7 @@
 
 use std::{os::unix::fs::PermissionsExt, path::Path, pin::Pin, sync::Arc};
 
-use domain::{Fence, id::VmId};
+use domain::{Fence, disk::Layer, id::VmId};
 use futures_util::{Stream, StreamExt};
 use proto::driver::{
     self as pb,
@@ -14,15 +14,14 @@ use tonic::{Request, Response, Status};
 
 use super::{
     PROTOCOL,
+    backup::{parse_disk, write_restore_files, write_snapshot_files},
     foreign::write_adoptable,
-    parse_vm, path_text, protocol_error, read_launch, read_outgoing, status,
-    storage::{
-        read_copy_task, read_files, read_owner, write_orphan, write_owner, write_progress,
-        write_space,
-    },
+    host::{write_inventory, write_usage},
+    parse_vm, path_text, protocol_error, read_launch, read_outgoing,
+    storage::{read_copy_task, read_files, read_owner, write_orphan, write_progress, write_space},
     write_observation,
 };
-use crate::{Driver, DriverError, ForeignVm, Migration, Ownership, ReleaseRequest};
+use crate::{Driver, DriverError, ForeignVm, ReleaseRequest};
 
 /// Serves `driver` on a Unix socket that only this user may use, until the process ends.
 ///
@@ -43,18 +42,12 @@ pub async fn serve(driver: Arc<dyn Driver>, socket: &Path) -> std::io::Result<()
 struct DriverService(Arc<dyn Driver>);
 
 fn done(result: Result<(), DriverError>) -> Result<Response<pb::Done>, Status> {
-    result.map(|()| Response::new(pb::Done {})).map_err(|error| status(&error))
+    result?;
+    Ok(Response::new(pb::Done {}))
 }
 
 fn vm_and_fence(call: &pb::Call) -> Result<(VmId, Fence), Status> {
-    let id = parse_vm(&call.vm).map_err(|error| status(&error))?;
-    Ok((id, Fence::from_u64(call.fence)))
-}
-
-impl DriverService {
-    fn migration(&self) -> Result<&dyn Migration, Status> {
-        self.0.migration().map_err(|error| status(&error))
-    }
+    Ok((parse_vm(&call.vm)?, Fence::from_u64(call.fence)))
 }
 
 #[tonic::async_trait]
@@ -75,36 +68,17 @@ impl Service for DriverService {
         &self,
         _: Request<pb::InventoryRequest>,
     ) -> Result<Response<pb::Inventory>, Status> {
-        let inventory = self.0.inventory().await.map_err(|error| status(&error))?;
-        let lacks = self.0.lacks().await.map_err(|error| status(&error))?;
-        let (owner, keeps_nothing) = match &inventory.ownership {
-            Ownership::Marked(owner) => (Some(write_owner(owner)), false),
-            Ownership::Unmarked => (None, false),
-            Ownership::Stateless => (None, true),
-        };
-        Ok(Response::new(pb::Inventory {
-            kind: inventory.kind.to_string(),
-            cpu_millicores: inventory.capacity.cpu_millicores,
-            memory_mib: inventory.capacity.memory_mib,
-            disk_mib: inventory.capacity.disk_mib,
-            boot: inventory.boot_id.to_string(),
-            foreign: inventory.foreign_count,
-            guard: inventory
-                .guard_socket
-                .map(|guard| guard.display().to_string())
-                .unwrap_or_default(),
-            owner,
-            keeps_nothing,
-            lacks: lacks.into_iter().map(|it| it.as_str().to_owned()).collect(),
-        }))
+        let inventory = self.0.inventory().await?;
+        let lacks = self.0.lacks().await?;
+        Ok(Response::new(write_inventory(inventory, &lacks)))
     }
 
     async fn observe(
         &self,
         request: Request<pb::ObserveRequest>,
     ) -> Result<Response<pb::Observation>, Status> {
-        let id = parse_vm(&request.into_inner().vm).map_err(|error| status(&error))?;
-        let seen = self.0.observe(id).await.map_err(|error| status(&error))?;
+        let id = parse_vm(&request.into_inner().vm)?;
+        let seen = self.0.observe(id).await?;
         Ok(Response::new(write_observation(&seen)))
     }
 
@@ -112,12 +86,12 @@ impl Service for DriverService {
         &self,
         request: Request<pb::ObserveAllRequest>,
     ) -> Result<Response<pb::Observations>, Status> {
-        let seen = self.0.observe_all().await.map_err(|error| status(&error))?;
+        let seen = self.0.observe_all().await?;
         // An older node would treat an unlisted instance as absent.
         if let Some(error) = seen.errors.values().next()
             && !request.get_ref().knows_unseen
         {
-            return Err(status(error));
+            return Err(error.clone().into());
         }
         let unseen = seen.errors.into_iter().map(|(vm, error)| {
             let kind = error.kind.as_str().to_owned();
@@ -128,38 +102,38 @@ impl Service for DriverService {
     }
 
     async fn prepare(&self, request: Request<pb::Order>) -> Result<Response<pb::Done>, Status> {
-        let launch = read_launch(request.get_ref()).map_err(|error| status(&error))?;
+        let launch = read_launch(request.get_ref())?;
         done(self.0.prepare(&launch).await)
     }
 
     async fn start(&self, request: Request<pb::Order>) -> Result<Response<pb::Done>, Status> {
-        let launch = read_launch(request.get_ref()).map_err(|error| status(&error))?;
+        let launch = read_launch(request.get_ref())?;
         done(self.0.start(&launch).await)
     }
 
     async fn receive(&self, request: Request<pb::Order>) -> Result<Response<pb::Landing>, Status> {
-        let launch = read_launch(request.get_ref()).map_err(|error| status(&error))?;
-        let endpoint = self.migration()?.receive(&launch).await.map_err(|error| status(&error))?;
+        let launch = read_launch(request.get_ref())?;
+        let endpoint = self.0.migration()?.receive(&launch).await?;
         let (address, definition) = (endpoint.address, endpoint.definition);
         Ok(Response::new(pb::Landing { address, definition }))
     }
 
     async fn send(&self, request: Request<pb::Departure>) -> Result<Response<pb::Done>, Status> {
-        let outgoing = read_outgoing(request.into_inner()).map_err(|error| status(&error))?;
-        done(self.migration()?.send(&outgoing).await)
+        let outgoing = read_outgoing(request.into_inner())?;
+        done(self.0.migration()?.send(&outgoing).await)
     }
 
     async fn abort(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
-        done(self.migration()?.abort(id, fence).await)
+        done(self.0.migration()?.abort(id, fence).await)
     }
 
     async fn get_progress(
         &self,
         request: Request<pb::ProgressRequest>,
     ) -> Result<Response<pb::Progress>, Status> {
-        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
-        let seen = self.migration()?.progress(id).await.map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm)?;
+        let seen = self.0.migration()?.progress(id).await?;
         Ok(Response::new(write_progress(seen)))
     }
 
@@ -167,8 +141,8 @@ impl Service for DriverService {
         &self,
         request: Request<pb::AnswerRequest>,
     ) -> Result<Response<pb::Answer>, Status> {
-        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
-        let ping = self.migration()?.ping_agent(id).await.map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm)?;
+        let ping = self.0.migration()?.ping_agent(id).await?;
         let (has_agent, answers) = (ping.is_some(), ping.unwrap_or_default());
         Ok(Response::new(pb::Answer { has_agent, answers }))
     }
@@ -190,7 +164,7 @@ impl Service for DriverService {
 
     async fn pause(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
-        let pausing = self.0.pausing().map_err(|error| status(&error))?;
+        let pausing = self.0.pausing()?;
         done(pausing.pause(id, fence).await)
     }
 
@@ -207,7 +181,7 @@ impl Service for DriverService {
 
     async fn set_aside(&self, request: Request<pb::Aside>) -> Result<Response<pb::Done>, Status> {
         let pb::Aside { vm: id, fence, project, name, why: reason } = request.into_inner();
-        let vm = parse_vm(&id).map_err(|error| status(&error))?;
+        let vm = parse_vm(&id)?;
         let release = ReleaseRequest { vm, project, name, reason };
         done(self.0.release_keep_disks(&release, Fence::from_u64(fence)).await)
     }
@@ -217,9 +191,8 @@ impl Service for DriverService {
         request: Request<pb::OrphansRequest>,
     ) -> Result<Response<pb::Orphans>, Status> {
         let placed =
-            request.get_ref().placed.iter().map(|id| parse_vm(id)).collect::<Result<_, _>>();
-        let placed = placed.map_err(|error| status(&error))?;
-        let orphans = self.0.orphans(&placed).await.map_err(|error| status(&error))?;
+            request.get_ref().placed.iter().map(|id| parse_vm(id)).collect::<Result<_, _>>()?;
+        let orphans = self.0.orphans(&placed).await?;
         let orphans = orphans.into_iter().map(write_orphan).collect();
         Ok(Response::new(pb::Orphans { orphans }))
     }
@@ -232,18 +205,18 @@ impl Service for DriverService {
     }
 
     async fn own(&self, request: Request<pb::Owner>) -> Result<Response<pb::Done>, Status> {
-        let owner = read_owner(request.get_ref()).map_err(|error| status(&error))?;
+        let owner = read_owner(request.get_ref())?;
         done(self.0.set_owner(&owner).await)
     }
 
     async fn get_pools(&self, _: Request<pb::PoolsRequest>) -> Result<Response<pb::Pools>, Status> {
-        let pools = self.0.pools().await.map_err(|error| status(&error))?;
+        let pools = self.0.pools().await?;
         let pools = pools.iter().map(|(name, id)| (name.to_string(), id.to_string())).collect();
         Ok(Response::new(pb::Pools { pools }))
     }
 
     async fn get_space(&self, _: Request<pb::SpaceRequest>) -> Result<Response<pb::Space>, Status> {
-        let space = self.0.space().await.map_err(|error| status(&error))?;
+        let space = self.0.space().await?;
         Ok(Response::new(write_space(&space)))
     }
 
@@ -252,16 +225,15 @@ impl Service for DriverService {
         request: Request<pb::DiscardRequest>,
     ) -> Result<Response<pb::Done>, Status> {
         let request = request.into_inner();
-        let id = parse_vm(&request.vm).map_err(|error| status(&error))?;
-        let pool = domain::name::Name::new(&request.pool)
-            .map_err(|error| status(&protocol_error(error)))?;
-        let identity = request.identity.parse().map_err(|error| status(&protocol_error(error)))?;
+        let id = parse_vm(&request.vm)?;
+        let pool = domain::name::Name::new(&request.pool).map_err(protocol_error)?;
+        let identity = request.identity.parse().map_err(protocol_error)?;
         done(self.0.discard(id, Fence::from_u64(request.fence), &pool, identity).await)
     }
 
     async fn reconfigure(&self, request: Request<pb::Order>) -> Result<Response<pb::Done>, Status> {
-        let launch = read_launch(request.get_ref()).map_err(|error| status(&error))?;
-        let driver = self.0.reconfiguring().map_err(|error| status(&error))?;
+        let launch = read_launch(request.get_ref())?;
+        let driver = self.0.reconfiguring()?;
         done(driver.reconfigure(&launch).await)
     }
 
@@ -269,8 +241,8 @@ impl Service for DriverService {
         &self,
         request: Request<pb::VolumeFiles>,
     ) -> Result<Response<pb::Done>, Status> {
-        let files = read_files(request.get_ref()).map_err(|error| status(&error))?;
-        let driver = self.0.reconfiguring().map_err(|error| status(&error))?;
+        let files = read_files(request.get_ref())?;
+        let driver = self.0.reconfiguring()?;
         done(driver.remove_volume(&files).await)
     }
 
@@ -278,12 +250,10 @@ impl Service for DriverService {
         &self,
         request: Request<pb::CopyVolumeRequest>,
     ) -> Result<Response<pb::Progress>, Status> {
-        let task = read_copy_task(request.get_ref()).map_err(|error| status(&error))?;
-        let launch = request.get_ref().order.as_ref().map(read_launch).transpose();
-        let launch = launch.map_err(|error| status(&error))?;
-        let driver = self.0.reconfiguring().map_err(|error| status(&error))?;
-        let seen =
-            driver.copy_volume(&task, launch.as_ref()).await.map_err(|error| status(&error))?;
+        let task = read_copy_task(request.get_ref())?;
+        let launch = request.get_ref().order.as_ref().map(read_launch).transpose()?;
+        let driver = self.0.reconfiguring()?;
+        let seen = driver.copy_volume(&task, launch.as_ref()).await?;
         Ok(Response::new(write_progress(seen)))
     }
 
@@ -305,10 +275,10 @@ impl Service for DriverService {
         request: Request<pb::ConsoleLogRequest>,
     ) -> Result<Response<pb::ConsoleLog>, Status> {
         let request = request.into_inner();
-        let id = parse_vm(&request.vm).map_err(|error| status(&error))?;
+        let id = parse_vm(&request.vm)?;
         let bytes_max = usize::try_from(request.bytes_max).unwrap_or(usize::MAX);
         let read = self.0.console_log(id, request.offset, bytes_max).await;
-        let (data, next_offset) = read.map_err(|error| status(&error))?;
+        let (data, next_offset) = read?;
         Ok(Response::new(pb::ConsoleLog { data: data.into(), next_offset }))
     }
 
@@ -316,9 +286,9 @@ impl Service for DriverService {
         &self,
         request: Request<pb::ConsoleSocketRequest>,
     ) -> Result<Response<pb::ConsoleSocket>, Status> {
-        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
-        let console = self.0.console().map_err(|error| status(&error))?;
-        let path = console.console_socket(id).await.map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm)?;
+        let console = self.0.console()?;
+        let path = console.console_socket(id).await?;
         Ok(Response::new(pb::ConsoleSocket { path: path_text(&path) }))
     }
 
@@ -326,9 +296,9 @@ impl Service for DriverService {
         &self,
         request: Request<pb::ScreenSocketRequest>,
     ) -> Result<Response<pb::ScreenSocket>, Status> {
-        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
-        let screen = self.0.screen().map_err(|error| status(&error))?;
-        let path = screen.screen_socket(id).await.map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm)?;
+        let screen = self.0.screen()?;
+        let path = screen.screen_socket(id).await?;
         Ok(Response::new(pb::ScreenSocket { path: path_text(&path) }))
     }
 
@@ -336,9 +306,9 @@ impl Service for DriverService {
         &self,
         request: Request<pb::PictureRequest>,
     ) -> Result<Response<pb::Picture>, Status> {
-        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
-        let screen = self.0.screen().map_err(|error| status(&error))?;
-        let png = screen.screenshot(id).await.map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm)?;
+        let screen = self.0.screen()?;
+        let png = screen.screenshot(id).await?;
         Ok(Response::new(pb::Picture { png: png.into() }))
     }
 
@@ -346,20 +316,13 @@ impl Service for DriverService {
         &self,
         request: Request<pb::UsageRequest>,
     ) -> Result<Response<pb::Usage>, Status> {
-        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
-        let usage = self.0.usage(id).await.map_err(|error| status(&error))?;
-        Ok(Response::new(pb::Usage {
-            cpu_ns: usage.cpu_ns,
-            memory_mib: usage.memory_mib,
-            disk_read_bytes: usage.disk_read_bytes,
-            disk_written_bytes: usage.disk_written_bytes,
-            network_received_bytes: usage.network_received_bytes,
-            network_sent_bytes: usage.network_sent_bytes,
-        }))
+        let id = parse_vm(&request.get_ref().vm)?;
+        let usage = self.0.usage(id).await?;
+        Ok(Response::new(write_usage(&usage)))
     }
 
     async fn get_cpus(&self, _: Request<pb::CpusRequest>) -> Result<Response<pb::Cpus>, Status> {
-        let cpus = self.0.cpus().await.map_err(|error| status(&error))?;
+        let cpus = self.0.cpus().await?;
         Ok(Response::new(pb::Cpus { own: cpus.own, models: cpus.models.into_iter().collect() }))
     }
 
@@ -367,8 +330,8 @@ impl Service for DriverService {
         &self,
         request: Request<pb::AddressesRequest>,
     ) -> Result<Response<pb::Addresses>, Status> {
-        let id = parse_vm(&request.get_ref().vm).map_err(|error| status(&error))?;
-        let found = self.0.addresses(id).await.map_err(|error| status(&error))?;
+        let id = parse_vm(&request.get_ref().vm)?;
+        let found = self.0.addresses(id).await?;
         let addresses = found.iter().map(ToString::to_string).collect();
         Ok(Response::new(pb::Addresses { addresses }))
     }
@@ -377,7 +340,7 @@ impl Service for DriverService {
         &self,
         _: Request<pb::ForeignRequest>,
     ) -> Result<Response<pb::Foreigners>, Status> {
-        let domains = self.0.foreign().await.map_err(|error| status(&error))?.into_iter();
+        let domains = self.0.foreign().await?.into_iter();
         let domains = domains.map(|ForeignVm { name, uuid, running, .. }| pb::Foreign {
             name,
             uuid,
@@ -391,6 +354,36 @@ impl Service for DriverService {
         request: Request<pb::AdoptableRequest>,
     ) -> Result<Response<pb::Adoptable>, Status> {
         let found = self.0.adoptable(&request.get_ref().domain).await;
-        found.map(|found| Response::new(write_adoptable(found))).map_err(|error| status(&error))
+        Ok(Response::new(write_adoptable(found?)))
+    }
+
+    async fn get_snapshot_files(
+        &self,
+        request: Request<pb::SnapshotFilesRequest>,
+    ) -> Result<Response<pb::SnapshotFiles>, Status> {
+        let pb::SnapshotFilesRequest { order, snapshot, since } = request.into_inner();
+        let launch = read_launch(&order.unwrap_or_default())?;
+        let (snapshot, since) = (Layer::from_u64(snapshot), since.map(Layer::from_u64));
+        let files = self.0.backup()?.snapshot_files(&launch, snapshot, since).await?;
+        Ok(Response::new(write_snapshot_files(&files)))
+    }
+
+    async fn get_restore_files(
+        &self,
+        request: Request<pb::RestoreFilesRequest>,
+    ) -> Result<Response<pb::RestoreFiles>, Status> {
+        let pb::RestoreFilesRequest { order, disks } = request.into_inner();
+        let launch = read_launch(&order.unwrap_or_default())?;
+        let disks = disks.iter().map(|disk| parse_disk(disk)).collect::<Result<Vec<_>, _>>()?;
+        let files = self.0.backup()?.restore_files(&launch, &disks).await?;
+        Ok(Response::new(write_restore_files(&files)))
+    }
+
+    async fn release_retaining(
+        &self,
+        request: Request<pb::Call>,
+    ) -> Result<Response<pb::Done>, Status> {
+        let (id, fence) = vm_and_fence(request.get_ref())?;
+        done(self.0.undelete()?.release_retaining(id, fence).await)
     }
 }

@@ -9,24 +9,21 @@ use std::{
 use async_trait::async_trait;
 use domain::{
     Fence,
-    disk::{CopyTask, DiskFiles, Layer},
+    disk::Layer,
     host::DiskUsage,
     id::{PoolId, VmId},
     instance::{EndReason, ObservedState},
     name::Name,
-    operation::Progress,
     vm::Cpus,
 };
 use newtype_uuid::GenericUuid;
 use tokio::sync::broadcast;
 
-use super::{
-    Call, Simulator, conflict, lock,
-    world::{Domain, volumes},
-};
+use super::{Call, Simulator, conflict, lock, world::Domain};
 use crate::{
-    Adoptable, Driver, DriverError, ErrorKind, ForeignVm, HaltReason, HostObservation, Inventory,
-    LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest, Usage,
+    Adoptable, Backup, Driver, DriverError, ForeignVm, HaltReason, HostObservation, Inventory,
+    LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest,
+    Undelete, Usage,
 };
 
 #[async_trait]
@@ -85,6 +82,7 @@ impl Driver for Simulator {
         self.call(Call::Prepare, launch.vm, launch.fence, move |state| {
             state.check_not_released(launch.vm, launch.fence)?;
             state.check_disks_exist(&launch)?;
+            state.bring_back_retained(&launch);
             state.adopt(&launch)?;
             let domain = state.domains.entry(launch.vm).or_insert_with(|| Domain::new(&launch));
             // The disks of a guest that migrated away are reused as new ones.
@@ -115,8 +113,7 @@ impl Driver for Simulator {
                     domain.reboots = domain.reboots.max(launch.reboots);
                     domain.failover = launch.spec.failover;
                     domain.has_network = !launch.spec.nics.is_empty();
-                    domain.changes = launch.disks.changes;
-                    domain.volumes = volumes(&launch);
+                    domain.apply_disks(&launch);
                     let line = format!("GUEST-UP id={}\n", domain.name);
                     domain.console.extend_from_slice(line.as_bytes());
                 }
@@ -310,61 +307,13 @@ impl Driver for Simulator {
     fn reconfiguring(&self) -> Result<&dyn Reconfigure, DriverError> {
         Ok(self)
     }
-}
 
-/// Simulated disks have no content, so changes are only recorded.
-#[async_trait]
-impl Reconfigure for Simulator {
-    async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let launch = launch.clone();
-        self.call(Call::Reconfigure, launch.vm, launch.fence, move |state| {
-            let domain = state.domain(launch.vm)?;
-            domain.check_no_handover("change the disks of")?;
-            let executes = domain.is_executing();
-            if launch.disks.rollback.is_some() && executes {
-                return Err(conflict(domain.state, "roll back"));
-            }
-            let newest = launch.disks.kept_layers.last().copied().unwrap_or_default();
-            if executes && newest > domain.frozen {
-                domain.frozen = newest;
-            }
-            domain.changes = launch.disks.changes;
-            domain.volumes = volumes(&launch);
-            domain.has_network = !launch.spec.nics.is_empty();
-            Ok(())
-        })
-        .await
+    fn backup(&self) -> Result<&dyn Backup, DriverError> {
+        Ok(self)
     }
 
-    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
-        if let Some(kind) = self.faults().take(Call::RemoveVolume) {
-            return Err(DriverError::new(kind, "injected into RemoveVolume"));
-        }
-        let mut state = lock(&self.shared.state);
-        state.enforce_deadline();
-        let mut guests = state.domains.values().filter(|domain| domain.is_executing());
-        match guests.find(|domain| domain.volumes.contains(files)) {
-            Some(domain) => {
-                let message = format!("guest {} still has the volume", domain.name);
-                Err(DriverError::new(ErrorKind::Transient, message))
-            }
-            None => Ok(()),
-        }
-    }
-
-    async fn copy_volume(
-        &self,
-        task: &CopyTask,
-        launch: Option<&LaunchSpec>,
-    ) -> Result<Option<Progress>, DriverError> {
-        let Some(launch) = launch else { return Ok(None) };
-        let (vm, awaits_pivot) = (launch.vm, !task.may_pivot);
-        self.call(Call::Reconfigure, vm, launch.fence, move |state| {
-            state.domain(vm)?.check_no_handover("move the disks of")?;
-            // Nothing remains to be copied.
-            Ok(awaits_pivot.then(Progress::default))
-        })
-        .await
+    fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
+        Ok(self)
     }
 }
 

@@ -39,6 +39,12 @@ pub enum Call {
     Send,
     /// See [`crate::Migration::abort`].
     Abort,
+    /// See [`crate::Backup::snapshot_files`].
+    SnapshotFiles,
+    /// See [`crate::Backup::restore_files`].
+    RestoreFiles,
+    /// See [`crate::Undelete::release_retaining`].
+    ReleaseRetaining,
 }
 
 /// Planned failures, in order. [`ErrorKind::Ambiguous`] loses the response after the effect; every other kind fails

@@ -180,6 +180,10 @@ impl SharedHost {
 
 #[async_trait]
 impl Migration for Simulator {
+    fn sends_layers(&self) -> bool {
+        true
+    }
+
     async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
         let launch = launch.clone();
         self.call(Call::Receive, launch.vm, launch.fence, move |state| {

@@ -16,7 +16,7 @@ use domain::{
     id::VmId,
     instance::{EndReason, ObservedState},
 };
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::{guard::GuardLease, world::Domain};
 use crate::Orphan;
@@ -100,6 +100,7 @@ pub fn records(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
 const INSTANCES_DIR: &str = "bodies";
 const GUARD_LEASE_FILE: &str = "held.json";
 const ORPHANS_FILE: &str = "orphans.json";
+const RETAINED_FILE: &str = "retained.json";
 
 fn read_instances(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
     let mut all = BTreeMap::new();
@@ -113,9 +114,13 @@ fn read_instances(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
 }
 
 fn read_guard_lease(volatile: &Path) -> io::Result<Option<GuardLease>> {
-    match std::fs::read(volatile.join(GUARD_LEASE_FILE)) {
+    read_or_default(&volatile.join(GUARD_LEASE_FILE))
+}
+
+fn read_or_default<T: DeserializeOwned + Default>(path: &Path) -> io::Result<T> {
+    match std::fs::read(path) {
         Ok(bytes) => Ok(serde_json::from_slice(&bytes)?),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),
         Err(error) => Err(error),
     }
 }
@@ -131,6 +136,7 @@ pub(super) struct Records {
 pub(super) struct LoadedState {
     pub(super) records: Records,
     pub(super) domains: BTreeMap<VmId, Domain>,
+    pub(super) retained: BTreeMap<VmId, Domain>,
     pub(super) fences: BTreeMap<VmId, Fence>,
     pub(super) guard_lease: Option<GuardLease>,
     pub(super) orphans: BTreeMap<String, Orphan>,
@@ -171,12 +177,9 @@ impl Records {
             // A guest that was being handed over resumes.
             records.write(vm, domain.as_ref(), fences.get(&vm).copied())?;
         }
-        let orphans = match std::fs::read(records.directories.volatile.join(ORPHANS_FILE)) {
-            Ok(bytes) => serde_json::from_slice(&bytes)?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => BTreeMap::new(),
-            Err(error) => return Err(error),
-        };
-        Ok(LoadedState { records, domains, fences, guard_lease, orphans })
+        let orphans = read_or_default(&records.directories.volatile.join(ORPHANS_FILE))?;
+        let retained = read_or_default(&records.directories.volatile.join(RETAINED_FILE))?;
+        Ok(LoadedState { records, domains, retained, fences, guard_lease, orphans })
     }
 
     /// Raises a fence durably. Must precede any action under that fence.
@@ -225,6 +228,10 @@ impl Records {
 
     pub(super) fn write_orphans(&self, orphans: &BTreeMap<String, Orphan>) -> io::Result<()> {
         replace_file(&self.directories.volatile.join(ORPHANS_FILE), &serde_json::to_vec(orphans)?)
+    }
+
+    pub(super) fn write_retained(&self, retained: &BTreeMap<VmId, Domain>) -> io::Result<()> {
+        replace_file(&self.directories.volatile.join(RETAINED_FILE), &serde_json::to_vec(retained)?)
     }
 
     pub(super) fn write_guard_lease(&self, guard_lease: Option<GuardLease>) -> io::Result<()> {

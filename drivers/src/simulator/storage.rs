@@ -101,7 +101,7 @@ fn orphan_of(vm: VmId, domain: &Domain) -> Orphan {
 
 impl Domain {
     /// Whether the instance has a guest, even a paused one.
-    fn has_guest(&self) -> bool {
+    pub(super) fn has_guest(&self) -> bool {
         match self.state {
             ObservedState::Running
             | ObservedState::Paused
@@ -127,7 +127,7 @@ impl HostState {
 
     /// Fails if the instance's disks were written to and are missing.
     pub(super) fn check_disks_exist(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let started = self.domains.get(&launch.vm).is_some_and(|domain| domain.starts > 0);
+        let started = self.domains.get(&launch.vm).is_some_and(Domain::has_data);
         if self.hidden_disks.contains(&launch.vm) && (started || launch.disks_created) {
             let message =
                 format!("the disks of VM {} are missing: mount their file system", launch.name);
@@ -143,8 +143,7 @@ impl HostState {
 
     pub(super) fn release_keep_disks(&mut self, request: ReleaseRequest, fence: Fence) {
         let Some(domain) = self.release(request.vm, fence) else { return };
-        // The disks of a guest that never started are unwritten.
-        if domain.starts == 0 {
+        if !domain.has_data() {
             return;
         }
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();

@@ -49,11 +49,24 @@ pub(super) struct Domain {
     /// Whether the guest is paused because the disk is full.
     #[serde(default)]
     pub(super) halted: bool,
+    /// The layers of its snapshots.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) layers: Vec<Layer>,
+    /// The number of the copy of its own disks, if they are on the host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) local_copy: Option<u64>,
+    /// Whether its disks may hold data although this instance has never started.
+    #[serde(default)]
+    pub(super) is_written: bool,
 }
 
 /// The files of the volumes in `launch`.
-pub(super) fn volumes(launch: &LaunchSpec) -> Vec<DiskFiles> {
+fn volumes(launch: &LaunchSpec) -> Vec<DiskFiles> {
     launch.disks.volumes.iter().map(AttachedVolume::files).collect()
+}
+
+fn local_copy(launch: &LaunchSpec) -> Option<u64> {
+    launch.pool.is_none().then_some(launch.disks.copy)
 }
 
 impl Domain {
@@ -73,7 +86,23 @@ impl Domain {
             frozen: Layer::FIRST,
             volumes: volumes(launch),
             halted: false,
+            layers: launch.disks.kept_layers.clone(),
+            local_copy: local_copy(launch),
+            is_written: false,
         }
+    }
+
+    /// Brings its disks in line with `launch`.
+    pub(super) fn apply_disks(&mut self, launch: &LaunchSpec) {
+        self.changes = launch.disks.changes;
+        self.volumes = volumes(launch);
+        self.layers.clone_from(&launch.disks.kept_layers);
+        self.local_copy = local_copy(launch);
+    }
+
+    /// Whether its disks may hold data.
+    pub(super) const fn has_data(&self) -> bool {
+        self.starts > 0 || self.is_written
     }
 
     /// Whether its guest runs.
@@ -100,6 +129,8 @@ impl Domain {
 #[derive(Debug, Default)]
 pub(super) struct HostState {
     pub(super) domains: BTreeMap<VmId, Domain>,
+    /// The last instances of deleted VMs whose disks are kept.
+    pub(super) retained: BTreeMap<VmId, Domain>,
     pub(super) fences: BTreeMap<VmId, Fence>,
     /// The fence of each instance's last removal.
     pub(super) release_fences: BTreeMap<VmId, Fence>,

@@ -132,7 +132,7 @@ async fn firmware_tpm_and_screen_survive_a_migration() {
     cluster.novacron(0, &["vm", "start", "efi"]).unwrap();
     await_phase(&client, "efi", "running", TIMEOUT).await;
     assert!(await_boot(&client, "efi").await);
-    cluster.novacron(0, &["vm", "delete", "efi"]).unwrap();
+    cluster.novacron(0, &["vm", "delete", "efi", "--now"]).unwrap();
     for node in 0..3 {
         assert_eq!(cluster.instance_count(node), 0, "node {node} still has an instance's files");
     }

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "tests fail by panicking")]
 #![allow(clippy::print_stdout, reason = "tests print their measurements")]
 
+mod backups;
 mod consoles;
 mod dashboard;
 mod debian;
@@ -16,6 +17,7 @@ mod logs;
 mod migration;
 mod migration_cases;
 mod migration_faults;
+mod migration_layers;
 mod orphans;
 mod partitions;
 mod picture;

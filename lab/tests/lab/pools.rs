@@ -81,7 +81,7 @@ async fn disks_in_a_pool_outlive_their_host() {
         if guest.arrived_intact(&cluster).await {
             break guest;
         }
-        cluster.novacron(0, &["vm", "delete", "db"]).unwrap();
+        cluster.novacron(0, &["vm", "delete", "db", "--now"]).unwrap();
     };
     assert_eq!(guest.duplicate_evidence(&cluster), [""; 0]);
     assert_eq!(guest.consoles.migrations(), Ok(1));
@@ -119,7 +119,7 @@ async fn disks_in_a_pool_outlive_their_host() {
     assert!(guest.keeps_ticking(&cluster, 5).await);
     assert_eq!(disks(&cluster, &guest.id), ["disk-0.qcow2"]);
 
-    cluster.novacron(0, &["vm", "delete", "db"]).unwrap();
+    cluster.novacron(0, &["vm", "delete", "db", "--now"]).unwrap();
     assert!(!cluster.pool().join("vms").join(&guest.id).exists(), "its disks are left");
 
     // An image's disk is copied into the pool.

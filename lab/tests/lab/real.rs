@@ -177,6 +177,7 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
         let delete = v1::DeleteVmRequest {
             mutation: client.new_mutation().await.unwrap(),
             vm: name.to_owned(),
+            now: true,
             ..Default::default()
         };
         act!(&client, delete_vm, delete);

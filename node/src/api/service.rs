@@ -1,10 +1,12 @@
 //! The handlers of the API: one file for each resource, which implements its gRPC service.
 
 mod alerts;
+mod backup_policies;
 mod changes;
 mod clusters;
 mod costs;
 mod credentials;
+mod deleted_vms;
 mod events;
 mod hosts;
 mod images;
@@ -23,7 +25,9 @@ mod secrets;
 mod sessions;
 mod settings;
 mod snapshots;
+mod stores;
 mod tokens;
+mod vm_backups;
 mod vms;
 mod volumes;
 

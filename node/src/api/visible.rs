@@ -2,6 +2,7 @@
 //! not exist.
 
 mod alerts;
+mod backups;
 mod costs;
 mod credentials;
 mod disks;
@@ -13,6 +14,7 @@ mod places;
 mod search;
 mod vms;
 
+pub(super) use backups::redact_store_failure;
 pub(super) use events::EventCache;
 
 use std::sync::Arc;
@@ -100,10 +102,11 @@ impl CallerView {
         row.map_or(Revision::ZERO, |row| row.created_revision)
     }
 
-    /// Removes details about hosts from a VM's or operation's message. A project must not learn how full hosts are.
+    /// Removes details about hosts and stores from a message. A project must not learn how full hosts are, or where
+    /// stores are.
     fn redact_message(&self, text: &mut String) {
         if self.caller_project().is_some() {
-            *text = redact_hosts(text);
+            *text = redact_hosts(redact_store_failure(text).as_deref().unwrap_or(text));
         }
     }
 

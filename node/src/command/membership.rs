@@ -30,7 +30,8 @@ pub(super) struct Init {
     /// /etc/novacron/access.json, where root's commands find it.
     #[arg(long, value_name = "FILE")]
     access_out: Option<PathBuf>,
-    /// Restore a cluster from a file that `novacron cluster backup` wrote. This machine becomes its only node.
+    /// Restore a cluster from a file that `novacron cluster backup` wrote, or from the directory of
+    /// `novacron node fetch-backup`. This machine becomes its only node.
     #[arg(long, value_name = "FILE")]
     restore: Option<PathBuf>,
     /// The epoch of the restored cluster, higher than any it has had. Needed if you restore a backup for the second

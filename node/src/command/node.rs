@@ -7,7 +7,10 @@ use clap::Subcommand;
 use domain::name::Name;
 use novacron::{adoption::HostInventory, config::Config, emergency, node_setup};
 
-use super::ConfigFile;
+use super::{
+    ConfigFile,
+    fetch_backup::{self, FetchBackup},
+};
 
 #[derive(Subcommand)]
 pub(super) enum Node {
@@ -82,6 +85,10 @@ pub(super) enum Node {
         #[arg(long)]
         yes: bool,
     },
+    /// Copy a backup of the cluster and its images out of a store, for `novacron init --restore`.
+    ///
+    /// It needs no cluster, only the store's address, password and credentials. It changes nothing in the store.
+    FetchBackup(Box<FetchBackup>),
 }
 
 pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
@@ -103,6 +110,7 @@ pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
             Ok(())
         }
         Node::Recover { config, lost, yes } => recover(&config, &lost, yes).await,
+        Node::FetchBackup(options) => fetch_backup::run(*options).await,
     }
 }
 

@@ -1,4 +1,5 @@
-//! Checks the cluster through the API: quorum, hosts, nodes, versions, operations, providers, secrets and clock skew.
+//! Checks the cluster through the API: backups, quorum, hosts, nodes, versions, operations, providers, secrets and
+//! clock skew.
 
 use std::time::Duration;
 
@@ -9,7 +10,9 @@ use v1::{
     providers_client::ProvidersClient, secrets_client::SecretsClient,
 };
 
-pub(super) async fn check(client: &Client) -> Vec<Finding> {
+use super::backups::{self, Programs};
+
+pub(super) async fn check(client: &Client, programs: Programs) -> Vec<Finding> {
     const TIMEOUT: Duration = Duration::from_secs(5);
     if let Err(error) = client.discover(TIMEOUT).await {
         let remedy = "start its nodes, or use an access file (--access FILE) with the address of a running one";
@@ -28,7 +31,12 @@ pub(super) async fn check(client: &Client) -> Vec<Finding> {
             )];
         }
     };
-    let mut findings = vec![check_quorum(&cluster), check_hosts(&cluster)];
+    // Without a leader the lists would only time out.
+    let mut findings = match cluster.leader.is_empty() {
+        true => Vec::new(),
+        false => backups::check(client, programs).await,
+    };
+    findings.extend([check_quorum(&cluster), check_hosts(&cluster)]);
     for node in &cluster.nodes {
         findings.extend(check_node_health(node));
         findings.extend(check_undriven_hosts(node));

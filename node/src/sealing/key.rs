@@ -3,6 +3,7 @@
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{
     State,
+    backup_store::BackupStore,
     data_key::{DataKeyCommand, Resealed},
     issuer::Issuer,
     rejected::Rejected,
@@ -45,8 +46,8 @@ impl Sealer {
     /// All secrets, sealed with the next data key.
     fn reseal(&self, state: &State, version: u32, data_key: &[u8]) -> Result<Resealed, Rejected> {
         let new = derive_aead_key(data_key, SECRET_LABEL);
-        let (providers, issuers) = Default::default();
-        let mut resealed = Resealed { seen: state.revision(), providers, issuers };
+        let (providers, issuers, stores) = Default::default();
+        let mut resealed = Resealed { seen: state.revision(), providers, issuers, stores };
         // Secrets under an older key were discarded earlier.
         let old = state.data_key().map(|key| key.version);
         for provider in state.providers.values().filter(|row| Some(row.credentials.key) == old) {
@@ -64,6 +65,12 @@ impl Sealer {
             let text =
                 text.map_err(|reason| locked_error(format!("issuer {}: {reason}", issuer.name)))?;
             resealed.issuers.insert(issuer.name.clone(), seal(&new, version, &text, &binding));
+        }
+        for store in state.backup_stores.values().filter(|row| Some(row.secret.key) == old) {
+            let owner = BackupStore::secret_owner(&store.name);
+            let text = self.open(state, &store.secret, &owner);
+            let text = text.map_err(|reason| locked_error(format!("{owner}: {reason}")))?;
+            resealed.stores.insert(store.name.clone(), seal(&new, version, &text, &owner));
         }
         Ok(resealed)
     }

@@ -277,8 +277,7 @@ async fn default_rules_are_documented() {
         AlertsClient::new(channel).list_alert_rules(request).await
     });
     let rules = call.await.unwrap().alert_rules;
-    // A new cluster has 23 default rules.
-    assert_eq!(rules.len(), 23);
+    assert_eq!(rules.len(), 27);
     for rule in rules {
         assert!(
             page.contains(&format!("| `{}` |", rule.name)),

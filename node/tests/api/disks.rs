@@ -127,11 +127,13 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
         assert_eq!(vm.spec.unwrap().pool, pool);
     }
 
-    // A VM with a volume on its host cannot migrate, and the error says why.
+    // The volume on the host and the snapshot migrate with their VM.
     let mutation = client.new_mutation().await.unwrap();
     let migrate = v1::MigrateVmRequest { mutation, vm: "web".to_owned(), ..Default::default() };
-    let refused = call!(client, VmsClient<_>, migrate_vm, migrate).unwrap_err().to_string();
-    assert!(refused.contains("volume web is on the host"), "{refused}");
+    assert_done(client, call!(client, VmsClient<_>, migrate_vm, migrate)).await;
+    let (source, host) = (host, get_vm(client, "web").await.unwrap().host);
+    assert_ne!(host, source);
+    assert_eq!(volume(client, "web").await.unwrap().host, host);
 
     let clone = v1::CreateVmRequest {
         mutation: client.new_mutation().await.unwrap(),

@@ -168,6 +168,7 @@ pub async fn delete_vm(client: &Client, project: &str) {
         project: project.to_owned(),
         vm: project.to_owned(),
         etag: 0,
+        now: false,
     };
     let deleted = client
         .call(request, async |channel, request| VmsClient::new(channel).delete_vm(request).await);
@@ -179,6 +180,9 @@ async fn populate_project(lab: &Lab, name: &str) -> [String; 4] {
     let admin = lab.client();
     project(&admin, name).await;
     let image = lab.create_image_in(name, name).await;
+    vm(&admin, name).await;
+    // The project now has a deleted VM with the same name.
+    delete_vm(&admin, name).await;
     let created = vm(&admin, name).await;
     let lock = v1::AcquireLockRequest {
         mutation: admin.new_mutation().await.unwrap(),
@@ -267,6 +271,9 @@ async fn requests_reach_their_objects(
         "UpdateVm",
         "StopVm",
         "DeleteVm",
+        "UndeleteVm",
+        "PurgeVm",
+        "CreateBackup",
         "MigrateVm",
         "GetConsoleLog",
         "GetPicture",

@@ -146,7 +146,10 @@ pub async fn request_vm_action(
         | Kind::Probe
         | Kind::Notify
         | Kind::Batch
-        | Kind::Move => {
+        | Kind::Move
+        | Kind::Backup
+        | Kind::RestoreBackup
+        | Kind::StoreJob => {
             panic!("{kind:?} is not an operation that users request for one VM")
         }
     };
@@ -278,7 +281,11 @@ async fn every_operation_completes_or_rolls_back_under_faults() {
     println!("{}", tally.table());
     let injected_kinds = tally.kinds();
     // A batch only runs child operations, and disk copies bypass the fault injection.
-    let is_injectable = |kind: &Kind| !matches!(kind, Kind::Batch | Kind::Move);
+    // The work of the last three is done by `novacron-backup`, which this cluster does not have.
+    let is_injectable = |kind: &Kind| {
+        use Kind::{Backup, Batch, Move, RestoreBackup, StoreJob};
+        !matches!(kind, Batch | Move | Backup | RestoreBackup | StoreJob)
+    };
     for kind in Kind::ALL.into_iter().filter(is_injectable) {
         assert!(injected_kinds.contains(kind.as_str()), "no fault was injected into {kind:?}");
     }

@@ -1,6 +1,9 @@
 //! Crate layering: no crate depends on a higher layer, and risky or heavy libraries are confined to a few crates.
 
-use std::{collections::BTreeMap, process::Command};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    process::Command,
+};
 
 use serde_json::Value;
 
@@ -8,6 +11,8 @@ use serde_json::Value;
 const LAYERS: &[(&str, u8)] = &[
     ("novacron-domain", 0),
     ("novacron-guard", 0),
+    ("novacron-backup-job", 0),
+    ("novacron-backup", 1),
     ("novacron-telemetry", 1),
     ("novacron-planner", 1),
     ("novacron-proto", 1),
@@ -31,6 +36,8 @@ const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
     ("openraft", &["novacron-raft-store"]),
     ("sled", &["novacron-raft-store"]),
     ("virt", &["novacron-driver-libvirt"]),
+    ("rustic_core", &["novacron-backup"]),
+    ("opendal", &["novacron-backup"]),
     ("metrics", &["novacron-telemetry"]),
     ("metrics-exporter-prometheus", &["novacron-telemetry"]),
     ("opentelemetry", &["novacron-telemetry"]),
@@ -88,12 +95,13 @@ fn dependencies_respect_layers_and_library_limits() {
     assert!(seen > 50, "only {seen} dependencies were seen");
 }
 
-/// Code that deletes a row on which others depend, and the only file in `domain/src` that may contain it.
+/// Code that deletes a row on which others depend, and the only files in `domain/src` that may contain it.
 const DELETIONS: &[(&str, &str)] = &[
-    ("deleting = true", "vm/deletion.rs"),
+    ("vm.deleting = true", "vm/deletion.rs"),
     ("delete::<Vm>", "vm/deletion.rs"),
     ("deleting: true", "volume/deletion.rs"),
-    ("delete::<Volume>", "volume/deletion.rs"),
+    // A deleted VM takes over the rows of the volumes that are deleted with it.
+    ("delete::<Volume>", "deleted_vm/retain.rs volume/deletion.rs"),
     ("delete::<Snapshot>", "snapshot/decide.rs"),
     ("delete::<Instance>", "instance/removal.rs"),
     ("delete::<Image>", "image/decide.rs"),
@@ -103,12 +111,14 @@ const DELETIONS: &[(&str, &str)] = &[
 
 #[test]
 fn each_kind_of_row_is_deleted_in_one_file() {
-    for (code, file) in DELETIONS {
+    for (code, files) in DELETIONS {
         let found = Command::new("grep")
             .args(["--recursive", "--files-with-matches", "--fixed-strings", code])
             .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../domain/src"))
             .output()
             .unwrap();
-        assert_eq!(String::from_utf8_lossy(&found.stdout).trim(), *file, "{code}");
+        let found = String::from_utf8_lossy(&found.stdout);
+        let found: BTreeSet<_> = found.lines().collect();
+        assert_eq!(found, files.split(' ').collect(), "{code}");
     }
 }

@@ -4,6 +4,7 @@
 
 mod adopt;
 mod alerts;
+mod backups;
 mod bundle;
 mod call;
 mod canary;

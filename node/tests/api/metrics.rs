@@ -86,6 +86,11 @@ const OPTIONAL: &[&str] = &[
     "novacron_rented_machines",
     "novacron_rented_price_per_hour",
     "novacron_rented_vcpus",
+    "novacron_backup_bytes_total",
+    "novacron_backup_jobs_total",
+    "novacron_store_backups",
+    "novacron_store_bytes",
+    "novacron_store_problem",
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -16,7 +16,6 @@ const FOLDER_FILES_MAX: usize = 30;
 const EXCEPTIONS: &[&str] = &[
     "folder domain/src",
     "fn actors: ensure_lease",
-    "fn actors: new",
     "fn chaos-tests: inject",
     "fn chaos-tests: new",
     "fn chaos-tests: rent",
@@ -27,7 +26,6 @@ const EXCEPTIONS: &[&str] = &[
     "fn domain: create_from",
     "fn domain: defaults",
     "fn domain: definition",
-    "fn domain: grant_lease",
     "fn domain: record",
     "fn domain: sample",
     "fn lab: demo",

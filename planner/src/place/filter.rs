@@ -102,7 +102,8 @@ fn capacity(candidate: &Candidate, request: &PlacementRequest) -> Option<String>
     let host = candidate.host;
     let is_on_host =
         || request.state.instance_of(request.vm.id).is_some_and(|it| it.host == host.id);
-    let lacks_space = host.lacks_free_space(request.allocation.disk_mib) && !is_on_host();
+    let lacks_space =
+        request.state.lacks_free_space(host, request.allocation.disk_mib) && !is_on_host();
     let short = request.allocation.shortage(host.allocatable(), candidate.used);
     let short = short.or(lacks_space.then_some("free disk space"))?;
     Some(format!("without enough {short}"))

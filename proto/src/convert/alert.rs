@@ -9,7 +9,7 @@ use domain::{
     table::{Resource, RowId},
 };
 
-use super::{format_time, invalid, name};
+use super::{format_time, invalid, name, optional_name};
 use crate::v1;
 
 /// A rule as the API shows it.
@@ -155,8 +155,4 @@ pub fn read_silence(name_text: &str, silence: v1::Silence) -> Result<AlertComman
         author: Principal::Founder,
         revision: Revision::ZERO,
     })))
-}
-
-fn optional_name(field: &str, input: &str) -> Result<Option<Name>, Rejected> {
-    if input.is_empty() { Ok(None) } else { name(field, input).map(Some) }
 }

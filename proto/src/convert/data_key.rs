@@ -12,6 +12,7 @@ pub fn data_key(state: &State, status: &str) -> v1::DataKey {
     let Some(key) = state.data_key() else { return v1::DataKey { status, ..Default::default() } };
     let issuers = state.issuers.values().filter_map(|row| row.client_secret.as_ref());
     let secrets = state.providers.values().map(|row| &row.credentials).chain(issuers);
+    let secrets = secrets.chain(state.backup_stores.values().map(|row| &row.secret));
     let secret_count = secrets.filter(|secret| secret.key == key.version).count();
     v1::DataKey {
         status,

@@ -22,6 +22,11 @@ pub fn operation(operation: &Operation) -> v1::Operation {
         Subject::Volume { project, name, .. } => {
             v1::Operation { project: project.to_string(), volume: name.to_string(), ..empty() }
         }
+        Subject::Backup { id, project, name } => {
+            let (project, vm) = (project.to_string(), name.to_string());
+            v1::Operation { project, vm, backup: id.to_string(), ..empty() }
+        }
+        Subject::Store { name } => v1::Operation { store: name.to_string(), ..empty() },
         Subject::Host { name, .. } => v1::Operation { host: name.to_string(), ..empty() },
         Subject::Vms { project } => {
             let project = project.as_ref().map(ToString::to_string);

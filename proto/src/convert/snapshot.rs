@@ -2,10 +2,10 @@
 
 use domain::{
     State,
-    snapshot::{RollbackCoverage, Snapshot},
+    snapshot::{Purpose, RollbackCoverage, Snapshot},
 };
 
-use super::{format_time, vm};
+use super::{format_time, text_or_empty, vm};
 use crate::v1;
 
 /// A snapshot as the API shows it.
@@ -24,7 +24,13 @@ pub fn snapshot(state: &State, snapshot: &Snapshot) -> v1::Snapshot {
             }
         }
     }
+    let policy = match &snapshot.purpose {
+        Some(Purpose::Policy(name)) => Some(name),
+        Some(Purpose::Backup(_)) | None => None,
+    };
     v1::Snapshot {
+        taken_for_backup: text_or_empty(snapshot.backup()),
+        taken_for_policy: text_or_empty(policy),
         volumes,
         skipped_volumes,
         project: snapshot.project.to_string(),

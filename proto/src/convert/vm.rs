@@ -7,18 +7,18 @@ pub use read::read_spec;
 use domain::{
     State,
     instance::Instance,
-    label::Labels,
     limit::{DOWNTIME_MS_MAX, PRIORITY_MAX},
-    operation::CopyOverrides,
+    operation::{CopyOverrides, Status},
     rejected::Rejected,
     rental::{Rental, RentalPolicy},
+    restore::Mode,
     vm::{
         FIELDS, Network, Nic, PlacementRules, RunPolicy, TakesEffect, Vm, VmSpec,
         is_down_with_host, why_unknown,
     },
 };
 
-use super::format_time;
+use super::{format_time, label_map};
 use crate::v1;
 
 /// A VM as the API shows it.
@@ -37,7 +37,10 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         host: host.map(|host| host.name.to_string()).unwrap_or_default(),
         instance: instance.map(|instance| instance.id.to_string()).unwrap_or_default(),
         operation: vm.operation.map(|id| id.to_string()).unwrap_or_default(),
-        message: problem(state, vm).or_else(|| expiry_hold(vm)).unwrap_or_default(),
+        message: problem(state, vm)
+            .or_else(|| restore_note(state, vm))
+            .or_else(|| expiry_hold(vm))
+            .unwrap_or_default(),
         restarts: vm.restarts.count,
         restart_needed: instance.is_some_and(|instance| {
             (instance.is_freshly_adopted() && instance.phase.is_in_memory())
@@ -52,6 +55,18 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         cost_micros_per_hour: priced.and_then(|_| state.vm_micros_per_hour(vm)),
         misplacement: state.misplacement(vm).unwrap_or_default(),
     }
+}
+
+/// Explains that a restore keeps the guest from running.
+fn restore_note(state: &State, vm: &Vm) -> Option<String> {
+    let restore = vm.restore.as_deref().filter(|restore| restore.mode != Mode::Attach)?;
+    let (backup, id) = (restore.backup, restore.operation);
+    Some(match state.operations.get(&id).filter(|it| it.status == Status::Stuck) {
+        Some(stuck) => {
+            format!("its restore is stuck; retry or abandon operation {id}: {}", stuck.message)
+        }
+        None => format!("it is being restored from backup {backup}"),
+    })
 }
 
 /// Explains that a VM will not be deleted at its end.
@@ -166,10 +181,6 @@ fn rent(rent: &RentalPolicy) -> v1::Rent {
         shared_cpus: rent.allow_shared_cpu,
         spot: rent.spot,
     }
-}
-
-fn label_map<M: FromIterator<(String, String)>>(labels: &Labels) -> M {
-    labels.iter().map(|(label, value)| (label.to_string(), value.clone())).collect()
 }
 
 fn nic(nic: &Nic) -> v1::Nic {

@@ -23,6 +23,7 @@ pub fn volume(state: &State, volume: &Volume) -> v1::Volume {
         vm: vm.map(|vm| vm.name.to_string()).unwrap_or_default(),
         state: status(state, volume).to_owned(),
         delete_with_vm: volume.delete_with_vm,
+        read_only: volume.read_only,
         created_at: format_time(volume.created_wall_ms),
         etag: volume.revision.as_u64(),
     }
@@ -39,6 +40,7 @@ fn status(state: &State, volume: &Volume) -> &'static str {
     let changes_applied = state.instance_of(attached.vm).map_or(0, |instance| instance.changes);
     match attached.detach_change {
         Some(_) => "detaching",
+        None if attached.awaits_restore() => "restoring",
         None if volume.copies.moving.is_some() => "moving",
         None if attached.change > changes_applied => "attaching",
         None => "attached",

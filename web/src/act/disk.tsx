@@ -3,7 +3,7 @@ import { change, get } from "../api/call";
 import type { Outcome, Snapshot, Vm, Volume } from "../api/schema";
 import { urlPath } from "../nav/route";
 import { showNotice } from "../shell/notice";
-import { text } from "../text";
+import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { inProject, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";

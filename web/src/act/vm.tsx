@@ -11,6 +11,7 @@ import { ActionDialog } from "../ui/action-dialog";
 import { useFetch } from "../ui/fetch";
 import { inProject, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
+import type { Values } from "../ui/draft";
 import type { FieldSpec } from "../ui/field";
 import { percent } from "../ui/units";
 
@@ -47,9 +48,13 @@ export function isAvailable(action: VmAction, vm: Vm): boolean {
 
 const path = (vm: Vm) => urlPath`/v1/projects/${vm.project}/vms/${vm.name}`;
 const force: FieldSpec = { name: "force", label: t.force, hint: t.forceHint, kind: "check" };
+const now: FieldSpec = { name: "now", label: t.now, hint: t.nowHint, kind: "check" };
 
-async function send(action: VmAction, vm: Vm, body: object = {}): Promise<void> {
-  const request = action === "delete" ? change<Outcome>("DELETE", `${path(vm)}?etag=${vm.etag ?? 0}`) : change<Outcome>("POST", `${path(vm)}:${action}`, body);
+/** Whether a deletion keeps the VM's disks for a day. A host that is lost may be off, and then cannot. */
+const isRetained = (vm: Vm) => Boolean(vm.host) && vm.phase !== "unknown" && supports(vm, "undelete");
+
+async function send(action: VmAction, vm: Vm, body: { force?: boolean; now?: boolean; host?: string } = {}): Promise<void> {
+  const request = action === "delete" ? change<Outcome>("DELETE", `${path(vm)}?etag=${vm.etag ?? 0}${body.now ? "&now=true" : ""}`) : change<Outcome>("POST", `${path(vm)}:${action}`, body);
   showNotice(t.asked(t.verbs[action], vm.name ?? ""), (await request).operation);
 }
 
@@ -79,20 +84,22 @@ export function actOn(action: VmAction, vm: Vm): void {
       </ActionDialog>,
     );
   const forced = action === "stop" || action === "reboot";
+  const retained = action === "delete" && isRetained(vm);
+  const flags = (values: Values) => (forced ? { force: values.force === "true" } : action === "delete" ? { now: values.now === "true" } : {});
   openDialog(
     <ActionDialog
       title={t.title(t.verbs[action], name)}
       verb={t.verbs[action]}
       danger={action === "delete"}
       confirm={action === "delete" ? name : undefined}
-      fields={forced ? [force] : []}
-      command={(values) => novacron(`vm ${action}`, [name], { project: inProject(vm.project), force: forced && values.force === "true" })}
+      fields={forced ? [force] : retained ? [now] : []}
+      command={(values) => novacron(`vm ${action}`, [name], { project: inProject(vm.project), ...flags(values) })}
       run={async (values) => {
-        await send(action, vm, forced ? { force: values.force === "true" } : {});
+        await send(action, vm, flags(values));
         if (action === "delete") navigate("/vms");
       }}
     >
-      <p>{t.effects[action]}</p>
+      <p>{retained ? t.retained : t.effects[action]}</p>
     </ActionDialog>,
   );
 }
@@ -129,24 +136,27 @@ export function actOnMany(action: VmAction, chosen: Vm[], done: () => void): voi
   const vms = chosen.filter((vm) => isAvailable(action, vm));
   const skipped = chosen.length - vms.length;
   const many = t.many(vms.length);
+  const retained = action === "delete" ? vms.filter(isRetained).length : 0;
   openDialog(
     <ActionDialog
       title={t.title(t.verbs[action], vms.length === 1 ? (vms[0]?.name ?? "") : many)}
       verb={t.verbs[action]}
       danger={action === "delete"}
       confirm={action === "delete" ? many : vms.length > TYPED_CONFIRM_ABOVE ? String(vms.length) : undefined}
-      command={vms.length > TYPED_CONFIRM_ABOVE ? undefined : () => [...groupBy(vms, ({ project = "" }) => project)].map(([project, own]) => novacron(`vm ${action}`, own.map(({ name }) => name), { project: inProject(project) })).join("\n")}
-      run={async () => {
+      fields={retained ? [now] : []}
+      command={vms.length > TYPED_CONFIRM_ABOVE ? undefined : (values) => [...groupBy(vms, ({ project = "" }) => project)].map(([project, own]) => novacron(`vm ${action}`, own.map(({ name }) => name), { project: inProject(project), now: values.now === "true" })).join("\n")}
+      run={async (values) => {
         for (let from = 0; from < vms.length; from += BATCH_MAX) {
           const part = vms.slice(from, from + BATCH_MAX).map(({ id }) => id);
-          const { operation } = await change<Outcome>("POST", "/v1/projects/-/vms:act", { action, vms: part });
+          const { operation } = await change<Outcome>("POST", "/v1/projects/-/vms:act", { action, vms: part, now: values.now === "true" || undefined });
           // The operation's page shows the result for each VM.
           showNotice(t.asked(t.verbs[action], many), operation);
         }
         done();
       }}
     >
-      <p>{t.effects[action]}</p>
+      <p>{retained ? t.retained : t.effects[action]}</p>
+      {retained > 0 && retained < vms.length && <p>{t.notRetained(vms.length - retained)}</p>}
       <p class="names">{t.names(vms.slice(0, NAMES_SHOWN).map(({ name }) => name ?? ""), vms.length - NAMES_SHOWN)}</p>
       {skipped > 0 && <p class="hint">{t.left(skipped)}</p>}
     </ActionDialog>,

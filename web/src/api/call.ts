@@ -25,6 +25,9 @@ export class ApiError extends Error {
     this.reason = details.find((detail) => detail.reason)?.reason ?? "";
     for (const { field = "", description = "" } of details.flatMap((detail) => detail.fieldViolations ?? [])) this.fields[camel(field)] ??= description;
   }
+
+  /** An error about one field that the page finds by itself. */
+  static invalid = (field: string, description: string) => new ApiError(400, description, [{ fieldViolations: [{ field, description }] }]);
 }
 
 /** The newest revision that the page has seen. The cluster uses it to distinguish a late retry from a new request. */

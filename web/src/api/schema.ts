@@ -55,6 +55,8 @@ export interface components {
             /** @description Instead of names: the VMs that match this filter, as in Page. Refused if there are more than 1,024. */
             filter?: string;
             mutation?: components["schemas"]["Mutation"];
+            /** @description For delete: as in DeleteVmRequest. */
+            now?: boolean;
             /** @description `-` for VMs of all projects. */
             project?: string;
             /** @description Instead of names, or besides a filter: as in ListVmsRequest. */
@@ -132,10 +134,10 @@ export interface components {
             /** @description The operation that is notifying the receivers. */
             notice?: string;
             /**
-             * @description cluster, node, host, vm, queue, provider, pool or project: what it is about.
+             * @description cluster, node, host, vm, queue, provider, pool, project or store: what it is about.
              * @enum {string}
              */
-            of: "cluster" | "node" | "host" | "vm" | "queue" | "provider" | "pool" | "project";
+            of: "cluster" | "node" | "host" | "vm" | "queue" | "provider" | "pool" | "project" | "store";
             /** @description The project, if it is about a VM. */
             project?: string;
             /** @description RFC 3339: when the condition ended; empty if it has not. */
@@ -215,6 +217,156 @@ export interface components {
             /** @description Name or id. */
             volume?: string;
         };
+        /** @description The disks of a VM at one moment, in a store. It outlives the VM. */
+        Backup: {
+            /**
+             * Format: uint64
+             * @description The bytes by which its first store grew.
+             */
+            addedBytes?: string;
+            copies?: components["schemas"]["BackupCopy"][];
+            disks?: components["schemas"]["BackupDisk"][];
+            /** Format: uint64 */
+            etag?: string;
+            /** @description Why it failed. */
+            failure?: string;
+            /** @description Whether the file systems were frozen by the guest's agent. If not, the disks are as after a power failure. */
+            frozen?: boolean;
+            id?: string;
+            /** @description The operation, while it is uploading. */
+            operation?: string;
+            /** @description The policy that made it; empty if a user did. */
+            policy?: string;
+            project?: string;
+            /** @description Whether neither its policy nor a user can delete it. */
+            protected?: boolean;
+            /**
+             * Format: uint64
+             * @description The bytes that were read from the disks and the image.
+             */
+            readBytes?: string;
+            /**
+             * Format: uint64
+             * @description The size of all its disks, MiB.
+             */
+            sizeMib?: string;
+            /** @description The VM's configuration at that moment. Absent in lists. */
+            spec?: components["schemas"]["VmSpec"];
+            /**
+             * @description uploading, complete, failed, damaged or deleting.
+             * @enum {string}
+             */
+            state?: "uploading" | "complete" | "failed" | "damaged" | "deleting";
+            /** @description The moment that it preserves, RFC 3339. */
+            takenAt?: string;
+            /** @description Its latest boot test. */
+            test?: components["schemas"]["BootTest"];
+            /** @description The name of its VM. */
+            vm?: string;
+            /** @description Whether that VM still exists. */
+            vmExists?: boolean;
+            /** @description The id of its VM. A later VM can have the same name. */
+            vmId?: string;
+        };
+        /** @description A backup in one store. */
+        BackupCopy: {
+            /**
+             * @description uploading, copying, complete, damaged or deleting.
+             * @enum {string}
+             */
+            state?: "uploading" | "copying" | "complete" | "damaged" | "deleting";
+            store?: string;
+        };
+        /** @description A disk in a backup. */
+        BackupDisk: {
+            /** @description `root`, `disk-0`, or the name of a volume. */
+            name?: string;
+            /** @description Its directory in the restic snapshot. */
+            path?: string;
+            /** Format: uint32 */
+            sizeMib?: number;
+        };
+        /** @description When VMs are backed up, and how long their backups are kept. Without a store the policy takes snapshots instead. A VM has at most one policy with a store and one without: the one with the most labels; then one with a project before one without; then the first by name. A VM with the label `no-backup` has none. */
+        BackupPolicy: {
+            /**
+             * Format: uint32
+             * @description Maximum bandwidth of each backup, MiB/s; 0 for no limit.
+             */
+            bandwidthMibPerSecond?: number;
+            /** @description A second store that gets a copy of each backup. */
+            copyTo?: string;
+            /** Format: uint64 */
+            etag?: string;
+            /**
+             * Format: uint32
+             * @description The interval; 0 for a day.
+             */
+            everySeconds?: number;
+            /** @description The time of day in which backups may begin, such as `22:00-06:00`; empty for any time. */
+            hours?: string;
+            /** @description If absent: 7 days, 4 weeks and 6 months for backups, and the last 7 for snapshots. */
+            keep?: components["schemas"]["Retention"];
+            /** @description It applies to VMs that have all these labels. */
+            labels?: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint32
+             * @description The age of a VM's newest backup at which an alert fires; 0 for twice the interval, plus the time outside `hours`.
+             */
+            maxAgeSeconds?: number;
+            /** @description Fail if the guest's agent cannot freeze the file systems. */
+            mustFreeze?: boolean;
+            name?: string;
+            /** @description It applies to VMs of this project; empty for all projects. */
+            project?: string;
+            /** @description Disks to leave out of backups: `root`, `disk-0`, or names of volumes. */
+            skipDisks?: string[];
+            /** @description The store for backups; empty for snapshots. */
+            store?: string;
+            /** @description A test passes if the guest's agent responds, or its serial console shows this text; empty for `login:`. */
+            testConsoleText?: string;
+            /**
+             * Format: uint32
+             * @description The interval at which each VM's newest backup is booted as a test; 0 for never.
+             */
+            testEverySeconds?: number;
+            /**
+             * Format: uint32
+             * @description The time that the guest has for that; 0 for 600.
+             */
+            testTimeoutSeconds?: number;
+            /** @description The time zone of `hours` and of the days in `keep`, such as Europe/Berlin; empty for UTC. */
+            timeZone?: string;
+            /**
+             * Format: uint64
+             * @description The number of VMs to which it applies. Ignored in requests.
+             */
+            vms?: string;
+        };
+        /** @description How well a VM is backed up. */
+        BackupStatus: {
+            /** @description The last 14 days in its policy's time zone, oldest first, each as `none`, `failed`, `backed_up` or `tested`. */
+            days?: string[];
+            /** @description The reason for any state but `recent`, with the remedy if there is one. */
+            message?: string;
+            /** @description The time of that backup, RFC 3339. */
+            newestAt?: string;
+            /** @description The id of its newest complete backup. */
+            newestBackup?: string;
+            /** @description Its policy with a store, if it has one. */
+            policy?: string;
+            project?: string;
+            /**
+             * @description missing, failed_test, pending, recent or exempt. `missing`: it has no recent backup. `pending`: it is new, and waits for its first.
+             * @enum {string}
+             */
+            state?: "missing" | "failed_test" | "pending" | "recent" | "exempt";
+            /** @description When one of its backups last passed a boot test, RFC 3339. */
+            testedAt?: string;
+            /** @description The VM's name. */
+            vm?: string;
+        };
         BeginDeviceSignInRequest: {
             issuer?: string;
             /** @description As in BeginSignIn. */
@@ -249,6 +401,20 @@ export interface components {
         BeginSignInResponse: {
             /** @description The issuer's page, for the browser to open. */
             url?: string;
+        };
+        /** @description A test of a backup: a temporary VM without a network is restored from it, and must respond. */
+        BootTest: {
+            /** @description RFC 3339. */
+            begunAt?: string;
+            /** @description Why it did not pass. */
+            message?: string;
+            /**
+             * @description running, passed, failed or inconclusive.
+             * @enum {string}
+             */
+            result?: "running" | "passed" | "failed" | "inconclusive";
+            /** @description The name of its VM, while it is running. */
+            vm?: string;
         };
         /** @description A monthly budget, and its use by rented machines with their disks and addresses. Own hosts and traffic do not count. Amounts are millionths of the cluster's currency; months are those of UTC. */
         Budget: {
@@ -307,10 +473,10 @@ export interface components {
             /** @description Equals `key` in the outcome of the request. The same as `object`, except that a snapshot, lock or member has only its own name here, and an alert that of its rule. */
             key?: string;
             /**
-             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory or location. A change of a VM's instance is a change of the VM. Bills have no events.
+             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup or deleted vm. A change of a VM's instance is a change of the VM. Bills have no events.
              * @enum {string}
              */
-            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location";
+            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm";
             lock?: components["schemas"]["Lock"];
             /** @description The object's name. For a deleted object it is known only while older events with the name are kept. An operation has the name of its VM or host. */
             name?: string;
@@ -319,7 +485,7 @@ export interface components {
             operation?: components["schemas"]["Operation"];
             /** @description The project it belongs to; empty for objects of the cluster. */
             project?: string;
-            /** @description The type of change: `created`, `changed`, `deleted`, `set`, `revoked`, `used`, `joined`, `credentials replaced`. For an operation, its status; for an alert, its state. */
+            /** @description The type of change: `created`, `changed`, `deleted`, `set`, `revoked`, `used`, `joined`, `kept`, `purged`, `credentials replaced`. For an operation, its status; for an alert, its state. */
             verb: string;
             /** @description Also absent if the VM has been removed since. A watch of one project does not get such a change. */
             vm?: components["schemas"]["Vm"];
@@ -384,6 +550,11 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             /** @description Name or id. */
             provider?: string;
+        };
+        ConfirmStoreRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The store's name. */
+            store?: string;
         };
         ConsoleLog: {
             /**
@@ -482,6 +653,16 @@ export interface components {
             /** @description Whether it is the part of own hosts that is not allocated to VMs. Every grouping has a separate row for it. */
             unused?: boolean;
             /** @description The VM's name. Its row has only micros_per_hour, because bills are not kept by VM. */
+            vm?: string;
+        };
+        CreateBackupRequest: {
+            /** @description Fail if the guest's agent cannot freeze the file systems. */
+            mustFreeze?: boolean;
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+            /** @description Empty for the store of the VM's policy, or else the only one. Members of a project can use only the former. */
+            store?: string;
+            /** @description Name or id of the VM. */
             vm?: string;
         };
         CreateCredentialRequest: {
@@ -595,6 +776,24 @@ export interface components {
             /** @description Name or id of the VM. */
             vm?: string;
         };
+        CreateStoreRequest: {
+            /** @description See Store.append_only. */
+            appendOnly?: boolean;
+            /** @description Fail if the address has no repository, instead of creating one. */
+            existing?: boolean;
+            /** @description See Store.labels. */
+            labels?: {
+                [key: string]: string;
+            };
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The new store's name. */
+            name?: string;
+            /** @description Do not back up the cluster to it every day. */
+            noClusterBackups?: boolean;
+            secret?: components["schemas"]["StoreSecret"];
+            /** @description See Store.url. */
+            url?: string;
+        };
         CreateTicketRequest: {
             project?: string;
             /** @description console or screen: what the ticket is for. */
@@ -697,6 +896,32 @@ export interface components {
         };
         DeleteOrphanResponse: Record<string, never>;
         DeleteSessionResponse: Record<string, never>;
+        /** @description A VM that was deleted, and can be brought back. It counts in no quota, and its name is free. */
+        DeletedVm: {
+            /** @description RFC 3339. */
+            deletedAt?: string;
+            /**
+             * Format: uint64
+             * @description How long it is kept, seconds. It is purged earlier if its space, image, host or project is needed or deleted.
+             */
+            expiresInSeconds?: string;
+            /** @description The id that the VM had, and gets again. */
+            id?: string;
+            name?: string;
+            /** @description Whether it stays until a user purges it, because the cluster was restored or recovered after its deletion. Then expires_in_seconds is 0. */
+            onHold?: boolean;
+            project?: string;
+            /**
+             * Format: uint64
+             * @description The size of its disks, with the volumes that were deleted with it, MiB.
+             */
+            sizeMib?: string;
+            /**
+             * Format: uint32
+             * @description The number of its snapshots.
+             */
+            snapshots?: number;
+        };
         DetachVolumeRequest: {
             mutation?: components["schemas"]["Mutation"];
             project?: string;
@@ -830,7 +1055,7 @@ export interface components {
              * @description Its node was stopped cleanly, and for this many milliseconds the host does not count as lost; 0 if it is not away.
              */
             awayMs?: string;
-            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm or adopt. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs. */
+            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete or migrate_layers. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host. */
             capabilities?: string[];
             /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
             cpu?: string;
@@ -1102,6 +1327,28 @@ export interface components {
             /** Format: uint64 */
             revision?: string;
         };
+        ListBackupPoliciesResponse: {
+            backupPolicies?: components["schemas"]["BackupPolicy"][];
+            nextPageToken?: string;
+            /** Format: uint64 */
+            revision?: string;
+        };
+        ListBackupStatusesResponse: {
+            /** @description The VMs on all pages, by state. */
+            counts?: {
+                [key: string]: string;
+            };
+            nextPageToken?: string;
+            /** Format: uint64 */
+            revision?: string;
+            statuses?: components["schemas"]["BackupStatus"][];
+        };
+        ListBackupsResponse: {
+            backups?: components["schemas"]["Backup"][];
+            nextPageToken?: string;
+            /** Format: uint64 */
+            revision?: string;
+        };
         ListCostsResponse: {
             /** @description The time up to which costs count as spent, RFC 3339. */
             asOf: string;
@@ -1135,6 +1382,12 @@ export interface components {
         };
         ListCredentialsResponse: {
             credentials?: components["schemas"]["Credential"][];
+            nextPageToken?: string;
+            /** Format: uint64 */
+            revision?: string;
+        };
+        ListDeletedVmsResponse: {
+            deletedVms?: components["schemas"]["DeletedVm"][];
             nextPageToken?: string;
             /** Format: uint64 */
             revision?: string;
@@ -1260,6 +1513,12 @@ export interface components {
             /** Format: uint64 */
             revision?: string;
             snapshots?: components["schemas"]["Snapshot"][];
+        };
+        ListStoresResponse: {
+            nextPageToken?: string;
+            /** Format: uint64 */
+            revision?: string;
+            stores?: components["schemas"]["Store"][];
         };
         ListTerritoriesResponse: {
             /** Format: uint64 */
@@ -1562,6 +1821,8 @@ export interface components {
         };
         /** @description A long-running task. */
         Operation: {
+            /** @description The id of its backup, if it makes one. */
+            backup?: string;
             /**
              * @description The class whose workers it needs: vm-operations, migrations, monitoring-alerts or cost-analysis.
              * @enum {string}
@@ -1584,10 +1845,10 @@ export interface components {
             host?: string;
             id: string;
             /**
-             * @description create, start, stop, kill, reboot, pause, resume, delete, migrate, failover, drain, probe, restore, notify, snapshot, rollback, attach, detach, batch or move.
+             * @description create, start, stop, kill, reboot, pause, resume, delete, migrate, failover, drain, probe, restore, notify, snapshot, rollback, attach, detach, batch, move, backup, restore_backup or store_job.
              * @enum {string}
              */
-            kind: "create" | "start" | "stop" | "kill" | "reboot" | "pause" | "resume" | "delete" | "migrate" | "failover" | "drain" | "probe" | "restore" | "notify" | "snapshot" | "rollback" | "attach" | "detach" | "batch" | "move";
+            kind: "create" | "start" | "stop" | "kill" | "reboot" | "pause" | "resume" | "delete" | "migrate" | "failover" | "drain" | "probe" | "restore" | "notify" | "snapshot" | "rollback" | "attach" | "detach" | "batch" | "move" | "backup" | "restore_backup" | "store_job";
             /** @description How it ended, or what it is waiting for. */
             message?: string;
             /** @description The migration policy that applies; empty if none does. */
@@ -1599,7 +1860,7 @@ export interface components {
              * @description Operations with a higher priority get a worker first. A point counts as much as three seconds of waiting.
              */
             priority?: number;
-            /** @description How far a migration has copied the VM, or a move the volume. */
+            /** @description How far a migration has copied the VM, a move the volume, or a backup or restore the disks. */
             progress?: components["schemas"]["CopyProgress"];
             project?: string;
             /** @description Whether it is waiting only for a worker. */
@@ -1613,6 +1874,8 @@ export interface components {
             step?: string;
             /** @description The steps it has started, oldest first. */
             steps?: components["schemas"]["OperationStep"][];
+            /** @description The name of its store, if it is a store's job. */
+            store?: string;
             /** @description The trace of the call that requested it, 32 hexadecimal digits. */
             traceId?: string;
             /** @description The name of its VM, if it has one. */
@@ -1813,6 +2076,14 @@ export interface components {
              * @description Number of VMs in it.
              */
             vms?: number;
+        };
+        ProtectBackupRequest: {
+            /** @description The backup's id, or at least its last 8 characters. */
+            backup?: string;
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+            /** @description False to remove the protection. */
+            protected?: boolean;
         };
         /** @description An account at a cloud. Each of its zones is a host on which VMs run in rented machines. */
         Provider: {
@@ -2051,9 +2322,60 @@ export interface components {
             /** @description Whether it is a spot machine, which the provider can preempt at any time. */
             spot?: boolean;
         };
+        /** @description Attaches disks of a backup to a VM as new read-only volumes, so that its guest can copy files from them. */
+        RestoreAsVolumes: {
+            /** @description Names of the backup's disks; empty for all. */
+            disks?: string[];
+            /** @description Name or id of a VM in the backup's project. */
+            vm?: string;
+        };
+        RestoreBackupRequest: {
+            attach?: components["schemas"]["RestoreAsVolumes"];
+            /** @description The backup's id, or at least its last 8 characters; or the name of a VM, for its newest complete backup. */
+            backup?: string;
+            /** @description Overwrite the disks of the VM that was backed up. A running guest is powered off and started again. A snapshot keeps the present disks. */
+            inPlace?: boolean;
+            mutation?: components["schemas"]["Mutation"];
+            /** @description Exactly one of new_vm, in_place and attach is needed. */
+            newVm?: components["schemas"]["RestoreToNewVm"];
+            project?: string;
+            /** @description The store to read; empty for any that has the backup intact. */
+            store?: string;
+        };
+        /** @description Creates a VM with new volumes from a backup. */
+        RestoreToNewVm: {
+            /** @description The new VM's name; empty for that of the original. */
+            name?: string;
+            /** @description Give it the NICs of the original, with their MAC addresses if these are free. Otherwise it has no network, and so cannot disturb the original. Ignored with `spec`. */
+            network?: boolean;
+            /** @description Its project; empty for the backup's. Another one needs a role in the cluster. */
+            project?: string;
+            /** @description Its configuration. If absent, it gets the backup's, without host, end and deletion protection. The image is always the backup's. */
+            spec?: components["schemas"]["VmSpec"];
+            /** @description Do not start it. */
+            stopped?: boolean;
+        };
         ResumeOperationRequest: {
             mutation?: components["schemas"]["Mutation"];
             operation?: string;
+        };
+        /** @description The backups to keep, as restic counts them: the newest of each of the last hours, days and so on that have one. */
+        Retention: {
+            /** Format: uint32 */
+            days?: number;
+            /** Format: uint32 */
+            hours?: number;
+            /**
+             * Format: uint32
+             * @description The newest backups, whatever their age.
+             */
+            last?: number;
+            /** Format: uint32 */
+            months?: number;
+            /** Format: uint32 */
+            weeks?: number;
+            /** Format: uint32 */
+            years?: number;
         };
         RetryOperationRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -2077,6 +2399,21 @@ export interface components {
              * @enum {string}
              */
             source: "measured" | "estimated" | "set";
+        };
+        RunStoreJobRequest: {
+            /**
+             * @description scan, check, prune or cluster_backup.
+             * @enum {string}
+             */
+            job?: "scan" | "check" | "prune" | "cluster_backup";
+            mutation?: components["schemas"]["Mutation"];
+            /**
+             * Format: uint32
+             * @description For a check: the percentage of the data to read back, 0 to 100.
+             */
+            readPercent?: number;
+            /** @description The store's name. */
+            store?: string;
         };
         /** @description Usage at a moment, or the average over a period. */
         Sample: {
@@ -2172,6 +2509,13 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             /** @description The complete rule. Its name and etag are ignored. */
             rule?: components["schemas"]["AlertRule"];
+        };
+        SetBackupPolicyRequest: {
+            /** @description The policy's name. */
+            backupPolicy?: string;
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The complete policy. Its name and etag are ignored. */
+            policy?: components["schemas"]["BackupPolicy"];
         };
         SetCurrencyRequest: {
             /** @description Its code by ISO 4217, such as EUR. */
@@ -2349,6 +2693,10 @@ export interface components {
             spec?: components["schemas"]["VmSpec"];
             /** @description taking or ready. */
             state?: string;
+            /** @description The id of the backup for which the cluster took it. The next backup reads only what has changed since. */
+            takenForBackup?: string;
+            /** @description The backup policy that took it, and deletes it in time. */
+            takenForPolicy?: string;
             /** @description The name of its VM. */
             vm?: string;
             /** @description The names of the volumes that a rollback restores. */
@@ -2376,6 +2724,85 @@ export interface components {
             project?: string;
             /** @description Name or id. */
             vm?: string;
+        };
+        /** @description A place for backups: a restic repository. */
+        Store: {
+            /** @description Whether the cluster only adds to it, and never deletes. */
+            appendOnly?: boolean;
+            /**
+             * Format: uint64
+             * @description Its complete backups of VMs.
+             */
+            backups?: string;
+            /** @description Whether it gets a backup of the cluster every day. */
+            clusterBackups?: boolean;
+            /** @description RFC 3339. */
+            createdAt?: string;
+            /**
+             * Format: uint64
+             * @description Those that a check has found damaged.
+             */
+            damagedBackups?: string;
+            /** Format: uint64 */
+            etag?: string;
+            /**
+             * Format: uint64
+             * @description The free space of its file system at the last scan; absent if unknown.
+             */
+            freeBytes?: string;
+            /** @description The job that is running, or empty. */
+            job?: string;
+            /** @description Its country and agreements, as on hosts. A VM's backups go only to stores that meet its rules. */
+            labels?: {
+                [key: string]: string;
+            };
+            name?: string;
+            /** @description Whether nothing is deleted in it until an admin confirms that no other cluster uses it. */
+            onHold?: boolean;
+            /** @description The operation of that job. */
+            operation?: string;
+            /** @description What is wrong with it; empty if nothing is. */
+            problem?: string;
+            /** @description The repository's id, as `restic cat config` shows it. */
+            repository?: string;
+            /** @description The last result of each job. */
+            results?: components["schemas"]["StoreJobResult"][];
+            /** @description As for restic: `/mnt/backups`, `s3:https://host/bucket/prefix` or `sftp:user@host:/path`. A directory must be mounted on every node. */
+            url?: string;
+            /**
+             * Format: uint64
+             * @description Its size at the last scan.
+             */
+            usedBytes?: string;
+        };
+        /** @description The end of a job in a store. */
+        StoreJobResult: {
+            /** @description RFC 3339. */
+            endedAt?: string;
+            /** @description Empty if it succeeded. */
+            failure?: string;
+            /**
+             * @description scan, check, prune or cluster_backup.
+             * @enum {string}
+             */
+            job?: "scan" | "check" | "prune" | "cluster_backup";
+        };
+        /** @description The password of a repository, and the credentials for its server. They are stored encrypted and never returned. */
+        StoreSecret: {
+            /** @description For S3. */
+            accessKeyId?: string;
+            /** @description For S3: certificates to trust besides those of the machine, PEM. */
+            caPem?: string;
+            /** @description Keep a copy outside the cluster: without it no backup can be read. */
+            password?: string;
+            /** @description For S3; empty for us-east-1. */
+            region?: string;
+            /** @description For S3. */
+            secretAccessKey?: string;
+            /** @description For SFTP: the server's public keys, as `ssh-keyscan` prints them. */
+            sshHostKeys?: string;
+            /** @description For SFTP: a private key in OpenSSH's format, without a passphrase. */
+            sshKey?: string;
         };
         /** @description A region's prices besides those of its machine types, as corrected by AdjustPrices and SetExtraPrice. They are millionths of the cluster's currency; 0 means free, or included in the machine's price. */
         Tariff: {
@@ -2415,6 +2842,21 @@ export interface components {
             etag: string;
             name: string;
         };
+        TestBackupRequest: {
+            /** @description The backup's id, or at least its last 8 characters; or the name of a VM, for its newest complete backup. */
+            backup?: string;
+            /** @description The test passes if the guest's agent responds, or its serial console shows this text; empty for the text of the VM's policy, or `login:`. */
+            consoleText?: string;
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+            /** @description The store to read; empty for any that has the backup intact. */
+            store?: string;
+            /**
+             * Format: uint32
+             * @description The time that the guest has for that; 0 for that of the VM's policy, or 600.
+             */
+            timeoutSeconds?: number;
+        };
         /** @description Opens one websocket to a guest's serial console or screen: `wss://ADDRESS/v1/relay?ticket=TICKET`. */
         Ticket: {
             /** @description The API address of the node that accepts it, `host:port`. */
@@ -2442,6 +2884,16 @@ export interface components {
         TransferLeaderResponse: {
             /** @description The new leader's name. */
             leader?: string;
+        };
+        UndeleteVmRequest: {
+            /** @description Name or id. A name means the VM that was deleted last. */
+            deletedVm?: string;
+            mutation?: components["schemas"]["Mutation"];
+            /** @description A new name, if another VM has taken the old one. */
+            name?: string;
+            project?: string;
+            /** @description Do not start it, even if it was running. */
+            stopped?: boolean;
         };
         UnlockSecretsRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -2504,6 +2956,25 @@ export interface components {
             provider?: string;
             /** Format: uint32 */
             vcpusMax?: number;
+        };
+        UpdateStoreRequest: {
+            /** @description See Store.append_only. */
+            appendOnly?: boolean;
+            /** @description See Store.cluster_backups. */
+            clusterBackups?: boolean;
+            mutation?: components["schemas"]["Mutation"];
+            /** @description Keys of labels to remove. */
+            removeLabels?: string[];
+            /** @description New credentials, or another password of the repository. Empty fields keep their values. */
+            secret?: components["schemas"]["StoreSecret"];
+            /** @description Labels to add or change. */
+            setLabels?: {
+                [key: string]: string;
+            };
+            /** @description The store's name. */
+            store?: string;
+            /** @description A new address of the same repository; empty to keep it. */
+            url?: string;
         };
         UpdateVmRequest: {
             /**
@@ -2801,12 +3272,14 @@ export interface components {
             /** @description The storage pool it is in; empty for a volume on a host. */
             pool?: string;
             project?: string;
+            /** @description Whether guests can only read it, because it holds a disk of a backup. */
+            readOnly?: boolean;
             /**
              * Format: uint32
              * @description Size, MiB. It can only grow.
              */
             sizeMib?: number;
-            /** @description available, attaching, attached, detaching, moving or deleting. detaching: the guest has not released it yet. moving: its files are being copied to another place. */
+            /** @description available, restoring, attaching, attached, detaching, moving or deleting. restoring: it is being filled from a backup. detaching: the guest has not released it yet. moving: its files are being copied to another place. */
             state?: string;
             /** @description The name of the VM that has it. */
             vm?: string;
@@ -2838,7 +3311,7 @@ export interface components {
             closed?: string[];
             /** @description The name of the host that represents it. */
             host?: string;
-            /** @description The capabilities that its driver lacks: migrate, pause, console, disks, screen, uefi, tpm, adopt. */
+            /** @description The capabilities that its driver lacks: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers. */
             lacks?: string[];
             /**
              * Format: uint32
@@ -2881,10 +3354,16 @@ export type AdoptableVm = components['schemas']['AdoptableVm'];
 export type Alert = components['schemas']['Alert'];
 export type AlertRule = components['schemas']['AlertRule'];
 export type AttachVolumeRequest = components['schemas']['AttachVolumeRequest'];
+export type Backup = components['schemas']['Backup'];
+export type BackupCopy = components['schemas']['BackupCopy'];
+export type BackupDisk = components['schemas']['BackupDisk'];
+export type BackupPolicy = components['schemas']['BackupPolicy'];
+export type BackupStatus = components['schemas']['BackupStatus'];
 export type BeginDeviceSignInRequest = components['schemas']['BeginDeviceSignInRequest'];
 export type BeginDeviceSignInResponse = components['schemas']['BeginDeviceSignInResponse'];
 export type BeginSignInRequest = components['schemas']['BeginSignInRequest'];
 export type BeginSignInResponse = components['schemas']['BeginSignInResponse'];
+export type BootTest = components['schemas']['BootTest'];
 export type Budget = components['schemas']['Budget'];
 export type BudgetChange = components['schemas']['BudgetChange'];
 export type CancelOperationRequest = components['schemas']['CancelOperationRequest'];
@@ -2893,10 +3372,12 @@ export type Cluster = components['schemas']['Cluster'];
 export type ComparePricesResponse = components['schemas']['ComparePricesResponse'];
 export type ConfirmHostDeadRequest = components['schemas']['ConfirmHostDeadRequest'];
 export type ConfirmProviderRequest = components['schemas']['ConfirmProviderRequest'];
+export type ConfirmStoreRequest = components['schemas']['ConfirmStoreRequest'];
 export type ConsoleLog = components['schemas']['ConsoleLog'];
 export type CopyProgress = components['schemas']['CopyProgress'];
 export type CorrectedPrice = components['schemas']['CorrectedPrice'];
 export type Cost = components['schemas']['Cost'];
+export type CreateBackupRequest = components['schemas']['CreateBackupRequest'];
 export type CreateCredentialRequest = components['schemas']['CreateCredentialRequest'];
 export type CreateCredentialResponse = components['schemas']['CreateCredentialResponse'];
 export type CreateDataKeyRequest = components['schemas']['CreateDataKeyRequest'];
@@ -2909,6 +3390,7 @@ export type CreateProviderRequest = components['schemas']['CreateProviderRequest
 export type CreateSessionCodeRequest = components['schemas']['CreateSessionCodeRequest'];
 export type CreateSessionRequest = components['schemas']['CreateSessionRequest'];
 export type CreateSnapshotRequest = components['schemas']['CreateSnapshotRequest'];
+export type CreateStoreRequest = components['schemas']['CreateStoreRequest'];
 export type CreateTicketRequest = components['schemas']['CreateTicketRequest'];
 export type CreateTokenRequest = components['schemas']['CreateTokenRequest'];
 export type CreateTokenResponse = components['schemas']['CreateTokenResponse'];
@@ -2919,6 +3401,7 @@ export type Currency = components['schemas']['Currency'];
 export type DataKey = components['schemas']['DataKey'];
 export type DeleteOrphanResponse = components['schemas']['DeleteOrphanResponse'];
 export type DeleteSessionResponse = components['schemas']['DeleteSessionResponse'];
+export type DeletedVm = components['schemas']['DeletedVm'];
 export type DetachVolumeRequest = components['schemas']['DetachVolumeRequest'];
 export type Disk = components['schemas']['Disk'];
 export type DrainRow = components['schemas']['DrainRow'];
@@ -2945,8 +3428,12 @@ export type JoiningHost = components['schemas']['JoiningHost'];
 export type LabelHostRequest = components['schemas']['LabelHostRequest'];
 export type ListAlertRulesResponse = components['schemas']['ListAlertRulesResponse'];
 export type ListAlertsResponse = components['schemas']['ListAlertsResponse'];
+export type ListBackupPoliciesResponse = components['schemas']['ListBackupPoliciesResponse'];
+export type ListBackupStatusesResponse = components['schemas']['ListBackupStatusesResponse'];
+export type ListBackupsResponse = components['schemas']['ListBackupsResponse'];
 export type ListCostsResponse = components['schemas']['ListCostsResponse'];
 export type ListCredentialsResponse = components['schemas']['ListCredentialsResponse'];
+export type ListDeletedVmsResponse = components['schemas']['ListDeletedVmsResponse'];
 export type ListEventsResponse = components['schemas']['ListEventsResponse'];
 export type ListForeignVmsResponse = components['schemas']['ListForeignVmsResponse'];
 export type ListHostPricesResponse = components['schemas']['ListHostPricesResponse'];
@@ -2968,6 +3455,7 @@ export type ListSettingsResponse = components['schemas']['ListSettingsResponse']
 export type ListSignInsResponse = components['schemas']['ListSignInsResponse'];
 export type ListSilencesResponse = components['schemas']['ListSilencesResponse'];
 export type ListSnapshotsResponse = components['schemas']['ListSnapshotsResponse'];
+export type ListStoresResponse = components['schemas']['ListStoresResponse'];
 export type ListTerritoriesResponse = components['schemas']['ListTerritoriesResponse'];
 export type ListTokensResponse = components['schemas']['ListTokensResponse'];
 export type ListUseResponse = components['schemas']['ListUseResponse'];
@@ -3000,6 +3488,7 @@ export type Pool = components['schemas']['Pool'];
 export type PreviewDrainResponse = components['schemas']['PreviewDrainResponse'];
 export type ProbeHostsRequest = components['schemas']['ProbeHostsRequest'];
 export type Project = components['schemas']['Project'];
+export type ProtectBackupRequest = components['schemas']['ProtectBackupRequest'];
 export type Provider = components['schemas']['Provider'];
 export type Queue = components['schemas']['Queue'];
 export type Quota = components['schemas']['Quota'];
@@ -3009,10 +3498,15 @@ export type RemoveMemberRequest = components['schemas']['RemoveMemberRequest'];
 export type Rent = components['schemas']['Rent'];
 export type RentOffer = components['schemas']['RentOffer'];
 export type Rental = components['schemas']['Rental'];
+export type RestoreAsVolumes = components['schemas']['RestoreAsVolumes'];
+export type RestoreBackupRequest = components['schemas']['RestoreBackupRequest'];
+export type RestoreToNewVm = components['schemas']['RestoreToNewVm'];
 export type ResumeOperationRequest = components['schemas']['ResumeOperationRequest'];
+export type Retention = components['schemas']['Retention'];
 export type RetryOperationRequest = components['schemas']['RetryOperationRequest'];
 export type RevokeCredentialRequest = components['schemas']['RevokeCredentialRequest'];
 export type RoundTrip = components['schemas']['RoundTrip'];
+export type RunStoreJobRequest = components['schemas']['RunStoreJobRequest'];
 export type Sample = components['schemas']['Sample'];
 export type ScheduleHostRequest = components['schemas']['ScheduleHostRequest'];
 export type SearchHit = components['schemas']['SearchHit'];
@@ -3021,6 +3515,7 @@ export type Series = components['schemas']['Series'];
 export type Session = components['schemas']['Session'];
 export type SessionCode = components['schemas']['SessionCode'];
 export type SetAlertRuleRequest = components['schemas']['SetAlertRuleRequest'];
+export type SetBackupPolicyRequest = components['schemas']['SetBackupPolicyRequest'];
 export type SetCurrencyRequest = components['schemas']['SetCurrencyRequest'];
 export type SetExtraPriceRequest = components['schemas']['SetExtraPriceRequest'];
 export type SetHostPricesRequest = components['schemas']['SetHostPricesRequest'];
@@ -3038,16 +3533,22 @@ export type Snapshot = components['schemas']['Snapshot'];
 export type SnapshotOfVm = components['schemas']['SnapshotOfVm'];
 export type SnapshotRequest = components['schemas']['SnapshotRequest'];
 export type StopVmRequest = components['schemas']['StopVmRequest'];
+export type Store = components['schemas']['Store'];
+export type StoreJobResult = components['schemas']['StoreJobResult'];
+export type StoreSecret = components['schemas']['StoreSecret'];
 export type Tariff = components['schemas']['Tariff'];
 export type Territory = components['schemas']['Territory'];
+export type TestBackupRequest = components['schemas']['TestBackupRequest'];
 export type Ticket = components['schemas']['Ticket'];
 export type Token = components['schemas']['Token'];
 export type TransferLeaderRequest = components['schemas']['TransferLeaderRequest'];
 export type TransferLeaderResponse = components['schemas']['TransferLeaderResponse'];
+export type UndeleteVmRequest = components['schemas']['UndeleteVmRequest'];
 export type UnlockSecretsRequest = components['schemas']['UnlockSecretsRequest'];
 export type UpdateIssuerRequest = components['schemas']['UpdateIssuerRequest'];
 export type UpdateProjectRequest = components['schemas']['UpdateProjectRequest'];
 export type UpdateProviderRequest = components['schemas']['UpdateProviderRequest'];
+export type UpdateStoreRequest = components['schemas']['UpdateStoreRequest'];
 export type UpdateVmRequest = components['schemas']['UpdateVmRequest'];
 export type UpdateVolumeRequest = components['schemas']['UpdateVolumeRequest'];
 export type UploadImagePieceRequest = components['schemas']['UploadImagePieceRequest'];

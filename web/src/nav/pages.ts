@@ -33,7 +33,10 @@ export const NAV_ENTRIES: NavEntry[][] = [
     { id: "alerts", path: "/alerts", key: "a" },
     { id: "events", path: "/events", key: "e" },
   ],
-  [{ id: "cost", path: "/cost", key: "m" }],
+  [
+    { id: "cost", path: "/cost", key: "m" },
+    { id: "backups", path: "/backups", key: "b" },
+  ],
   [
     { id: "images", path: "/images", key: "i" },
     { id: "volumes", path: "/volumes", key: "d" },

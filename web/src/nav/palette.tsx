@@ -20,8 +20,8 @@ const HITS_MAX = 12;
 function targets(): Hit[] {
   const pages = navEntries().flat().map(({ id, path }) => ({ name: text.pages[id] ?? id, about: text.palette.page, address: path }));
   const tab = (base: string) => (id: string) => ({ name: text.pages[id] ?? id, about: text.palette.page, address: `${base}/${id}` });
-  const parts = [tab("/cost")("prices"), ...["nodes", "secrets", "places"].map(tab("/settings"))];
-  const otherPages = [{ name: text.create.title, about: text.palette.page, address: "/vms/new" }, tab("/cost")("budgets"), ...(session.get()?.project ? [] : parts)];
+  const parts = [tab("/cost")("prices"), tab("/backups")("stores"), ...["nodes", "secrets", "places"].map(tab("/settings"))];
+  const otherPages = [{ name: text.create.title, about: text.palette.page, address: "/vms/new" }, { name: text.vms.deleted, about: text.palette.page, address: "/vms/deleted" }, tab("/cost")("budgets"), ...(session.get()?.project ? [] : parts)];
   const machines = hosts.list().map((host) => ({ name: host.name ?? "", about: text.palette.host, address: urlPath`/hosts/${host.name}`, state: host.status }));
   const guests = vms.list().map((vm) => ({ name: vm.name ?? "", about: text.palette.vm(vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase }));
   return [...pages, ...otherPages, ...machines, ...guests];

@@ -1,4 +1,4 @@
-// Loads pages and large dialogs on demand.
+// Loads pages, tabs and large dialogs on demand.
 import type { Vm } from "../api/schema";
 import { Cell, useCell } from "../live/cell";
 import type { PageProps } from "../nav/pages";
@@ -6,9 +6,11 @@ import { showNotice } from "../shell/notice";
 import { text } from "../text";
 import { Heading } from "../ui/heading";
 
-type LazyPages = Omit<typeof import("./more"), "changeVm">;
+type More = typeof import("./more");
+type LazyTab = "Disks" | "VmBackups";
+type LazyPage = Exclude<keyof More, LazyTab | "changeVm">;
 
-const loaded = new Cell<LazyPages | undefined>(undefined);
+const loaded = new Cell<More | undefined>(undefined);
 const failed = new Cell(false);
 let requested = false;
 
@@ -43,11 +45,21 @@ const Failed = () => (
 );
 
 /** Returns a component that loads the bundle of `more.ts` when first shown, and then renders the named page. */
-export const lazy = (name: keyof LazyPages) =>
+export const lazy = (name: LazyPage) =>
   function Later(props: PageProps) {
     const Page = useCell(loaded)?.[name];
     const broken = useCell(failed);
     if (Page) return <Page {...props} />;
     load();
     return broken ? <Failed /> : <Heading title={text.footer.connecting} />;
+  };
+
+/** Like `lazy`, for a tab of a VM. */
+export const lazyTab = (name: LazyTab) =>
+  function Later({ vm }: { vm: Vm }) {
+    const Tab = useCell(loaded)?.[name];
+    const broken = useCell(failed);
+    if (Tab) return <Tab vm={vm} />;
+    load();
+    return <p class="hint">{broken ? `${text.lazy.failed}. ${text.lazy.why}` : text.vms.loading}</p>;
   };

@@ -1,6 +1,8 @@
-// The pages that are loaded together when the first of them is opened.
+// The pages and tabs of a VM that are loaded together when the first of them is opened.
 export { Access } from "./access/page";
 export { Alerts } from "./alerts/page";
+export { DeletedVmsPage } from "./backups/deleted";
+export { BackupsPage } from "./backups/page";
 export { CostPage } from "./cost/page";
 export { CreateVm } from "./create/page";
 export { EventsPage } from "./events/page";
@@ -13,4 +15,6 @@ export { ProviderPage } from "./providers/detail";
 export { Providers } from "./providers/page";
 export { Settings } from "./settings/page";
 export { Volumes } from "./volumes/page";
+export { VmBackups } from "./vm/backups";
+export { Disks } from "./vm/disks";
 export { changeVm } from "./vm/change";

@@ -13,6 +13,8 @@ const pages: Labels = {
   cost: "Cost",
   budgets: "Budgets",
   prices: "Prices",
+  backups: "Backups",
+  stores: "Stores",
   images: "Images",
   volumes: "Volumes",
   pools: "Pools",
@@ -71,6 +73,9 @@ const kinds: Labels = {
   detach: "Detach volume",
   batch: "Many VMs",
   reset: "Reset",
+  backup: "Back up",
+  restore_backup: "Restore backup",
+  store_job: "Job in store",
 };
 
 const shortcuts: [string, string][] = [

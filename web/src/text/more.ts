@@ -1,7 +1,9 @@
 // Texts of the pages that are loaded when the first of them is opened.
 import { text as first } from "../text";
+import { backupTexts } from "./backups";
 import { costTexts } from "./cost";
 import { n } from "./count";
+import { disks } from "./disks";
 
 type Options = [value: string, label: string][];
 
@@ -226,4 +228,4 @@ const own = {
   },
 };
 
-export const text = { ...first, ...own, ...costTexts };
+export const text = { ...first, ...own, ...costTexts, ...disks, ...backupTexts };

@@ -73,6 +73,8 @@ export const overview = {
     hostEnded: (guests: number) => `Its guests have ended. ${vms(guests)} wait for the host or for capacity elsewhere.`,
     pending: (count: number, name: string) => (count === 1 ? `${name} has no host` : `${n(count)} VMs have no host`),
     failed: (count: number, name: string) => (count === 1 ? `${name} has failed` : `${n(count)} VMs have failed`),
+    unsafe: (count: number, name: string) => (count === 1 ? `${name} has no recent backup` : `${n(count)} VMs have no recent backup`),
+    unsafeAdvice: (names: string[], count: number) => `A disk failure would lose data of ${names.join(", ")}${count > names.length ? ` and ${n(count - names.length)} more` : ""}.`,
     stuck: (kind: string, name: string) => `${kind} ${name} is stuck`,
     provider: (name: string, state: string) => `Provider ${name} is ${state}`,
     alert: (summary: string, names: string[]) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,

@@ -24,6 +24,7 @@ export const vmTexts = {
     all: "Show all",
     selected: (count: number) => `${n(count)} selected`,
     clear: "Clear",
+    deleted: "Deleted VMs",
   },
   vm: {
     summary: "Summary",

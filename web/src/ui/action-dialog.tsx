@@ -20,6 +20,8 @@ interface Props {
   danger?: boolean;
   /** Text that the user must type to confirm, such as the name of the object to delete. */
   confirm?: string;
+  /** Whether the dialog is wide. One with groups always is. */
+  large?: boolean;
   fields?: FieldSpec[];
   /** Further fields, in groups that can be opened. */
   groups?: Group[];
@@ -32,7 +34,7 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, fields: first = [], groups = [], command, run, children }: Props) {
+export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups = [], command, run, children }: Props) {
   const fields = [...first, ...groups.flatMap((group) => group.fields)];
   const { typed, set, discard } = useDraft(title);
   const values = filled(fields, typed);
@@ -61,8 +63,9 @@ export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, 
       setBusy(false);
     }
   };
+  const onlyChecks = fields.every(({ kind }) => kind === "check");
   // Focus the submit button, unless the action is destructive or needs input.
-  const direct = !danger && !confirm && fields.every(({ kind }) => kind === "check");
+  const direct = !danger && !confirm && onlyChecks;
   const paths = fields.map(({ name, path }) => path ?? name);
   const input = (field: FieldSpec) => (
     <Field
@@ -74,11 +77,11 @@ export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, 
     />
   );
   return (
-    <Dialog title={title} large={groups.length > 0} onClose={cancel}>
+    <Dialog title={title} large={large || groups.length > 0} onClose={cancel}>
       <form onSubmit={submit}>
         {children}
         <Groups groups={[{ id: "", title: "", fields: first }, ...groups]} values={values} input={input} />
-        {confirm && <Field name="confirm" label={text.form.confirm(confirm)} required current={confirmation} onChange={setConfirmation} />}
+        {confirm && <Field name="confirm" label={text.form.confirm(confirm)} required autofocus={onlyChecks} current={confirmation} onChange={setConfirmation} />}
         {error !== undefined && (
           <p class="wrong" role="alert">
             {errorMessage(error, paths) || text.create.fixFields}

@@ -4,7 +4,7 @@ import { ApiError, get } from "../api/call";
 import { Cell } from "../live/cell";
 import { changesOf } from "../live/cluster";
 
-interface FetchOptions {
+interface FetchOptions<T> {
   /** Kinds of objects whose changes trigger a refetch. */
   kinds?: string[];
   /** Shortest interval between refetches, ms. */
@@ -13,6 +13,8 @@ interface FetchOptions {
   pollMs?: number;
   /** Whether the caller shows an error itself when there is no value. */
   showsError?: boolean;
+  /** Replaces the single GET, for example to read all pages of a list. */
+  read?: (path: string, signal: AbortSignal) => Promise<T>;
 }
 
 export interface FetchResult<T> {
@@ -54,7 +56,7 @@ interface State<T> {
 }
 
 /** Fetches `path` from the API, or nothing if it is undefined. The last value stays after a transient error. */
-export function useFetch<T>(path: string | undefined, { kinds = [], minIntervalMs = MIN_INTERVAL_MS, pollMs = 0, showsError = false }: FetchOptions = {}): FetchResult<T> {
+export function useFetch<T>(path: string | undefined, { kinds = [], minIntervalMs = MIN_INTERVAL_MS, pollMs = 0, showsError = false, read = get }: FetchOptions<T> = {}): FetchResult<T> {
   const [state, setState] = useState<State<T>>({});
   const [generation, setGeneration] = useState(0);
   const refetch = () => setGeneration((before) => before + 1);
@@ -63,7 +65,7 @@ export function useFetch<T>(path: string | undefined, { kinds = [], minIntervalM
     if (!path) return;
     const end = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
-    get<T>(path, end.signal).then(
+    read(path, end.signal).then(
       (value) => setState({ path, value, at: Date.now() }),
       (error: unknown) => {
         if (end.signal.aborted) return;

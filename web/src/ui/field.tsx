@@ -22,6 +22,7 @@ export interface FieldSpec {
 interface Props extends FieldSpec {
   current: string;
   error?: string;
+  autofocus?: boolean;
   onChange: (value: string) => void;
 }
 
@@ -33,10 +34,10 @@ type Typed = { currentTarget: { value: string } };
 /** Choices beyond this length need the whole width. */
 const LONG = 28;
 
-export function Field({ name, label, hint, kind = "text", options = [], value, placeholder, required, current, error, onChange }: Props) {
+export function Field({ name, label, hint, kind = "text", options = [], value, placeholder, required, current, error, autofocus, onChange }: Props) {
   const id = useId();
   const about = [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || undefined;
-  const shared = { id, name, required, "aria-describedby": about, "aria-invalid": error ? true : undefined };
+  const shared = { id, name, required, autofocus, "aria-describedby": about, "aria-invalid": error ? true : undefined };
   const onInput = (event: Typed) => onChange(event.currentTarget.value);
   const notes = (
     <>

@@ -66,6 +66,7 @@ const OTHER_STATES: Record<string, Appearance> = {
   attaching: ["busy", "half"],
   attached: ["good", "disc"],
   detaching: ["busy", "half"],
+  restoring: ["busy", "half"],
   taking: ["busy", "half"],
 };
 

@@ -6,12 +6,13 @@ use serde_json::{Value, json};
 /// Masks out a revision's high 16 bits. They hold the epoch, which rises with each restore or recovery.
 pub(super) const REVISION_MASK: u64 = 0xffff_ffff_ffff;
 
-/// Returns the kind and name to show for a change. An operation is shown under its VM or host.
+/// Returns the kind and name to show for a change. An operation is shown under its VM, host or store.
 pub(super) fn subject(change: &v1::Change) -> (&str, &str) {
     let operation = change.operation.as_ref();
     match operation {
         Some(row) if !row.vm.is_empty() => ("vm", &row.vm),
         Some(row) if !row.host.is_empty() => ("host", &row.host),
+        Some(row) if !row.store.is_empty() => ("store", &row.store),
         Some(row) => ("operation", &row.kind),
         None => (&change.kind, name(change)),
     }
@@ -81,7 +82,11 @@ fn verb(change: &v1::Change) -> String {
             (verb, _) => verb.to_owned(),
         };
     };
-    let kind = operation.kind.as_str();
+    let kind = match operation.kind.as_str() {
+        "restore_backup" => "restore",
+        "store_job" => "job",
+        kind => kind,
+    };
     match operation.status.as_str() {
         "done" => past_tense(kind).to_owned(),
         "queued" => format!("{kind} requested"),
@@ -109,6 +114,8 @@ fn past_tense(kind: &str) -> &str {
         "probe" => "probed",
         "restore" => "restored",
         "notify" => "notified",
+        "backup" => "backed up",
+        "job" => "job done",
         kind => kind,
     }
 }
@@ -202,6 +209,16 @@ mod tests {
             &["vm|web|deleted|alice|"],
         );
         check(vec![vm("changed", "failed", "h1")], &["vm|web|changed|alice|failed on h1"]);
+        let mut job = operation("store_job", "done", "scan");
+        job.operation
+            .iter_mut()
+            .for_each(|it| (it.vm, it.store) = (String::new(), "nas".to_owned()));
+        check(vec![change("store", "nas", "changed"), job], &["store|nas|job done|alice|scan"]);
+        check(vec![operation("backup", "done", "")], &["vm|web|backed up|alice|"]);
+        check(
+            vec![operation("restore_backup", "stuck", "store is full")],
+            &["vm|web|restore stuck|alice|store is full"],
+        );
         check(vec![change("operation", "", "deleted")], &[]);
         check(
             vec![change("image", "tiny", "deleted"), change("credential", "bob", "revoked")],

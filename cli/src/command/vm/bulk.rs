@@ -17,7 +17,7 @@ pub(super) enum Action<'a> {
     Pause,
     Resume,
     Migrate(&'a MigrateFlags),
-    Delete,
+    Delete { now: bool },
 }
 
 impl Action<'_> {
@@ -29,7 +29,7 @@ impl Action<'_> {
             Action::Pause => "paused",
             Action::Resume => "resumed",
             Action::Migrate(_) => "migrated",
-            Action::Delete => "deleted",
+            Action::Delete { .. } => "deleted",
         }
     }
 }
@@ -150,9 +150,9 @@ async fn send_action(
             };
             call!(session, VmsClient<_>, migrate_vm, migrate).await
         }
-        Action::Delete => {
+        Action::Delete { now } => {
             let mutation = session.client.new_mutation().await?;
-            let delete = v1::DeleteVmRequest { mutation, project, vm, etag: 0 };
+            let delete = v1::DeleteVmRequest { mutation, project, vm, etag: 0, now };
             call!(session, VmsClient<_>, delete_vm, delete).await
         }
     }

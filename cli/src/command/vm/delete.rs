@@ -1,20 +1,37 @@
 //! `vm delete`: on a terminal it lists what will be lost, and asks.
 
 use anyhow::Result;
-use client::v1::{self, snapshots_client::SnapshotsClient};
+use clap::Args;
+use client::v1;
 
 use super::{
     COLUMNS, Selection,
     bulk::{Action, apply_to_each, ensure_not_empty, selected_vms},
+    deleted,
 };
-use crate::{Session, all_pages, command::volume, confirm::Confirm};
+use crate::{
+    Session,
+    command::{snapshot, volume},
+    confirm::Confirm,
+};
 
-pub(super) async fn run(
-    session: &Session,
-    mut selection: Selection,
+/// The options of `vm delete`.
+#[derive(Args, Clone, Debug)]
+pub struct Delete {
+    #[command(flatten)]
+    selection: Selection,
+    #[command(flatten)]
     confirm: Confirm,
-    dry_run: bool,
-) -> Result<()> {
+    /// Only show which VMs would be deleted.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+    /// Remove the disks at once, so that `vm undelete` cannot bring the VMs back.
+    #[arg(long)]
+    now: bool,
+}
+
+pub(super) async fn run(session: &Session, options: Delete) -> Result<()> {
+    let Delete { mut selection, confirm, dry_run, now } = options;
     ensure_not_empty(&selection)?;
     if dry_run {
         return session.output.rows(&selected_vms(session, &selection).await?, COLUMNS);
@@ -28,27 +45,28 @@ pub(super) async fn run(
     for vm in vms.iter().filter(|vm| vm.adopted) {
         eprintln!("VM {} was adopted: the files that it came with are deleted too", vm.name);
     }
+    let project = selection.project.resolve(session);
     if confirm.is_interactive() {
-        let project = selection.project.resolve(session);
-        confirm.ask(&confirmation_prompt(session, &project, &vms).await?).await?;
+        confirm.ask(&confirmation_prompt(session, &project, &vms, now).await?).await?;
         // Delete only the confirmed VMs, not others that match the filter by now.
-        selection.names = vms.into_iter().map(|vm| vm.name).collect();
+        selection.names = vms.iter().map(|vm| vm.name.clone()).collect();
         selection.selector = None;
     }
-    apply_to_each(session, selection, Action::Delete).await
+    apply_to_each(session, selection, Action::Delete { now }).await?;
+    if !now && !session.no_wait && session.output.is_table() {
+        deleted::hint_at_undelete(session, project, &vms).await;
+    }
+    Ok(())
 }
 
-async fn confirmation_prompt(session: &Session, project: &str, vms: &[v1::Vm]) -> Result<String> {
+async fn confirmation_prompt(
+    session: &Session,
+    project: &str,
+    vms: &[v1::Vm],
+    now: bool,
+) -> Result<String> {
     let is_selected = |name: &str| vms.iter().any(|vm| vm.name == name);
-    let page = Some(v1::Page { page_size: 1000, ..Default::default() });
-    let request = v1::ListSnapshotsRequest {
-        project: project.to_owned(),
-        vm: "-".to_owned(),
-        page,
-        freshness: None,
-    };
-    let (snapshots, _) =
-        all_pages!(session, SnapshotsClient<_>, list_snapshots, request, snapshots);
+    let snapshots = snapshot::list(session, project.to_owned(), "-".to_owned()).await?;
     let volumes = volume::list_all(session, project).await?;
 
     let snapshots = snapshots.iter().filter(|it| is_selected(&it.vm));
@@ -65,9 +83,10 @@ async fn confirmation_prompt(session: &Session, project: &str, vms: &[v1::Vm]) -
     let lists = lists.iter().filter(|(_, names)| !names.is_empty());
     let mut lines: Vec<String> =
         lists.map(|(heading, names)| format!("{heading}: {}", abbreviate(names))).collect();
+    let end = if now { " for good?" } else { "?" };
     lines.push(match vms {
-        [vm] => format!("Delete VM {} of project {project} and its disks?", vm.name),
-        _ => format!("Delete {} VMs of project {project} and their disks?", vms.len()),
+        [vm] => format!("Delete VM {} of project {project} and its disks{end}", vm.name),
+        _ => format!("Delete {} VMs of project {project} and their disks{end}", vms.len()),
     });
     Ok(lines.join("\n"))
 }

@@ -2,11 +2,18 @@
 
 use clap::{Args, Subcommand};
 
-use super::{Adopt, import::Import, screen::Screen, ssh::Ssh};
+use super::{
+    Adopt,
+    delete::Delete,
+    deleted::{Purge, Undelete},
+    import::Import,
+    listing::List,
+    screen::Screen,
+    ssh::Ssh,
+};
 use crate::{
     Session,
     command::{snapshot, volume::Destination},
-    confirm::Confirm,
     metrics,
     spec::SpecFlags,
 };
@@ -113,22 +120,7 @@ pub enum Verb {
     },
     /// List VMs.
     #[command(visible_alias = "ls")]
-    List {
-        #[command(flatten)]
-        project: Project,
-        /// List the VMs of all projects.
-        #[arg(short = 'A', long)]
-        all_projects: bool,
-        /// A filter, such as `phase=running AND labels.tier=gold AND name:web`.
-        #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
-        selector: String,
-        /// The field to sort by, such as `name` or `created_at desc`.
-        #[arg(long, value_name = "FIELD", default_value = "")]
-        sort: String,
-        /// Keep running, and show changes as they happen.
-        #[arg(short, long)]
-        watch: bool,
-    },
+    List(List),
     /// Show every field of a VM, and its last operations.
     Describe {
         /// The name or id of the VM.
@@ -301,20 +293,19 @@ pub enum Verb {
     /// Delete VMs and their disks. Volumes are kept, unless they were created with `--delete-with-vm`.
     ///
     /// On a terminal it lists the snapshots and volumes that are deleted too, and asks. The original files of adopted
-    /// VMs are deleted too.
+    /// VMs are deleted too. `vm undelete` brings a VM back for up to a day, unless it was rented.
     #[command(
         visible_alias = "rm",
         after_help = "Example:\n  novacron vm delete -l labels.tier=test --dry-run"
     )]
-    Delete {
-        #[command(flatten)]
-        selection: Selection,
-        #[command(flatten)]
-        confirm: Confirm,
-        /// Only show which VMs would be deleted.
-        #[arg(long)]
-        dry_run: bool,
-    },
+    Delete(Delete),
+    /// Bring back a VM that was deleted within the last day, with its disks, snapshots and MAC addresses.
+    #[command(
+        after_help = "Examples:\n  novacron vm list --deleted\n  novacron vm undelete web\n  novacron vm undelete web --name old-web --stopped"
+    )]
+    Undelete(Undelete),
+    /// Remove the disks of a deleted VM now, instead of after a day.
+    Purge(Purge),
 }
 
 impl Verb {
@@ -328,7 +319,7 @@ impl Verb {
                 | Verb::Pause(_)
                 | Verb::Resume(_)
                 | Verb::Migrate { .. }
-                | Verb::Delete { dry_run: false, .. }
+                | Verb::Delete(Delete { dry_run: false, .. })
         )
     }
 }

@@ -8,6 +8,7 @@ use crate::{
     disk::{CloneSource, Layer, OwnsDisks},
     id::{OperationId, VmId},
     name::Name,
+    operation::Kind,
     rejected::{Rejected, Violation},
     snapshot::{Snapshot, SnapshotKey},
     vm::{Failover, Vm, VmSpec, ensure_disks_allowed},
@@ -33,7 +34,7 @@ pub(super) fn begin(
     ensure_no_disk_move(draft.state(), &source)?;
     let image_mib = draft.state().images.get(&source.image).map_or(0, |image| image.disk_mib);
     check_clone(&source, &found, &spec, image_mib)?;
-    create_from(draft, id, (project, name), spec, start, operation, Some(&source))?;
+    create_from(draft, id, (project, name), spec, start, (operation, Kind::Create), Some(&source))?;
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return Ok(()) };
     // The clone's disks are created beside the snapshot.
     if let Some(location) = source.current_location(draft.state()) {

@@ -12,7 +12,7 @@ use novacron_domain::{
     host::{Capacity, Grant, HostCommand, Schedule},
     instance::InstanceCommand,
     node::{HealthReport, NodeCommand},
-    operation::Progress,
+    operation::{Kind, Progress},
     provider::ProviderCommand,
     setting::{Key, SettingCommand},
     snapshot::SnapshotCommand,
@@ -36,10 +36,17 @@ impl RandomCluster {
         if protocol > 4 && seed.is_multiple_of(3) {
             world.add_provider();
         }
-        RandomCluster {
+        let mut cluster = RandomCluster {
             uses_all_commands: true,
             ..RandomCluster::from_world(world, seed, protocol)
+        };
+        for host in 1..=3 {
+            let (label, command) = cluster.opt_ins(id(host), true);
+            cluster.apply(label, command);
         }
+        // Another release starts from this state, so it must not replay the setup.
+        cluster.entries.clear();
+        cluster
     }
 
     /// Raises the protocol to the newest.
@@ -63,6 +70,9 @@ impl RandomCluster {
     pub(super) fn newer_command(&mut self) -> LabelledCommand {
         if self.protocol >= 6 && self.rng.one_in(5) {
             return self.cost_command();
+        }
+        if self.protocol >= 6 && self.rng.one_in(8) {
+            return self.deleted_vm_command();
         }
         match self.rng.below(24) {
             0..=6 => self.volume(),
@@ -195,6 +205,11 @@ impl RandomCluster {
         }
         let removed: Vec<_> = self.state().files_to_remove(host).collect();
         if !removed.is_empty() && self.rng.one_in(2) {
+            if self.protocol >= 6 {
+                let fence = self.state().hosts[&host].fence;
+                let removed = VolumeCommand::FilesRemoved { host, fence, files: removed };
+                return ("removed", Some(Command::Volume(removed)));
+            }
             let removed = removed.into_iter().map(|files| (files.owner, files.copy)).collect();
             return ("removed", Some(Command::Volume(VolumeCommand::Removed(removed))));
         }
@@ -339,11 +354,15 @@ impl RandomCluster {
             let vm = row.attached.map(|attached| describe_vm(attached.vm));
             format!("{row:?}\n  {}", vm.unwrap_or_default())
         });
-        let operations = state.operations.values().filter(|row| !row.status.is_final());
+        // No node of this cluster runs the jobs of backup stores.
+        let operations = state.operations.values().filter(|row| row.kind != Kind::StoreJob);
+        let operations = operations.filter(|row| !row.status.is_final());
         let operations = operations
             .map(|row| format!("{row:?}\n  {}", row.vm().map(describe_vm).unwrap_or_default()));
         let secondaries =
             state.secondaries().map(|row| format!("{row:?}\n  {}", describe_vm(row.vm)));
-        vms.chain(volumes).chain(operations).chain(secondaries).collect()
+        let deleted = state.deleted_vms.values().filter(|row| !row.removals.is_empty());
+        let deleted = deleted.map(|row| format!("{row:?}"));
+        vms.chain(volumes).chain(operations).chain(secondaries).chain(deleted).collect()
     }
 }

@@ -122,9 +122,10 @@ impl<'de> Deserializer<'de> for Probe<'_> {
     serde::forward_to_deserialize_any!(f32 f64 char unit_struct identifier ignored_any);
 
     /// Fails for a type that hides its parts, such as an untagged enum: the schema would not cover them.
-    fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Visited<'de, V> {
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Visited<'de, V> {
         if type_name::<V::Value>() == type_name::<novacron_domain::vm::UserData>() {
             self.report(Shape::Scalar("text or bytes".to_owned()))?;
+            return visitor.visit_str("");
         }
         Err(Stop::Refused(format!("{} does not say what it reads", type_name::<V::Value>())))
     }

@@ -54,6 +54,9 @@ impl CallContext {
         if record.sending || record.receiving || record.runs_as_adopted() {
             return Ok(Recheck::Later);
         }
+        if self.must_merges_wait(id, &stacks)? {
+            return Ok(Recheck::Later);
+        }
         match self.inspect(id, &mut record)? {
             ObservedState::Running => self.merge_live(id, &mut record, &stacks),
             ObservedState::Ready | ObservedState::Stopped(_) => self.merge_offline(id, &stacks),

@@ -29,7 +29,7 @@ const LAYERS_MAX: usize = 32;
 /// A disk and its desired size.
 pub(crate) struct DesiredDisk {
     pub(crate) disk: Disk,
-    /// Disks only grow.
+    /// Disks only grow. 0 for a read-only volume, which keeps its size.
     pub(crate) size_mib: u32,
 }
 
@@ -72,7 +72,7 @@ impl CallContext {
         for attachment in &launch.disks.volumes {
             desired_disks.push(DesiredDisk {
                 disk: self.volume(launch, attachment)?,
-                size_mib: attachment.size_mib,
+                size_mib: if attachment.read_only { 0 } else { attachment.size_mib },
             });
         }
         Ok(desired_disks)
@@ -106,12 +106,9 @@ impl CallContext {
         }
         let device = |(attachment, target): (&AttachedVolume, String)| {
             let source = self.source(self.volume(launch, attachment)?.top_file()?)?;
-            Ok(DiskDevice::new(
-                serial(attachment.volume),
-                target,
-                source,
-                attachment.pool.is_some(),
-            ))
+            let is_pooled = attachment.pool.is_some();
+            let device = DiskDevice::new(serial(attachment.volume), target, source, is_pooled);
+            Ok(device.read_only(attachment.read_only))
         };
         let volumes = launch.disks.volumes.iter().zip(volume::target_names()).map(device);
         let top_files = own.iter().map(Disk::top_file).collect::<Result<Vec<_>, _>>()?;
@@ -181,8 +178,10 @@ impl CallContext {
         launch: &LaunchSpec,
         record: &mut Record,
     ) -> Result<(), DriverError> {
-        let disks: Vec<Disk> =
-            self.desired_disks(launch)?.into_iter().map(|desired| desired.disk).collect();
+        let mut disks = self.own_disks(launch)?;
+        for attachment in launch.disks.volumes.iter().filter(|it| !it.read_only) {
+            disks.push(self.volume(launch, attachment)?);
+        }
         let mut has_layers = false;
         for disk in &disks {
             has_layers |= disk.stack()?.top() > Some(Layer::FIRST);

@@ -39,7 +39,12 @@ pub(crate) struct DiskDevice {
     source: Source,
     target: Target,
     serial: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    readonly: Option<ReadOnly>,
 }
+
+#[derive(Clone, Debug, Serialize)]
+struct ReadOnly {}
 
 #[derive(Clone, Debug, Serialize)]
 struct Driver {
@@ -123,7 +128,13 @@ impl DiskDevice {
             source,
             target: Target { device: target, bus: "virtio" },
             serial,
+            readonly: None,
         }
+    }
+
+    /// Sets whether the guest can only read the disk.
+    pub(crate) fn read_only(self, is_read_only: bool) -> DiskDevice {
+        DiskDevice { readonly: is_read_only.then_some(ReadOnly {}), ..self }
     }
 
     /// The top layer.
@@ -153,10 +164,7 @@ impl CallContext {
 
     /// The directory on this host of one copy of a VM's own disks.
     pub(crate) fn own_directory(&self, vm: VmId, copy: u64) -> PathBuf {
-        match copy {
-            0 => self.directory(vm),
-            copy => self.directory(vm).join(format!("disks.{copy}")),
-        }
+        copy_directory(&self.directory(vm), copy)
     }
 
     pub(crate) fn volume(
@@ -226,9 +234,17 @@ impl CallContext {
     }
 }
 
+/// The directory of one copy of a VM's own disks, given that of its instance.
+pub(super) fn copy_directory(instance: &Path, copy: u64) -> PathBuf {
+    match copy {
+        0 => instance.to_owned(),
+        copy => instance.join(format!("disks.{copy}")),
+    }
+}
+
 /// Removes a directory of disks. Fails if a guest has one open: a cluster that was restored from a backup may not know
 /// that the disk is in use.
-fn remove_directory(directory: &Path) -> Result<(), DriverError> {
+pub(super) fn remove_directory(directory: &Path) -> Result<(), DriverError> {
     let files = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
         files => files.map_err(io("the disk's files"))?,
@@ -249,19 +265,21 @@ fn remove_directory(directory: &Path) -> Result<(), DriverError> {
     std::fs::remove_dir_all(directory).map_err(io("the disk's files"))
 }
 
-/// Removes the VM's own disks from a directory, and leaves the other files.
-fn remove_own_disks(directory: &Path) -> Result<(), DriverError> {
+/// Removes the VM's own disks from a directory, and leaves the other files. Fails if a guest has one open.
+pub(super) fn remove_own_disks(directory: &Path) -> Result<(), DriverError> {
     let files = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
         files => files.map_err(io("the VM's directory"))?,
     };
+    let mut locked = Vec::new();
     for file in files {
         let path = file.map_err(io("the VM's directory"))?.path();
         if disk::is_own_disk(&path) {
-            std::fs::remove_file(path).map_err(io("the VM's disk"))?;
+            let is_layer = path.extension().is_some_and(|extension| extension == "qcow2");
+            locked.push((is_layer.then(|| in_use::lock_if_unused(&path)).transpose()?, path));
         }
     }
-    Ok(())
+    locked.iter().try_for_each(|(_, path)| std::fs::remove_file(path).map_err(io("the VM's disk")))
 }
 
 /// The error for a guest that does not release a device.
@@ -288,5 +306,6 @@ mod tests {
              <source file=\"/pool/disk.4.qcow2\"><seclabel model=\"dac\" relabel=\"no\"/></source>\
              <target dev=\"vdab\" bus=\"virtio\"/><serial>0199aabbccdd7eef8011</serial></disk>"
         );
+        assert!(device.read_only(true).to_xml().unwrap().ends_with("</serial><readonly/></disk>"));
     }
 }

@@ -83,18 +83,23 @@ pub(crate) fn check_installed(spec: &VmSpec) -> Result<(), DriverError> {
     Ok(())
 }
 
+/// File name of the UEFI variable store. UEFI with Secure Boot has a separate file, because that holds the keys.
+pub(crate) const fn nvram_name(firmware: Firmware) -> Option<&'static str> {
+    match firmware {
+        Firmware::Bios => None,
+        Firmware::Uefi => Some("uefi.nvram"),
+        Firmware::UefiSecure => Some("uefi-secure.nvram"),
+    }
+}
+
 impl CallContext {
-    /// Path of the guest's UEFI variable store. UEFI with Secure Boot has a separate file, because that holds the keys.
+    /// Path of the guest's UEFI variable store.
     pub(crate) fn nvram(
         &self,
         launch: &LaunchSpec,
         directory: &Path,
     ) -> Result<Option<PathBuf>, DriverError> {
-        let name = match launch.spec.firmware {
-            Firmware::Bios => return Ok(None),
-            Firmware::Uefi => "uefi.nvram",
-            Firmware::UefiSecure => "uefi-secure.nvram",
-        };
+        let Some(name) = nvram_name(launch.spec.firmware) else { return Ok(None) };
         let pool = self.pools.directory(launch)?;
         let path = pool.as_deref().unwrap_or(directory).join(name);
         if path.exists()

@@ -25,8 +25,7 @@ impl Process {
     /// Finds a VM's QEMU by the `-uuid` argument that libvirt passes. Ignores other network namespaces, which are other
     /// hosts: a migrating guest has two processes.
     pub(crate) fn find_qemu(vm: VmId) -> Option<Process> {
-        let (wanted, processes) = (vm.to_string(), std::fs::read_dir("/proc").ok()?);
-        let pids = processes.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+        let wanted = vm.to_string();
         let network = |process: &str| std::fs::read_link(format!("/proc/{process}/ns/net")).ok();
         let own_namespace = network("self");
         let is_qemu = |pid: &i32| {
@@ -35,8 +34,19 @@ impl Process {
             arguments.windows(2).any(|pair| pair[0] == b"-uuid" && pair[1] == wanted.as_bytes())
                 && network(&pid.to_string()) == own_namespace
         };
-        let pid = pids.into_iter().find(is_qemu)?;
+        let pid = pids().find(is_qemu)?;
         Some(Process { pid, start_ticks: start_ticks(pid)? })
+    }
+
+    /// Finds the running disk tools of QEMU, through which backups and restores access disks.
+    pub(crate) fn find_disk_tools() -> Vec<Process> {
+        const NAMES: [&str; 3] = ["qemu-nbd", "qemu-img", "qemu-io"];
+        let is_tool = |pid: &i32| {
+            let name = std::fs::read_to_string(format!("/proc/{pid}/comm"));
+            name.is_ok_and(|name| NAMES.contains(&name.trim_end()))
+        };
+        let process = |pid| Some(Process { pid, start_ticks: start_ticks(pid)? });
+        pids().filter(is_tool).filter_map(process).collect()
     }
 
     /// Whether any thread of the process is alive. A zombie is not.
@@ -97,6 +107,11 @@ impl Process {
             tracing::debug!(pid = self.pid, %error, "cannot signal the guest's process");
         }
     }
+}
+
+fn pids() -> impl Iterator<Item = i32> {
+    let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
+    entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok())
 }
 
 /// The start time of a process; `None` if it has ended.

@@ -43,7 +43,7 @@ impl CallContext {
         let (pooled, copied): (Vec<_>, Vec<_>) =
             writable.partition(|disk| self.is_pooled(&disk.file));
         let disks: Vec<String> = copied.into_iter().map(|disk| disk.target).collect();
-        // The target already has each disk's base image, so only the top layer is copied.
+        // The target already has each disk's image and frozen layers, so only the top layer is copied.
         if !disks.is_empty() {
             flags |= sys::VIR_MIGRATE_NON_SHARED_INC;
         }

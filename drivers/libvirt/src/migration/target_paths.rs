@@ -10,8 +10,10 @@ use quick_xml::{
 };
 use serde::{Deserialize, Serialize};
 
+use super::message::MAILBOX;
 use crate::{
     disk::{
+        self,
         definition::file_attribute,
         layer,
         volume::{self, DiskDevice},
@@ -29,8 +31,8 @@ pub(crate) struct TargetPaths {
     fence: u64,
     kernel: Option<PathBuf>,
     initrd: Option<PathBuf>,
-    /// Disks by name, then the seed, the volumes and the VNC socket. The socket is in this list because an older driver
-    /// would reject a new field, but ignores an extra disk.
+    /// Disks by name, then the seed, the volumes, the VNC socket and the mailbox for layers. The last two are in this
+    /// list because an older driver would reject a new field, but ignores an extra disk.
     disks: Vec<PathBuf>,
     console_socket: PathBuf,
     console_log: PathBuf,
@@ -40,7 +42,13 @@ pub(crate) struct TargetPaths {
 }
 
 impl TargetPaths {
-    pub(crate) fn of(launch: &LaunchSpec, files: &InstanceFiles) -> TargetPaths {
+    /// `local_volumes` are the first files of the volumes that the source sends.
+    pub(crate) fn of(
+        launch: &LaunchSpec,
+        files: &InstanceFiles,
+        local_volumes: impl Iterator<Item = PathBuf>,
+        mailbox: PathBuf,
+    ) -> TargetPaths {
         TargetPaths {
             fence: launch.fence.as_u64(),
             kernel: files.kernel.clone(),
@@ -48,12 +56,33 @@ impl TargetPaths {
             disks: (files.disks.iter().chain(&files.seed))
                 .chain(files.volumes.iter().map(DiskDevice::file))
                 .cloned()
-                .chain([xml::screen_socket(&files.directory)])
+                .chain(local_volumes)
+                .chain([xml::screen_socket(&files.directory), mailbox])
                 .collect(),
             console_socket: xml::console_socket(&files.directory),
             console_log: xml::console_log(&files.directory),
             nvram: files.nvram.clone(),
         }
+    }
+
+    pub(super) const fn fence(&self) -> u64 {
+        self.fence
+    }
+
+    /// `None` if the target's driver is too old to receive layers.
+    pub(super) fn mailbox(&self) -> Option<&Path> {
+        self.disks.iter().map(PathBuf::as_path).find(|path| path.ends_with(MAILBOX))
+    }
+
+    /// The first file of each disk that is on the target's host, relative to its driver's state directory.
+    pub(super) fn local_disks(&self) -> Vec<PathBuf> {
+        // The mailbox is `STATE/incoming/VM/mailbox`.
+        let state = self.mailbox().and_then(|mailbox| mailbox.ancestors().nth(3));
+        let local = self.disks.iter().filter_map(|path| path.strip_prefix(state?).ok());
+        local
+            .filter(|path| disk::is_own_disk(path) || volume::is_volume(path))
+            .map(|path| layer::split_path(path).0)
+            .collect()
     }
 
     pub(crate) fn to_json(&self) -> Result<String, DriverError> {
@@ -217,6 +246,28 @@ fn protocol_error(error: &dyn std::fmt::Display) -> DriverError {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn local_disks_are_those_in_the_targets_state_directory() {
+        let check = |disks: &[&str], expected: &[&str]| {
+            let json = serde_json::json!({
+                "fence": 1, "disks": disks, "console_socket": "/a", "console_log": "/b"
+            });
+            let local = TargetPaths::from_json(&json.to_string()).unwrap().local_disks();
+            assert_eq!(local, expected.iter().map(PathBuf::from).collect::<Vec<_>>());
+        };
+        let disks = [
+            "/s/bodies/1/root.4.qcow2",
+            "/s/bodies/1/seed.iso",
+            "/pool/volumes/7/disk.qcow2",
+            "/s/volumes/8.2/disk.qcow2",
+            "/s/bodies/1/qemu/screen",
+            "/s/incoming/1/mailbox",
+        ];
+        check(&disks, &["bodies/1/root.qcow2", "volumes/8.2/disk.qcow2"]);
+        // An older driver has no mailbox.
+        check(&disks[..5], &[]);
+    }
 
     /// In particular the CPU model stays, even if new guests get another one.
     #[test]

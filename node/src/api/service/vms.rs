@@ -10,7 +10,7 @@ mod update;
 mod validate;
 
 use domain::{
-    State,
+    Feature, State,
     envelope::Command,
     host::Host,
     id::{OperationId, VmId},
@@ -227,7 +227,9 @@ impl Vms for Api {
     async fn delete_vm(&self, request: Request<v1::DeleteVmRequest>) -> Reply {
         self.change(request, |message, view, operation| {
             let vm = view.vm(&message.project, &message.vm)?.id;
-            Ok(Command::Vm(VmCommand::Delete { vm, etag: etag(message.etag), operation }))
+            // Before this feature every deletion removes the disks at once.
+            let now = message.now && view.has(Feature::Backups);
+            Ok(Command::Vm(VmCommand::Delete { vm, etag: etag(message.etag), operation, now }))
         })
         .await
     }

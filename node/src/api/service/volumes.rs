@@ -1,12 +1,13 @@
 //! Volumes.
 
 use domain::{envelope::Command, id::VolumeId, name::Name, volume::VolumeCommand};
+use newtype_uuid::GenericUuid;
 use proto::{convert, v1, v1::volumes_server::Volumes};
 use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    change::{etag, new_id},
+    change::etag,
     errors,
     list::{LazyRow, page},
 };
@@ -17,7 +18,8 @@ impl Volumes for Api {
         let message = request.get_ref();
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
         let pool = convert::pool(&message.pool).map_err(errors::rejected)?;
-        let id: VolumeId = new_id();
+        // Random, since guests see only the beginning of the id, which time-ordered ids may share.
+        let id = VolumeId::from_untyped_uuid(uuid::Uuid::new_v4());
         self.change(request, |message, view, _| {
             Ok(Command::Volume(VolumeCommand::Create {
                 volume: id,

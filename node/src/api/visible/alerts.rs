@@ -35,6 +35,8 @@ impl CallerView {
     }
 
     pub(in crate::api) fn show_alert(&self, row: &Alert) -> v1::Alert {
-        convert::alert::alert(self.state(), row, wall_ms())
+        let mut alert = convert::alert::alert(self.state(), row, wall_ms());
+        self.redact_message(&mut alert.summary);
+        alert
     }
 }

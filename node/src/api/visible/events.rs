@@ -65,6 +65,7 @@ impl CallerView {
             change.vm.iter_mut().for_each(|vm| self.redact_vm(vm));
             change.operation.iter_mut().for_each(|operation| self.redact_operation(operation));
             change.image.iter_mut().for_each(|image| self.redact_image(image));
+            change.alert.iter_mut().for_each(|alert| self.redact_message(&mut alert.summary));
         }
         v1::Event {
             revision: event.revision,

@@ -4,6 +4,8 @@
 use std::sync::Arc;
 
 use domain::{
+    backup_policy::BackupPolicy,
+    backup_store::BackupStore,
     credential::Credential,
     host::Host,
     id::{OperationId, VmId, VolumeId},
@@ -145,6 +147,13 @@ impl CallerView {
         let policies = state.migration_policies.values();
         hits.add(
             MigrationPolicy::KIND,
+            policies.map(|it| (it.project.as_ref(), it.name.as_str(), &it.name, "")),
+        );
+        let stores = state.backup_stores.values().filter(|it| !it.deleting);
+        hits.add(BackupStore::KIND, stores.map(|it| (None, it.name.as_str(), &it.name, "")));
+        let policies = state.backup_policies.values();
+        hits.add(
+            BackupPolicy::KIND,
             policies.map(|it| (it.project.as_ref(), it.name.as_str(), &it.name, "")),
         );
         let rules = state.alert_rules.values();

@@ -11,11 +11,12 @@ use crate::call::Reply;
 /// Text fields that name no object of a project.
 const PLAIN_TEXTS: &str = "\
     add address api_address at attested author bought_at by called class client_id client_secret \
-    cmdline code cost_label countries cpu disk_bus endpoint extra failover failover_after filter \
-    firmware group groups_claim holder hosts kind kinds latency machine month \
+    cmdline code console_text copy_to cost_label countries cpu disk_bus endpoint extra failover failover_after filter \
+    firmware group groups_claim holder hosts hours job kind kinds latency machine month \
     network_config of origin peer_address profile proof query reason recovery_key region regions \
-    remove run_policy scopes secret severity sha256 signal signing_request since state store_id \
-    summary test ticket unset until upload url user_data when_silent";
+    remove remove_labels run_policy scopes secret severity sha256 signal signing_request since \
+    skip_disks state store_id summary test test_console_text ticket time_zone \
+    unset until upload url user_data when_silent";
 
 /// The project and objects that a request names.
 #[derive(Clone, Debug)]
@@ -44,13 +45,14 @@ impl Target {
             "name" | "lock" | "rule" | "volume" | "snapshot" | "alert_rule"
             | "migration_policy" | "silence" | "host" | "node" | "orphan" | "provider"
             | "token" | "setting" | "pool" | "issuer" | "user" | "domain" => text(vm),
+            "backup" | "backup_policy" | "deleted_vm" | "store" => text(vm),
             // A search must not find it either.
             "q" => text(vm),
             "territory" | "location" => text("europe"),
             "role" => text("viewer"),
             "to" => text("console"),
             "action" => text("stop"),
-            "vms" => text(vm),
+            "vms" if field.kind() == Kind::String => text(vm),
             "owner" => text("somebody"),
             "ttl_ms" => text("60000"),
             "vcpus" => Some(1.into()),

@@ -11,7 +11,7 @@ use super::check_part;
 
 /// Reasons that come from the responding node, not from the state machine.
 /// Columns: reason, gRPC code, meaning, remedy.
-const NODE_REASONS: [(&str, Code, &str, &str); 15] = [
+const NODE_REASONS: [(&str, Code, &str, &str); 16] = [
     (
         "COMPACTED",
         Code::OutOfRange,
@@ -101,6 +101,12 @@ const NODE_REASONS: [(&str, Code, &str, &str); 15] = [
         Code::ResourceExhausted,
         "Too many requests come from this address, or with the credentials of one project.",
         "Wait for the time that the message names. `requests_per_second` in `[api]` sets the limit.",
+    ),
+    (
+        "STORE_UNREACHABLE",
+        Code::FailedPrecondition,
+        "This node could not open or create the repository of a backup store.",
+        "The message says what happened. Check the address and the credentials, and that the node has `novacron-backup`.",
     ),
 ];
 

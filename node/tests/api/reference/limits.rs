@@ -134,6 +134,33 @@ fn rows() -> Vec<(&'static str, String)> {
         ("pause before a crashed guest is restarted", format_time(limit::RESTART_DELAY_MS_MAX)),
         ("running time that resets the pause", format_time(limit::RESTART_BACKOFF_RESET_MS)),
         ("time to shut down", format_setting(Key::StopGraceMs)),
+        // Backups.
+        ("stores", format_count(limit::BACKUP_STORES_MAX)),
+        ("backup policies", format_count(limit::BACKUP_POLICIES_MAX)),
+        ("backups", format_count(limit::BACKUPS_MAX)),
+        ("backups of a VM that a policy keeps", format_count(limit::BACKUPS_KEPT_MAX)),
+        ("backups of a VM that no policy made", format_count(limit::MANUAL_BACKUPS_PER_VM_MAX)),
+        ("snapshots of a VM that a policy keeps", format_count(limit::SCHEDULED_SNAPSHOTS_MAX)),
+        (
+            "snapshots of a VM for policies and backups",
+            format_count(limit::AUTOMATIC_SNAPSHOTS_MAX),
+        ),
+        (
+            "interval of a backup policy",
+            range(seconds(limit::BACKUP_INTERVAL_S_MIN), seconds(limit::BACKUP_INTERVAL_S_MAX)),
+        ),
+        ("backups that a host uploads at a time", format_count(limit::UPLOADS_PER_HOST_MAX)),
+        ("backups that a host restores at a time", format_count(limit::RESTORES_PER_HOST_MAX)),
+        ("unfinished restores", format_count(limit::RESTORES_MAX)),
+        ("boot tests at a time", format_count(limit::BOOT_TESTS_MAX)),
+        ("time for a guest to respond in a boot test", seconds(limit::BOOT_TEST_S_MAX)),
+        ("time that a deleted VM is kept", format_time(limit::DELETED_VM_RETENTION_MS)),
+        ("deleted VMs that are kept", format_count(limit::DELETED_VMS_MAX)),
+        ("deleted VMs of one project", format_count(limit::DELETED_VMS_PER_PROJECT_MAX)),
+        (
+            "free space below which deleted VMs are purged",
+            format!("{} %", limit::DELETED_VMS_FREE_PERCENT_MIN),
+        ),
         // Rented machines.
         ("providers", format_count(limit::PROVIDERS_MAX)),
         ("regions of all providers", format_count(limit::REGIONS_MAX)),
@@ -260,6 +287,10 @@ fn format_time(ms: impl TryInto<u64>) -> String {
         0 => "0".to_owned(),
         ms => in_largest_unit(ms, &UNITS),
     }
+}
+
+fn seconds(seconds: u32) -> String {
+    format_time(u64::from(seconds) * 1_000)
 }
 
 fn format_size(bytes: impl TryInto<u64>) -> String {

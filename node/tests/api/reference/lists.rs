@@ -2,6 +2,8 @@
 
 use domain::{
     alert::{AlertState, NotifiedState, RuleCondition, Severity, Subject},
+    backup::{CopyState, Coverage},
+    backup_store::Job,
     cost::{Extra, StoppedBilling},
     host::{self, Capability, Evidence, Fencing, Schedule},
     image::FileKind,
@@ -52,6 +54,10 @@ fn comments_list_every_value() {
         ("Tariff.stopped", join_with_or(variant_names::<StoppedBilling>())),
         ("SetExtraPriceRequest.extra", join_with_or(Extra::ALL.map(Extra::as_str))),
         ("RoundTrip.source", join_with_or(RoundTripSource::ALL.map(RoundTripSource::as_str))),
+        ("BackupCopy.state", join_with_or(CopyState::ALL.map(CopyState::as_str))),
+        ("BackupStatus.state", join_with_or(Coverage::ALL.map(Coverage::as_str))),
+        ("StoreJobResult.job", join_with_or(Job::ALL.map(Job::as_str))),
+        ("RunStoreJobRequest.job", join_with_or(Job::ALL.map(Job::as_str))),
         ("Change.kind", join_with_or(kinds())),
     ];
     let document: Value = serde_json::from_str(proto::OPENAPI).unwrap();

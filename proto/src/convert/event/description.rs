@@ -114,7 +114,7 @@ fn alert_subject_name<'a>(state: &'a State, subject: &'a AlertSubject) -> &'a st
         AlertSubject::Vm(id) => state.vms.get(id).map(|row| &row.name),
         AlertSubject::Provider(id) => state.providers.get(id).map(|row| &row.name),
         AlertSubject::Pool(id) => state.name_of_pool(*id),
-        AlertSubject::Project(name) => Some(name),
+        AlertSubject::Project(name) | AlertSubject::Store(name) => Some(name),
         AlertSubject::Cluster | AlertSubject::Queue(_) => None,
     };
     name.map_or("", Name::as_str)
@@ -130,9 +130,15 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
     match change {
         Change::Operation(Row::Put(row)) => row.status.as_str(),
         Change::Alert(Row::Put(row)) => row.state.as_str(),
+        // For a watcher, a VM that comes back is a new one.
+        Change::Vm(Row::Put(row)) if is_undeleted(event, row.id) => "created",
         Change::Vm(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
         Change::Volume(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
         Change::Snapshot(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
+        Change::BackupStore(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
+        Change::Backup(Row::Put(row)) => verb_if_now(row.manifest.taken_wall_ms, "created"),
+        Change::DeletedVm(Row::Put(row)) if !row.can_be_undeleted() => "purged",
+        Change::DeletedVm(Row::Put(row)) => verb_if_now(row.deleted_wall_ms, "kept"),
         Change::Node(Row::Put(row)) => verb_if_now(row.joined_wall_ms, "joined"),
         Change::Session(Row::Put(row)) => verb_if_now(row.opened_wall_ms, "opened"),
         Change::DataKey(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
@@ -157,10 +163,17 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
         | Change::PowerPrice(_)
         | Change::Territory(_)
         | Change::MigrationPolicy(_)
+        | Change::BackupPolicy(_)
         | Change::AlertRule(_)
         | Change::Silence(_) => "set",
         _ => "changed",
     }
+}
+
+fn is_undeleted(event: &Event, vm: VmId) -> bool {
+    let is_match =
+        |change: &Change| matches!(change, Change::DeletedVm(Row::Delete(id)) if *id == vm);
+    event.changes.iter().any(is_match)
 }
 
 /// Whether the event created the provider. Its zones, stored as hosts, are written in the same event and never together

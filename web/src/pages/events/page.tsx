@@ -7,7 +7,7 @@ import { Heading } from "../../ui/heading";
 import { Events } from "./list";
 
 const t = text.events;
-const KINDS = ["vm", "host", "node", "image", "project", "credential", "setting", "alert", "provider", "territory", "location"];
+const KINDS = ["vm", "host", "node", "image", "project", "credential", "setting", "alert", "backup", "store", "provider", "territory", "location"];
 
 export function EventsPage() {
   const [kind, name, by] = [useQuery("kind"), useQuery("name"), useQuery("by")];

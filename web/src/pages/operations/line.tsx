@@ -11,15 +11,16 @@ import { percent } from "../../ui/units";
 export const operationState = ({ status }: Operation) => (status === "running" ? "underway" : (status ?? ""));
 
 /** The operation's kind and subject. */
-export const operationName = ({ kind, vm, host, volume }: Operation) => [text.kinds[kind] ?? kind, vm || host || volume].filter(Boolean).join(" ");
+export const operationName = ({ kind, vm, host, volume, store }: Operation) => [text.kinds[kind] ?? kind, vm || host || volume || store].filter(Boolean).join(" ");
 
-/** The operation's VM or host, as a link if the user may open it. */
+/** The operation's VM, store or host, as a link if the user may open it. */
 export function Subject({ operation }: { operation: Operation }) {
   if (operation.vm) return <a href={urlPath`/vms/${operation.project}/${operation.vm}`}>{operation.vm}</a>;
+  if (operation.store) return <a href="/backups/stores">{operation.store}</a>;
   return operation.host ? <HostName name={operation.host} /> : null;
 }
 
-/** A migration's progress. */
+/** How much a migration, backup or restore has copied. */
 export function Progress({ operation: { done, progress } }: { operation: Operation }) {
   const total = Number(progress?.totalBytes ?? 0);
   return done || !total ? null : <span>{text.operations.copied(percent(total - Number(progress?.remainingBytes ?? 0), total))}</span>;

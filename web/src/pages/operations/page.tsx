@@ -24,9 +24,9 @@ const STATES = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back
 
 const took = ({ createdAt = "", endedAt }: Operation) => (endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0);
 
-const COLUMNS: Column<Operation>[] = [
+export const COLUMNS: Column<Operation>[] = [
   { id: "kind", name: t.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => <a href={urlPath`/operations/${row.id}`}>{text.kinds[row.kind ?? ""] ?? row.kind}</a> },
-  { id: "of", name: t.of, share: 1.6, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => <Subject operation={row} /> },
+  { id: "of", name: t.of, share: 1.6, sortKey: ({ vm, host, store }) => vm || host || store || "", cell: (row) => <Subject operation={row} /> },
   { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => <OperationState operation={row} /> },
   {
     id: "message",
@@ -59,7 +59,7 @@ export function Operations() {
   const state = parts.find(({ field }) => field === "state")?.values[0] ?? "";
   const matching = all.filter((row) =>
     matchesFilter(parts.filter(({ field }) => field !== "state"), {
-      words: [row.kind, text.kinds[row.kind ?? ""], text.states[operationState(row)], row.vm, row.host, row.project, row.message, row.id].join(" ").toLowerCase(),
+      words: [row.kind, text.kinds[row.kind ?? ""], text.states[operationState(row)], row.vm, row.host, row.store, row.project, row.message, row.id].join(" ").toLowerCase(),
       fields: { vm: row.vm, host: row.host, kind: row.kind, project: row.project },
     }),
   );

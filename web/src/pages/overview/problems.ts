@@ -1,5 +1,5 @@
 // Finds problems and groups them by cause: a dead node is one problem, however many alerts it raised.
-import type { Alert, Cluster, Host, Node, Operation, Provider, Vm } from "../../api/schema";
+import type { Alert, Cluster, Host, ListBackupStatusesResponse, Node, Operation, Provider, Vm } from "../../api/schema";
 import { groupBy } from "../../live/group";
 import { unreachableSince } from "../../live/freshness";
 import { urlPath } from "../../nav/route";
@@ -32,6 +32,8 @@ export interface ClusterState {
   operations: Operation[];
   alerts: Alert[];
   providers: Provider[];
+  /** The first VMs by their need of a backup. Absent without a store, and for a project's members. */
+  backups?: ListBackupStatusesResponse;
 }
 
 const UNREACHABLE_MS = 10_000;
@@ -57,7 +59,7 @@ export function problems(state: ClusterState): Problem[] {
   const guests = vmProblems(state.vms, stuck);
   const covered = new Set(guests.flatMap((problem) => problem.stuck ?? []));
   const others = operationProblems(stuck.filter((operation) => !covered.has(operation)));
-  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers)];
+  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...backupProblems(state.backups)];
   const broken = new Set(state.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
   const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken));
   return [...found, ...alertProblems(rest)].sort((a, b) => rank(a) - rank(b));
@@ -131,7 +133,7 @@ function operationProblems(stuck: Operation[]): Problem[] {
   return stuck.map((operation) => ({
     id: `operation ${operation.id}`,
     level: "critical",
-    title: t.stuck(text.kinds[operation.kind ?? ""] ?? "", operation.vm || operation.host || ""),
+    title: t.stuck(text.kinds[operation.kind ?? ""] ?? "", operation.vm || operation.host || operation.store || ""),
     advice: operation.message || t.noReason,
     link: [t.open, urlPath`/operations/${operation.id}`],
     stuck: [operation],
@@ -150,16 +152,22 @@ function providerProblems(providers: Provider[]): Problem[] {
     }));
 }
 
+function backupProblems({ statuses = [], counts }: ListBackupStatusesResponse = {}): Problem[] {
+  const count = Number(counts?.missing ?? 0);
+  const names = statuses.slice(0, count).map(({ vm = "" }) => vm);
+  return count ? [{ id: "backups", level: "warning", title: t.unsafe(count, names[0] ?? ""), advice: t.unsafeAdvice(names, count), link: list("/backups") }] : [];
+}
+
 const CLUSTER_RULES = ["quorum-at-risk", "node-silent", "operation-stuck"];
 const BROKEN = ["pending", "failed", "unknown"];
 
 /** Whether another problem already covers an alert. */
-function isCovered({ of, name, project, rule = "" }: Alert, { hosts, cluster, providers }: ClusterState, broken: Set<string>): boolean {
+function isCovered({ of, name, project, rule = "" }: Alert, { hosts, cluster, providers, backups }: ClusterState, broken: Set<string>): boolean {
   switch (of) {
     case "host":
       return hosts.some((host) => host.name === name && host.status === "lost");
     case "vm":
-      return broken.has(nameOf(project, name));
+      return broken.has(nameOf(project, name)) || (rule === "backup-overdue" && Number(backups?.counts?.missing) > 0);
     case "node":
       return unreachableNodes(cluster).some((node) => node.name === name);
     case "provider":

@@ -3,23 +3,30 @@ import { attach, deleteSnapshot, detach, rollBack, takeSnapshot } from "../../ac
 import type { ListSnapshotsResponse, ListVolumesResponse, Snapshot, Vm, Volume } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { urlPath } from "../../nav/route";
-import { text } from "../../text";
+import { text } from "../../text/more";
 import { useFetch } from "../../ui/fetch";
 import { Command, inProject, novacron } from "../../ui/command";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { formatDuration, Time } from "../../ui/time";
 import { mib } from "../../ui/units";
+import { VolumeName } from "../volumes/name";
 
 const t = text.volumes;
 const s = text.snapshots;
 
+function keptFor({ expiresInSeconds = "0", takenForBackup, takenForPolicy }: Snapshot): string {
+  if (Number(expiresInSeconds)) return formatDuration(Number(expiresInSeconds) * 1000);
+  return takenForBackup ? s.untilNextBackup : takenForPolicy ? s.byPolicy : s.always;
+}
+
 const SNAPSHOTS: Column<Snapshot>[] = [
-  { id: "name", name: text.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text.columns.name, share: 2, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text.columns.state, cell: ({ state }) => <State state={state} /> },
   { id: "created", name: text.columns.created, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => <Time at={createdAt} /> },
-  { id: "frozen", name: s.frozen, share: 1.4, wide: true, cell: ({ frozen }) => (frozen ? s.isFrozen : s.notFrozen) },
-  { id: "kept", name: s.kept, wide: true, cell: ({ expiresInSeconds }) => (Number(expiresInSeconds ?? 0) ? formatDuration(Number(expiresInSeconds) * 1000) : s.always) },
+  { id: "purpose", name: s.purpose, share: 1.2, wide: true, cell: ({ takenForBackup, takenForPolicy }) => (takenForBackup ? s.forBackup : takenForPolicy && s.forPolicy(takenForPolicy)) },
+  { id: "frozen", name: s.frozen, share: 1.7, wide: true, cell: ({ frozen }) => (frozen ? s.isFrozen : s.notFrozen) },
+  { id: "kept", name: s.kept, share: 1.5, wide: true, cell: keptFor },
   {
     id: "actions",
     name: text.operations.actions,
@@ -40,7 +47,7 @@ const SNAPSHOTS: Column<Snapshot>[] = [
 ];
 
 const VOLUMES: Column<Volume>[] = [
-  { id: "name", name: text.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: text.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: (row) => <VolumeName volume={row} /> },
   { id: "state", name: text.columns.state, share: 1.2, cell: ({ state }) => <State state={state} /> },
   { id: "size", name: t.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   {

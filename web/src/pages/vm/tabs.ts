@@ -4,8 +4,8 @@ import { supports } from "../../act/vm";
 import type { Vm } from "../../api/schema";
 import { hasRole, session } from "../../api/session";
 import { text } from "../../text";
+import { lazyTab } from "../lazy";
 import { Console, Screen } from "./guest";
-import { Disks } from "./disks";
 import { History } from "./history";
 import { Placement } from "./placement";
 import { Summary } from "./summary";
@@ -22,7 +22,8 @@ export const TABS: Tab[] = [
   { id: "summary", name: text.vm.summary, view: Summary },
   { id: "console", name: text.vm.console, view: Console, allowed: () => hasRole("operator") },
   { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => hasRole("operator") && supports(vm, "screen") },
-  { id: "disks", name: text.vm.disks, view: Disks },
+  { id: "disks", name: text.vm.disks, view: lazyTab("Disks") },
+  { id: "backups", name: text.pages.backups ?? "", view: lazyTab("VmBackups") },
   { id: "placement", name: text.vm.placement, view: Placement, allowed: () => !session.get()?.project },
   { id: "history", name: text.vm.history, view: History },
 ];

@@ -49,7 +49,8 @@ export function Vms() {
   return (
     <>
       <Heading title={text.pages.vms ?? ""} actions={hasRole("operator") && <NewVm />}>
-        {vms.truncated ? t.truncated(vms.size) : vms.complete && t.count(rows.length, cached.length)}
+        <span>{vms.truncated ? t.truncated(vms.size) : vms.complete && t.count(rows.length, cached.length)}</span>
+        <a href="/vms/deleted">{t.deleted}</a>
       </Heading>
       <div class={`toolbar ${picked.length ? "selecting" : ""}`}>
         <Filter label={t.filter} />

@@ -15,12 +15,13 @@ import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { mib } from "../../ui/units";
 import { parse, matchesFilter } from "../vms/filter";
+import { VolumeName } from "./name";
 
 const t = text.volumes;
 const c = text.columns;
 
 const COLUMNS: Column<Volume>[] = [
-  { id: "name", name: c.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "name", name: c.name, share: 2, sortKey: ({ name = "" }) => name, cell: (row) => <VolumeName volume={row} /> },
   { id: "state", name: c.state, share: 1.1, sortKey: ({ state = "" }) => state, cell: ({ state }) => <State state={state} /> },
   { id: "size", name: t.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   { id: "vm", name: t.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && <a href={urlPath`/vms/${project}/${vm}/disks`}>{vm}</a> },
@@ -42,7 +43,7 @@ function Actions({ volume }: { volume: Volume }) {
           {t.attach}
         </button>
       )}
-      <button type="button" class="small" onClick={() => grow(volume)}>
+      <button type="button" class="small" disabled={volume.readOnly} onClick={() => grow(volume)}>
         {t.grow}
       </button>
       <button type="button" class="small danger-text" disabled={Boolean(volume.vm)} title={volume.vm ? t.attached : undefined} onClick={() => deleteVolume(volume)}>

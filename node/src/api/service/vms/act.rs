@@ -1,6 +1,7 @@
 //! One action for many VMs.
 
 use domain::{
+    Feature,
     envelope::Command,
     limit::BATCH_MAX,
     rejected::Rejected,
@@ -27,6 +28,14 @@ impl Api {
         let newest = self.view(None).await?;
         self.change(request, |message, _, operation| {
             let project = newest.project_or_all(&message.project)?;
+            let action = match (action, message.now) {
+                (BatchAction::Delete, true) if newest.has(Feature::Backups) => {
+                    BatchAction::DeleteNow
+                }
+                // Before that feature every deletion removes the disks at once.
+                (BatchAction::Delete, true) | (_, false) => action,
+                (_, true) => return Err(invalid("now", "applies only to delete; leave it out")),
+            };
             let vms = select_vms(&newest, message)?;
             let vms = vms.into_iter().map(|vm| (vm.id, new_id())).collect();
             Ok(Command::Vm(VmCommand::Batch { operation, project, action, vms }))
@@ -38,7 +47,7 @@ impl Api {
 fn read_action(text: &str) -> Result<BatchAction, Rejected> {
     let read: Result<BatchAction, serde::de::value::Error> =
         BatchAction::deserialize(serde::de::value::StrDeserializer::new(text));
-    read.map_err(|_| {
+    read.ok().filter(|action| *action != BatchAction::DeleteNow).ok_or_else(|| {
         let known = "start, stop, kill, reboot, reset, pause, resume, migrate or delete";
         invalid("action", format!("must be {known}"))
     })

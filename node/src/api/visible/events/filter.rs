@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use domain::{
+    backup::Backup,
+    backup_store::BackupStore,
     event::{Change, Event},
     host::Host,
     operation::{Operation, Subject},
@@ -117,6 +119,8 @@ fn kinds(change: &Change) -> [&'static str; 2] {
             Subject::Vm { .. } | Subject::Vms { .. } => Vm::KIND,
             Subject::Host { .. } => Host::KIND,
             Subject::Volume { .. } => Volume::KIND,
+            Subject::Backup { .. } => Backup::KIND,
+            Subject::Store { .. } => BackupStore::KIND,
             Subject::Cluster | Subject::Alerts { .. } => Operation::KIND,
         };
         return [Operation::KIND, subject_kind];

@@ -1,0 +1,267 @@
+//! A qcow2 disk. `qemu-nbd` reads and writes it, and holds QEMU's file locks meanwhile. `qemu-img` maps its layers.
+
+mod nbd;
+
+use std::{
+    fs::{self, File},
+    io::BufReader,
+    os::{
+        fd::AsRawFd,
+        unix::{fs::MetadataExt, net::UnixStream},
+    },
+    path::{Path, PathBuf},
+    process::{Child, Stdio},
+    sync::{
+        Mutex,
+        atomic::{AtomicUsize, Ordering::Relaxed},
+    },
+    thread,
+    time::{Duration, Instant},
+};
+
+use serde::{Deserialize, de::DeserializeOwned};
+
+use self::nbd::Connection;
+use crate::{
+    failure::{OrTransient, Result, transient},
+    node,
+    parallel::{DATA_THREADS, lock},
+    process::{self, ErrorLog},
+};
+
+/// A backup has one file for each segment of a disk. The last segment ends with the disk.
+pub const SEGMENT: usize = 4 << 20;
+/// The time for `qemu-nbd` to listen, and to end.
+const SERVER_TIMEOUT: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// The bytes between two syncs. A single sync at the end could outlast every timeout on a host with much memory.
+const SYNC_INTERVAL: usize = 1 << 30;
+
+static ZEROS: [u8; SEGMENT] = [0; SEGMENT];
+
+/// Returns up to a segment of zeros.
+pub fn zeros(length: usize) -> &'static [u8] {
+    &ZEROS[..length]
+}
+
+pub fn is_zero(data: &[u8]) -> bool {
+    data.chunks(SEGMENT).all(|part| part == zeros(part.len()))
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Access {
+    Read,
+    Write,
+}
+
+#[derive(Clone, Copy)]
+pub struct Segment {
+    pub number: usize,
+    pub length: usize,
+    /// Whether the metadata shows that it is zero. Data that happens to be zero does not count.
+    pub is_zero: bool,
+    /// The highest layer that determines any of its content. 0 is the top.
+    pub depth: usize,
+}
+
+impl Segment {
+    pub fn offset(&self) -> u64 {
+        self.number as u64 * SEGMENT as u64
+    }
+}
+
+/// Kills the process when it is dropped. A qcow2 file stays consistent, as after a crash.
+struct Running(Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// An open disk, for up to [`DATA_THREADS`] threads. The thread that opens it must outlive it.
+pub struct Disk {
+    pub file: PathBuf,
+    pub size: u64,
+    access: Access,
+    work_directory: PathBuf,
+    idle: Mutex<Vec<Connection>>,
+    written_bytes: AtomicUsize,
+    server: Running,
+    log: ErrorLog,
+}
+
+impl Disk {
+    pub fn open(file: &Path, access: Access, work_directory: &Path) -> Result<Disk> {
+        // QEMU would take a relative path with a colon for a protocol.
+        let file = std::path::absolute(file).or_cannot("find the disk")?;
+        let directory = process::private_directory(work_directory)?;
+        let handle = File::open(directory.path()).or_cannot("open a temporary directory")?;
+        // The path of a socket has at most 107 bytes, so both sides reach the directory through /proc.
+        let socket = format!("/proc/self/fd/{}/nbd", handle.as_raw_fd());
+        let mut command = process::child("qemu-nbd");
+        command.current_dir(directory.path()).arg("--socket=/proc/self/cwd/nbd");
+        command.arg("--format=qcow2").arg(format!("--shared={DATA_THREADS}"));
+        command.arg(if access == Access::Read { "--read-only" } else { "--discard=unmap" });
+        let log = ErrorLog::attach(command.arg(&file), work_directory)?;
+        let mut server = Running(command.spawn().or_cannot("start qemu-nbd")?);
+        let connections: std::io::Result<Vec<_>> =
+            (0..DATA_THREADS).map(|_| connect(&socket, &mut server.0)).collect();
+        let connections = connections.map_err(|error| {
+            let _ = wait_for_exit(&mut server.0, Duration::from_secs(2));
+            let reason = Some(log.text()).filter(|text| !text.is_empty());
+            let reason = reason.unwrap_or_else(|| error.to_string());
+            transient(format!("cannot open disk {}: {reason}", file.display()))
+        })?;
+        let (size, idle) = (connections[0].size, Mutex::new(connections));
+        Ok(Disk {
+            file,
+            size,
+            access,
+            work_directory: work_directory.into(),
+            idle,
+            written_bytes: AtomicUsize::new(0),
+            server,
+            log,
+        })
+    }
+
+    /// Returns the depth of `layer` in the backing chain. `None` if it is not in the chain.
+    pub fn depth_of(&self, layer: &Path) -> Result<Option<usize>> {
+        #[derive(Deserialize)]
+        struct Image {
+            filename: PathBuf,
+        }
+        let identity = |path: &Path| fs::metadata(path).ok().map(|it| (it.dev(), it.ino()));
+        let Some(wanted) = identity(layer) else { return Ok(None) };
+        let chain: Vec<Image> = self.inspect(&["info", "--backing-chain"])?;
+        Ok(chain.iter().position(|image| identity(&image.filename) == Some(wanted)))
+    }
+
+    /// Maps the disk. Call it before the first write.
+    pub fn segments(&self) -> Result<Vec<Segment>> {
+        #[derive(Deserialize)]
+        struct Extent {
+            start: usize,
+            length: usize,
+            depth: usize,
+            zero: bool,
+        }
+        let size = usize::try_from(self.size).or_cannot("address the disk")?;
+        let mut segments: Vec<_> = (0..size.div_ceil(SEGMENT))
+            .map(|number| {
+                let length = SEGMENT.min(size - number * SEGMENT);
+                Segment { number, length, is_zero: true, depth: usize::MAX }
+            })
+            .collect();
+        let mut end = 0;
+        for extent in self.inspect::<Vec<Extent>>(&["map"])? {
+            if extent.start != end || extent.length > size - end {
+                break;
+            }
+            end += extent.length;
+            for segment in &mut segments[extent.start / SEGMENT..end.div_ceil(SEGMENT)] {
+                segment.is_zero &= extent.zero;
+                segment.depth = segment.depth.min(extent.depth);
+            }
+        }
+        // An unmapped part would pass for zeros.
+        if end != size {
+            return Err(transient(format!(
+                "the map of disk {} is incomplete",
+                self.file.display()
+            )));
+        }
+        Ok(segments)
+    }
+
+    fn inspect<T: DeserializeOwned>(&self, arguments: &[&str]) -> Result<T> {
+        let mut command = process::child("qemu-img");
+        command.args(arguments).args(["--output=json", "-f", "qcow2"]);
+        if self.access == Access::Write {
+            // The write lock is this disk's own.
+            command.arg("--force-share");
+        }
+        let log = ErrorLog::attach(command.arg(&self.file), &self.work_directory)?;
+        let mut tool = Running(command.stdout(Stdio::piped()).spawn().or_cannot("start qemu-img")?);
+        let output = tool.0.stdout.take().ok_or_else(|| transient("qemu-img has no pipe"))?;
+        let parsed = serde_json::from_reader(BufReader::new(output));
+        let action = format_args!("inspect disk {}", self.file.display());
+        let ended = wait_for_exit(&mut tool.0, SERVER_TIMEOUT);
+        ended.map_err(|error| format!("qemu-img {error}: {}", log.text())).or_cannot(action)?;
+        node::note_activity();
+        parsed.or_cannot(action)
+    }
+
+    pub fn read(&self, segment: &Segment) -> Result<Vec<u8>> {
+        self.request("read", |it| it.read(segment.offset(), segment.length))
+    }
+
+    pub fn write(&self, offset: u64, data: &[u8]) -> Result<()> {
+        self.request("write", |it| it.write(offset, data))?;
+        let before = self.written_bytes.fetch_add(data.len(), Relaxed);
+        if before / SYNC_INTERVAL != (before + data.len()) / SYNC_INTERVAL {
+            self.request("sync", Connection::flush)?;
+        }
+        Ok(())
+    }
+
+    /// Makes a range zero without allocating it.
+    pub fn write_zeros(&self, offset: u64, length: usize) -> Result<()> {
+        self.request("write", |it| it.write_zeros(offset, length))
+    }
+
+    /// Syncs the disk, and waits until `qemu-nbd` has released its locks.
+    pub fn close(mut self) -> Result<()> {
+        if self.access == Access::Write {
+            // All connections share one process, so one flush covers them all.
+            self.request("sync", Connection::flush)?;
+        }
+        lock(&self.idle).drain(..).for_each(Connection::disconnect);
+        wait_for_exit(&mut self.server.0, SERVER_TIMEOUT)
+            .map_err(|error| format!("qemu-nbd {error}: {}", self.log.text()))
+            .or_cannot(format_args!("close disk {}", self.file.display()))
+    }
+
+    fn request<T>(
+        &self,
+        verb: &str,
+        request: impl FnOnce(&mut Connection) -> std::io::Result<T>,
+    ) -> Result<T> {
+        let action = format_args!("{verb} disk {}", self.file.display());
+        let connection = lock(&self.idle).pop();
+        let mut connection = connection.ok_or("qemu-nbd has failed").or_cannot(action)?;
+        let result = request(&mut connection)
+            .map_err(|error| format!("{error} {}", self.log.text()).trim_end().to_owned())
+            .or_cannot(action)?;
+        lock(&self.idle).push(connection);
+        Ok(result)
+    }
+}
+
+fn connect(socket: &str, server: &mut Child) -> std::io::Result<Connection> {
+    let begun = Instant::now();
+    loop {
+        match UnixStream::connect(socket) {
+            Ok(stream) => return Connection::negotiate(stream),
+            Err(error) if server.try_wait()?.is_some() || begun.elapsed() > SERVER_TIMEOUT => {
+                return Err(error);
+            }
+            Err(_) => thread::sleep(POLL_INTERVAL),
+        }
+    }
+}
+
+/// Fails unless the process ends successfully in time.
+fn wait_for_exit(process: &mut Child, timeout: Duration) -> std::result::Result<(), String> {
+    let begun = Instant::now();
+    loop {
+        match process.try_wait().map_err(|error| error.to_string())? {
+            Some(status) if status.success() => return Ok(()),
+            Some(status) => return Err(format!("ended with {status}")),
+            None if begun.elapsed() > timeout => return Err("does not end".into()),
+            None => thread::sleep(POLL_INTERVAL),
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Writes blobs into packs, and the packs into the index.
+
+use std::{
+    collections::HashSet,
+    mem::take,
+    sync::{
+        Mutex,
+        atomic::{AtomicU64, Ordering::Relaxed},
+    },
+};
+
+use bytes::Bytes;
+use rustic_core::{FileType, Id, jiff::Timestamp, repofile::BlobType};
+use serde::Serialize;
+use serde_json::json;
+
+use super::{
+    hash,
+    index::{BlobKey, Index},
+    path,
+};
+use crate::{
+    failure::{OrTransient, Result},
+    parallel::lock,
+};
+
+/// The size at which a pack is written. It is restic's default.
+pub(super) const PACK_SIZE: usize = 16 << 20;
+/// rustic counts the blobs of a pack in 16 bits.
+const PACK_BLOBS: usize = 10_000;
+/// The packs in one index file. A job that is repeated after a crash uploads again only those that were not indexed.
+const INDEX_PACKS: usize = 64;
+
+#[derive(Serialize)]
+struct PackedBlob {
+    id: Id,
+    #[serde(rename = "type")]
+    blob_type: BlobType,
+    offset: usize,
+    length: u32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    uncompressed_length: Option<u32>,
+}
+
+#[derive(Default)]
+struct OpenPack {
+    content: Vec<u8>,
+    blobs: Vec<PackedBlob>,
+}
+
+#[derive(Serialize)]
+struct WrittenPack {
+    id: Id,
+    blobs: Vec<PackedBlob>,
+    /// rustic's extension of the format.
+    time: String,
+}
+
+/// Adds blobs to a repository. Several threads can use it; the one that fills a pack uploads it.
+///
+/// After a failure, blobs that other calls have accepted may be lost. The job must then end.
+pub struct Packer<'a> {
+    pub index: Index<'a>,
+    lost_packs: HashSet<usize>,
+    added: Mutex<HashSet<BlobKey>>,
+    data: Mutex<OpenPack>,
+    trees: Mutex<OpenPack>,
+    unindexed: Mutex<Vec<WrittenPack>>,
+    added_bytes: AtomicU64,
+}
+
+impl<'a> Packer<'a> {
+    pub fn new(index: Index<'a>) -> Result<Packer<'a>> {
+        Ok(Packer {
+            lost_packs: index.lost_packs()?,
+            index,
+            added: Mutex::default(),
+            data: Mutex::default(),
+            trees: Mutex::default(),
+            unindexed: Mutex::default(),
+            added_bytes: AtomicU64::new(0),
+        })
+    }
+
+    /// Whether the store had this blob before the job, in a pack that exists and that no prune will delete.
+    pub fn is_stored(&self, key: BlobKey) -> bool {
+        self.index.copies(key).any(|blob| {
+            !self.index.packs[blob.pack].is_marked && !self.lost_packs.contains(&blob.pack)
+        })
+    }
+
+    /// Adds a blob unless the store has it, and returns its id.
+    pub fn add(&self, blob_type: BlobType, content: &[u8]) -> Result<Id> {
+        let id = hash(content);
+        if self.is_stored((blob_type, id)) || !lock(&self.added).insert((blob_type, id)) {
+            return Ok(id);
+        }
+        let (sealed, is_compressed) = self.index.repository.codec.seal_blob(content)?;
+        let length = stored_length(&sealed)?;
+        let uncompressed_length = is_compressed.then(|| stored_length(content)).transpose()?;
+        let mut pack = lock(match blob_type {
+            BlobType::Data => &self.data,
+            BlobType::Tree => &self.trees,
+        });
+        let offset = pack.content.len();
+        pack.blobs.push(PackedBlob { id, blob_type, offset, length, uncompressed_length });
+        pack.content.extend_from_slice(&sealed);
+        if pack.content.len() >= PACK_SIZE || pack.blobs.len() >= PACK_BLOBS {
+            let full = take(&mut *pack);
+            drop(pack);
+            self.write_pack(full)?;
+        }
+        Ok(id)
+    }
+
+    /// Makes all blobs durable and indexed. Returns the bytes by which the store has grown.
+    pub fn finish(self) -> Result<u64> {
+        for pack in [&self.data, &self.trees] {
+            let pack = take(&mut *lock(pack));
+            if !pack.blobs.is_empty() {
+                self.write_pack(pack)?;
+            }
+        }
+        self.write_index(1)?;
+        Ok(self.added_bytes.into_inner())
+    }
+
+    fn write_pack(&self, OpenPack { mut content, blobs }: OpenPack) -> Result<()> {
+        let repository = self.index.repository;
+        let header = repository.codec.encrypt(&header(&blobs))?;
+        content.extend_from_slice(&header);
+        content.extend_from_slice(&stored_length(&header)?.to_le_bytes());
+        let (id, content) = (hash(&content), Bytes::from(content));
+        repository.storage.write(&path(FileType::Pack, &id), &content)?;
+        self.added_bytes.fetch_add(content.len() as u64, Relaxed);
+        lock(&self.unindexed).push(WrittenPack { id, blobs, time: Timestamp::now().to_string() });
+        self.write_index(INDEX_PACKS)
+    }
+
+    fn write_index(&self, least_packs: usize) -> Result<()> {
+        let mut unindexed = lock(&self.unindexed);
+        let blobs: usize = unindexed.iter().map(|pack| pack.blobs.len()).sum();
+        if unindexed.len() >= least_packs || blobs >= PACK_BLOBS {
+            let file = json!({ "packs": take(&mut *unindexed) });
+            drop(unindexed);
+            let size = self.index.repository.write_json(FileType::Index, &file)?;
+            self.added_bytes.fetch_add(size, Relaxed);
+        }
+        Ok(())
+    }
+}
+
+fn header(blobs: &[PackedBlob]) -> Vec<u8> {
+    let mut header = Vec::new();
+    for blob in blobs {
+        let is_tree = u8::from(blob.blob_type == BlobType::Tree);
+        header.push(is_tree | (u8::from(blob.uncompressed_length.is_some()) << 1));
+        header.extend(blob.length.to_le_bytes());
+        header.extend(blob.uncompressed_length.into_iter().flat_map(u32::to_le_bytes));
+        header.extend(raw(&blob.id));
+    }
+    header
+}
+
+/// `Id` gives its bytes only as text.
+fn raw(id: &Id) -> Vec<u8> {
+    let text = id.to_hex();
+    let pairs = (0..text.len()).step_by(2).map(|start| &text[start..start + 2]);
+    pairs.filter_map(|pair| u8::from_str_radix(pair, 16).ok()).collect()
+}
+
+fn stored_length(bytes: &[u8]) -> Result<u32> {
+    u32::try_from(bytes.len()).or_cannot("store a blob of 4 GiB")
+}

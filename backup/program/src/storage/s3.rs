@@ -1,0 +1,177 @@
+//! A store in an S3 bucket.
+
+use std::{error::Error, ops::Range};
+
+use backup_job::StoreSecret;
+use bytes::Bytes;
+use futures_util::TryStreamExt;
+use opendal::{ErrorKind, HttpTransporter, OperationContext, Operator, services};
+use opendal_http_transport_reqwest::ReqwestTransport;
+use reqwest::{Certificate, redirect};
+use tokio::runtime::Runtime;
+
+use super::{Attempt, CONNECT_TIMEOUT, Entry, Fault, Files, PACKS, in_time, runtime};
+use crate::{
+    failure::{Result, permanent},
+    node,
+};
+
+/// The size that the timeout assumes for a file of unknown size.
+const LARGE_FILE: u64 = 16 << 20;
+/// Texts that identify permanent errors, each with its remedy.
+const REMEDIES: [(&str, &str); 4] = [
+    ("NoSuchBucket", "create the bucket"),
+    ("invalid peer certificate", "give the store the certificate of the server's CA"),
+    ("PermanentRedirect", "give the store the bucket's region"),
+    ("AuthorizationHeaderMalformed", "give the store the bucket's region"),
+];
+
+pub(super) struct S3 {
+    operator: Operator,
+    runtime: Runtime,
+}
+
+impl S3 {
+    pub(super) fn new(
+        endpoint: &str,
+        bucket: &str,
+        prefix: &str,
+        secret: &StoreSecret,
+    ) -> Result<S3> {
+        let service = services::S3::default()
+            .endpoint(&escaped(endpoint, bucket))
+            .bucket(bucket)
+            .root(&format!("/{prefix}"))
+            .region(if secret.region.is_empty() { "us-east-1" } else { &secret.region })
+            .access_key_id(&secret.access_key_id)
+            .secret_access_key(&secret.secret_access_key)
+            .disable_config_load()
+            .disable_ec2_metadata()
+            // Buckets with Object Lock refuse uploads without a checksum.
+            .checksum_algorithm("md5");
+        let transport = HttpTransporter::new(ReqwestTransport::new(client(&secret.ca_pem)?));
+        let operator = Operator::new(service)
+            .map_err(|error| permanent(format!("cannot use {endpoint}: {}", error.message())))?
+            .with_context(OperationContext::new().with_http_transport(transport));
+        Ok(S3 { operator, runtime: runtime()? })
+    }
+
+    fn request<T>(&self, bytes: u64, call: impl Future<Output = opendal::Result<T>>) -> Attempt<T> {
+        self.runtime.block_on(in_time(bytes, async { Ok(call.await?) }))
+    }
+}
+
+/// opendal removes the bucket's name from the front of the host, so it would send the requests for
+/// `backups.example.com/backups` to `example.com`. It does not recognize an escaped dot.
+fn escaped(endpoint: &str, bucket: &str) -> String {
+    endpoint.replace(&format!("//{bucket}."), &format!("//{bucket}%2E"))
+}
+
+fn client(ca_pem: &str) -> Result<reqwest::Client> {
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let certificates = Certificate::from_pem_bundle(ca_pem.as_bytes()).unwrap_or_default();
+    if certificates.is_empty() && !ca_pem.is_empty() {
+        return Err(permanent("the store's ca_pem must be certificates in PEM format"));
+    }
+    reqwest::Client::builder()
+        .tls_certs_merge(certificates)
+        .connect_timeout(CONNECT_TIMEOUT)
+        .redirect(redirect::Policy::none())
+        .build()
+        .map_err(|error| permanent(format!("cannot set up TLS: {error}{}", causes(&error))))
+}
+
+fn causes(error: &dyn Error) -> String {
+    std::iter::successors(error.source(), |&cause| cause.source())
+        .map(|cause| format!(": {cause}"))
+        .collect()
+}
+
+impl From<opendal::Error> for Fault {
+    fn from(error: opendal::Error) -> Fault {
+        let message = Some(error.message()).filter(|message| !message.is_empty());
+        let reason = format!("{}{}", message.unwrap_or(error.kind().into_static()), causes(&error));
+        if let Some((_, remedy)) = REMEDIES.iter().find(|(text, _)| reason.contains(text)) {
+            Fault::Refused(format!("{reason}; {remedy}"))
+        } else if error.kind() == ErrorKind::NotFound {
+            Fault::NotFound
+        } else if error.kind() == ErrorKind::PermissionDenied {
+            Fault::Refused(format!("{reason}; check the access key and its permissions"))
+        } else if error.is_temporary() {
+            Fault::Temporary(reason)
+        } else {
+            Fault::Unavailable(reason)
+        }
+    }
+}
+
+impl Files for S3 {
+    fn list(&self, directory: &str) -> Attempt<Vec<Entry>> {
+        let prefix = format!("{directory}/");
+        let lister = self.operator.lister_with(&prefix).recursive(directory == PACKS);
+        let mut lister = self.request(0, lister.into_future())?;
+        let mut entries = Vec::new();
+        while let Some(entry) = self.request(0, lister.try_next())? {
+            let is_file = entry.metadata().is_file();
+            // A recursive list has the files of the subdirectories already.
+            if is_file || (entry.path() != prefix && directory != PACKS) {
+                let size = is_file.then(|| entry.metadata().content_length());
+                entries.push(Entry { path: entry.path().trim_end_matches('/').into(), size });
+            }
+            node::note_activity();
+        }
+        Ok(entries)
+    }
+
+    fn size(&self, path: &str) -> Attempt<u64> {
+        // The response to HEAD has no body, so its errors have no reason.
+        match self.request(0, self.operator.stat(path)) {
+            Ok(metadata) => Ok(metadata.content_length()),
+            Err(Fault::Unavailable(_) | Fault::Refused(_)) => {
+                Ok(self.read(path, None)?.len() as u64)
+            }
+            Err(fault) => Err(fault),
+        }
+    }
+
+    fn read(&self, path: &str, range: Option<Range<u64>>) -> Attempt<Bytes> {
+        let Some(range) = range else {
+            return Ok(self.request(LARGE_FILE, self.operator.read(path))?.to_bytes());
+        };
+        let read = self.operator.read_with(path).range(range.clone());
+        match self.request(range.end - range.start, read.into_future()) {
+            Ok(content) => Ok(content.to_bytes()),
+            // opendal reports a file that ends too early like a broken connection.
+            Err(Fault::Temporary(_) | Fault::Unavailable(_)) if self.size(path)? < range.end => {
+                Ok(Bytes::new())
+            }
+            Err(fault) => Err(fault),
+        }
+    }
+
+    fn write(&self, path: &str, content: &Bytes) -> Attempt<()> {
+        self.request(content.len() as u64, self.operator.write(path, content.clone())).map(drop)
+    }
+
+    fn remove(&self, path: &str) -> Attempt<()> {
+        self.request(0, self.operator.delete(path))
+    }
+
+    fn create_directory(&self, _: &str) -> Attempt<()> {
+        Ok(())
+    }
+
+    fn free_bytes(&self) -> Option<u64> {
+        None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_escaped_endpoint_has_the_same_host() {
+        let endpoint = super::escaped("https://backups.example.com", "backups");
+        assert!(!endpoint.contains("//backups."));
+        assert_eq!(reqwest::Url::parse(&endpoint).unwrap().host_str(), Some("backups.example.com"));
+    }
+}

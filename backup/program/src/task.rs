@@ -1,0 +1,92 @@
+//! Runs a job's task.
+
+mod check;
+mod copy;
+mod restore;
+mod restore_file;
+mod save;
+
+use std::collections::HashSet;
+
+use backup_job::{Entry, Job, Output, Task};
+use rustic_core::{FileType, repofile::BlobType};
+
+use crate::{
+    failure::{Result, catch_damage, damaged},
+    parallel::{self, REQUEST_THREADS},
+    process,
+    repository::{
+        self, Repository,
+        index::Index,
+        snapshot::{Backup, Backups},
+        tree::{self, MANIFEST},
+    },
+};
+
+pub fn run(Job { store, task, work_directory, bandwidth_mib_s }: Job) -> Result<Output> {
+    let open = |access| Repository::open(access, &work_directory, bandwidth_mib_s);
+    match &task {
+        Task::Open { create: true } => {
+            opened(&Repository::open_or_create(&store, &work_directory)?)
+        }
+        Task::Open { create: false } => opened(&open(&store)?),
+        Task::Save(save) => {
+            process::lower_priority();
+            save::run(&open(&store)?, save, &work_directory)
+        }
+        Task::Restore { backup, disks, files } => {
+            restore::run(&open(&store)?, backup, disks, files, &work_directory)
+        }
+        Task::List => list(&open(&store)?),
+        Task::Forget(backups) => forget(&open(&store)?, backups),
+        Task::Prune => open(&store)?.prune().map(|()| Output::Done),
+        Task::Check { read_percent } => check::run(&open(&store)?, *read_percent),
+        Task::Copy { backup, from } => copy::run(&open(&store)?, backup, || open(from)),
+    }
+}
+
+fn opened(repository: &Repository) -> Result<Output> {
+    let is_empty = repository.list(FileType::Snapshot)?.is_empty();
+    Ok(Output::Opened { repository: repository.id.clone(), is_empty })
+}
+
+fn list(repository: &Repository) -> Result<Output> {
+    let mut all = Backups::load(repository)?.all;
+    all.dedup_by(|left, right| left.entry.backup == right.entry.backup);
+    let needs_index = all.iter().any(|backup| backup.entry.manifest.is_empty());
+    let backups = if needs_index {
+        let index = Index::load(repository)?;
+        // The check reports a backup whose manifest is lost. It must not hide the others.
+        let entry =
+            |it: &Backup| Ok(catch_damage(complete_entry(&index, it))?.unwrap_or(it.entry.clone()));
+        parallel::map(REQUEST_THREADS, &all, entry)?
+    } else {
+        all.into_iter().map(|backup| backup.entry).collect()
+    };
+    let (used_bytes, free_bytes) = (repository.used_bytes()?, repository.storage.free_bytes());
+    Ok(Output::Listed { backups, used_bytes, free_bytes })
+}
+
+/// Reads the manifest from the backup's file if the snapshot lacks it, as after `restic tag` or `restic copy`.
+fn complete_entry(index: &Index, backup: &Backup) -> Result<Entry> {
+    let mut entry = backup.entry.clone();
+    if entry.manifest.is_empty() {
+        let file = tree::find(index, backup.tree, MANIFEST)?
+            .ok_or_else(|| damaged(format!("backup {} has no {MANIFEST}", entry.backup)))?;
+        let parts = file.content().iter().map(|id| index.read((BlobType::Data, *id)));
+        entry.manifest =
+            String::from_utf8_lossy(&parts.collect::<Result<Vec<_>>>()?.concat()).into();
+    }
+    Ok(entry)
+}
+
+fn forget(repository: &Repository, backups: &[String]) -> Result<Output> {
+    repository.storage.require_deletable()?;
+    let unwanted: HashSet<&String> = backups.iter().collect();
+    let mut all = Backups::load(repository)?.all;
+    all.retain(|backup| unwanted.contains(&backup.entry.backup));
+    parallel::map(REQUEST_THREADS, &all, |backup| {
+        repository.storage.remove(&repository::path(FileType::Snapshot, &backup.file))
+    })?;
+    Ok(Output::Done)
+}

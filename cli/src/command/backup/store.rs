@@ -1,0 +1,342 @@
+//! Stores for backups.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use clap::{Args, Subcommand};
+use client::{
+    Client,
+    v1::{self, stores_client::StoresClient},
+};
+use serde_json::Value;
+
+use crate::{
+    Session, all_pages, call,
+    confirm::Confirm,
+    output::{Column, at, bytes, column, labels, number, wide, yes_no},
+    protocol,
+    spec::read_labels,
+    store_secret::SecretOptions,
+    when,
+};
+
+/// Subcommands for stores.
+#[derive(Clone, Debug, Subcommand)]
+pub enum Verb {
+    /// Add a store: create a restic repository, or open one and find its backups.
+    ///
+    /// On a terminal it asks for the password. Keep that outside the cluster: without it no backup can be read. For an
+    /// `s3:` address without --s3-keys, the keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+    #[command(after_help = "Examples:
+  novacron store create nas /mnt/backups/novacron
+  novacron store create offsite s3:https://s3.example.com/backups --s3-keys keys.env --append-only
+  novacron store create box sftp:backup@box.example.com:/srv/novacron --ssh-key id_ed25519 --ssh-host-keys box.pub
+  novacron store create nas /mnt/backups/novacron --existing --password-file password")]
+    Create(Box<NewStore>),
+    /// Show one store, and the last result of each of its jobs.
+    #[command(visible_alias = "show")]
+    Get(StoreName),
+    /// List stores.
+    #[command(visible_alias = "ls")]
+    List,
+    /// Change a store. Options that are not given keep their values.
+    ///
+    /// --password-file does not change the repository's password. Add the new one with `restic key add` first.
+    #[command(after_help = "Example:\n  novacron store update offsite --s3-keys new-keys.env")]
+    Update(Box<StoreChange>),
+    /// Find the backups that were added to or removed from a store outside this cluster.
+    Scan(StoreName),
+    /// Check a store's structure, and read data back. Damaged backups are marked.
+    #[command(after_help = "Example:\n  novacron store check nas --read 100%")]
+    Check {
+        /// The name of the store.
+        name: String,
+        /// The part of the data to read, chosen at random.
+        #[arg(long, value_name = "PERCENT", default_value = "0%", value_parser = percent)]
+        read: u32,
+    },
+    /// Free the space of deleted backups now. New backups wait meanwhile.
+    Prune(StoreName),
+    /// End the hold of a store: confirm that no other cluster uses it, so that this one may delete backups in it.
+    Confirm(RiskyChange),
+    /// Remove a store and its password from the cluster. The repository and its backups stay as they are.
+    #[command(visible_alias = "rm")]
+    Delete(RiskyChange),
+}
+
+impl Verb {
+    /// Whether the command waits for a job in the store.
+    pub(crate) const fn runs_job(&self) -> bool {
+        matches!(self, Verb::Create(_) | Verb::Scan(_) | Verb::Check { .. } | Verb::Prune(_))
+    }
+}
+
+/// A store, by name.
+#[derive(Args, Clone, Debug)]
+pub struct StoreName {
+    /// The name of the store.
+    name: String,
+}
+
+/// The options of the commands that ask first.
+#[derive(Args, Clone, Debug)]
+pub struct RiskyChange {
+    /// The name of the store.
+    name: String,
+    #[command(flatten)]
+    confirm: Confirm,
+}
+
+/// The options of `store create`.
+#[derive(Args, Clone, Debug)]
+pub struct NewStore {
+    /// The name of the store.
+    name: String,
+    /// Its address, as for restic: a directory that every node has mounted, `s3:https://HOST/BUCKET/PREFIX`, or
+    /// `sftp:USER@HOST:/DIRECTORY`.
+    url: String,
+    #[command(flatten)]
+    secret: SecretOptions,
+    /// Fail if the address has no repository, instead of creating one.
+    #[arg(long)]
+    existing: bool,
+    /// Never delete or overwrite anything in it, for credentials that can only add.
+    #[arg(long)]
+    append_only: bool,
+    /// Its country or an agreement, as on hosts, for VMs with --where or --attested; repeat for more.
+    #[arg(long = "label", value_name = "KEY=VALUE")]
+    labels: Vec<String>,
+    /// Do not back up the cluster's state and images to it every day.
+    #[arg(long)]
+    no_cluster_backups: bool,
+}
+
+/// The options of `store update`.
+#[derive(Args, Clone, Debug)]
+pub struct StoreChange {
+    /// The name of the store.
+    name: String,
+    /// A new address of the same repository.
+    #[arg(long, value_name = "URL")]
+    url: Option<String>,
+    #[command(flatten)]
+    secret: SecretOptions,
+    /// Whether the cluster never deletes or overwrites anything in it.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    append_only: Option<bool>,
+    /// Whether it gets a backup of the cluster's state and images every day.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    cluster_backups: Option<bool>,
+    /// Set a label with `KEY=VALUE`, or remove it with `KEY-`; repeat for more.
+    #[arg(long = "label", value_name = "KEY=VALUE")]
+    labels: Vec<String>,
+}
+
+fn percent(text: &str) -> Result<u32, String> {
+    let number = text.strip_suffix('%').unwrap_or(text).parse::<u32>().ok();
+    number.filter(|number| *number <= 100).ok_or_else(|| "use 0% to 100%".to_owned())
+}
+
+const COLUMNS: &[Column] = &[
+    column("NAME", |row| at(row, "name")),
+    column("URL", |row| at(row, "url")),
+    column("MODE", |row| match (row["appendOnly"] == true, row["onHold"] == true) {
+        (true, _) => "append-only".to_owned(),
+        (false, true) => "on hold".to_owned(),
+        (false, false) => "normal".to_owned(),
+    }),
+    column("BACKUPS", |row| number(row, "backups")),
+    wide("DAMAGED", |row| number(row, "damagedBackups")),
+    column("USED", |row| known_bytes(row, "usedBytes")),
+    column("FREE", |row| known_bytes(row, "freeBytes")),
+    column("JOB", |row| at(row, "job").replace('_', " ")),
+    wide("CLUSTER BACKUPS", |row| yes_no(row, "clusterBackups")),
+    wide("LABELS", labels),
+    wide("REPOSITORY", |row| at(row, "repository")),
+    column("PROBLEM", |row| at(row, "problem")),
+];
+
+const RESULT_COLUMNS: &[Column] = &[
+    column("JOB", |row| at(row, "job").replace('_', " ")),
+    column("ENDED", |row| when::local(&at(row, "endedAt"))),
+    column("FAILURE", |row| at(row, "failure")),
+];
+
+fn known_bytes(row: &Value, field: &str) -> String {
+    if row[field].is_null() { "-".to_owned() } else { bytes(row, field) }
+}
+
+pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
+    session.ensure_protocol("`store`", protocol::BACKUPS).await?;
+    match verb {
+        Verb::Create(new) => create(session, *new).await,
+        Verb::Get(StoreName { name }) => {
+            let store = get(session, &name).await?;
+            session.output.row(&store, COLUMNS)?;
+            session.output.details(&store.results, RESULT_COLUMNS)
+        }
+        Verb::List => {
+            let request = v1::ListStoresRequest::default();
+            let (stores, _) = all_pages!(session, StoresClient<_>, list_stores, request, stores);
+            session.output.rows(&stores, COLUMNS)
+        }
+        Verb::Update(change) => update(session, *change).await,
+        Verb::Scan(StoreName { name }) => {
+            run_job(session, &name, "scan", 0, &format!("store {name} scanned")).await?;
+            show_scan(session, &name).await
+        }
+        Verb::Check { name, read } => {
+            run_job(session, &name, "check", read, &format!("store {name} checked")).await
+        }
+        Verb::Prune(StoreName { name }) => {
+            run_job(session, &name, "prune", 0, &format!("store {name} pruned")).await
+        }
+        Verb::Confirm(RiskyChange { name, confirm }) => {
+            if confirm.is_interactive() {
+                let warning = format!(
+                    "this cluster will delete backups in store {name} and prune it. That destroys data if another \
+                     cluster or restic still writes there."
+                );
+                confirm.warn(&warning).await?;
+            }
+            let mutation = session.client.new_mutation().await?;
+            let request = v1::ConfirmStoreRequest { mutation, store: name.clone() };
+            let outcome = call!(session, StoresClient<_>, confirm_store, request).await?;
+            session.finish(&format!("store {name} confirmed"), Some(outcome)).await
+        }
+        Verb::Delete(RiskyChange { name, confirm }) => {
+            let question = format!(
+                "Remove store {name}? Its backups stay in the repository, but you need its password to add it again."
+            );
+            confirm.ask(&question).await?;
+            let mutation = session.client.new_mutation().await?;
+            let request = v1::DeleteStoreRequest { mutation, store: name.clone() };
+            let outcome = call!(session, StoresClient<_>, delete_store, request).await?;
+            session.finish(&format!("store {name} removed"), Some(outcome)).await
+        }
+    }
+}
+
+async fn get(session: &Session, name: &str) -> Result<v1::Store> {
+    let request = v1::GetStoreRequest { store: name.to_owned(), freshness: None };
+    Ok(call!(session, StoresClient<_>, get_store, request).await?)
+}
+
+/// Returns a client for calls in which the node opens the repository before it responds.
+fn slow_client(session: &Session) -> Client {
+    const TIMEOUT: Duration = Duration::from_secs(120);
+    session.client.clone().with_timeout(TIMEOUT)
+}
+
+async fn create(session: &Session, new: NewStore) -> Result<()> {
+    let mut request = v1::CreateStoreRequest {
+        name: new.name.clone(),
+        existing: new.existing,
+        append_only: new.append_only,
+        no_cluster_backups: new.no_cluster_backups,
+        ..Default::default()
+    };
+    read_labels(&new.labels, &mut request.labels)?;
+    // An existing repository checks the password itself.
+    request.secret = Some(new.secret.read_for(&new.url, !new.existing)?);
+    request.url = new.url;
+    request.mutation = session.client.new_mutation().await?;
+    let client = slow_client(session);
+    let response = client.call(request, async |channel, request| {
+        StoresClient::new(channel).create_store(request).await
+    });
+    session.finish(&format!("store {} scanned", new.name), Some(response.await?)).await?;
+    show_scan(session, &new.name).await
+}
+
+async fn show_scan(session: &Session, name: &str) -> Result<()> {
+    if !session.no_wait && session.output.is_table() {
+        session.hint(&scan_summary(&get(session, name).await?));
+    }
+    Ok(())
+}
+
+fn scan_summary(store: &v1::Store) -> String {
+    let name = &store.name;
+    let found = match store.backups {
+        0 => format!("store {name} is ready, and has no backups of VMs yet"),
+        1 => format!("store {name} has 1 backup; `novacron backup list -A` shows it"),
+        count => format!("store {name} has {count} backups; `novacron backup list -A` shows them"),
+    };
+    if !store.on_hold || store.append_only {
+        return found;
+    }
+    format!(
+        "{found}\nIt is on hold: backups and restores work, but nothing in it is deleted. Once no other cluster uses it, \
+         run `novacron store confirm {name}`"
+    )
+}
+
+async fn update(session: &Session, change: StoreChange) -> Result<()> {
+    let secret = change.secret.read_files()?;
+    let mut request = v1::UpdateStoreRequest {
+        store: change.name.clone(),
+        url: change.url.unwrap_or_default(),
+        secret: Some(secret).filter(|secret| *secret != v1::StoreSecret::default()),
+        append_only: change.append_only,
+        cluster_backups: change.cluster_backups,
+        ..Default::default()
+    };
+    for label in &change.labels {
+        if let Some((key, value)) = label.split_once('=') {
+            request.set_labels.insert(key.to_owned(), value.to_owned());
+        } else {
+            let key =
+                label.strip_suffix('-').context("a label is KEY=VALUE, or KEY- to remove it")?;
+            request.remove_labels.push(key.to_owned());
+        }
+    }
+    request.mutation = session.client.new_mutation().await?;
+    let client = slow_client(session);
+    let response = client.call(request, async |channel, request| {
+        StoresClient::new(channel).update_store(request).await
+    });
+    session.finish(&format!("store {} updated", change.name), Some(response.await?)).await
+}
+
+/// Runs a job in a store, and prints `done` when it has succeeded.
+pub(crate) async fn run_job(
+    session: &Session,
+    store: &str,
+    job: &str,
+    read_percent: u32,
+    done: &str,
+) -> Result<()> {
+    let mutation = session.client.new_mutation().await?;
+    let (store, job) = (store.to_owned(), job.to_owned());
+    let request = v1::RunStoreJobRequest { mutation, store, job, read_percent };
+    let outcome = call!(session, StoresClient<_>, run_store_job, request).await?;
+    session.finish(done, Some(outcome)).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn percentages_are_whole_numbers_up_to_100() {
+        for (text, expected) in
+            [("100%", Some(100)), ("5", Some(5)), ("101%", None), ("0.5%", None), ("%", None)]
+        {
+            assert_eq!(percent(text).ok(), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn summary_of_a_scan_mentions_a_hold_that_matters() {
+        for (backups, on_hold, append_only, end) in [
+            (0, false, false, "no backups of VMs yet"),
+            (1, true, true, "shows it"),
+            (12, true, false, "`novacron store confirm nas`"),
+        ] {
+            let name = "nas".to_owned();
+            let store = v1::Store { name, backups, on_hold, append_only, ..Default::default() };
+            assert!(scan_summary(&store).ends_with(end), "{}", scan_summary(&store));
+        }
+    }
+}

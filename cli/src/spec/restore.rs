@@ -1,0 +1,129 @@
+//! The spec of a new VM from a backup.
+
+use anyhow::Result;
+use clap::Args;
+use client::v1;
+
+use super::{SpecFlags, parse_mib, place::PlaceFlags};
+
+/// The flags of [`SpecFlags`] that adapt a backup to other hosts. Image and disks are always the backup's.
+#[derive(Args, Clone, Debug, Default, PartialEq)]
+pub(crate) struct RestoreFlags {
+    /// Give it the NICs of the original, with their MAC addresses if these are free.
+    #[arg(long)]
+    pub(crate) network: bool,
+    /// Give it a NIC on `nat` or `bridge:NAME` instead; repeat for more. Add --network to keep the original's network
+    /// configuration.
+    #[arg(long = "nic", value_name = "NETWORK")]
+    nics: Vec<String>,
+    /// The number of virtual CPUs.
+    #[arg(long, value_name = "N")]
+    vcpus: Option<u32>,
+    /// The memory in MiB, or with a unit as in 2G.
+    #[arg(long, value_name = "MIB", value_parser = parse_mib)]
+    memory: Option<u32>,
+    /// The CPU model that the guest sees.
+    #[arg(long, value_name = "MODEL")]
+    cpu: Option<String>,
+    /// The shared storage pool for the disks.
+    #[arg(long, value_name = "NAME")]
+    pool: Option<String>,
+    /// Put the disks on its host instead of the original's pool. Its failover policy becomes `stay`.
+    #[arg(long, conflicts_with = "pool")]
+    no_pool: bool,
+    /// Run the VM only on this host.
+    #[arg(long, value_name = "NAME")]
+    host: Option<String>,
+    /// Set a label with `KEY=VALUE`, or remove it with `KEY-`; repeat for more.
+    #[arg(long = "label", value_name = "KEY=VALUE")]
+    labels: Vec<String>,
+    /// Set a host label rule with `KEY=VALUE`, or remove it with `KEY-`; repeat for more.
+    #[arg(long = "host-label", value_name = "KEY=VALUE")]
+    host_labels: Vec<String>,
+    /// Drop the rules for affinity and anti-affinity, and the order of failover.
+    #[arg(long)]
+    no_affinity: bool,
+    #[command(flatten)]
+    place: PlaceFlags,
+}
+
+impl RestoreFlags {
+    /// Returns the backup's spec with the flags applied. Like the API's default, it drops what tied the original to a
+    /// host, a date or a provider.
+    pub(crate) fn spec_from(self, original: &v1::VmSpec) -> Result<v1::VmSpec> {
+        let mut spec = v1::VmSpec { rent: None, deletion_protection: false, ..original.clone() };
+        spec.host.clear();
+        spec.until.clear();
+        if !self.network {
+            spec.nics.clear();
+            spec.network_config.clear();
+        }
+        if self.no_affinity {
+            spec.failover_after.clear();
+            if let Some(rules) = &mut spec.placement {
+                rules.near.clear();
+                rules.apart_from.clear();
+                rules.domain.clear();
+            }
+        }
+        let flags = SpecFlags {
+            nics: self.nics,
+            vcpus: self.vcpus,
+            memory: self.memory,
+            cpu: self.cpu,
+            pool: self.no_pool.then(String::new).or(self.pool),
+            failover: self.no_pool.then(|| "stay".to_owned()),
+            host: self.host,
+            labels: self.labels,
+            host_labels: self.host_labels,
+            place: self.place,
+            ..SpecFlags::default()
+        };
+        flags.apply_to(&mut spec)?;
+        Ok(spec)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+    use serde_json::json;
+
+    use super::*;
+
+    #[derive(Parser)]
+    struct Flags {
+        #[command(flatten)]
+        restore: RestoreFlags,
+    }
+
+    #[test]
+    fn restored_vm_has_no_network_and_no_ties_unless_asked() {
+        let rules = json!({"countries": ["eu"], "apartFrom": {"app": "db"}, "domain": "rack"});
+        let kept = json!({"vcpus": 8, "pool": "fast", "failover": "restart", "placement": rules});
+        let with = |changes: serde_json::Value| -> v1::VmSpec {
+            let mut spec = kept.clone();
+            spec.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
+            serde_json::from_value(spec).unwrap()
+        };
+        let (bridge, nat) = (json!([{"network": "bridge:br0"}]), json!([{"network": "nat"}]));
+        let original = with(json!({
+            "nics": bridge, "networkConfig": "fixed", "host": "h1", "until": "soon", "deletionProtection": true,
+            "rent": {"region": "x"},
+        }));
+        for (flags, changes) in [
+            ("", json!({})),
+            ("--network", json!({"nics": bridge, "networkConfig": "fixed"})),
+            ("--nic nat", json!({"nics": nat})),
+            ("--network --nic nat", json!({"nics": nat, "networkConfig": "fixed"})),
+            ("--vcpus 2 --host h2", json!({"vcpus": 2, "host": "h2"})),
+            ("--pool slow", json!({"pool": "slow"})),
+            ("--no-pool", json!({"pool": "", "failover": "stay"})),
+            ("--no-affinity", json!({"placement": {"countries": ["eu"]}})),
+            ("--no-affinity --where none", json!({"placement": {}})),
+        ] {
+            let parsed = Flags::parse_from(["restore"].into_iter().chain(flags.split_whitespace()));
+            assert_eq!(parsed.restore.spec_from(&original).unwrap(), with(changes), "{flags}");
+        }
+    }
+}

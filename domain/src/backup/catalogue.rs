@@ -1,0 +1,230 @@
+//! Keeps the rows of finished backups equal to what the stores hold, and decides which backups may be deleted.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use super::{Backup, CopyState, Manifest};
+use crate::{
+    Draft, Revision, State, backup_store,
+    id::BackupId,
+    limit,
+    name::Name,
+    rejected::{Reason, Rejected},
+    table::Resource,
+};
+
+pub(super) fn find(state: &State, id: BackupId) -> Result<Arc<Backup>, Rejected> {
+    state.backups.get(&id).cloned().ok_or_else(|| Rejected::not_found(Backup::KIND, id))
+}
+
+/// Returns a backup and the store to restore it from. A damaged copy is used only if the caller names its store.
+pub(crate) fn find_complete(
+    state: &State,
+    id: BackupId,
+    store: Option<Name>,
+) -> Result<(Arc<Backup>, Name), Rejected> {
+    let row = find(state, id)?;
+    let exists = |store: &&Name| backup_store::find(state, store).is_ok();
+    let chosen = match &store {
+        Some(store) => Some(store).filter(|store| {
+            matches!(row.copies.get(*store), Some(CopyState::Complete | CopyState::Damaged))
+        }),
+        None => row.stores(CopyState::Complete).find(exists),
+    };
+    if let Some(store) = chosen.filter(exists).cloned() {
+        return Ok((row, store));
+    }
+    let problem = match (&row.failure, store) {
+        (Some(reason), _) => format!("has failed: {reason}"),
+        (None, Some(store)) => format!("is not in store {store}"),
+        (None, None) if row.upload.is_some() => "is not finished".to_owned(),
+        (None, None) => "is damaged or being deleted".to_owned(),
+    };
+    let message = format!("backup {id} {problem}; `novacron backup list` shows the others");
+    Err(Rejected::new(Reason::BackupState, message))
+}
+
+/// Writes a backup's row with these copies, or deletes the row if no store has the backup.
+fn put_copies(draft: &mut Draft, row: &Backup, copies: BTreeMap<Name, CopyState>) {
+    if copies.values().all(|copy| *copy == CopyState::Copying) {
+        super::boot_test::discard_vm(draft, row);
+        draft.delete::<Backup>(row.id());
+    } else if copies != row.copies {
+        draft.put(Backup { copies, ..row.clone() });
+    }
+}
+
+fn set_copy(draft: &mut Draft, row: &Backup, store: &Name, state: Option<CopyState>) {
+    let mut copies = row.copies.clone();
+    match state {
+        Some(state) => copies.insert(store.clone(), state),
+        None => copies.remove(store),
+    };
+    put_copies(draft, row, copies);
+}
+
+pub(super) fn protect(draft: &mut Draft, id: BackupId, protected: bool) -> Result<(), Rejected> {
+    let row = find(draft.state(), id)?;
+    if protected && row.upload.is_none() {
+        find_complete(draft.state(), id, None)?;
+    }
+    draft.reply_object(Backup::KIND, id);
+    if row.protected != protected {
+        draft.put(Backup { protected, ..Backup::clone(&row) });
+    }
+    Ok(())
+}
+
+/// Refuses while a user or a job needs the backup.
+fn ensure_unused(state: &State, row: &Backup) -> Result<(), Rejected> {
+    let id = row.id();
+    let problem = if let Some(upload) = &row.upload {
+        format!("is not finished; cancel operation {} instead", upload.operation)
+    } else if row.protected && row.failure.is_none() {
+        "is protected; run `novacron backup unprotect` first".to_owned()
+    } else if state.restores().any(|(_, restore)| restore.backup == id) {
+        "is being restored; try again later".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(Rejected::new(Reason::BackupState, format!("backup {id} {problem}")))
+}
+
+pub(super) fn delete(draft: &mut Draft, id: BackupId) -> Result<(), Rejected> {
+    let state = draft.state();
+    let row = find(state, id)?;
+    ensure_unused(state, &row)?;
+    let mut refusals = row.copies.keys().map(|store| state.ensure_store_deletes(store));
+    if let Some(Err(first)) = refusals.next()
+        && refusals.all(|refusal| refusal.is_err())
+    {
+        return Err(first);
+    }
+    draft.reply_object(Backup::KIND, id);
+    let copies = copies_after_deletion(draft.state(), &row);
+    put_copies(draft, &row, copies);
+    Ok(())
+}
+
+/// Marks each copy for removal if its store allows that, and drops copies that were not written yet.
+fn copies_after_deletion(state: &State, row: &Backup) -> BTreeMap<Name, CopyState> {
+    let written = row.copies.iter().filter(|(_, copy)| **copy != CopyState::Copying);
+    let next =
+        |store, copy| state.ensure_store_deletes(store).map_or(copy, |()| CopyState::Deleting);
+    written.map(|(store, copy)| (store.clone(), next(store, *copy))).collect()
+}
+
+pub(super) fn expire(draft: &mut Draft, backups: &[BackupId]) -> Result<(), Rejected> {
+    Rejected::check_batch("backups", backups.len())?;
+    for id in backups {
+        let state = draft.state();
+        if let Some(row) = state.backups.get(id).filter(|row| state.can_expire(row)).cloned() {
+            let copies = copies_after_deletion(state, &row);
+            put_copies(draft, &row, copies);
+        }
+    }
+    Ok(())
+}
+
+impl State {
+    /// Whether [`BackupCommand::Expire`](super::BackupCommand::Expire) would change this backup. It never touches one
+    /// that a user made or protected, one that is in use, or a VM's newest.
+    #[must_use]
+    pub fn can_expire(&self, row: &Backup) -> bool {
+        let is_newest =
+            || self.newest_backup(row.manifest.vm).is_some_and(|it| it.id() == row.id());
+        row.failure.is_some()
+            || row.manifest.policy.is_some()
+                && copies_after_deletion(self, row) != row.copies
+                && row.test_vm().is_none()
+                && ensure_unused(self, row).is_ok()
+                && !is_newest()
+    }
+}
+
+pub(super) fn copied(draft: &mut Draft, id: BackupId, store: Name) -> Result<(), Rejected> {
+    let row = find(draft.state(), id)?;
+    if row.copies.get(&store) == Some(&CopyState::Copying) {
+        set_copy(draft, &row, &store, Some(CopyState::Complete));
+    }
+    Ok(())
+}
+
+pub(super) fn absent(
+    draft: &mut Draft,
+    store: &Name,
+    seen: Revision,
+    backups: &[BackupId],
+) -> Result<(), Rejected> {
+    Rejected::check_batch("backups", backups.len())?;
+    for id in backups {
+        let Some(row) = draft.state().backups.get(id).cloned() else { continue };
+        let was_written = match row.copies.get(store) {
+            Some(CopyState::Complete | CopyState::Damaged | CopyState::Deleting) => true,
+            Some(CopyState::Uploading | CopyState::Copying) | None => false,
+        };
+        if was_written && row.revision <= seen {
+            set_copy(draft, &row, store, None);
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn found(
+    draft: &mut Draft,
+    store: &Name,
+    backups: Vec<(Manifest, u64)>,
+) -> Result<(), Rejected> {
+    Rejected::check_batch("backups", backups.len())?;
+    backup_store::find(draft.state(), store)?;
+    let room = limit::BACKUPS_MAX.saturating_sub(backups.len()) + 1;
+    draft.ensure_below_limit("backups", draft.state().backups.len(), room)?;
+    for (manifest, added_bytes) in backups {
+        match draft.state().backups.get(&manifest.id).cloned() {
+            Some(row) if row.upload.is_some() || row.copies.contains_key(store) => {}
+            Some(row) if row.failure.is_none() => {
+                set_copy(draft, &row, store, Some(CopyState::Complete));
+            }
+            // A backup that counted as failed was complete if its report was lost or came too late. The store does not
+            // record whether a user has protected a backup, so no policy may expire it.
+            Some(_) | None => draft.put(Backup {
+                manifest: Arc::new(Manifest { policy: None, ..manifest }),
+                copies: [(store.clone(), CopyState::Complete)].into(),
+                upload: None,
+                failure: None,
+                added_bytes,
+                read_bytes: 0,
+                protected: false,
+                test: None,
+                revision: Revision::ZERO,
+            }),
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn checked(
+    draft: &mut Draft,
+    store: &Name,
+    backups: &[BackupId],
+    damaged: bool,
+) -> Result<(), Rejected> {
+    Rejected::check_batch("backups", backups.len())?;
+    let states = [CopyState::Complete, CopyState::Damaged];
+    let (from, to) = (states[usize::from(!damaged)], states[usize::from(damaged)]);
+    for id in backups {
+        let row = draft.state().backups.get(id).cloned();
+        if let Some(row) = row.filter(|row| row.copies.get(store) == Some(&from)) {
+            set_copy(draft, &row, store, Some(to));
+        }
+    }
+    Ok(())
+}
+
+/// Takes some of a deleted store's backups out of the catalogue. Returns whether none is left.
+pub(crate) fn drop_store(draft: &mut Draft, store: &Name) -> bool {
+    let state = draft.state();
+    let all = CopyState::ALL.into_iter().flat_map(|copy| state.backups_at(store, copy));
+    let rows: Vec<_> = all.take(limit::BATCH_MAX).cloned().collect();
+    rows.iter().for_each(|row| set_copy(draft, row, store, None));
+    rows.len() < limit::BATCH_MAX
+}

@@ -1,0 +1,156 @@
+//! The description of a backup. Stores hold it as JSON, and every later version must be able to read it.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    State,
+    disk::{DiskId, Layer},
+    id::{BackupId, VmId, VolumeId},
+    image::{self, FileKind},
+    name::Name,
+    vm::{Mac, Vm, VmSpec},
+    volume::Volume,
+};
+
+/// Everything about a VM that a restore needs besides the data.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Manifest {
+    /// The backup's id.
+    pub id: BackupId,
+    /// The VM's id.
+    pub vm: VmId,
+    /// The VM's project.
+    pub project: Name,
+    /// The VM's name.
+    pub name: Name,
+    /// The policy that made the backup, and may expire it. `None`: a user made it, and only a user deletes it.
+    pub policy: Option<Name>,
+    /// When its snapshot was requested, Unix milliseconds.
+    pub taken_wall_ms: u64,
+    /// The layer of its snapshot.
+    pub layer: Layer,
+    /// Whether the guest's file systems were frozen for the snapshot.
+    pub frozen: bool,
+    /// The VM's spec.
+    pub spec: Arc<VmSpec>,
+    /// The MAC addresses of its NICs.
+    pub macs: Vec<Mac>,
+    /// See [`Vm::seeded`].
+    pub seeded: bool,
+    /// See [`Vm::adopted`].
+    pub adopted: bool,
+    /// The VM's image. The backup has its files.
+    pub image: ImageManifest,
+    /// The volumes in the backup, in the order of attachment.
+    pub volumes: Vec<VolumeManifest>,
+    /// The disks in `spec` that the policy left out.
+    pub skipped: BTreeSet<DiskId>,
+}
+
+/// The image of a VM that was backed up.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImageManifest {
+    /// See [`Image::files`](image::Image::files).
+    pub files: Vec<image::File>,
+    /// See [`Image::disk_mib`](image::Image::disk_mib).
+    pub disk_mib: u32,
+}
+
+/// A volume in a backup.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VolumeManifest {
+    /// See [`Volume::id`].
+    pub id: VolumeId,
+    /// See [`Volume::name`].
+    pub name: Name,
+    /// See [`Volume::size_mib`].
+    pub size_mib: u32,
+    /// See [`Volume::pool`].
+    pub pool: Option<Name>,
+    /// See [`Volume::delete_with_vm`].
+    pub delete_with_vm: bool,
+}
+
+impl Manifest {
+    /// Describes a VM as it is now, without the disks and volumes that `skip` names. Time and layer are not set.
+    pub(super) fn of(state: &State, id: BackupId, vm: &Vm, skip: &BTreeSet<Name>) -> Manifest {
+        let image = state.images.get(&vm.image);
+        let attached = state.disks_of(vm).volumes.into_iter();
+        let volumes = attached.filter_map(|attached| state.volumes.get(&attached.volume));
+        let volumes = volumes.filter(|row| !row.read_only && !skip.contains(&row.name));
+        Manifest {
+            id,
+            vm: vm.id,
+            project: vm.project.clone(),
+            name: vm.name.clone(),
+            policy: None,
+            taken_wall_ms: 0,
+            layer: Layer::FIRST,
+            frozen: false,
+            spec: vm.spec.clone(),
+            macs: vm.nic_macs(),
+            seeded: vm.seeded,
+            adopted: vm.adopted,
+            image: ImageManifest {
+                files: image.map(|image| image.files.clone()).unwrap_or_default(),
+                disk_mib: image.map_or(0, |image| image.disk_mib),
+            },
+            volumes: volumes.map(|row| VolumeManifest::of(row)).collect(),
+            skipped: skip.iter().filter_map(|name| name.as_str().parse().ok()).collect(),
+        }
+    }
+
+    /// The disks in the backup, with their sizes in MiB.
+    #[must_use]
+    pub fn disks(&self) -> BTreeMap<DiskId, u32> {
+        let is_disk = |file: &image::File| matches!(file.kind, FileKind::Qcow2 | FileKind::Raw);
+        let has_root = self.adopted || self.image.files.iter().any(is_disk);
+        let root = has_root.then_some((DiskId::Root, self.root_mib()));
+        let data = (0..).zip(&self.spec.disks).map(|(at, disk)| (DiskId::Data(at), disk.size_mib));
+        let volumes = self.volumes.iter().map(|it| (DiskId::Volume(it.id), it.size_mib));
+        let all = root.into_iter().chain(data).chain(volumes);
+        all.filter(|(disk, _)| !self.skipped.contains(disk)).collect()
+    }
+
+    /// The size of the root disk, MiB.
+    pub(crate) fn root_mib(&self) -> u32 {
+        self.spec.root_disk_mib.max(self.image.disk_mib)
+    }
+
+    /// The name by which users know a disk: `root`, `disk-0`, or the name of a volume.
+    #[must_use]
+    pub fn disk_name(&self, disk: DiskId) -> String {
+        let volume = self.volumes.iter().find(|volume| DiskId::Volume(volume.id) == disk);
+        volume.map_or_else(|| disk.to_string(), |volume| volume.name.to_string())
+    }
+
+    /// The default spec of a new VM from this backup. Drops what tied the original to a host, a date or a provider.
+    #[must_use]
+    pub fn spec_for_restore(&self, with_network: bool) -> VmSpec {
+        let mut spec = VmSpec::clone(&self.spec);
+        (spec.host, spec.rent, spec.until_wall_ms) = (None, None, None);
+        spec.deletion_protection = false;
+        if !with_network {
+            spec.nics.clear();
+            spec.network_config.clear();
+        }
+        spec
+    }
+}
+
+impl VolumeManifest {
+    fn of(volume: &Volume) -> VolumeManifest {
+        VolumeManifest {
+            id: volume.id,
+            name: volume.name.clone(),
+            size_mib: volume.size_mib,
+            pool: volume.pool.clone(),
+            delete_with_vm: volume.delete_with_vm,
+        }
+    }
+}

@@ -1,0 +1,181 @@
+//! Backup policies: when the VMs of a project, or VMs with certain labels, are backed up, and how long backups are kept.
+//! A policy without a store takes snapshots instead.
+//!
+//! A VM has at most one policy with a store and one without. Each is chosen as a migration policy is.
+
+mod calendar;
+mod command;
+mod due;
+mod retention;
+mod scheduler;
+
+pub(crate) use calendar::{DAY_MS, DAY_S, HOUR_MS, local_s};
+pub use command::BackupPolicyCommand;
+pub use scheduler::Scheduler;
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Revision, State,
+    backup::{EXEMPT_LABEL, TestOptions},
+    canary::canary_name,
+    disk::Layer,
+    label::Labels,
+    name::Name,
+    table::Resource,
+    vm::{Selector, Vm},
+};
+
+/// A schedule of backups or snapshots for the VMs that match a project and labels.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BackupPolicy {
+    /// Unique in the cluster.
+    pub name: Name,
+    /// Matches the VMs of this project. `None`: all projects.
+    pub project: Option<Name>,
+    /// Matches the VMs that have all these labels.
+    pub labels: Labels,
+    /// What it does for them.
+    pub rules: Rules,
+    /// The newest layer when it was created. It expires only later backups and snapshots, and so not those of an earlier
+    /// policy with its name.
+    pub since: Layer,
+    /// When it was last set, Unix milliseconds.
+    pub changed_wall_ms: u64,
+    /// The entry that changed it last.
+    pub revision: Revision,
+}
+
+/// The schedule, destination and retention of a policy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Rules {
+    /// The store for backups. `None`: the policy takes snapshots.
+    pub store: Option<Name>,
+    /// A second store, which gets a copy of each backup.
+    pub copy_to: Option<Name>,
+    /// The interval, seconds.
+    pub every_s: u32,
+    /// The time of day in which backups may begin. `None`: any time.
+    pub hours: Option<Hours>,
+    /// The IANA time zone of `hours`, and of the days in `keep`. Nodes' databases of zones differ, so no handler uses it.
+    pub time_zone: String,
+    /// The backups or snapshots to keep.
+    pub keep: Retention,
+    /// The disks to leave out of backups: `root`, `disk-0`, or names of volumes.
+    pub skip_disks: BTreeSet<Name>,
+    /// The limit for each backup's traffic with the store, MiB per second. 0: none.
+    pub bandwidth_mib_s: u32,
+    /// Whether to fail if the guest's file systems cannot be frozen.
+    pub must_freeze: bool,
+    /// The age of the newest backup at which a VM counts as not backed up, seconds.
+    pub max_age_s: u32,
+    /// The interval between boot tests of a VM's newest backup, seconds. 0: never.
+    pub test_every_s: u32,
+    /// The conditions of these tests.
+    pub test: TestOptions,
+}
+
+/// A time of day, in minutes since midnight. It spans midnight if `until` is before `from`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Hours {
+    /// Its first minute.
+    pub from: u16,
+    /// The first minute after it.
+    pub until: u16,
+}
+
+/// The backups to keep, as restic counts them: the newest of each of the last hours, days and so on that have one. A
+/// time without backups therefore expires nothing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Retention {
+    /// The number of newest backups.
+    pub last: u16,
+    /// The number of hours.
+    pub hours: u16,
+    /// The number of days.
+    pub days: u16,
+    /// The number of ISO weeks.
+    pub weeks: u16,
+    /// The number of months.
+    pub months: u16,
+    /// The number of years.
+    pub years: u16,
+}
+
+impl Retention {
+    /// The most backups that it can keep.
+    #[must_use]
+    pub fn total(self) -> usize {
+        let Retention { last, hours, days, weeks, months, years } = self;
+        [last, hours, days, weeks, months, years].into_iter().map(usize::from).sum()
+    }
+}
+
+impl Resource for BackupPolicy {
+    type Key = Name;
+    const KIND: &'static str = "backup policy";
+
+    fn key(&self) -> Name {
+        self.name.clone()
+    }
+    fn name(&self) -> &str {
+        self.name.as_str()
+    }
+    fn project(&self) -> Option<&Name> {
+        self.project.as_ref()
+    }
+    fn text_bytes(&self) -> usize {
+        self.labels.iter().map(|(label, value)| label.as_str().len() + value.len()).sum()
+    }
+    fn deletion_refusal(&self, project: &Name, _: usize) -> String {
+        format!("backup policy {} applies to project {project}; delete the policy first", self.name)
+    }
+}
+
+impl BackupPolicy {
+    fn selector(&self) -> Selector<'_> {
+        Selector { project: self.project.as_ref(), labels: &self.labels }
+    }
+}
+
+impl Vm {
+    /// The reason why it needs no backup, if it has [`EXEMPT_LABEL`].
+    #[must_use]
+    pub fn backup_exemption(&self) -> Option<&str> {
+        let mut labels = self.spec.labels.iter();
+        labels.find(|(key, _)| key.as_str() == EXEMPT_LABEL).map(|(_, reason)| reason.as_str())
+    }
+}
+
+impl State {
+    /// The policy that backs up a VM to a store.
+    #[must_use]
+    pub fn backup_policy_of(&self, vm: &Vm) -> Option<&Arc<BackupPolicy>> {
+        self.most_specific_policy(vm, |rules| rules.store.is_some())
+    }
+
+    /// The policy that takes snapshots of a VM.
+    #[must_use]
+    pub fn snapshot_policy_of(&self, vm: &Vm) -> Option<&Arc<BackupPolicy>> {
+        self.most_specific_policy(vm, |rules| rules.store.is_none())
+    }
+
+    fn most_specific_policy(
+        &self,
+        vm: &Vm,
+        is_wanted: impl Fn(&Rules) -> bool,
+    ) -> Option<&Arc<BackupPolicy>> {
+        let matching = self
+            .backup_policies
+            .values()
+            .filter(|policy| is_wanted(&policy.rules) && policy.selector().selects(vm));
+        let best = matching.max_by_key(|policy| policy.selector().rank(&policy.name));
+        best.filter(|_| vm.backup_exemption().is_none() && vm.project != canary_name())
+    }
+}

@@ -1,0 +1,124 @@
+//! A policy's times in its time zone. No handler may use the zone: the nodes' databases of zones can differ.
+
+use std::{fmt, str::FromStr};
+
+use jiff::{
+    Timestamp,
+    tz::{Offset, TimeZone},
+};
+
+use super::{Hours, Rules};
+
+pub(crate) const HOUR_MS: u64 = 3_600_000;
+pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
+pub(super) const HOUR_S: i64 = 3_600;
+pub(crate) const DAY_S: i64 = 24 * HOUR_S;
+/// 5 January 1970. Weeks are counted from it.
+pub(super) const FIRST_MONDAY_S: i64 = 4 * DAY_S;
+
+pub(super) fn timestamp(wall_ms: u64) -> Timestamp {
+    let time = i64::try_from(wall_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    time.unwrap_or(Timestamp::MAX)
+}
+
+/// Converts Unix milliseconds to the seconds since 1970 that a clock in `zone` shows. Each of its days has [`DAY_S`].
+pub(crate) fn local_s(zone: &TimeZone, wall_ms: u64) -> i64 {
+    let time = timestamp(wall_ms);
+    time.as_second() + i64::from(zone.to_offset(time).seconds())
+}
+
+/// The inverse of [`local_s`]. For a time that the zone skips or repeats, it returns the earlier candidate.
+fn wall_ms(zone: &TimeZone, local_s: i64) -> u64 {
+    let shown = Timestamp::from_second(local_s).map(|time| Offset::UTC.to_datetime(time));
+    let time = shown.ok().and_then(|shown| zone.to_ambiguous_timestamp(shown).earlier().ok());
+    time.and_then(|time| u64::try_from(time.as_millisecond()).ok()).unwrap_or(0)
+}
+
+impl Hours {
+    fn start_s(self) -> i64 {
+        i64::from(self.from) * 60
+    }
+
+    fn length_s(self) -> i64 {
+        (i64::from(self.until) * 60 - self.start_s()).rem_euclid(DAY_S)
+    }
+}
+
+impl fmt::Display for Hours {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Hours { from, until } = self;
+        write!(f, "{:02}:{:02}-{:02}:{:02}", from / 60, from % 60, until / 60, until % 60)
+    }
+}
+
+impl FromStr for Hours {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Hours, String> {
+        let minutes = |time: &str| {
+            let (hour, minute) = time.split_once(':').filter(|(_, minute)| minute.len() == 2)?;
+            match (hour.parse::<u16>().ok()?, minute.parse::<u16>().ok()?) {
+                (24, 0) => Some(0),
+                (hour, minute) => (hour < 24 && minute < 60).then(|| hour * 60 + minute),
+            }
+        };
+        let times =
+            text.split_once('-').and_then(|(from, until)| minutes(from).zip(minutes(until)));
+        match times {
+            Some((from, until)) if from != until => Ok(Hours { from, until }),
+            Some(_) | None => {
+                Err(format!("{text:?} must be two different times of day, such as 22:00-06:00"))
+            }
+        }
+    }
+}
+
+/// The latest period of a policy in which backups could begin. Each VM gets one backup in it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Period {
+    /// Its start, Unix milliseconds.
+    pub(super) start_wall_ms: u64,
+    /// The start of the latest window, meaning the policy's hours on one day. Unix milliseconds.
+    pub(super) opened_wall_ms: u64,
+    /// The end of that window, if it has ended. Unix milliseconds.
+    pub(super) closed_wall_ms: Option<u64>,
+}
+
+impl Rules {
+    /// The default of [`Rules::max_age_s`]: twice the interval, plus the part of a day outside `hours`.
+    #[must_use]
+    pub fn default_max_age_s(every_s: u32, hours: Option<Hours>) -> u32 {
+        let closed_s = hours.and_then(|hours| u32::try_from(DAY_S - hours.length_s()).ok());
+        every_s.saturating_mul(2).saturating_add(closed_s.unwrap_or(0))
+    }
+
+    /// The time zone; UTC if none is set. `None` if this machine does not know it.
+    #[must_use]
+    pub fn zone(&self) -> Option<TimeZone> {
+        match self.time_zone.as_str() {
+            "" | "UTC" => Some(TimeZone::UTC),
+            name => TimeZone::get(name).ok(),
+        }
+    }
+
+    /// Returns the period at `now_ms`, Unix milliseconds. Periods are counted from the start of the hours, or from
+    /// midnight: those shorter than a day on each day, longer ones from a Monday.
+    pub(super) fn period(&self, zone: &TimeZone, now_ms: u64) -> Period {
+        let (now, every) = (local_s(zone, now_ms), i64::from(self.every_s.max(1)));
+        let (from, length) = self.hours.map_or((0, DAY_S), |it| (it.start_s(), it.length_s()));
+        let opened = now - (now - from).rem_euclid(DAY_S);
+        let last_open = now.min(opened + length - 1);
+        let origin = if every < DAY_S { opened } else { FIRST_MONDAY_S + from };
+        let start = last_open - (last_open - origin).rem_euclid(every);
+        // Short periods also recur in the hour that is repeated when summer time ends.
+        let start_wall_ms = match every <= HOUR_S && last_open == now {
+            true => (now_ms / 1_000).saturating_sub(now.abs_diff(start)) * 1_000,
+            false => wall_ms(zone, start),
+        };
+        Period {
+            start_wall_ms,
+            opened_wall_ms: wall_ms(zone, opened),
+            closed_wall_ms: (last_open < now).then(|| wall_ms(zone, opened + length)),
+        }
+    }
+}

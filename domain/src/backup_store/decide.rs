@@ -1,0 +1,202 @@
+//! Handlers of the commands for backup stores.
+
+use std::collections::BTreeMap;
+
+use super::{BackupStore, Job, JobResult, NewStore, PendingJob, StoreCommand, find};
+use crate::{
+    Draft, Revision, State,
+    backup::{self, CopyState},
+    label::{self, Labels},
+    limit,
+    name::Name,
+    operation::{self, Kind, Operation, Status, Subject},
+    reconcile::Effect,
+    rejected::{Reason, Rejected, Violation},
+    sealed::Sealed,
+    table::Resource,
+};
+
+pub(super) fn decide(draft: &mut Draft, command: StoreCommand) -> Result<(), Rejected> {
+    let epoch = draft.state().epoch;
+    match command {
+        StoreCommand::Create(new) => create(draft, *new),
+        StoreCommand::Update { store, access, append_only, labels, cluster_backups } => {
+            let old = BackupStore::clone(find(draft.state(), &store)?);
+            if let Some((_, secret)) = &access {
+                secret.check(draft.state())?;
+            }
+            let (url, secret) = access.unwrap_or((old.url, old.secret));
+            let labels = labels.unwrap_or(old.labels);
+            check(&url, &labels)?;
+            let append_only = append_only.unwrap_or(old.append_only);
+            let cluster_backups = cluster_backups.unwrap_or(old.cluster_backups);
+            let new = BackupStore { url, secret, labels, append_only, cluster_backups, ..old };
+            if append_only {
+                cancel_prune(draft, &new, "the store is append-only");
+            }
+            update(draft, &store, |row| *row = new)
+        }
+        StoreCommand::Confirm { store } => update(draft, &store, |row| row.confirmed_epoch = epoch),
+        StoreCommand::Delete { store } => delete(draft, &store),
+        StoreCommand::Run { store, job } | StoreCommand::RunDue { store, job } => {
+            run(draft, &store, job)
+        }
+        StoreCommand::JobDone { store, operation, message, usage } => {
+            if find(draft.state(), &store)?.job.is_some_and(|job| job.operation == operation) {
+                draft.add_effect(Effect::JobDone(operation, message));
+            }
+            update(draft, &store, |row| row.usage = usage.or(row.usage))
+        }
+        StoreCommand::SetFailure { store, failure } => {
+            update(draft, &store, |row| row.failure = failure.as_deref().map(limit::truncate))
+        }
+    }
+}
+
+fn update(
+    draft: &mut Draft,
+    name: &Name,
+    change: impl FnOnce(&mut BackupStore),
+) -> Result<(), Rejected> {
+    let old = find(draft.state(), name)?.clone();
+    let mut new = BackupStore::clone(&old);
+    change(&mut new);
+    draft.reply_object(BackupStore::KIND, name);
+    if new != *old {
+        draft.put(new);
+    }
+    Ok(())
+}
+
+fn check(url: &str, labels: &Labels) -> Result<(), Rejected> {
+    let mut violations = label::violations("labels", labels);
+    let max = limit::TEXT_BYTES_MAX;
+    if url.len() > max {
+        let message = format!("has {} bytes; at most {max} are allowed", url.len());
+        violations.push(Violation::new("url", message));
+    }
+    Rejected::check_violations(violations)
+}
+
+fn create(draft: &mut Draft, new: NewStore) -> Result<(), Rejected> {
+    let NewStore { name, url, repository, secret, labels, .. } = new;
+    let state = draft.state();
+    check(&url, &labels)?;
+    secret.check(state)?;
+    if state.backup_stores.contains_key(&name) {
+        return Err(Rejected::name_taken(BackupStore::KIND, &name));
+    }
+    // Jobs of two stores could run in one repository at the same time.
+    if let Some(same) = state.backup_stores.values().find(|row| row.repository == repository) {
+        let message = format!("store {} is this repository already; use that store", same.name);
+        return Err(Rejected::new(Reason::NameTaken, message));
+    }
+    draft.ensure_below_limit("stores", state.backup_stores.len(), limit::BACKUP_STORES_MAX)?;
+    draft.put(BackupStore {
+        name: name.clone(),
+        url,
+        repository: limit::truncate(&repository),
+        secret,
+        append_only: new.append_only,
+        labels,
+        cluster_backups: new.cluster_backups,
+        confirmed_epoch: if new.is_empty { draft.state().epoch } else { 0 },
+        job: None,
+        results: BTreeMap::new(),
+        failure: None,
+        usage: None,
+        deleting: false,
+        created_wall_ms: draft.wall_ms(),
+        revision: Revision::ZERO,
+    });
+    run(draft, &name, PendingJob::new(Job::Scan, new.operation))
+}
+
+fn run(draft: &mut Draft, name: &Name, job: PendingJob) -> Result<(), Rejected> {
+    let state = draft.state();
+    if let Some(PendingJob { job, operation, .. }) = find(state, name)?.job {
+        let job = job.noun();
+        let message = format!(
+            "store {name} is busy with a {job}; wait for operation {operation} or cancel it"
+        );
+        return Err(Rejected::new(Reason::BackupState, message));
+    }
+    let percent = Violation::check_range("read_percent", job.read_percent, 0..=100);
+    Rejected::check_violations(percent.into_iter().collect())?;
+    if job.job == Job::Prune {
+        state.ensure_store_deletes(name)?;
+    }
+    let subject = Subject::Store { name: name.clone() };
+    let opened = operation::open_job(draft, job.operation, Kind::StoreJob, subject)?;
+    let message = job.job.noun();
+    draft.add_effect(Effect::BeginOperation(Box::new(Operation { message, ..opened })));
+    draft.reply_operation(job.operation);
+    update(draft, name, |row| row.job = Some(job))
+}
+
+fn delete(draft: &mut Draft, name: &Name) -> Result<(), Rejected> {
+    let job = find(draft.state(), name)?.job;
+    if let Some(user) = user_of(draft.state(), name) {
+        return Err(Rejected::new(Reason::BackupState, format!("store {name} is in use: {user}")));
+    }
+    if let Some(job) = job {
+        draft.add_effect(Effect::JobFailed(job.operation, "the store was deleted".to_owned()));
+    }
+    update(draft, name, |row| row.deleting = true)
+}
+
+/// Ends a prune that can no longer run. Uploads would wait for it for ever.
+fn cancel_prune(draft: &mut Draft, store: &BackupStore, reason: &str) {
+    if let Some(pending) = store.job.filter(|pending| pending.job == Job::Prune) {
+        draft.add_effect(Effect::JobFailed(pending.operation, reason.to_owned()));
+    }
+}
+
+/// Ends all prunes after the cluster's state was restored or recovered, which puts every store on hold.
+pub(crate) fn cancel_prunes(draft: &mut Draft) {
+    for store in draft.state().backup_stores.values().cloned().collect::<Vec<_>>() {
+        cancel_prune(draft, &store, "the cluster was restored");
+    }
+}
+
+/// Describes something that needs the store, with the remedy.
+fn user_of(state: &State, store: &Name) -> Option<String> {
+    let mut policies = state.backup_policies.values();
+    let policy = policies.find(|policy| {
+        [&policy.rules.store, &policy.rules.copy_to].iter().any(|it| it.as_ref() == Some(store))
+    });
+    let policy = policy.map(|it| format!("backup policy {} names it; change that first", it.name));
+    let is_busy = state.backups_at(store, CopyState::Uploading).next().is_some()
+        || state.restores().any(|(_, restore)| restore.store == *store);
+    policy.or_else(|| is_busy.then(|| "a backup or restore is running; try again later".to_owned()))
+}
+
+/// Deletes the rows of deleted stores once the catalogue no longer names them.
+pub(crate) fn continue_deletions(draft: &mut Draft) {
+    let deleted = draft.state().backup_stores.values().find(|store| store.deleting);
+    if let Some(name) = deleted.map(|store| store.name.clone())
+        && backup::drop_store(draft, &name)
+    {
+        draft.delete::<BackupStore>(name);
+    }
+}
+
+/// Records the result of a store's job.
+pub(crate) fn operation_ended(draft: &mut Draft, name: &Name, ended: &Operation) {
+    let Some(row) = draft.state().backup_stores.get(name) else { return };
+    let Some(pending) = row.job.filter(|pending| pending.operation == ended.id) else { return };
+    let mut row = BackupStore { job: None, ..BackupStore::clone(row) };
+    let failure = (ended.status != Status::Done).then(|| ended.message.clone());
+    row.results.insert(pending.job, JobResult { wall_ms: draft.wall_ms(), failure });
+    draft.put(row);
+}
+
+/// Replaces the secrets of stores with those that a new data key has sealed.
+pub(crate) fn reseal(draft: &mut Draft, sealed: BTreeMap<Name, Sealed>) {
+    for (name, secret) in sealed {
+        if let Some(store) = draft.state().backup_stores.get(&name) {
+            let store = BackupStore { secret, ..BackupStore::clone(store) };
+            draft.put(store);
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! The jobs that a store needs, and its problems.
+
+use super::{BackupStore, Job, StoreUsage};
+use crate::{
+    State,
+    backup::CopyState,
+    backup_policy::{DAY_MS, HOUR_MS},
+    name::Name,
+};
+
+impl Job {
+    /// The name in messages.
+    pub(super) fn noun(self) -> String {
+        self.as_str().replace('_', " ")
+    }
+
+    const fn interval_ms(self) -> u64 {
+        match self {
+            Job::Scan | Job::Prune | Job::ClusterBackup => DAY_MS,
+            Job::Check => 7 * DAY_MS,
+        }
+    }
+}
+
+impl StoreUsage {
+    /// The used share of the space that the store can have, 0 to 100. `None` if its free space is unknown.
+    #[must_use]
+    pub fn used_percent(self) -> Option<u8> {
+        let (used, free) = (u128::from(self.used_bytes), u128::from(self.free_bytes?));
+        u8::try_from((used * 100).checked_div(used + free)?).ok()
+    }
+}
+
+impl State {
+    pub(crate) fn has_pending_prune(&self, store: &Name) -> bool {
+        let pending = self.backup_stores.get(store).and_then(|store| store.job);
+        pending.is_some_and(|pending| pending.job == Job::Prune)
+    }
+
+    /// Whether the store gets this job regularly.
+    fn is_scheduled(&self, store: &BackupStore, job: Job) -> bool {
+        match job {
+            Job::Scan | Job::Check => true,
+            Job::Prune => !store.append_only && !self.is_store_on_hold(store),
+            Job::ClusterBackup => store.cluster_backups,
+        }
+    }
+
+    /// Returns the jobs that are due in an idle store, most urgent first. `will_be_used`: a backup or a restore is about
+    /// to begin in it.
+    pub(crate) fn due_jobs(&self, store: &BackupStore, will_be_used: bool) -> Vec<Job> {
+        if store.deleting || store.job.is_some() {
+            return Vec::new();
+        }
+        let has = |copy| self.backups_at(&store.name, copy).next().is_some();
+        let is_in_use = || {
+            will_be_used
+                || has(CopyState::Uploading)
+                || self.restores().any(|(_, restore)| restore.store == store.name)
+        };
+        let is_due = |job: &Job| {
+            let last = store.results.get(job);
+            let last_wall_ms = last.map_or(store.created_wall_ms, |it| it.wall_ms);
+            let age_ms = self.last_wall_ms.abs_diff(last_wall_ms);
+            let has_failed = last.is_some_and(|it| it.failure.is_some());
+            let interval_ms = if has_failed { HOUR_MS } else { job.interval_ms() };
+            match job {
+                Job::ClusterBackup if last.is_none() => true,
+                // Damage does not go away within an hour, and each check reads much data.
+                Job::Check if has(CopyState::Damaged) => age_ms >= DAY_MS,
+                // A prune holds up backups, so it waits up to a day for a moment without any.
+                Job::Prune if age_ms < interval_ms + DAY_MS => {
+                    age_ms >= interval_ms && !is_in_use()
+                }
+                Job::Scan | Job::Check | Job::Prune | Job::ClusterBackup => age_ms >= interval_ms,
+            }
+        };
+        let jobs = [Job::ClusterBackup, Job::Scan, Job::Prune, Job::Check].into_iter();
+        jobs.filter(|job| self.is_scheduled(store, *job)).filter(is_due).collect()
+    }
+
+    /// Describes the worst problem of a store, with the remedy if there is one.
+    #[must_use]
+    pub fn store_problem(&self, store: &BackupStore) -> Option<String> {
+        let name = &store.name;
+        if store.deleting {
+            return None;
+        }
+        if self.backups_at(name, CopyState::Damaged).next().is_some() {
+            return Some("it has damaged backups; `novacron backup list` shows them".to_owned());
+        }
+        let results = store.results.iter().filter(|(job, _)| self.is_scheduled(store, **job));
+        let mut failures = results.filter_map(|(job, it)| Some((job, it.failure.as_ref()?)));
+        if let Some((job, reason)) = failures.next() {
+            return Some(format!("its last {} failed: {reason}", job.noun()));
+        }
+        if let Some(reason) = &store.failure {
+            return Some(format!("backups cannot be copied or removed: {reason}"));
+        }
+        (self.is_store_on_hold(store) && !store.append_only).then(|| {
+            format!(
+                "no backups expire, since another cluster may still use it; if none does, run `novacron store confirm {name}`"
+            )
+        })
+    }
+}

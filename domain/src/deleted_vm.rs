@@ -1,0 +1,231 @@
+//! Deleted VMs whose disks are kept for a day, so that they can be undeleted. Since protocol 6.
+//!
+//! The deletion itself is the usual one, but the host retains the files. When the VM's row is deleted, a [`DeletedVm`]
+//! takes over its snapshots and the volumes that are deleted with it. It uses no name, quota or capacity.
+//!
+//! ```text
+//!  VM is deleted ──► retained ──► undeleted: a VM again, on the same host
+//!                       └───────► purged ──► hosts have removed the files ──► the row is deleted
+//! ```
+
+mod command;
+mod purge;
+mod retain;
+mod space;
+mod undelete;
+
+pub use command::DeletedVmCommand;
+pub(crate) use purge::{
+    copy_removed, expire, hold_all, host_removed, image_deleted, project_deleted,
+};
+pub use retain::Retention;
+pub(crate) use retain::{check_retention, record, retention_for};
+pub(crate) use space::{make_room, reclaim_space};
+pub(crate) use undelete::resume;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use imbl::{OrdMap, OrdSet};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Revision, State,
+    disk::{CopyLocation, DiskOwner, DiskPlace, OwnsDisks},
+    id::{HostId, VmId, VolumeId},
+    name::Name,
+    snapshot::Snapshot,
+    table::{Resource, Sums, shift},
+    vm::Vm,
+    volume::{Attachment, Volume},
+};
+
+/// The state of a deleted VM's files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Stage {
+    /// The VM can be undeleted, until it expires or its space is needed.
+    Retained,
+    /// The deletion is from before a recovery or restore, so the VM may have been undeleted in the lost part of the
+    /// log. Its files may be in use, and only a user purges them.
+    OnHold,
+    /// Hosts are removing the files.
+    Purged,
+}
+
+/// A deleted VM whose files still exist.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DeletedVm {
+    /// The VM's last row.
+    pub vm: Arc<Vm>,
+    /// The host that retains its files. Disks in a pool stay there, but the state of the firmware is on the host.
+    pub host: HostId,
+    /// Whether it can be undeleted.
+    pub stage: Stage,
+    /// Its snapshots.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub snapshots: Vec<Arc<Snapshot>>,
+    /// The volumes that were deleted with it, each with its attachment.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<Volume>,
+    /// The attachments of the volumes that outlived it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub attachments: Vec<(VolumeId, Attachment)>,
+    /// The copies that hosts have yet to remove. Until it is purged, these are unused copies of its volumes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removals: Vec<(DiskOwner, CopyLocation)>,
+    /// Whether its project was deleted. A new project of that name does not own it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub project_deleted: bool,
+    /// The entry that deleted the VM's row.
+    pub deleted: Revision,
+    /// Wall time of that entry, Unix milliseconds.
+    pub deleted_wall_ms: u64,
+    /// Lease time (the cluster's clock) at which it is purged, milliseconds. Once it is purged: the earliest time at
+    /// which the row is deleted. It has no effect on hold.
+    pub until_ms: u64,
+    /// The entry that changed it last.
+    pub revision: Revision,
+}
+
+impl DeletedVm {
+    /// The size to which its disks could grow, with the volumes that were deleted with it, MiB.
+    #[must_use]
+    pub fn size_mib(&self) -> u64 {
+        self.sizes().values().sum()
+    }
+
+    /// Whether its files are still kept.
+    #[must_use]
+    pub fn can_be_undeleted(&self) -> bool {
+        self.stage != Stage::Purged
+    }
+
+    /// The size of its disks in each place, MiB.
+    fn sizes(&self) -> BTreeMap<DiskPlace, u64> {
+        let own = self.vm.pool.map_or(DiskPlace::Host(self.host), DiskPlace::Pool);
+        let mut sizes = BTreeMap::from([(own, self.vm.size_mib())]);
+        for (place, volume) in self.volumes.iter().filter_map(|it| Some((it.place?, it))) {
+            *sizes.entry(place).or_default() += u64::from(volume.size_mib);
+        }
+        sizes
+    }
+}
+
+impl Resource for DeletedVm {
+    type Key = VmId;
+    const KIND: &'static str = "deleted vm";
+    const BLOCKS_PROJECT_DELETION: bool = false;
+
+    fn key(&self) -> VmId {
+        self.vm.id
+    }
+    fn name(&self) -> &str {
+        self.vm.name.as_str()
+    }
+    fn project(&self) -> Option<&Name> {
+        (!self.project_deleted).then_some(&self.vm.project)
+    }
+    fn text_bytes(&self) -> usize {
+        self.vm.text_bytes() + self.snapshots.iter().map(|row| row.text_bytes()).sum::<usize>()
+    }
+
+    fn reindex(state: &mut State, old: Option<&DeletedVm>, new: Option<&DeletedVm>) {
+        let indexes = &mut state.indexes;
+        indexes.deleted_vms.update(old, new);
+        indexes.file_work.update_removals([old, new].map(|row| {
+            let removals = row.into_iter().flat_map(|row| &row.removals);
+            removals.map(|(owner, location)| (*owner, location.clone())).collect()
+        }));
+        replace(&mut indexes.macs, [old, new], |row| {
+            let macs = row.vm.macs.iter().filter(|_| row.can_be_undeleted());
+            macs.map(|mac| (*mac, row.vm.id)).collect()
+        });
+    }
+}
+
+/// The indexes of deleted VMs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct DeletedVmIndex {
+    /// The rows that can be undeleted, by project, name and age.
+    by_name: OrdSet<(Name, Name, Revision, VmId)>,
+    /// The rows that wait for their `until_ms`.
+    by_expiry: OrdSet<(u64, VmId)>,
+    /// The retained rows, by the places of their disks and by age.
+    by_place: OrdSet<(DiskPlace, Revision, VmId)>,
+    /// The size of the retained disks in each place, MiB.
+    retained_mib: Sums<DiskPlace, u64>,
+    /// The size of the purged disks in each place, MiB.
+    purged_mib: Sums<DiskPlace, u64>,
+    /// The deleted VM of each volume that was deleted with one.
+    by_volume: OrdMap<VolumeId, VmId>,
+}
+
+impl DeletedVmIndex {
+    fn update(&mut self, old: Option<&DeletedVm>, new: Option<&DeletedVm>) {
+        let name = |row: &DeletedVm| {
+            let entry = (row.vm.project.clone(), row.vm.name.clone(), row.deleted, row.vm.id);
+            row.can_be_undeleted().then_some(entry)
+        };
+        shift(&mut self.by_name, old.and_then(name), new.and_then(name));
+        let expiry = |row: &DeletedVm| {
+            let is_waiting = match row.stage {
+                Stage::Retained => true,
+                Stage::OnHold => false,
+                Stage::Purged => row.removals.is_empty(),
+            };
+            is_waiting.then_some((row.until_ms, row.vm.id))
+        };
+        shift(&mut self.by_expiry, old.and_then(expiry), new.and_then(expiry));
+        replace(&mut self.by_place, [old, new], |row| {
+            let places = row.sizes().into_keys().filter(|_| row.stage == Stage::Retained);
+            places.map(|place| (place, row.deleted, row.vm.id)).collect()
+        });
+        let sums =
+            [(Stage::Retained, &mut self.retained_mib), (Stage::Purged, &mut self.purged_mib)];
+        for (stage, sums) in sums {
+            let sizes = |row: Option<&DeletedVm>| {
+                row.filter(|row| row.stage == stage).map(DeletedVm::sizes).unwrap_or_default()
+            };
+            sizes(old).into_iter().for_each(|size| sums.shift(Some(size), None));
+            sizes(new).into_iter().for_each(|size| sums.shift(None, Some(size)));
+        }
+        for volume in old.into_iter().flat_map(|row| &row.volumes) {
+            self.by_volume.remove(&volume.id);
+        }
+        if let Some(row) = new {
+            self.by_volume.extend(row.volumes.iter().map(|volume| (volume.id, row.vm.id)));
+        }
+    }
+}
+
+/// Replaces a changed row's entries in an index that has several for each row.
+fn replace<K: Ord + Clone>(
+    index: &mut OrdSet<K>,
+    rows: [Option<&DeletedVm>; 2],
+    entries: impl Fn(&DeletedVm) -> BTreeSet<K>,
+) {
+    let [old, new] = rows.map(|row| row.map(&entries).unwrap_or_default());
+    for entry in old.difference(&new) {
+        index.remove(entry);
+    }
+    index.extend(new.difference(&old).cloned());
+}
+
+impl State {
+    /// The VMs of a project that can be undeleted: by name, then the oldest deletion first.
+    pub fn deleted_vms_in(&self, project: &Name) -> impl Iterator<Item = &Arc<DeletedVm>> {
+        let from = (project.clone(), Name::first(), Revision::ZERO, first_vm());
+        let found = self.indexes.deleted_vms.by_name.range(from..);
+        let found = found.take_while(move |(owner, ..)| owner == project);
+        found.filter_map(|(.., id)| self.deleted_vms.get(id))
+    }
+}
+
+/// The id that sorts before all others.
+fn first_vm() -> VmId {
+    newtype_uuid::GenericUuid::from_untyped_uuid(uuid::Uuid::nil())
+}

@@ -1,0 +1,156 @@
+//! Creates the VM, volumes and image that a backup describes. The VM is admitted like any other.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use super::{
+    Mode,
+    begin::{Source, create_volume, unused_volume_name},
+};
+use crate::{
+    Draft, Revision,
+    backup::{EXEMPT_LABEL, Manifest, VolumeManifest},
+    disk::DiskId,
+    image::Image,
+    label::LabelKey,
+    limit,
+    name::Name,
+    operation::Kind,
+    project,
+    rejected::{Rejected, Violation},
+    vm::{self, Failover, RunPolicy, Vm, VmSpec},
+    volume,
+};
+
+/// Creates the temporary VM of a boot test. Nothing selects it by its labels, and it is not restarted.
+pub(super) fn create_for_test(draft: &mut Draft, source: &Source) -> Result<(), Rejected> {
+    let (manifest, state) = (source.manifest, draft.state());
+    let mut spec = manifest.spec_for_restore(false);
+    let reason = format!("tests backup {}", manifest.id);
+    spec.labels =
+        LabelKey::new(EXEMPT_LABEL).into_iter().map(|key| (key, reason.clone())).collect();
+    (spec.run_policy, spec.failover) = (RunPolicy::Manual, Failover::Stay);
+    spec.failover_after.clear();
+    spec.placement.near.clear();
+    spec.placement.apart_from.clear();
+    spec.placement.domain = None;
+    let is_taken = |name: &Name| state.vm_named(&manifest.project, name).is_some();
+    let name = Name::unused(&format!("boot-test-{}", manifest.name), is_taken);
+    let vm = create_vm(draft, source, (manifest.project.clone(), name), &spec, true)?;
+    add_disks(draft, source, vm, |volume| VolumeManifest { delete_with_vm: true, ..volume })
+}
+
+pub(super) fn create(
+    draft: &mut Draft,
+    source: &Source,
+    project_and_name: (Name, Name),
+    spec: &VmSpec,
+    start: bool,
+) -> Result<(), Rejected> {
+    let vm = create_vm(draft, source, project_and_name, spec, start)?;
+    add_disks(draft, source, vm, |volume| volume)
+}
+
+fn create_vm(
+    draft: &mut Draft,
+    Source { request, manifest, .. }: &Source,
+    (project, name): (Name, Name),
+    spec: &VmSpec,
+    start: bool,
+) -> Result<Vm, Rejected> {
+    project::offers_for_caller(draft, &project)?;
+    check_spec(manifest, spec)?;
+    let (id, image) = (request.new_vm, image_for(draft, request, manifest, &project)?);
+    let spec = Arc::new(VmSpec { image, ..spec.clone() });
+    let operation = (request.operation, Kind::RestoreBackup);
+    vm::create_from(draft, id, (project, name), spec, start, operation, None)?;
+    let state = draft.state();
+    let vm = Vm::clone(state.vms.get(&id).ok_or_else(|| Rejected::not_found("VM", id))?);
+    // Guests bind their network configuration to MAC addresses, so a replacement gets those of the original.
+    let are_free = || !manifest.macs.iter().any(|mac| state.has_mac(*mac));
+    let keeps_macs = vm.spec.nics.len() == manifest.macs.len() && are_free();
+    let macs = if keeps_macs { manifest.macs.clone() } else { vm.macs };
+    Ok(Vm { macs, seeded: manifest.seeded, adopted: manifest.adopted, restored: true, ..vm })
+}
+
+/// Creates the backup's volumes, changed by `adapt`, and stores the restore in the VM.
+fn add_disks(
+    draft: &mut Draft,
+    source: &Source,
+    vm: Vm,
+    adapt: impl Fn(VolumeManifest) -> VolumeManifest,
+) -> Result<(), Rejected> {
+    let (manifest, ids) = (source.manifest, &source.request.new_volumes);
+    if ids.len() < manifest.volumes.len() {
+        return Rejected::check_violations(vec![Violation::new("backup", "has too many volumes")]);
+    }
+    let own = manifest.disks().into_keys().filter(|disk| !matches!(disk, DiskId::Volume(_)));
+    let mut disks: BTreeMap<_, _> = own.map(|disk| (disk, disk)).collect();
+    for (old, id) in manifest.volumes.iter().zip(ids.iter().copied()) {
+        let (state, offers) = (draft.state(), project::offers_for_caller(draft, &vm.project)?);
+        let name = match vm.name == manifest.name {
+            true => unused_volume_name(state, &vm.project, old.name.as_str()),
+            false => unused_volume_name(state, &vm.project, &format!("{}-{}", vm.name, old.name)),
+        };
+        // A volume stays in its own pool, unless that is unavailable or the caller has chosen another for the VM.
+        let is_usable = |pool| volume::pool_problem(state, offers, &vm.project, pool).is_none();
+        let stays = vm.spec.pool == manifest.spec.pool && old.pool.as_ref().is_none_or(is_usable);
+        let pool = if stays { &old.pool } else { &vm.spec.pool }.clone();
+        create_volume(draft, &vm, adapt(VolumeManifest { id, name, pool, ..old.clone() }), false)?;
+        disks.insert(DiskId::Volume(id), DiskId::Volume(old.id));
+    }
+    draft.reply_object("vm", vm.id);
+    // A count above 0 marks the disks as different from what the spec describes.
+    draft.put(Vm { restore: Some(source.restore(Mode::NewVm, disks)), changes: 1, ..vm });
+    Ok(())
+}
+
+/// Refuses a spec that does not fit the backup's disks.
+fn check_spec(manifest: &Manifest, spec: &VmSpec) -> Result<(), Rejected> {
+    let (old, root_mib) = (&manifest.spec, manifest.root_mib());
+    let fits = spec.disks.len() == old.disks.len()
+        && spec.disks.iter().zip(&old.disks).all(|(new, old)| new.size_mib >= old.size_mib);
+    let root = format!("must be at least {root_mib}, as in the backup");
+    let problems = [
+        (spec.root_disk_mib.max(manifest.image.disk_mib) < root_mib, "spec.root_disk_mib", &*root),
+        (!fits, "spec.disks", "must be those of the backup, or larger"),
+        (
+            spec.failover == Failover::Rebuild,
+            "spec.failover",
+            "must be stay or restart: the image does not have the backup's data",
+        ),
+        (spec.rent.is_some(), "spec.rent", "must be absent: backups are restored to own hosts"),
+    ];
+    let found = problems.into_iter().filter(|(is_found, ..)| *is_found);
+    Rejected::check_violations(found.map(|(_, field, text)| Violation::new(field, text)).collect())
+}
+
+/// Returns the name of the backup's image in the project. If the project has none with the same files, creates one that
+/// no node holds yet.
+fn image_for(
+    draft: &mut Draft,
+    request: &super::RestoreRequest,
+    manifest: &Manifest,
+    project: &Name,
+) -> Result<Name, Rejected> {
+    let (state, wanted) = (draft.state(), &manifest.spec.image);
+    let is_same = |name: &&Name| {
+        state.image_in(project, name).is_some_and(|image| image.files == manifest.image.files)
+    };
+    let others = state.images.values().filter(|image| !image.files.is_empty());
+    if let Some(name) = [wanted].into_iter().chain(others.map(|image| &image.name)).find(is_same) {
+        return Ok(name.clone());
+    }
+    project::check_row_limit::<Image>(draft, Some(project), "images", limit::IMAGES_MAX)?;
+    let name = Name::unused(wanted.as_str(), |name| state.image_in(project, name).is_some());
+    draft.put(Image {
+        id: request.new_image,
+        name: name.clone(),
+        project: Some(project.clone()),
+        files: manifest.image.files.clone(),
+        disk_mib: manifest.image.disk_mib,
+        origin: format!("backup {}", manifest.id),
+        holders: [].into(),
+        revision: Revision::ZERO,
+    });
+    Ok(name)
+}

@@ -1,0 +1,208 @@
+//! Samples of the commands of protocol 6 about backups and deleted VMs. The backup has id 9.
+
+use std::sync::Arc;
+
+use novacron_domain::{
+    backup::{BackupCommand, ImageManifest, Manifest, TestOptions, VolumeManifest},
+    backup_policy::{BackupPolicyCommand, Hours, Retention, Rules},
+    backup_store::{Job, NewStore, PendingJob, StoreCommand, StoreUsage},
+    data_key::{DataKeyCommand, Resealed},
+    deleted_vm::DeletedVmCommand,
+    disk::{DiskId, Layer},
+    envelope::Command,
+    host::{Capability, HostCommand},
+    image::{File, FileKind},
+    operation::Progress,
+    restore::{RestoreCommand, RestoreRequest, RestoreTarget},
+    sealed::Sealed,
+    snapshot::SnapshotCommand,
+    vm::{BatchAction, Disk, Mac, Network, Nic, VmCommand},
+};
+
+use super::{fence, secret};
+use crate::world::{id, name, spec};
+
+pub fn commands() -> Vec<Command> {
+    let mut all = Vec::from(store().map(Command::BackupStore));
+    all.extend(policy().map(Command::BackupPolicy));
+    all.extend(backup().map(Command::Backup));
+    all.extend(restore().into_iter().map(Command::Restore));
+    all.extend(others());
+    all
+}
+
+/// A manifest with every field set.
+pub fn manifest() -> Manifest {
+    let mut spec = spec();
+    spec.disks = vec![Disk { size_mib: 7 }, Disk { size_mib: 8 }];
+    spec.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0")) }];
+    spec.labels = [(name("tier").into(), "gold".to_owned())].into();
+    let files = vec![File { kind: FileKind::Qcow2, sha256: secret(), size_bytes: 5 }];
+    let volume = VolumeManifest {
+        id: id(8),
+        name: name("data"),
+        size_mib: 9,
+        pool: Some(name("ceph")),
+        delete_with_vm: true,
+    };
+    Manifest {
+        id: id(9),
+        vm: id(2),
+        project: name("default"),
+        name: name("web"),
+        policy: Some(name("daily")),
+        taken_wall_ms: 1_700_000_000_000,
+        layer: Layer::for_revision(fence()),
+        frozen: true,
+        spec: Arc::new(spec),
+        macs: vec![Mac::legacy(id(2), 0), Mac::legacy(id(2), 1)],
+        seeded: true,
+        adopted: true,
+        image: ImageManifest { files, disk_mib: 6 },
+        volumes: vec![volume],
+        skipped: [DiskId::Data(1)].into(),
+    }
+}
+
+fn sealed() -> Sealed {
+    Sealed { key: 1, bytes: vec![5, 6] }
+}
+
+fn store() -> [StoreCommand; 8] {
+    let (store, operation) = (|| name("vault"), id(3));
+    let labels = || [(name("country").into(), "CH".to_owned())].into();
+    let job = PendingJob { job: Job::Check, read_percent: 5, operation };
+    let usage = Some(StoreUsage { used_bytes: 8, free_bytes: Some(9) });
+    [
+        StoreCommand::Create(Box::new(NewStore {
+            name: store(),
+            url: "/srv/backups".to_owned(),
+            repository: "0a1b".to_owned(),
+            is_empty: true,
+            secret: sealed(),
+            append_only: true,
+            labels: labels(),
+            cluster_backups: true,
+            operation,
+        })),
+        StoreCommand::Update {
+            store: store(),
+            access: Some(("/mnt/backups".to_owned(), sealed())),
+            append_only: Some(false),
+            labels: Some(labels()),
+            cluster_backups: Some(false),
+        },
+        StoreCommand::Confirm { store: store() },
+        StoreCommand::Delete { store: store() },
+        StoreCommand::Run { store: store(), job },
+        StoreCommand::RunDue { store: store(), job },
+        StoreCommand::JobDone { store: store(), operation, message: "ok".to_owned(), usage },
+        StoreCommand::SetFailure { store: store(), failure: Some("full".to_owned()) },
+    ]
+}
+
+fn policy() -> [BackupPolicyCommand; 2] {
+    let rules = Box::new(Rules {
+        store: Some(name("vault")),
+        copy_to: Some(name("offsite")),
+        every_s: 3_600,
+        hours: Some(Hours { from: 1_320, until: 360 }),
+        time_zone: "Europe/Berlin".to_owned(),
+        keep: Retention { last: 1, hours: 2, days: 3, weeks: 4, months: 5, years: 6 },
+        skip_disks: [name("disk-1")].into(),
+        bandwidth_mib_s: 7,
+        must_freeze: true,
+        max_age_s: 90_000,
+        test_every_s: 86_400,
+        test: TestOptions::default(),
+    });
+    let (project, labels) = (Some(name("default")), [(name("tier").into(), "gold".into())].into());
+    [
+        BackupPolicyCommand::Set { name: name("daily"), project, labels, rules },
+        BackupPolicyCommand::Delete { name: name("daily") },
+    ]
+}
+
+fn backup() -> [BackupCommand; 13] {
+    let (backup, vm, operation, operations) = (id(9), id(2), id(3), [id(3), id(4)]);
+    let store = || name("vault");
+    [
+        BackupCommand::Create { backup, vm, store: Some(store()), must_freeze: true, operations },
+        BackupCommand::CreateByPolicy { backup, vm, operations },
+        BackupCommand::Protect { backup, protected: true },
+        BackupCommand::Delete { backup },
+        BackupCommand::Expire(vec![backup]),
+        BackupCommand::Progress {
+            operation,
+            progress: Progress::default(),
+            message: "slow".into(),
+        },
+        BackupCommand::Failed { operation, message: "full".to_owned() },
+        BackupCommand::Uploaded { backup, added_bytes: 7, read_bytes: 8 },
+        BackupCommand::Copied { backup, store: store() },
+        BackupCommand::Absent { store: store(), seen: fence(), backups: vec![backup] },
+        BackupCommand::Found { store: store(), backups: vec![(manifest(), 7)] },
+        BackupCommand::Checked { store: store(), backups: vec![backup], damaged: true },
+        BackupCommand::TestPassed { backup, vm },
+    ]
+}
+
+fn restore() -> Vec<RestoreCommand> {
+    let (vm, operation) = (id(2), id(3));
+    let request = |target| {
+        Box::new(RestoreRequest {
+            backup: id(9),
+            store: Some(name("vault")),
+            target,
+            operation,
+            new_vm: id(5),
+            new_image: id(6),
+            new_volumes: vec![id(7)],
+        })
+    };
+    let (project, name, spec) = (name("default"), name("web"), Arc::new(spec()));
+    let disks = vec![DiskId::Root, DiskId::Data(0), DiskId::Volume(id(8))];
+    vec![
+        RestoreCommand::Begin(request(RestoreTarget::NewVm { project, name, spec, start: true })),
+        RestoreCommand::Begin(request(RestoreTarget::InPlace)),
+        RestoreCommand::Begin(request(RestoreTarget::Attach { vm, disks })),
+        RestoreCommand::BeginDueTest(request(RestoreTarget::Test(TestOptions::default()))),
+        RestoreCommand::Done { vm, operation, fence: fence() },
+    ]
+}
+
+/// The new commands and fields of other resources.
+fn others() -> Vec<Command> {
+    let (vm, operation) = (id(2), id(3));
+    let (providers, issuers) = Default::default();
+    let stores = [(name("vault"), sealed())].into();
+    let resealed = Some(Resealed { seen: fence(), providers, issuers, stores });
+    let (by_authority, by_recovery) = (vec![1], vec![2]);
+    let has = [Capability::Backup, Capability::Undelete, Capability::MigrateLayers].into();
+    vec![
+        Command::DataKey(DataKeyCommand::Create {
+            version: 2,
+            by_authority,
+            by_recovery,
+            resealed,
+        }),
+        Command::Host(HostCommand::OptIns { host: id(1), fence: fence(), has }),
+        Command::Snapshot(SnapshotCommand::CreateByPolicy { vm, operation }),
+        Command::Snapshot(SnapshotCommand::Expire(vec![(vm, name("auto"))])),
+        Command::Vm(VmCommand::Delete { vm, etag: None, operation, now: true }),
+        Command::Vm(VmCommand::Batch {
+            operation,
+            project: None,
+            action: BatchAction::DeleteNow,
+            vms: vec![(vm, id(4))],
+        }),
+        Command::DeletedVm(DeletedVmCommand::Undelete {
+            vm,
+            name: Some(name("web")),
+            stopped: true,
+            operation,
+            instance: id(4),
+        }),
+        Command::DeletedVm(DeletedVmCommand::Purge { vm }),
+    ]
+}

@@ -1,0 +1,240 @@
+//! A guest's UEFI variables and TPM state as files, for backups, restores and deleted VMs.
+//!
+//! A restore writes them into a directory of the instance. The driver moves them to their places before QEMU starts.
+
+use std::{
+    collections::BTreeMap,
+    fs::{DirBuilder, File, OpenOptions},
+    io::ErrorKind as Io,
+    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
+    path::{Path, PathBuf},
+};
+
+use domain::id::VmId;
+use drivers::{DriverError, ErrorKind, LaunchSpec};
+use serde::{Deserialize, de::IgnoredAny};
+use virt::{domain::Domain, sys};
+
+use crate::{disk::reconcile::sync, host::CallContext, libvirt::error::io, record::Record};
+
+/// The file in which swtpm keeps all that a TPM 2.0 remembers across a power loss.
+const TPM_FILE: &str = "tpm2-00.permall";
+const FIRMWARE_STATE: &str = "the state of the VM's firmware";
+
+/// The directory in which the libvirt at `uri` keeps the state of TPMs. Its API does not tell.
+pub(crate) fn default_tpm_state_dir(uri: &str) -> PathBuf {
+    if !uri.split('?').next().is_some_and(|uri| uri.ends_with("/session")) {
+        return "/var/lib/libvirt/swtpm".into();
+    }
+    let home = || std::env::home_dir().unwrap_or_default().join(".config");
+    std::env::var_os("XDG_CONFIG_HOME").map_or_else(home, PathBuf::from).join("libvirt/qemu/swtpm")
+}
+
+/// The parts of a definition that name firmware state.
+#[derive(Deserialize)]
+struct Definition {
+    os: Os,
+    devices: Devices,
+}
+
+#[derive(Deserialize)]
+struct Os {
+    nvram: Option<Nvram>,
+}
+
+#[derive(Deserialize)]
+struct Nvram {
+    source: Option<NvramSource>,
+}
+
+#[derive(Deserialize)]
+struct NvramSource {
+    #[serde(rename = "@file")]
+    file: Option<PathBuf>,
+}
+
+#[derive(Deserialize)]
+struct Devices {
+    #[serde(default)]
+    tpm: Vec<IgnoredAny>,
+}
+
+impl Definition {
+    fn parse(text: &str) -> Result<Definition, DriverError> {
+        quick_xml::de::from_str(text).map_err(|error| {
+            let message = format!("the domain's definition cannot be read: {error}");
+            DriverError::new(ErrorKind::Protocol, message)
+        })
+    }
+
+    fn has_tpm(&self) -> bool {
+        !self.devices.tpm.is_empty()
+    }
+
+    fn nvram(&self) -> Option<PathBuf> {
+        self.os.nvram.as_ref()?.source.as_ref()?.file.clone()
+    }
+}
+
+impl CallContext {
+    fn restored_directory(&self, vm: VmId) -> PathBuf {
+        self.directory(vm).join("firmware")
+    }
+
+    fn tpm_file(&self, vm: VmId) -> PathBuf {
+        self.tpm_state_dir.join(vm.to_string()).join("tpm2").join(TPM_FILE)
+    }
+
+    fn firmware_definition(&self, domain: &Domain) -> Result<Definition, DriverError> {
+        let text = domain.xml_desc(sys::VIR_DOMAIN_XML_INACTIVE);
+        Definition::parse(&text.map_err(|error| self.failed(&error))?)
+    }
+
+    pub(crate) fn has_tpm(&self, domain: &Domain) -> Result<bool, DriverError> {
+        Ok(self.firmware_definition(domain)?.has_tpm())
+    }
+
+    /// The files that the spec's firmware uses, whether they exist or not.
+    fn firmware_paths(&self, launch: &LaunchSpec) -> Result<Vec<PathBuf>, DriverError> {
+        let nvram = self.nvram(launch, &self.directory(launch.vm))?;
+        Ok(nvram.into_iter().chain(launch.spec.tpm.then(|| self.tpm_file(launch.vm))).collect())
+    }
+
+    /// The files with the firmware's present state, by file name.
+    pub(crate) fn firmware_files(
+        &self,
+        launch: &LaunchSpec,
+        record: &Record,
+    ) -> Result<BTreeMap<String, PathBuf>, DriverError> {
+        let mut files = BTreeMap::new();
+        for path in self.firmware_paths(launch)? {
+            let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            let restored = self.restored_directory(launch.vm).join(&name);
+            if exists(&restored)? {
+                files.insert(name, restored);
+            } else if exists(&path)? {
+                files.insert(name, path);
+            } else if record.starts > 0 {
+                // This is normal if the spec has changed since the last start.
+                tracing::warn!(vm = %launch.vm, file = %path.display(), "a firmware file is missing, so the backup lacks it");
+            }
+        }
+        Ok(files)
+    }
+
+    /// Creates the directory for restored files. `None` if the guest has run before.
+    pub(crate) fn restored_firmware_directory(
+        &self,
+        launch: &LaunchSpec,
+        record: &Record,
+    ) -> Result<Option<PathBuf>, DriverError> {
+        // The record does not count the starts before a failover or a deletion.
+        let mut has_run = record.starts > 0;
+        for path in self.firmware_paths(launch)? {
+            has_run |= exists(&path)?;
+        }
+        if has_run {
+            return Ok(None);
+        }
+        let directory = self.restored_directory(launch.vm);
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(&directory);
+        created.map_err(io(FIRMWARE_STATE))?;
+        sync(&self.directory(launch.vm))?;
+        Ok(Some(directory))
+    }
+
+    /// Moves restored files to where the domain's definition expects them. Call it before a QEMU is started.
+    pub(crate) fn install_restored_firmware(
+        &self,
+        vm: VmId,
+        domain: &Domain,
+    ) -> Result<(), DriverError> {
+        let directory = self.restored_directory(vm);
+        if !exists(&directory)? {
+            return Ok(());
+        }
+        let definition = self.firmware_definition(domain)?;
+        if let Some(nvram) = definition.nvram()
+            && install(&directory, &nvram).map_err(io(FIRMWARE_STATE))?
+        {
+            self.chown_to_qemu(&nvram)?;
+        }
+        // libvirt gives the TPM's files to swtpm's user at each start.
+        if definition.has_tpm() {
+            install(&directory, &self.tpm_file(vm)).map_err(io(FIRMWARE_STATE))?;
+        }
+        // Durably, or a later start could overwrite what the guest has changed.
+        std::fs::remove_dir_all(&directory).map_err(io(FIRMWARE_STATE))?;
+        sync(&self.directory(vm))
+    }
+
+    /// Removes the TPM state that libvirt has kept for a domain that no longer exists.
+    pub(crate) fn remove_tpm_state(&self, vm: VmId) -> Result<(), DriverError> {
+        let directory = self.tpm_state_dir.join(vm.to_string());
+        if !directory.exists() {
+            return Ok(());
+        }
+        std::fs::remove_dir_all(directory).map_err(io(FIRMWARE_STATE))
+    }
+}
+
+fn exists(path: &Path) -> Result<bool, DriverError> {
+    path.try_exists().map_err(io(FIRMWARE_STATE))
+}
+
+/// Durably copies the file in `directory` that has the name of `to`. Returns whether there is one.
+fn install(directory: &Path, to: &Path) -> std::io::Result<bool> {
+    let mut from = match File::open(directory.join(to.file_name().unwrap_or_default())) {
+        Err(error) if error.kind() == Io::NotFound => return Ok(false),
+        from => from?,
+    };
+    let parent = to.parent().unwrap_or(to);
+    // libvirt's own mode for these directories: swtpm's user must get through them.
+    DirBuilder::new().recursive(true).mode(0o711).create(parent)?;
+    let mut copy =
+        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(to)?;
+    std::io::copy(&mut from, &mut copy)?;
+    copy.sync_all()?;
+    // The TPM's two directories are new as well.
+    parent.ancestors().take(3).try_for_each(|directory| File::open(directory)?.sync_all())?;
+    Ok(true)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::MetadataExt;
+
+    use super::*;
+
+    #[test]
+    fn definition_names_the_firmware_state() {
+        let nvram = "<nvram type='file'><source file='/vm/uefi.nvram'><seclabel model='dac'/></source></nvram>";
+        let tpm = "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>";
+        for (os, devices, file, has_tpm) in [
+            ("", "", None, false),
+            (nvram, tpm, Some("/vm/uefi.nvram"), true),
+            // An adopted domain.
+            ("<nvram>/var/lib/web_VARS.fd</nvram>", tpm, None, true),
+        ] {
+            let text = format!(
+                "<domain><os><type>hvm</type>{os}</os><devices><disk/>{devices}<video/></devices></domain>"
+            );
+            let definition = Definition::parse(&text).unwrap();
+            assert_eq!((definition.nvram(), definition.has_tpm()), (file.map(Into::into), has_tpm));
+        }
+    }
+
+    #[test]
+    fn restored_file_is_installed_for_its_owner_only() {
+        let directory = tempfile::tempdir().unwrap();
+        let to = directory.path().join("id/tpm2").join(TPM_FILE);
+        assert!(!install(directory.path(), &to).unwrap());
+        assert!(!to.exists());
+        for content in ["a longer state", "state"] {
+            std::fs::write(directory.path().join(TPM_FILE), content).unwrap();
+            assert!(install(directory.path(), &to).unwrap());
+            assert_eq!(std::fs::read_to_string(&to).unwrap(), content);
+        }
+        assert_eq!(to.metadata().unwrap().mode() & 0o777, 0o600);
+    }
+}

@@ -1,0 +1,137 @@
+//! The client's calls for optional capabilities.
+
+use std::path::PathBuf;
+
+use async_trait::async_trait;
+use domain::{
+    Fence,
+    disk::{CopyTask, DiskFiles, DiskId, Layer},
+    id::VmId,
+    instance::MigrationEndpoint,
+    operation::Progress,
+};
+use proto::driver as pb;
+
+use super::RemoteDriver;
+use crate::{
+    Backup, Console, DriverError, LaunchSpec, Migration, OutgoingMigration, Pause, Reconfigure,
+    RestoreFiles, Screen, SnapshotFiles, Undelete,
+    protocol::{
+        backup::{read_restore_files, read_snapshot_files},
+        from_status,
+        storage::{read_progress, write_copy_task, write_files},
+        write_launch, write_outgoing,
+    },
+};
+
+#[async_trait]
+impl Pause for RemoteDriver {
+    async fn pause(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
+        call!(self.pause(RemoteDriver::call(vm, fence))).map(drop)
+    }
+}
+
+#[async_trait]
+impl Console for RemoteDriver {
+    async fn console_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
+        let request = pb::ConsoleSocketRequest { vm: vm.to_string() };
+        call!(self.get_console_socket(request)).map(|socket| socket.path.into())
+    }
+}
+
+#[async_trait]
+impl Reconfigure for RemoteDriver {
+    async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        call!(self.reconfigure(write_launch(launch))).map(drop)
+    }
+
+    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
+        call!(self.remove_volume(write_files(files))).map(drop)
+    }
+
+    async fn copy_volume(
+        &self,
+        task: &CopyTask,
+        launch: Option<&LaunchSpec>,
+    ) -> Result<Option<Progress>, DriverError> {
+        let launch = launch.map(write_launch);
+        let request = pb::CopyVolumeRequest { order: launch, ..write_copy_task(task) };
+        call!(self.copy_volume(request)).map(|seen| read_progress(&seen))
+    }
+}
+
+#[async_trait]
+impl Screen for RemoteDriver {
+    async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
+        let request = pb::ScreenSocketRequest { vm: vm.to_string() };
+        call!(self.get_screen_socket(request)).map(|socket| socket.path.into())
+    }
+
+    async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
+        let request = pb::PictureRequest { vm: vm.to_string() };
+        call!(self.get_picture(request)).map(|picture| picture.png.into())
+    }
+}
+
+#[async_trait]
+impl Migration for RemoteDriver {
+    /// Only `Driver::lacks` can ask the remote driver.
+    fn sends_layers(&self) -> bool {
+        true
+    }
+
+    async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
+        let endpoint = call!(self.receive(write_launch(launch)))?;
+        Ok(MigrationEndpoint { address: endpoint.address, definition: endpoint.definition })
+    }
+
+    async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
+        call!(self.send(write_outgoing(outgoing))).map(drop)
+    }
+
+    async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
+        call!(self.abort(RemoteDriver::call(vm, fence))).map(drop)
+    }
+
+    async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
+        let seen = call!(self.get_progress(pb::ProgressRequest { vm: vm.to_string() }))?;
+        Ok(read_progress(&seen))
+    }
+
+    async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
+        let response = call!(self.get_answer(pb::AnswerRequest { vm: vm.to_string() }))?;
+        Ok(response.has_agent.then_some(response.answers))
+    }
+}
+
+#[async_trait]
+impl Backup for RemoteDriver {
+    async fn snapshot_files(
+        &self,
+        launch: &LaunchSpec,
+        snapshot: Layer,
+        since: Option<Layer>,
+    ) -> Result<SnapshotFiles, DriverError> {
+        let (snapshot, since) = (snapshot.as_u64(), since.map(Layer::as_u64));
+        let request =
+            pb::SnapshotFilesRequest { order: Some(write_launch(launch)), snapshot, since };
+        read_snapshot_files(call!(self.get_snapshot_files(request))?)
+    }
+
+    async fn restore_files(
+        &self,
+        launch: &LaunchSpec,
+        disks: &[DiskId],
+    ) -> Result<RestoreFiles, DriverError> {
+        let disks = disks.iter().map(ToString::to_string).collect();
+        let request = pb::RestoreFilesRequest { order: Some(write_launch(launch)), disks };
+        read_restore_files(call!(self.get_restore_files(request))?)
+    }
+}
+
+#[async_trait]
+impl Undelete for RemoteDriver {
+    async fn release_retaining(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
+        call!(self.release_retaining(RemoteDriver::call(vm, fence))).map(drop)
+    }
+}

@@ -1,0 +1,154 @@
+//! Validates the address and the secret of a store, and tries them before they are stored.
+
+use std::time::Duration;
+
+use actors::backup_program::BackupProgram;
+use backup_job::{Failure, FailureKind, Location, Output, StoreAccess, StoreSecret, Task};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use domain::{
+    State, backup_store::BackupStore, limit, name::Name, rejected::Rejected, sealed::Sealed,
+};
+use prost::Message;
+use proto::{convert::invalid, v1};
+use tonic::{Code, Status};
+
+use crate::{
+    api::errors::{self, Refused},
+    backup_program::merge_secret,
+    sealing::Sealer,
+};
+
+const OPEN_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Takes the secret out of a request, and leaves a keyed hash for the request's digest.
+pub(super) fn take_secret(sealer: &Sealer, field: &mut Option<v1::StoreSecret>) -> v1::StoreSecret {
+    let secret = field.take().unwrap_or_default();
+    let password = URL_SAFE_NO_PAD.encode(sealer.keyed_hash(&secret.encode_to_vec()));
+    *field = Some(v1::StoreSecret { password, ..Default::default() });
+    secret
+}
+
+/// The result of opening a store.
+pub(super) struct Repository {
+    pub(super) id: String,
+    pub(super) is_empty: bool,
+}
+
+impl Repository {
+    /// Stands for a new repository in dry runs. No store has its id.
+    pub(super) const UNCREATED: Repository = Repository { id: String::new(), is_empty: true };
+}
+
+/// An address, and a secret with all that this kind of store needs.
+pub(super) struct Access {
+    location: Location,
+    secret: StoreSecret,
+}
+
+impl Access {
+    pub(super) fn read(url: &str, secret: StoreSecret) -> Result<Access, Refused> {
+        let location: Location = url.parse().map_err(|reason| invalid("url", reason))?;
+        match location.missing_secret(&secret) {
+            Some((field, reason)) => Err(invalid(&format!("secret.{field}"), reason).into()),
+            None => Ok(Access { location, secret }),
+        }
+    }
+
+    /// Returns a store's access with the changes of a request. Empty fields keep their values.
+    pub(super) fn updated(
+        sealer: &Sealer,
+        state: &State,
+        store: &BackupStore,
+        url: &str,
+        secret: v1::StoreSecret,
+    ) -> Result<Access, Refused> {
+        sealer.ensure_ready(state)?;
+        // A secret that was discarded with its data key has to be given in full.
+        let old = sealer.open(state, &store.secret, &BackupStore::secret_owner(&store.name)).ok();
+        let old = old.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default();
+        Access::read(if url.is_empty() { &store.url } else { url }, merge_secret(old, secret))
+    }
+
+    /// The address in its canonical form.
+    pub(super) fn url(&self) -> String {
+        self.location.to_string()
+    }
+
+    pub(super) fn seal(
+        &self,
+        sealer: &Sealer,
+        state: &State,
+        store: &Name,
+    ) -> Result<Sealed, Rejected> {
+        let json = serde_json::to_vec(&self.secret).map_err(|error| invalid("secret", error))?;
+        let (bytes, max) = (json.len(), limit::SECRET_BYTES_MAX);
+        if bytes > max {
+            return Err(invalid("secret", format!("has {bytes} bytes; at most {max} are allowed")));
+        }
+        sealer.seal(state, &json, &BackupStore::secret_owner(store))
+    }
+
+    /// Opens the repository. It must have the id `expected`, if that is given.
+    pub(super) async fn open(
+        &self,
+        program: &BackupProgram,
+        expected: Option<&str>,
+        append_only: bool,
+    ) -> Result<Repository, Failure> {
+        run(program, self.for_job(expected, append_only), Task::Open { create: false }).await
+    }
+
+    pub(super) async fn open_or_create(
+        &self,
+        program: &BackupProgram,
+        append_only: bool,
+    ) -> Result<Repository, Failure> {
+        run(program, self.for_job(None, append_only), Task::Open { create: true }).await
+    }
+
+    /// Like [`Access::open_or_create`], but creates nothing.
+    pub(super) async fn preview(
+        &self,
+        program: &BackupProgram,
+        append_only: bool,
+    ) -> Result<Repository, Failure> {
+        match self.open(program, None, append_only).await {
+            Err(Failure { kind: FailureKind::NoRepository, .. }) => Ok(Repository::UNCREATED),
+            opened => opened,
+        }
+    }
+
+    fn for_job(&self, repository: Option<&str>, append_only: bool) -> StoreAccess {
+        let (secret, repository) = (self.secret.clone(), repository.map(str::to_owned));
+        StoreAccess { url: self.url(), secret, repository, append_only }
+    }
+}
+
+async fn run(
+    program: &BackupProgram,
+    store: StoreAccess,
+    task: Task,
+) -> Result<Repository, Failure> {
+    let job = program.run(store, task, 0, |_, _| ());
+    let message = match tokio::time::timeout(OPEN_TIMEOUT, job).await {
+        Ok(Ok(Output::Opened { repository, is_empty })) => {
+            return Ok(Repository { id: repository, is_empty });
+        }
+        Ok(Err(failure)) => return Err(failure),
+        Ok(Ok(_)) => "novacron-backup gave an unexpected result; install this version's".to_owned(),
+        Err(_) => format!("no response within {OPEN_TIMEOUT:?}; check the address and the network"),
+    };
+    Err(Failure { kind: FailureKind::Transient, message })
+}
+
+/// Converts a failure to a status that names the wrong field, if that is known.
+pub(super) fn open_failed(Failure { kind, message }: Failure) -> Status {
+    match kind {
+        FailureKind::WrongPassword => errors::rejected(invalid("secret.password", message)),
+        FailureKind::NoRepository => errors::rejected(invalid("url", message)),
+        FailureKind::Transient | FailureKind::Damaged | FailureKind::Permanent => {
+            let message = format!("the store cannot be opened: {message}");
+            errors::status(Code::FailedPrecondition, &message, "STORE_UNREACHABLE")
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! `novacron node fetch-backup`: copies a backup of the cluster out of a store. It needs no cluster.
+
+use std::{collections::BTreeSet, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
+
+use actors::backup_program::BackupProgram;
+use anyhow::{Context, Result, anyhow, bail};
+use backup_job::{Entry, Kind, Location, Output, StoreAccess, StoreSecret, Task};
+use clap::Args;
+use cli::store_secret::SecretOptions;
+use novacron::{
+    backup_program,
+    node_setup::{FETCHED_IMAGES, FETCHED_STATE},
+};
+use proto::convert::format_time;
+
+#[derive(Args)]
+pub(super) struct FetchBackup {
+    /// The store's address, as for `novacron store create`.
+    url: String,
+    /// The directory to write.
+    #[arg(long, value_name = "DIRECTORY", default_value = "novacron-backup.d")]
+    out: PathBuf,
+    /// The backup's id, or the end of it. Default: the newest.
+    #[arg(long, value_name = "ID")]
+    backup: Option<String>,
+    /// Only list the store's backups of clusters.
+    #[arg(long, conflicts_with_all = ["backup", "out"])]
+    list: bool,
+    #[command(flatten)]
+    secret: SecretOptions,
+}
+
+pub(super) async fn run(options: FetchBackup) -> Result<()> {
+    let location: Location = options.url.parse().map_err(|why| anyhow!("the address {why}"))?;
+    let secret = options.secret.read_for(&options.url, false)?;
+    let secret = backup_program::merge_secret(StoreSecret::default(), secret);
+    if let Some((field, reason)) = location.missing_secret(&secret) {
+        bail!("{field} {reason}; see --help");
+    }
+    let store =
+        StoreAccess { url: location.to_string(), secret, repository: None, append_only: true };
+    let work = std::env::temp_dir().join(format!("novacron-{}", uuid::Uuid::new_v4().simple()));
+    let created = DirBuilder::new().mode(0o700).create(&work);
+    created.with_context(|| format!("cannot create {}", work.display()))?;
+    let result = fetch(&backup_program::open(&work), &store, &options).await;
+    let _ = std::fs::remove_dir_all(&work);
+    result
+}
+
+async fn fetch(program: &BackupProgram, store: &StoreAccess, options: &FetchBackup) -> Result<()> {
+    let run = async |task| {
+        let output = program.run(store.clone(), task, 0, |_, _| ()).await;
+        output.map_err(|failure| anyhow!(failure.message))
+    };
+    let Output::Listed { mut backups, .. } = run(Task::List).await? else {
+        bail!("novacron-backup gave an unexpected result; install this version's");
+    };
+    backups.retain(|entry| entry.kind == Kind::Cluster);
+    if options.list {
+        for entry in &backups {
+            println!("{}  {}  {}", entry.backup, format_time(entry.taken_wall_ms), entry.name);
+        }
+        return Ok(());
+    }
+    let (chosen, out) = (choose(&backups, options.backup.as_deref())?, &options.out);
+    let taken = format_time(chosen.taken_wall_ms);
+    println!("Fetching backup {} of {}, taken at {taken}.", chosen.backup, chosen.name);
+    // The state has user data, which is not encrypted.
+    let created = DirBuilder::new().mode(0o700).recursive(true).create(out);
+    created.with_context(|| format!("cannot create {}", out.display()))?;
+    let files = [
+        (FETCHED_STATE.to_owned(), out.join(FETCHED_STATE)),
+        (format!("{FETCHED_IMAGES}/"), out.join(FETCHED_IMAGES)),
+    ];
+    let backup = chosen.backup.clone();
+    run(Task::Restore { backup, disks: [].into(), files: files.into() }).await?;
+    println!("Restore the cluster:  novacron init --restore {}", out.display());
+    Ok(())
+}
+
+/// Chooses among backups that are ordered oldest first.
+fn choose<'a>(backups: &'a [Entry], id: Option<&str>) -> Result<&'a Entry> {
+    const REMEDY: &str = "choose one from --list with --backup ID";
+    if let Some(id) = id {
+        let mut matching = backups.iter().filter(|entry| entry.backup.ends_with(id));
+        return match (matching.next(), matching.next()) {
+            (Some(only), None) => Ok(only),
+            (Some(_), Some(_)) => bail!("several ids end with {id}; {REMEDY}"),
+            (None, _) => bail!("the store has no backup {id} of a cluster; {REMEDY}"),
+        };
+    }
+    if backups.iter().map(|entry| &entry.name).collect::<BTreeSet<_>>().len() > 1 {
+        bail!("the store has backups of several clusters; {REMEDY}");
+    }
+    backups.last().context(
+        "the store has no backup of a cluster; create a cluster, add the store to it, and restore the VMs",
+    )
+}

@@ -1,0 +1,61 @@
+//! Backup stores, without their secrets.
+
+use domain::{
+    State,
+    backup::CopyState,
+    backup_store::{BackupStore, Job, PendingJob},
+    id::OperationId,
+    rejected::Rejected,
+};
+
+use super::{format_time, invalid, label_map, text_or_empty};
+use crate::v1;
+
+/// A store as the API shows it.
+#[must_use]
+pub fn store(state: &State, store: &BackupStore) -> v1::Store {
+    let count = |copy| state.backups_at(&store.name, copy).count() as u64;
+    let results = store.results.iter().map(|(job, result)| v1::StoreJobResult {
+        job: job.as_str().to_owned(),
+        ended_at: format_time(result.wall_ms),
+        failure: result.failure.clone().unwrap_or_default(),
+    });
+    v1::Store {
+        name: store.name.to_string(),
+        url: store.url.clone(),
+        repository: store.repository.clone(),
+        append_only: store.append_only,
+        labels: label_map(&store.labels),
+        cluster_backups: store.cluster_backups,
+        on_hold: state.is_store_on_hold(store),
+        backups: count(CopyState::Complete),
+        damaged_backups: count(CopyState::Damaged),
+        used_bytes: store.usage.map(|usage| usage.used_bytes),
+        free_bytes: store.usage.and_then(|usage| usage.free_bytes),
+        job: text_or_empty(store.job.map(|pending| pending.job.as_str())),
+        operation: text_or_empty(store.job.map(|pending| pending.operation)),
+        results: results.collect(),
+        problem: state.store_problem(store).unwrap_or_default(),
+        created_at: format_time(store.created_wall_ms),
+        etag: store.revision.as_u64(),
+    }
+}
+
+/// Reads the job that a request names.
+///
+/// # Errors
+/// If the job is unknown, or `read_percent` does not suit it.
+pub fn read_job(
+    message: &v1::RunStoreJobRequest,
+    operation: OperationId,
+) -> Result<PendingJob, Rejected> {
+    let job = Job::ALL.into_iter().find(|job| job.as_str() == message.job);
+    let job = job.ok_or_else(|| invalid("job", "use scan, check, prune or cluster_backup"))?;
+    let percent = message.read_percent;
+    let read_percent = u8::try_from(percent)
+        .map_err(|_| invalid("read_percent", format!("is {percent}; it must be 0 to 100")))?;
+    if read_percent > 0 && job != Job::Check {
+        return Err(invalid("read_percent", "applies only to a check; leave it out"));
+    }
+    Ok(PendingJob { job, read_percent, operation })
+}
