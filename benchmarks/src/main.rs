@@ -10,6 +10,7 @@ mod baseline_guest;
 mod compare;
 mod etcd;
 mod growth;
+mod guest_shell;
 mod incus;
 mod load;
 mod novacron;
@@ -24,7 +25,10 @@ mod api {
     tonic::include_proto!("etcdserverpb");
 }
 
-use std::{path::PathBuf, process::ExitCode};
+use std::{
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
 
 use anyhow::{Context, Result, anyhow, ensure};
 use clap::Parser;
@@ -205,11 +209,19 @@ async fn rows(cli: &Cli, programs: PathBuf, results: &mut Results) -> Result<()>
         }
     }
     // Last, because the requirements of real guests may be missing.
-    if wanted(&[11]) {
-        guests::measure(&config, &programs, results).await?;
+    guest_rows(cli, &programs, results).await
+}
+
+async fn guest_rows(cli: &Cli, programs: &Path, results: &mut Results) -> Result<()> {
+    let config = cli.config();
+    if cli.wants(&[11]) {
+        guests::measure(&config, programs, results).await?;
     }
-    if wanted(&[17]) {
-        disks::measure(&config, &programs, results).await?;
+    if cli.wants(&[17]) {
+        disks::measure(&config, programs, results).await?;
+    }
+    if cli.wants(&[19]) {
+        row::backups::measure(&config, programs, results).await?;
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! The benchmarks: one file for each row of the results page, or for rows that are measured together.
 
 pub(crate) mod append;
+pub(crate) mod backups;
 pub(crate) mod control;
 pub(crate) mod costs;
 pub(crate) mod disks;
