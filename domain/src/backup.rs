@@ -88,7 +88,7 @@ pub struct Backup {
     /// Whether a user has protected it from its policy and from deletion.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub protected: bool,
-    /// Its latest boot test.
+    /// The latest boot test. `None` until the first begins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub test: Option<BootTest>,
     /// The entry that changed it last.
@@ -177,7 +177,7 @@ const FIRST_ID: BackupId = BackupId::nil();
 const LAST_ID: BackupId = BackupId::max();
 
 impl State {
-    /// The backups of a VM, oldest first. The VM may have been deleted.
+    /// The backups of a VM, oldest first. Works for deleted VMs too.
     pub fn backups_of(&self, vm: VmId) -> impl DoubleEndedIterator<Item = &Arc<Backup>> {
         self.backups_since(vm, 0)
     }

@@ -38,7 +38,7 @@ pub struct BackupPolicy {
     pub project: Option<Name>,
     /// Matches the VMs that have all these labels.
     pub labels: Labels,
-    /// What it does for them.
+    /// The schedule, store and retention for the matching VMs.
     pub rules: Rules,
     /// The newest layer when it was created. It expires only later backups and snapshots, and so not those of an earlier
     /// policy with its name.
@@ -83,9 +83,9 @@ pub struct Rules {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Hours {
-    /// Its first minute.
+    /// The start, inclusive.
     pub from: u16,
-    /// The first minute after it.
+    /// The end, exclusive.
     pub until: u16,
 }
 

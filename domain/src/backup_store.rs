@@ -134,7 +134,7 @@ pub(crate) fn find<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<BackupSt
 }
 
 impl State {
-    /// Whether nothing is deleted in the store until an admin confirms. That is so after the cluster was restored or
+    /// Whether nothing is deleted in the store until an admin confirms. A hold begins after the cluster was restored or
     /// recovered, and for a repository that had backups when it was added: another cluster may still use it.
     #[must_use]
     pub fn is_store_on_hold(&self, store: &BackupStore) -> bool {

@@ -65,7 +65,7 @@ pub struct DeletedVm {
     pub host: HostId,
     /// Whether it can be undeleted.
     pub stage: Stage,
-    /// Its snapshots.
+    /// The VM's snapshots at its deletion.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub snapshots: Vec<Arc<Snapshot>>,
     /// The volumes that were deleted with it, each with its attachment.

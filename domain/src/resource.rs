@@ -220,7 +220,7 @@ commands! {
     BackupPolicy(backup_policy::BackupPolicyCommand) since 6 writes [backup_policy::BackupPolicy],
     // A backup owns its snapshot.
     Backup(backup::BackupCommand) since 6 writes [backup::Backup, snapshot::Snapshot],
-    // A restore has no rows of its own. It creates those that the backup describes, and each of them may be refused.
+    // A restore has no rows of its own. It creates the rows in the backup, and admission can refuse each.
     Restore(restore::RestoreCommand) since 6 writes [
         vm::Vm, volume::Volume, image::Image, snapshot::Snapshot, backup::Backup
     ],

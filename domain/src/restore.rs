@@ -52,7 +52,7 @@ pub struct Restore {
     pub backup: BackupId,
     /// The store to read.
     pub store: Name,
-    /// What happens to the VM.
+    /// The way in which the VM changes.
     pub mode: Mode,
     /// For each of the VM's disks that is written, the disk in the backup.
     pub disks: BTreeMap<DiskId, DiskId>,

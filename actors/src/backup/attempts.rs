@@ -73,7 +73,7 @@ impl Tracker {
         let remaining_bytes = total_bytes.saturating_sub(done_bytes);
         let progress = Progress { total_bytes, remaining_bytes, ..Progress::default() };
         self.0.send_if_modified(|shown| {
-            // Opening the store counts as progress without bytes, and does not show that the error is gone.
+            // Keep the last error until data has moved: opening the store reports progress too.
             let is_new = shown.0 != progress && done_bytes > 0;
             if is_new {
                 *shown = (progress, String::new());

@@ -134,7 +134,7 @@ pub enum Kind {
 pub struct Save {
     /// The backup's id.
     pub backup: String,
-    /// Its subject.
+    /// Whether the backup is of a VM or of the cluster.
     pub kind: Kind,
     /// The name that `restic snapshots` shows as the host, such as `default/web`.
     pub name: String,

@@ -141,7 +141,7 @@ impl Bed<'_> {
             self.create_store(&store)?;
             let rate = std::thread::scope(|scope| {
                 let backup = scope.spawn(|| self.back_up(&store));
-                // Let the snapshot finish, and the upload begin.
+                // Wait until the snapshot is taken and the upload has begun.
                 std::thread::sleep(self.config.settle_time + Duration::from_secs(1));
                 let rate = shell.write(2 * round + 1)?;
                 let has_overlapped = !backup.is_finished() || self.config.scale_divisor > 1;

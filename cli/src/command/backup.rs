@@ -43,7 +43,7 @@ pub enum Verb {
         #[arg(long)]
         must_freeze: bool,
     },
-    /// List backups, oldest first. Those of deleted VMs are listed too.
+    /// List backups, oldest first, including backups of deleted VMs.
     #[command(visible_alias = "ls")]
     List {
         /// The name of a VM. Default: all VMs of the project.

@@ -54,7 +54,7 @@ impl TestOptions {
 pub struct BootTest {
     /// When it began, Unix milliseconds.
     pub begun_wall_ms: u64,
-    /// Its result so far.
+    /// The result, or [`TestResult::Running`].
     pub result: TestResult,
 }
 

@@ -57,7 +57,7 @@ pub enum BackupCommand {
     Expire(Vec<BackupId>),
     /// Reports the progress of an upload, a restore or a store's job.
     Progress {
-        /// Its operation.
+        /// The job's operation.
         operation: OperationId,
         /// The total and the remaining bytes.
         progress: Progress,
@@ -66,7 +66,7 @@ pub enum BackupCommand {
     },
     /// Reports that a node has given up an upload, a restore or a store's job.
     Failed {
-        /// Its operation.
+        /// The job's operation.
         operation: OperationId,
         /// The reason.
         message: String,

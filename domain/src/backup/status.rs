@@ -50,7 +50,7 @@ pub struct BackupStatus {
     pub message: String,
     /// Its policy with a store.
     pub policy: Option<Name>,
-    /// Its newest complete backup.
+    /// The VM's newest complete backup.
     pub newest: Option<Arc<Backup>>,
     /// The start of its last boot test that passed, Unix milliseconds.
     pub tested_wall_ms: Option<u64>,

@@ -132,7 +132,7 @@ fn is_unchanged(state: &State, vm: &Vm, policy: &BackupPolicy) -> bool {
     if policy.rules.store.is_some() || !is_stopped {
         return false;
     }
-    // Lease time stops without a leader. That dates the stop too late, which costs one more snapshot.
+    // Lease time stops without a leader. A stop that is dated too late costs one more snapshot.
     let stopped_for_ms = state.now_ms.saturating_sub(vm.desired_since_ms);
     let stopped_wall_ms = state.last_wall_ms.saturating_sub(stopped_for_ms);
     let mut times = snapshots(state, vm, policy).map(|row| row.created_wall_ms);

@@ -78,7 +78,7 @@ impl Scheduler {
             && state.backups.is_empty())
     }
 
-    /// Returns the commands to propose now, in order, with ids from `new_id`. Each counts as an attempt.
+    /// Returns the commands to propose now, in order, with ids from `new_id`. Each command is recorded as an attempt.
     pub fn plan(&mut self, state: &State, mut new_id: impl FnMut() -> Uuid) -> Vec<Command> {
         let (backoffs, due, commands) = (&mut self.backoffs, BTreeSet::new(), Vec::new());
         let mut run = Run { state, new_id: &mut new_id, backoffs, due, commands };

@@ -134,7 +134,7 @@ fn has_kept_layers(row: &DeletedVm, volume: &Volume) -> bool {
     row.stage == Stage::Retained && volume.attached.is_none() && volume.revision <= row.deleted
 }
 
-/// Stores the snapshots again. They no longer include volumes whose layers may have been merged.
+/// Stores the snapshots again. A volume is left out if its layers may have been merged.
 fn restore_snapshots(draft: &mut Draft, row: &DeletedVm) -> Result<(), Rejected> {
     let own: BTreeSet<VolumeId> = row.volumes.iter().map(|volume| volume.id).collect();
     for old in &row.snapshots {

@@ -56,7 +56,7 @@ pub struct RestoreRequest {
     pub new_vm: VmId,
     /// The id to use if the backup's image must be created again.
     pub new_image: ImageId,
-    /// The ids to use for new volumes, in ascending order, in which the guest also sees them.
+    /// The ids for new volumes, ascending. The guest sees the volumes in this order.
     pub new_volumes: Vec<VolumeId>,
 }
 
@@ -94,9 +94,9 @@ impl RestoreRequest {
 pub enum RestoreTarget {
     /// A new VM, with new volumes.
     NewVm {
-        /// Its project. Only a caller with a role in the cluster can choose another than the backup's.
+        /// The new VM's project. Only a caller with a role in the cluster can choose another than the backup's.
         project: Name,
-        /// Its name.
+        /// The new VM's name.
         name: Name,
         /// Its spec, usually [`Manifest::spec_for_restore`](crate::backup::Manifest::spec_for_restore). The image is
         /// always the backup's.

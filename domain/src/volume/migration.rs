@@ -103,8 +103,8 @@ pub(crate) fn switch(draft: &mut Draft, vm: VmId, source: HostId) {
     }
 }
 
-/// Lists the second copies on the host of a removed instance for removal. One that may be the volume's last is left on
-/// the host instead: after a restore of the cluster, or if the host of the current copy is lost.
+/// Lists the second copies on the host of a removed instance for removal. A copy stays on its host
+/// after a restore of the cluster, or if the current copy's host is lost: it could be the volume's only copy.
 pub(crate) fn instance_removed(draft: &mut Draft, instance: &Instance) {
     for row in draft.state().with_second_copies(instance.vm) {
         if row.second_copy.is_none_or(|second| second.host != instance.host) {

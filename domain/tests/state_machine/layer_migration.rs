@@ -93,7 +93,7 @@ fn after_migration() -> World {
 }
 
 #[test]
-fn volume_changes_its_host_at_the_switch_and_its_old_copy_goes_after_the_validation() {
+fn volume_moves_at_the_switch_and_old_copy_is_removed_after_validation() {
     let mut world = with_layers();
     let disks = world.state.disks_of(&world.state.vms[&id(1)]);
     let operation = migrate(&mut world).unwrap();
@@ -114,7 +114,7 @@ fn volume_changes_its_host_at_the_switch_and_its_old_copy_goes_after_the_validat
 }
 
 #[test]
-fn copy_on_an_abandoned_target_goes_with_its_instance() {
+fn copy_on_an_abandoned_target_is_removed_after_its_instance() {
     for is_cancelled in [true, false] {
         let mut world = with_layers();
         let operation = migrate(&mut world).unwrap();

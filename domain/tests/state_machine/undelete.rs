@@ -131,7 +131,7 @@ fn listed(world: &World) -> Vec<String> {
     world.state.deleted_vms_in(&name("default")).map(|row| row.vm.name.to_string()).collect()
 }
 
-/// Lets time pass. The hosts then get new leases.
+/// Advances the clock. The hosts then get new leases.
 fn wait(world: &mut World, ms: u64) {
     world.tick(ms);
     (1..=3).for_each(|host| drop(world.apply_as_node(grant(host)).unwrap()));

@@ -90,7 +90,7 @@ fn a_backup_reads_only_what_its_parent_cannot_supply() {
     let mut renamed = backup("other disk", &base);
     renamed.disks = renamed.disks.into_values().map(|disk| ("data".into(), disk)).collect();
     it.save(renamed);
-    // All backups have the same time, which must not make anything count as unchanged.
+    // All backups have the same timestamp, so changes cannot be detected by time.
     for (save, read_mib) in [
         (incremental("two layers", &top, "base", &middle), 12),
         (incremental("one layer", &top, "middle", &top), 4),

@@ -45,7 +45,7 @@ pub(super) fn test(world: &mut World, backup: BackupId, passes: bool) {
 #[test]
 fn test_ends_with_a_result_and_deletes_its_vm() {
     type Events = fn(&mut World, BackupId, VmId, OperationId);
-    // What happens, and the start of the result's debug text.
+    // The event, and the start of the result's debug text.
     let cases: [(Events, &str); 8] = [
         (|world, backup, _, _| (boot(world), report_passed(world, backup)).1, "Passed"),
         (|world, _, _, _| (boot(world), pass(world, 50_000)).1, "Running"),

@@ -166,7 +166,7 @@ fn failures_are_retried_with_a_growing_delay() {
 }
 
 #[test]
-fn hosts_get_a_limited_number_at_a_time_and_refused_vms_block_nobody() {
+fn uploads_per_host_are_limited_and_refused_vms_are_skipped() {
     let vms: Vec<_> = (10..19).map(|vm| (vm, 1 + vm % 3)).collect();
     for store in [Some(name("vault")), None] {
         let mut world = cluster_with(&vms, &vm_spec());

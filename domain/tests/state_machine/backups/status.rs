@@ -1,4 +1,4 @@
-//! What users and alerts say about the backups of a VM, and about stores.
+//! The backup status of VMs, the problems of stores, and their alerts.
 
 use jiff::tz::TimeZone;
 use novacron_domain::{
@@ -21,7 +21,7 @@ enum Step {
     IncapableHost,
 }
 
-/// Lets the leases continue after a jump, and evaluates the alert rules.
+/// Renews the leases after a jump, and evaluates the alert rules.
 fn firing(world: &mut World) -> Vec<String> {
     for host in 1..=3 {
         send(world, crate::world::grant(host)).unwrap();

@@ -21,7 +21,7 @@ use crate::{disk::reconcile::sync, host::CallContext, libvirt::error::io, record
 const TPM_FILE: &str = "tpm2-00.permall";
 const FIRMWARE_STATE: &str = "the state of the VM's firmware";
 
-/// The directory in which the libvirt at `uri` keeps the state of TPMs. Its API does not tell.
+/// The directory in which the libvirt at `uri` keeps the state of TPMs. libvirt's API does not expose it.
 pub(crate) fn default_tpm_state_dir(uri: &str) -> PathBuf {
     if !uri.split('?').next().is_some_and(|uri| uri.ends_with("/session")) {
         return "/var/lib/libvirt/swtpm".into();

@@ -17,7 +17,7 @@ struct Hosts {
     target: tempfile::TempDir,
 }
 
-/// What happens to the second chunk of a session.
+/// A fault at the second chunk of a transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
     None,
