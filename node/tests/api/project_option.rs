@@ -48,8 +48,8 @@ async fn manifest_then_option_then_variable_choose_the_project() {
 #[test]
 fn every_project_option_reads_the_variable() {
     // In these commands the option restricts a cluster-wide object, which a variable must not do silently.
-    const EXCEPTIONS: [&str; 4] =
-        ["migration-policy set", "login", "alert-rule set", "silence set"];
+    const EXCEPTIONS: [&str; 5] =
+        ["backup-policy set", "migration-policy set", "login", "alert-rule set", "silence set"];
     let page =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/cli.md")).unwrap();
     let (mut without, mut with) = (Vec::new(), Vec::new());
