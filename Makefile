@@ -16,6 +16,13 @@ package: ## A Debian package and an archive for Debian 12 and 13, in target/pack
 	$(if $(PROGRAMS),,scripts/release-build)
 	PROGRAMS=$(or $(PROGRAMS),target/optimised) scripts/package
 
+.PHONY: release
+release: ## The packages, the archive, their checksums and a list of their contents, in target/release-files; needs jq. PROFILE=no PROGRAMS=…
+	@command -v jq >/dev/null || { echo "jq is missing; as root: apt-get install jq" >&2; exit 1; }
+	$(if $(PROGRAMS),,scripts/package --check)
+	$(if $(PROGRAMS),,scripts/release-build)
+	PROGRAMS=$(or $(PROGRAMS),target/optimised) scripts/release
+
 .PHONY: package-test
 package-test: ## Install the package on fresh Debian 12 and 13 roots, reboot, upgrade and remove it with a VM running; needs root. PROGRAMS=… RELEASES=…
 	scripts/packages dpkg-dev mmdebstrap
@@ -30,6 +37,12 @@ upgrade-test: ## Upgrade three machines with the previous release, installed by 
 	scripts/previous
 	scripts/upgrade-test
 
+.PHONY: quickstart-test
+quickstart-test: ## Follow the quickstart on two fresh Debian roots, up to a live migration; needs root. PROGRAMS=…
+	scripts/packages dpkg-dev mmdebstrap
+	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup)
+	scripts/quickstart-test
+
 .PHONY: demo
 demo: ## Run three nodes with real hypervisors on this machine, and boot, stop, start and delete real VMs. YES=1 SIM=1 ONCE=1
 	scripts/demo
@@ -43,7 +56,7 @@ dev: ## Run a three-node cluster with simulated hosts in one process. Ctrl-C sto
 	cargo run --quiet -- dev
 
 .PHONY: test
-test: ## Run the tests that need only a compiler, and list the skipped ones. At most 15 minutes on 2 cores. SEEDS=5
+test: ## Run the tests that need only a compiler, and list the skipped ones. SEEDS=5
 	scripts/test
 
 .PHONY: test-all
@@ -118,8 +131,14 @@ five-clouds: ## Rent 200 VMs through five cloud drivers at once, inject every fa
 stores: ## Test the backup program against a mock of S3, with restic as second reader; needs PyPI the first time, and openssh-server for SFTP.
 	scripts/stores || [ $$? = 69 ]
 
+.PHONY: backup-faults
+backup-faults: ## Back up a real VM hourly for a day on a moved clock, with a fault in each hour, and check the store with restic; needs root. SEED=…
+	scripts/packages
+	scripts/cargo-all build
+	SEED=$(SEED) scripts/cargo-all test --test lab -- --ignored --nocapture a_day_of_faults
+
 .PHONY: machine
-machine: ## Run a guest under AppArmor on an emulated Debian machine, installed by hand as in docs/install.md; needs root. PROGRAMS=…
+machine: ## Run a guest under AppArmor, and back it up to NFS, on an emulated Debian machine, installed by hand as in docs/install.md; needs root. PROGRAMS=…
 	scripts/packages
 	$(if $(PROGRAMS),,scripts/cargo-all build)
 	scripts/machine

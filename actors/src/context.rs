@@ -90,6 +90,8 @@ pub struct AlertReceiver {
     pub ca_pem: Option<String>,
     /// Alerts below this severity are not sent.
     pub min_severity: Severity,
+    /// Why it did not accept this node's last notification. Shared by all copies; initially `None`.
+    pub failure: Arc<std::sync::Mutex<Option<String>>>,
 }
 
 /// The format of notifications.

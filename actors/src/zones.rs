@@ -167,7 +167,7 @@ impl ZonesState {
         self.failures.retain(|zone, _| wanted.contains_key(zone));
         self.kill_others(|zone, child| {
             let provider = wanted.get(zone).map(|(_, provider)| provider);
-            provider.is_some_and(|provider| provider.credentials == child.provider.credentials)
+            provider.is_some_and(|provider| provider.has_same_access(&child.provider))
         })
         .await;
         // Stop renewing the leases of zones without an actor, so that another node can take them over.

@@ -137,7 +137,7 @@ impl AccessOptions {
         Ok(Client::new(options)?)
     }
 
-    fn path(&self) -> Result<PathBuf> {
+    pub(crate) fn path(&self) -> Result<PathBuf> {
         Ok(match (&self.access, &self.context) {
             (Some(path), _) => path.clone(),
             (None, Some(name)) => contexts_dir()?.join(format!("{name}.json")),

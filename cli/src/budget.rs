@@ -15,7 +15,7 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("BUDGET", |row| cents_at(row, "budget.budgetMicros").unwrap_or("-".into())),
     wide("SPENT", |row| amount(row, "budget.spentMicros")),
     wide("TAKEN", |row| amount(row, "budget.takenMicros")),
-    wide("UNTIL", |row| when::local(&at(row, "budget.endsAt"))),
+    wide("UNTIL", |row| at(row, "budget.endsAt")),
     wide("NEXT MONTH", |row| amount(row, "budget.takenNextMonthMicros")),
 ];
 

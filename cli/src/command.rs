@@ -30,6 +30,8 @@ mod top;
 pub(crate) mod vm;
 mod volume;
 
+pub(crate) use project::explain_not_found;
+
 use anyhow::Result;
 use clap::Subcommand;
 
@@ -76,7 +78,8 @@ pub enum Command {
     Project(project::Verb),
     /// Create and update VMs from a manifest.
     ///
-    /// Fields that the manifest does not set keep their values.
+    /// Fields that the manifest does not set keep their values. A new VM that no host can run is created, but the
+    /// command waits for it only with --timeout.
     Apply(apply::Apply),
     /// Show what `apply` would change, and on which hosts the VMs would run.
     Plan(apply::Apply),
@@ -187,7 +190,7 @@ impl Command {
         matches!(
             self,
             Command::Top(_)
-                | Command::Vm(vm::Verb::Console { .. } | vm::Verb::Ssh(_))
+                | Command::Vm(vm::Verb::Console { .. } | vm::Verb::Ssh(_) | vm::Verb::Cp(_))
                 | Command::Lock(lock::Verb::Run { .. })
         )
     }

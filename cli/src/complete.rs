@@ -17,7 +17,7 @@ mod tests {
 
     /// Runs bash completion against a fake cluster that has `NOUN-1` and `NOUN-2`.
     const HARNESS: &str = r#"
-        novacron() { [[ "$*" == "$1 list -o name --stale --timeout 2" ]] && printf '%s-1\n%s-2\n' "$1" "$1"; }
+        novacron() { [[ "$*" == "$1 list"*" -o name --stale --timeout 2" ]] && printf '%s-1\n%s-2\n' "$1" "$1"; }
         _novacron() { COMPREPLY=(static); }
         source /dev/stdin <<<"$SCRIPT"
         COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
@@ -52,6 +52,16 @@ mod tests {
         check("novacron backup restore web --from ", "store-1 store-2");
         check("novacron backup-policy set ", "backup-policy-1 backup-policy-2");
         check("novacron backup-policy set nightly --store ", "store-1 store-2");
+        check("novacron vm list -p ", "project-1 project-2");
+        check("novacron project get ", "project-1 project-2");
+        check("novacron vm create web --pool ", "pool-1 pool-2");
+        check("novacron setting set ", "setting-1 setting-2");
+        check("novacron operation get ", "operation-1 operation-2");
+        check("novacron vm attach web ", "volume-1 volume-2");
+        check("novacron vm rollback web ", "snapshot-1 snapshot-2");
+        check("novacron snapshot delete ", "vm-1 vm-2");
+        check("novacron snapshot delete web ", "snapshot-1 snapshot-2");
+        check("novacron vm clone web ", "static");
         check("novacron backup delete ", "static");
         check("novacron vm undelete ", "static");
         for line in

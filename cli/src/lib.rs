@@ -25,6 +25,8 @@ mod source;
 mod spec;
 pub mod store_secret;
 mod text;
+mod unit;
+mod usage;
 mod when;
 
 pub use access::{Access, AccessOptions, NewAccessFile};
@@ -34,11 +36,12 @@ pub use exit::{Exit, exit_code, is_reported};
 pub use finding::{CheckStatus, Finding, report};
 pub use report::reason_in_brackets;
 pub use text::read_text;
+pub use usage::parse;
 
 pub(crate) use rpc::{all_pages, call};
 
 use std::{
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Mutex, MutexGuard, OnceLock, PoisonError},
     time::Duration,
 };
 
@@ -62,10 +65,10 @@ pub struct GlobalOptions {
     output: Output,
     #[command(flatten)]
     access: AccessOptions,
-    /// How long to wait for operations, in seconds. For a node that does not respond, at most 5. Default: 300, and a
-    /// day for backups, restores and the jobs of stores.
-    #[arg(long, global = true, value_name = "SECONDS")]
-    timeout: Option<u64>,
+    /// How long to wait for operations: seconds, or with a unit as in 10m. For a node that does not respond, at most
+    /// 5s. Default: 5m, and a day for backups, restores and the jobs of stores.
+    #[arg(long, global = true, value_name = "TIME", value_parser = when::duration)]
+    timeout: Option<Duration>,
     /// Let any node answer lists with the data it has, which may be outdated. This works without a quorum.
     #[arg(long, global = true)]
     stale: bool,
@@ -111,7 +114,7 @@ impl GlobalOptions {
     /// # Errors
     /// If no cluster is selected or no node responds.
     pub async fn cluster_version(&self) -> Result<client::v1::Version> {
-        let client = self.access.connect(self.timeout.map_or(TIMEOUT, Duration::from_secs)).await?;
+        let client = self.access.connect(self.timeout.unwrap_or(TIMEOUT)).await?;
         let response = client.call(client::v1::GetVersionRequest {}, async |channel, request| {
             client::v1::clusters_client::ClustersClient::new(channel).get_version(request).await
         });
@@ -125,8 +128,12 @@ struct Session {
     access: AccessOptions,
     /// The credential's project; `None` for a cluster-wide credential.
     own_project: Option<String>,
+    /// The project that the command works in, once it has chosen one.
+    chosen_project: OnceLock<String>,
     output: Output,
     timeout: Duration,
+    /// Whether the user chose the timeout.
+    has_timeout: bool,
     no_wait: bool,
     stale: bool,
     /// The operations that would continue if the command ended now.
@@ -184,14 +191,16 @@ async fn execute(command: Command, common: GlobalOptions) -> Result<()> {
         return done;
     }
     let default_timeout = if command.waits_for_store() { STORE_TIMEOUT } else { TIMEOUT };
-    let timeout = common.timeout.map_or(default_timeout, Duration::from_secs);
+    let timeout = common.timeout.unwrap_or(default_timeout);
     let own_project = common.access.read()?.project;
     let session = Session {
         client: common.access.connect(timeout).await?,
         own_project,
+        chosen_project: OnceLock::new(),
         access: common.access,
         output: common.output,
         timeout,
+        has_timeout: common.timeout.is_some(),
         stale: common.stale,
         no_wait: common.no_wait,
         pending: PendingOperations::default(),
@@ -211,6 +220,10 @@ async fn execute(command: Command, common: GlobalOptions) -> Result<()> {
             done = work => done,
             Ok(()) = tokio::signal::ctrl_c() => Err(Exit::Interrupted(session.pending.summary()).into()),
         }
+    };
+    let done = match done {
+        Err(error) => Err(command::explain_not_found(&session, error).await),
+        done => done,
     };
     // After an error, still print the results of what succeeded.
     let is_empty = session.results().is_empty();

@@ -4,6 +4,7 @@ mod field;
 mod space;
 mod tree;
 
+pub(crate) use space::find_unusual_space;
 pub(crate) use tree::{LineError, document_starts};
 
 use std::{collections::BTreeMap, io::Read, path::Path, slice};
@@ -14,9 +15,8 @@ use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use crate::{
-    command::vm,
     exit::Exit,
-    spec::user_data,
+    spec::{network_config, user_data},
     text::{NOT_TEXT, decode},
 };
 use field::Problems;
@@ -54,7 +54,7 @@ fn parse(bytes: &[u8], project: &str) -> Result<Vec<VmManifest>, String> {
         Err(error) => problems.found.push(error),
     }
     // YAML's own errors about an unusual space are misleading.
-    let space = space::find_unusual(&text);
+    let space = find_unusual_space(&text);
     let space = space.filter(|space| problems.found.iter().any(|it| it.line >= space.line));
     if let Some(space) = space {
         problems.found = vec![space];
@@ -137,14 +137,23 @@ impl VmManifest {
             problems.add(vm.line, &format!("{path}.{field}"), format!("is missing; {remedy}"));
         }
         let Some(Value::Object(fields)) = spec else { return None };
-        if let Some(Value::String(data)) = fields.get("userData") {
-            match user_data::check(data.as_bytes()) {
+        let text_of = |field: &str| fields.get(field).and_then(Value::as_str).unwrap_or_default();
+        let checks = [
+            ("userData", "user data", user_data::check(text_of("userData").as_bytes())),
+            (
+                "networkConfig",
+                "network configuration",
+                network_config::check(text_of("networkConfig")),
+            ),
+        ];
+        for (field, what, checked) in checks {
+            match checked {
                 Ok(None) => {}
-                Ok(Some(warning)) => eprintln!("warning: the user data of VM {name}: {warning}"),
+                Ok(Some(warning)) => eprintln!("warning: the {what} of VM {name}: {warning}"),
                 Err(error) => {
-                    let line = vm.field("spec").and_then(|spec| spec.field("userData"));
+                    let line = vm.field("spec").and_then(|spec| spec.field(field));
                     let line = line.map_or(vm.line, |data| data.line);
-                    problems.add(line, &format!("{path}.spec.userData"), format!("in its {error}"));
+                    problems.add(line, &format!("{path}.spec.{field}"), format!("in its {error}"));
                 }
             }
         }
@@ -158,10 +167,10 @@ impl VmManifest {
 
     /// Returns the full spec: the manifest's fields merged into `old`, or into the defaults for a new VM.
     pub(crate) fn spec(&self, old: Option<&v1::VmSpec>) -> Result<v1::VmSpec> {
-        let mut spec = serde_json::to_value(old.unwrap_or(&vm::default_spec()))?;
+        let mut spec = serde_json::to_value(old.unwrap_or(&default_spec()))?;
         merge(&mut spec, &Value::Object(self.fields.clone()));
         if let (Value::Object(spec), Value::Object(defaults)) =
-            (&mut spec, serde_json::to_value(vm::default_spec())?)
+            (&mut spec, serde_json::to_value(default_spec())?)
         {
             // A required field that was cleared gets its default again.
             for (name, value) in defaults {
@@ -179,6 +188,11 @@ impl VmManifest {
         serde_json::from_value(spec)
             .with_context(|| format!("the spec of VM {} is not valid", self.name))
     }
+}
+
+/// Returns the defaults of a manifest. They never change, so that a file means the same in every release.
+fn default_spec() -> v1::VmSpec {
+    v1::VmSpec { vcpus: 1, memory_mib: 256, ..Default::default() }
 }
 
 /// Formats VMs as a manifest for `apply`.

@@ -46,8 +46,8 @@ pub struct TimeRange {
     /// How far back: seconds, or with a unit as in 6h.
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = seconds)]
     since: u32,
-    /// The interval between values: 10, 60 or 600 seconds. Default: the shortest that reaches back so far.
-    #[arg(long, value_name = "SECONDS", default_value_t = 0, hide_default_value = true)]
+    /// The interval between values: 10s, 1m or 10m. Default: the shortest that reaches back so far.
+    #[arg(long, value_name = "TIME", default_value_t = 0, hide_default_value = true, value_parser = when::seconds)]
     step: u32,
 }
 
@@ -136,7 +136,8 @@ const STALE: Option<v1::Freshness> =
 
 /// Shows the current usage of VMs.
 pub(crate) async fn top_vms(session: &Session, project: &str, top: &TopOptions) -> Result<()> {
-    let request = v1::ListUseRequest { project: project.to_owned(), freshness: STALE };
+    let request =
+        v1::ListUseRequest { project: project.to_owned(), freshness: STALE, ..Default::default() };
     let response = call!(session, MonitoringClient<_>, list_vm_use, request).await?;
     show_top(session, response, top, VM_COLUMNS)
 }
@@ -186,6 +187,7 @@ pub(crate) async fn show_vm(
         since_seconds: window.since,
         step_seconds: window.step,
         freshness: STALE,
+        ..Default::default()
     };
     let series = call!(session, MonitoringClient<_>, get_vm_metrics, request).await?;
     show_series(session, &series, window.since)
@@ -198,6 +200,7 @@ pub(crate) async fn show_host(session: &Session, host: String, window: &TimeRang
         since_seconds: window.since,
         step_seconds: window.step,
         freshness: STALE,
+        ..Default::default()
     };
     let series = call!(session, MonitoringClient<_>, get_host_metrics, request).await?;
     show_series(session, &series, window.since)

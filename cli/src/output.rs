@@ -1,12 +1,14 @@
 //! Prints results. Each resource has one list of columns, which serves every format.
 
-use anyhow::{Context, Result};
+use std::{io::IsTerminal, sync::LazyLock};
+
+use anyhow::Result;
 use clap::{Args, ValueEnum};
-use comfy_table::{ContentArrangement, Table, presets};
+use comfy_table::{Cell, Color, ContentArrangement, Table, presets};
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::exit::Exit;
+use crate::{exit::Exit, when};
 
 /// How results are shown.
 #[derive(Args, Clone, Debug)]
@@ -61,6 +63,17 @@ pub(crate) const fn column(header: &'static str, cell: fn(&Value) -> String) -> 
 /// Returns a column that `-o wide` shows, but not the default table.
 pub(crate) const fn wide(header: &'static str, cell: fn(&Value) -> String) -> Column {
     Column { header, wide: true, cell }
+}
+
+/// Returns the columns, with `header` shown even without `-o wide` if `is_shown`.
+pub(crate) fn showing(columns: &[Column], header: &str, is_shown: bool) -> Vec<Column> {
+    let is_wide = |it: &Column| it.wide && !(is_shown && it.header == header);
+    columns.iter().map(|it| Column { wide: is_wide(it), ..*it }).collect()
+}
+
+/// Formats a count with its noun: `1 VM`, `2 VMs`.
+pub(crate) fn count(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
 /// Returns the value at a path such as `spec.vcpus`; `-` if it is missing or empty.
@@ -147,6 +160,11 @@ impl Output {
         matches!(self.format, Format::Table | Format::Wide)
     }
 
+    /// Whether a table goes to a terminal. Scripts parse any other table, so its cells must keep their form.
+    pub(crate) fn is_terminal_table(&self) -> bool {
+        self.is_table() && *IS_TERMINAL
+    }
+
     /// Shows rows.
     pub(crate) fn rows<T: Serialize>(&self, rows: &[T], columns: &[Column]) -> Result<()> {
         let values = rows.iter().map(serde_json::to_value).collect::<Result<Vec<_>, _>>()?;
@@ -185,6 +203,14 @@ impl Output {
         }
         println!();
         self.rows(rows, columns)
+    }
+
+    /// Prints text below an object, such as its description, under the same conditions as [`Output::details`].
+    pub(crate) fn note(&self, text: &str) {
+        if !text.is_empty() && self.is_table() && self.columns.is_empty() && !self.no_headers {
+            println!();
+            text.lines().for_each(|line| println!("{}", plain(line)));
+        }
     }
 
     /// Prints the line-based formats.
@@ -230,12 +256,12 @@ impl Output {
         let named = |name: &String| {
             let found =
                 columns.iter().find(|column| column.header.eq_ignore_ascii_case(name.trim()));
-            found.with_context(|| {
+            found.ok_or_else(|| {
                 let heads: Vec<&str> = columns.iter().map(|column| column.header).collect();
-                format!("there is no column {name:?}; use one of {}", heads.join(", "))
+                Exit::Usage(format!("there is no column {name:?}; use one of {}", heads.join(", ")))
             })
         };
-        self.columns.iter().map(named).collect()
+        Ok(self.columns.iter().map(named).collect::<Result<_, _>>()?)
     }
 
     fn table(&self, rows: &[Value], columns: &[&Column]) -> String {
@@ -245,13 +271,44 @@ impl Output {
             table.set_header(columns.iter().map(|column| column.header));
         }
         for row in rows {
-            table.add_row(columns.iter().map(|column| (column.cell)(row)));
+            table.add_row(columns.iter().map(|column| table_cell(column, row)));
         }
         for column in table.column_iter_mut() {
             column.set_padding((0, 2));
         }
         table.trim_fmt()
     }
+}
+
+/// Whether standard output is a terminal.
+static IS_TERMINAL: LazyLock<bool> = LazyLock::new(|| std::io::stdout().is_terminal());
+
+/// Formats an API timestamp: local on a terminal, and unchanged for scripts. Other text is returned unchanged.
+pub(crate) fn time_text(text: &str) -> String {
+    if *IS_TERMINAL { when::local(text) } else { text.to_owned() }
+}
+
+/// Like [`time_text`], but scripts get the local time, without its offset.
+pub(crate) fn always_local_time(text: &str) -> String {
+    if *IS_TERMINAL { when::local(text) } else { when::local_without_offset(text) }
+}
+
+/// Returns a table's cell. On a terminal, a time is local and a status has its colour.
+fn table_cell(column: &Column, row: &Value) -> Cell {
+    /// The header and field of the times that scripts expect as local times: those of events and prices.
+    const LOCAL: [(&str, &str); 2] = [("TIME", "at"), ("SINCE", "ratedAt")];
+    let is_local = LOCAL.iter().any(|&(name, key)| column.header == name && row[key].is_string());
+    let text = (column.cell)(row);
+    let text = if is_local { always_local_time(&text) } else { time_text(&text) };
+    let color = match text.as_str() {
+        _ if !["PHASE", "STATUS", "STATE"].contains(&column.header) => None,
+        _ if std::env::var_os("NO_COLOR").is_some_and(|set| !set.is_empty()) => None,
+        "running" | "ready" => Some(Color::Green),
+        "failed" | "lost" | "unknown" | "stuck" | "firing" => Some(Color::Red),
+        "pending" | "migrating" | "rolled_back" => Some(Color::Yellow),
+        _ => None,
+    };
+    color.into_iter().fold(Cell::new(text), Cell::fg)
 }
 
 /// Escapes a cell that a spreadsheet would run as a formula. Any user could put one into a label.

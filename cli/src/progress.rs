@@ -187,8 +187,15 @@ impl Session {
         bar.enable_steady_tick(Duration::from_millis(100));
         let mut last = v1::Operation::default();
         self.pending.add(operation, still_running_text(what, "accepted", operation));
+        let (object, others) = (split_verb(what).0, self.pending.lines().len().saturating_sub(1));
+        let others = if others == 0 { String::new() } else { format!(" ({others} more to go)") };
+        // Without a terminal there is no spinner that shows why the command waits.
+        let mut must_explain = bar.is_hidden() && !self.output.is_structured();
         let ended = self.client.wait(operation, self.timeout, |current| {
-            bar.set_message(format!("{}: {}", split_verb(what).0, progress_text(current)));
+            bar.set_message(format!("{object}: {}{others}", progress_text(current)));
+            if waits_for_host(current) && std::mem::take(&mut must_explain) {
+                eprintln!("{object} waits: {}", plain(&current.message));
+            }
             last = current.clone();
             last.message = plain(&last.message);
             self.pending.add(operation, still_running_text(what, status_text(&last), operation));
@@ -269,15 +276,15 @@ fn status_text(last: &v1::Operation) -> &str {
     }
 }
 
-/// Returns the error for an expired timeout. A queued operation that is not ready and has a message waits for a host
-/// that can take its VM, and counts as stuck.
+/// Whether an operation waits for a host that can take its VM. Its message says why none can.
+fn waits_for_host(operation: &v1::Operation) -> bool {
+    operation.status == "queued" && !operation.ready && !operation.message.is_empty()
+}
+
+/// Returns the error for an expired timeout. An operation that waits for a host counts as stuck.
 fn timeout_error(what: &str, operation: &str, last: &v1::Operation) -> Exit {
     let text = still_running_text(what, status_text(last), operation);
-    if last.status == "queued" && !last.ready && !last.message.is_empty() {
-        Exit::Stuck(text)
-    } else {
-        Exit::Timeout(text)
-    }
+    if waits_for_host(last) { Exit::Stuck(text) } else { Exit::Timeout(text) }
 }
 
 #[cfg(test)]

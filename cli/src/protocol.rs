@@ -25,8 +25,8 @@ impl Session {
         if project.is_empty() { Ok(()) } else { self.ensure_protocol("--project", 5).await }
     }
 
-    /// Refuses specs with an end or with rules for places until all nodes understand them. An older node would run the
-    /// VM anywhere and for ever.
+    /// Refuses specs with newer fields until all nodes understand them. An older node would ignore an end or a rule for
+    /// places, and run the VM anywhere and for ever.
     pub(crate) async fn ensure_spec_options(&self, specs: &[&v1::VmSpec]) -> Result<()> {
         match specs.iter().copied().find_map(new_option) {
             Some(option) => self.ensure_protocol(option, COSTS).await,
@@ -43,6 +43,8 @@ fn new_option(spec: &v1::VmSpec) -> Option<&'static str> {
         ("--where", rules.is_some_and(|rules| !rules.countries.is_empty())),
         ("--attested", rules.is_some_and(|rules| !rules.attested.is_empty())),
         ("--latency", rules.is_some_and(|rules| !rules.latency_ms.is_empty())),
+        ("--prefer-apart-from", rules.is_some_and(|rules| !rules.prefer_apart_from.is_empty())),
+        ("--description", !spec.description.is_empty()),
     ];
     options.into_iter().find_map(|(option, is_used)| is_used.then_some(option))
 }
@@ -71,13 +73,15 @@ mod tests {
     }
 
     #[test]
-    fn only_ends_and_rules_for_places_need_protocol_6() {
+    fn only_newer_fields_need_protocol_6() {
         for (spec, expected) in [
             (json!({"vcpus": 2, "placement": {"scoring": "pack"}}), None),
             (json!({"until": "2026-12-31T18:00:00Z"}), Some("--until")),
             (json!({"placement": {"countries": ["eu"]}}), Some("--where")),
             (json!({"placement": {"attested": ["soc2"]}}), Some("--attested")),
             (json!({"placement": {"latencyMs": {"paris": 9}}}), Some("--latency")),
+            (json!({"placement": {"preferApartFrom": {"a": "b"}}}), Some("--prefer-apart-from")),
+            (json!({"description": "shop"}), Some("--description")),
         ] {
             let parsed = serde_json::from_value(spec.clone()).unwrap();
             assert_eq!(new_option(&parsed), expected, "{spec}");

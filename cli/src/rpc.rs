@@ -7,6 +7,7 @@ macro_rules! all_pages {
         // A watch from the first page's revision misses no change made while later pages were read.
         let mut first = None;
         let mut request = $request;
+        request.page.get_or_insert_default().strict = true;
         if $session.stale {
             request.freshness = Some(client::v1::Freshness { stale: true, ..Default::default() });
         }

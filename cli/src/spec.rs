@@ -1,8 +1,12 @@
 //! A VM's spec from flags.
 
+pub(crate) mod network_config;
 pub(crate) mod place;
 pub(crate) mod restore;
+pub(crate) mod ssh_keys;
 pub(crate) mod user_data;
+
+pub(crate) use crate::unit::parse_mib;
 
 use std::collections::BTreeMap;
 
@@ -33,7 +37,7 @@ pub struct SpecFlags {
     /// The shared storage pool for the disks. `host list -o wide` shows pools.
     #[arg(long, value_name = "NAME")]
     pool: Option<String>,
-    /// A network card on `nat` or `bridge:NAME`; repeat for more. `none` for no NIC.
+    /// A NIC on `nat` or `bridge:NAME`; repeat for more. `none` for no NIC.
     #[arg(long = "nic", value_name = "NETWORK")]
     nics: Vec<String>,
     /// Text to append to the kernel command line, for images with a kernel.
@@ -85,11 +89,14 @@ pub struct SpecFlags {
     /// Run the VM only on this host.
     #[arg(long, value_name = "NAME")]
     host: Option<String>,
+    /// Free text, which `vm get` shows. Empty for none.
+    #[arg(long, value_name = "TEXT")]
+    description: Option<String>,
     /// Set a label with `KEY=VALUE`, or remove it with `KEY-`; repeat for more.
     #[arg(long = "label", value_name = "KEY=VALUE")]
     labels: Vec<String>,
     /// Host label rule: run the VM only on hosts with this label; repeat for more. `KEY-` removes a rule; this works
-    /// for --near and --apart-from, too.
+    /// for --near, --apart-from and --prefer-apart-from, too.
     #[arg(long = "host-label", value_name = "KEY=VALUE")]
     host_labels: Vec<String>,
     /// Affinity: run the VM where VMs with this label run; repeat to ask for several labels.
@@ -98,8 +105,11 @@ pub struct SpecFlags {
     /// Anti-affinity: run the VM where no VMs with this label run; repeat to ask for several labels.
     #[arg(long, value_name = "KEY=VALUE")]
     apart_from: Vec<String>,
-    /// The failure domain for --near and --apart-from: a label of hosts that fail together, such as `rack`. Default:
-    /// each host by itself.
+    /// Soft anti-affinity: prefer the hosts with the fewest VMs that have this label, but exclude none.
+    #[arg(long, value_name = "KEY=VALUE")]
+    prefer_apart_from: Vec<String>,
+    /// The failure domain for --near, --apart-from and --prefer-apart-from: a label of hosts that fail together, such
+    /// as `rack`. Default: each host by itself.
     #[arg(long, value_name = "LABEL")]
     domain: Option<String>,
     /// Which suitable host to prefer: `spread` takes the emptiest, `pack` the fullest.
@@ -163,23 +173,6 @@ fn change_labels(texts: &[String], labels: &mut BTreeMap<String, String>) -> Res
     Ok(())
 }
 
-/// Parses `512`, `512M`, `1.5G`, `2GiB` or `1T` into MiB.
-pub(crate) fn parse_mib(text: &str) -> Result<u32, String> {
-    let text = text.trim().to_lowercase();
-    let text = text.trim_end_matches('b').trim_end_matches('i');
-    let units = [('t', 1_048_576.0), ('g', 1024.0), ('m', 1.0)];
-    let unit = units.iter().find_map(|(unit, mib)| Some((text.strip_suffix(*unit)?, *mib)));
-    let (number, mib) = unit.unwrap_or((text, 1.0));
-    parse_whole(number, mib).ok_or_else(|| "use a whole number of MiB, or 2G".to_owned())
-}
-
-/// Parses a number and multiplies it by `factor`; `None` if the product is not a whole number that fits.
-pub(crate) fn parse_whole(text: &str, factor: f64) -> Option<u32> {
-    let number = text.trim().parse::<f64>().ok()? * factor;
-    // Only a whole number is printed without a point.
-    number.to_string().parse().ok()
-}
-
 fn set<T>(field: &mut T, value: Option<T>) {
     if let Some(value) = value {
         *field = value;
@@ -220,6 +213,14 @@ impl RentFlags {
 }
 
 impl SpecFlags {
+    pub(crate) const fn sets_user_data(&self) -> bool {
+        self.user_data.is_some()
+    }
+
+    pub(crate) const fn sets_failover(&self) -> bool {
+        self.failover.is_some()
+    }
+
     /// Applies the flags to a spec.
     pub(crate) fn apply_to(self, spec: &mut v1::VmSpec) -> Result<()> {
         set(&mut spec.vcpus, self.vcpus);
@@ -242,6 +243,7 @@ impl SpecFlags {
         set(&mut spec.deletion_protection, self.deletion_protection);
         set(&mut spec.until, self.until);
         set(&mut spec.host, self.host);
+        set(&mut spec.description, self.description);
         if !self.disks.is_empty() {
             spec.disks = self.disks.into_iter().map(|size_mib| v1::Disk { size_mib }).collect();
         }
@@ -251,15 +253,10 @@ impl SpecFlags {
             spec.nics = self.nics.into_iter().map(|network| v1::Nic { network }).collect();
         }
         if let Some(path) = self.user_data {
-            let data = user_data::read_and_check(&path)?;
-            (spec.user_data, spec.user_data_bytes) = match String::from_utf8(data) {
-                Ok(text) => (text, Vec::new()),
-                Err(no_text) => (String::new(), no_text.into_bytes()),
-            };
+            (spec.user_data, spec.user_data_bytes) = user_data::read_and_check(&path)?;
         }
         if let Some(path) = self.network_config {
-            spec.network_config = String::from_utf8(user_data::read(&path)?)
-                .with_context(|| format!("{} is not a text file", path.display()))?;
+            spec.network_config = network_config::read_and_check(&path)?;
         }
         self.rent.apply_to(&mut spec.rent)?;
         change_labels(&self.labels, &mut spec.labels)?;
@@ -267,6 +264,7 @@ impl SpecFlags {
         change_labels(&self.host_labels, &mut rules.host_labels)?;
         change_labels(&self.near, &mut rules.near)?;
         change_labels(&self.apart_from, &mut rules.apart_from)?;
+        change_labels(&self.prefer_apart_from, &mut rules.prefer_apart_from)?;
         set(&mut rules.domain, self.domain);
         set(&mut rules.scoring, self.scoring);
         self.place.apply_to(&mut rules);
@@ -278,92 +276,4 @@ impl SpecFlags {
 }
 
 #[cfg(test)]
-mod tests {
-    use clap::Parser;
-
-    use super::*;
-
-    #[derive(Parser)]
-    struct Flags {
-        #[command(flatten)]
-        spec: SpecFlags,
-    }
-
-    #[test]
-    fn flags_can_clear_fields() {
-        let labels = |key: &str| BTreeMap::from([(key.to_owned(), "x".to_owned())]);
-        let old = v1::VmSpec {
-            nics: vec![v1::Nic { network: "nat".to_owned() }],
-            failover_after: vec!["db".to_owned()],
-            labels: labels("app.kubernetes.io/name"),
-            placement: Some(v1::PlacementRules { near: labels("app"), ..Default::default() }),
-            rent: Some(v1::Rent {
-                price_max_micros_per_hour: 100_000,
-                region: "eu-central-1".to_owned(),
-                ..Default::default()
-            }),
-            ..Default::default()
-        };
-        type Take = fn(&mut v1::VmSpec);
-        let taken: [(&[&str], Take); 9] = [
-            (&[], |_| ()),
-            (&["--nic", "none"], |spec| spec.nics.clear()),
-            (&["--failover-after", ""], |spec| spec.failover_after.clear()),
-            (&["--label", "app.kubernetes.io/name-", "--label", "none-"], |spec| {
-                spec.labels.clear()
-            }),
-            (&["--near", "app-"], |spec| spec.placement = Some(v1::PlacementRules::default())),
-            (&["--rent", "none"], |spec| spec.rent = None),
-            (&["--rent", "1/h", "--region", ""], |spec| {
-                let price_max_micros_per_hour = 1_000_000;
-                spec.rent = Some(v1::Rent { price_max_micros_per_hour, ..Default::default() });
-            }),
-            (&["--shared-cpus"], |spec| spec.rent.as_mut().unwrap().shared_cpus = true),
-            (&["--spot"], |spec| spec.rent.as_mut().unwrap().spot = true),
-        ];
-        for (flags, take) in taken {
-            let (mut found, mut expected) = (old.clone(), old.clone());
-            take(&mut expected);
-            let flags = std::iter::once(&"vm").chain(flags);
-            Flags::parse_from(flags).spec.apply_to(&mut found).unwrap();
-            assert_eq!(found, expected);
-        }
-        for bad in ["tier", "-", ""] {
-            let mut spec = old.clone();
-            let flags = Flags::parse_from(["vm", &format!("--label={bad}")]).spec;
-            assert!(flags.apply_to(&mut spec).is_err(), "{bad:?}");
-        }
-        for narrowing in
-            ["--provider=aws", "--region=x", "--zone=x", "--machine=x", "--shared-cpus", "--spot"]
-        {
-            let flags = Flags::parse_from(["vm", narrowing]).spec;
-            let error = flags.apply_to(&mut v1::VmSpec::default()).unwrap_err();
-            assert!(error.to_string().contains("--rent 0.10/h"), "{narrowing}: {error}");
-        }
-    }
-
-    #[test]
-    fn sizes_are_parsed_with_and_without_units() {
-        let table = [
-            ("512", Some(512)),
-            ("512M", Some(512)),
-            ("2G", Some(2048)),
-            ("2 GiB", Some(2048)),
-            ("2Gi", Some(2048)),
-            ("1.5g", Some(1536)),
-            ("1T", Some(1_048_576)),
-            ("2048.0", Some(2048)),
-            ("0", Some(0)),
-            ("0.3G", None),
-            ("-1", None),
-            ("5000T", None),
-            ("2X", None),
-            ("G", None),
-            ("", None),
-            ("inf", None),
-        ];
-        for (text, mib) in table {
-            assert_eq!(parse_mib(text).ok(), mib, "{text}");
-        }
-    }
-}
+mod tests;

@@ -1,5 +1,7 @@
 //! Parses and formats times and durations.
 
+use std::time::Duration;
+
 use domain::{cost::DAY_MS, limit::EXPIRY_MS_MAX};
 use jiff::{
     Timestamp, ZonedDateTime,
@@ -7,19 +9,28 @@ use jiff::{
     tz::Offset,
 };
 
-/// Parses a duration into seconds: `90`, `90s`, `10m`, `6h`, `7d` or `2w`.
+use crate::unit::time_ms;
+
+/// Parses a duration such as `90`, `1.5s` or `10m`. A number without a unit is seconds.
+pub(crate) fn duration(text: &str) -> Result<Duration, String> {
+    time_ms(text, 1_000).map(Duration::from_millis).ok_or_else(|| USAGE.to_owned())
+}
+
+/// Parses a duration into whole seconds: `90`, `90s`, `10m`, `6h`, `7d` or `2w`.
 pub(crate) fn seconds(text: &str) -> Result<u32, String> {
-    let unit = text.chars().last().unwrap_or_default();
-    let unit_seconds = match unit {
-        's' => 1,
-        'm' => 60,
-        'h' => 3_600,
-        'd' => 86_400,
-        'w' => 604_800,
-        _ => return text.parse().map_err(|_| USAGE.to_owned()),
-    };
-    let number = text.strip_suffix(unit).and_then(|number| number.parse::<u32>().ok());
-    number.and_then(|number| number.checked_mul(unit_seconds)).ok_or_else(|| USAGE.to_owned())
+    let ms = time_ms(text, 1_000).filter(|ms| ms.is_multiple_of(1_000));
+    ms.and_then(|ms| u32::try_from(ms / 1_000).ok()).ok_or_else(|| USAGE.to_owned())
+}
+
+/// Parses a duration into milliseconds. A number without a unit is seconds.
+pub(crate) fn seconds_as_ms(text: &str) -> Result<u64, String> {
+    time_ms(text, 1_000).ok_or_else(|| USAGE.to_owned())
+}
+
+/// Parses a short duration into milliseconds. A number without a unit is milliseconds.
+pub(crate) fn milliseconds(text: &str) -> Result<u32, String> {
+    let ms = time_ms(text, 1).and_then(|ms| u32::try_from(ms).ok());
+    ms.ok_or_else(|| "use a time such as 300ms or 2s".to_owned())
 }
 
 /// Formats seconds in the largest unit of [`seconds`] that divides them, up to days.
@@ -111,10 +122,20 @@ fn moment_at(text: &str, now: &ZonedDateTime) -> Result<Timestamp, String> {
     }
 }
 
-/// Formats an API timestamp in local time. Other text is returned unchanged.
+/// Formats an API timestamp in local time, with its offset. Other text is returned unchanged.
 pub(crate) fn local(text: &str) -> String {
+    format_local(text, "%Y-%m-%d %H:%M:%S%:z")
+}
+
+/// Like [`local`], but without the offset.
+pub(crate) fn local_without_offset(text: &str) -> String {
+    format_local(text, "%Y-%m-%d %H:%M:%S")
+}
+
+fn format_local(text: &str, format: &str) -> String {
     let Ok(time) = text.parse::<Timestamp>() else { return text.to_owned() };
-    time.to_zoned_datetime(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S").to_string()
+    let time = time.to_zoned_datetime(jiff::tz::TimeZone::system());
+    time.strftime(format).to_string()
 }
 
 #[cfg(test)]

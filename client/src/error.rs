@@ -16,14 +16,45 @@ pub enum Error {
     Refused(Box<Status>),
     /// No node answered; a change may or may not have been made. Repeating it with the same request
     /// id is safe.
-    #[error("no node answered: {}", .0.message())]
+    #[error("{}: {}", heading(.0), .0.message())]
     Unreachable(Box<Status>),
     /// The operation did not end in time; it continues.
     #[error("operation {0} has not finished yet; it keeps running")]
     Timeout(String),
 }
 
+/// The prefix of rustls' errors about a server's certificate.
+const CERTIFICATE_ERROR: &str = "invalid peer certificate";
+
+fn heading(status: &Status) -> &'static str {
+    match certificate_remedy(status) {
+        Some(_) => "a node answered, but its certificate is not trusted",
+        None => "no node answered",
+    }
+}
+
+fn certificate_remedy(status: &Status) -> Option<&'static str> {
+    // Details come from a node that was trusted.
+    let (_, cause) =
+        status.message().split_once(CERTIFICATE_ERROR).filter(|_| status.details().is_empty())?;
+    Some(if cause.starts_with(": certificate not valid yet") {
+        "the certificate is not valid yet: compare this machine's clock with the node's"
+    } else if cause.starts_with(": certificate expired") {
+        "the certificate has expired: check this machine's clock, then run `novacron doctor` on the node"
+    } else {
+        "the cluster at this address has another certificate authority or name than your access file, as after a \
+         restore or a new `novacron init`: ask an admin for a new access file"
+    })
+}
+
 impl Error {
+    /// Returns what to do if the call failed because a node's certificate is not trusted.
+    #[must_use]
+    pub fn certificate_remedy(&self) -> Option<&'static str> {
+        let Error::Unreachable(status) = self else { return None };
+        certificate_remedy(status)
+    }
+
     /// The stable reason, `UPPER_SNAKE_CASE`; empty when there is none.
     #[must_use]
     pub fn reason(&self) -> String {
@@ -93,6 +124,26 @@ pub(crate) fn message(status: &Status) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn untrusted_certificate_is_not_reported_as_no_answer() {
+        for (cause, remedy) in [
+            ("invalid peer certificate: BadSignature", Some("new access file")),
+            ("invalid peer certificate: UnknownIssuer", Some("new access file")),
+            ("invalid peer certificate: certificate expired: verification time", Some("expired")),
+            ("invalid peer certificate: certificate not valid yet: verification", Some("clock")),
+            ("Connection refused", None),
+        ] {
+            let errors = [("n1:7400".to_owned(), Status::unavailable(cause))];
+            let error = all_unreachable(errors.into());
+            assert_eq!(error.to_string().starts_with("no node answered"), remedy.is_none());
+            let found = error.certificate_remedy().unwrap_or_default();
+            assert!(
+                remedy.map_or(found.is_empty(), |part| found.contains(part)),
+                "{cause}: {found}"
+            );
+        }
+    }
 
     #[test]
     fn transport_errors_are_retried_and_refusals_are_not() {

@@ -36,7 +36,7 @@ pub use silence::Silence;
 
 use crate::{
     Revision, State,
-    id::{HostId, NodeId, OperationId, PoolId, ProviderId, VmId},
+    id::{CredentialId, HostId, NodeId, OperationId, PoolId, ProviderId, VmId},
     limit,
     name::Name,
     operation::Class,
@@ -146,6 +146,8 @@ pub enum Subject {
     Project(Name),
     /// A backup store. Since protocol 6.
     Store(Name),
+    /// A credential. Since protocol 6.
+    Credential(CredentialId),
 }
 
 impl Subject {
@@ -162,6 +164,7 @@ impl Subject {
             Subject::Pool(_) => "pool",
             Subject::Project(_) => "project",
             Subject::Store(_) => "store",
+            Subject::Credential(_) => "credential",
         }
     }
 }
@@ -179,6 +182,7 @@ impl RowId for Subject {
             Subject::Vm(id) => format!("{kind}/{id}"),
             Subject::Queue(class) => format!("{kind}/{}", class.as_str()),
             Subject::Provider(id) => format!("{kind}/{id}"),
+            Subject::Credential(id) => format!("{kind}/{id}"),
             Subject::Pool(id) => format!("{kind}/{id}"),
             Subject::Project(name) | Subject::Store(name) => format!("{kind}/{name}"),
         }

@@ -202,13 +202,21 @@ impl State {
         self.backups_from(project, Name::first())
     }
 
-    /// The backups of all VMs that have had this name, oldest first.
+    /// The backups of the VM with this name, and those that deleted VMs made under it, oldest first. Backups follow a VM
+    /// that is renamed, so that a restore in place never writes to a VM with another name.
     pub fn backups_named<'a>(
         &'a self,
         project: &'a Name,
         name: &'a Name,
     ) -> impl Iterator<Item = &'a Arc<Backup>> {
-        self.backups_from(project, name.clone()).take_while(move |row| row.manifest.name == *name)
+        let named = self.backups_from(project, name.clone());
+        let named = named.take_while(|row| row.manifest.name == *name);
+        let exists = |vm: VmId| self.vms.get(&vm).is_some_and(|vm| vm.project == *project);
+        let own = self.vm_named(project, name).into_iter().flat_map(|vm| self.backups_of(vm.id));
+        let own = own.filter(|row| row.manifest.project == *project);
+        let mut rows: Vec<_> = named.filter(|row| !exists(row.manifest.vm)).chain(own).collect();
+        rows.sort_by_key(|row| (row.manifest.taken_wall_ms, row.id()));
+        rows.into_iter()
     }
 
     fn backups_from<'a>(

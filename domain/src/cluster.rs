@@ -97,6 +97,7 @@ impl ClusterInit {
             revoked: false,
             login: None,
             emergency: None,
+            node: None,
             revision: Revision::ZERO,
         }
     }

@@ -27,7 +27,7 @@ pub use charge::{Charge, ChargeKey};
 pub(crate) use charge::{recheck_charges, reconcile_charges};
 pub use command::CostCommand;
 pub use host_price::{HostPrice, HostPricePatch, PowerPrice};
-pub(crate) use host_share::host_removed;
+pub(crate) use host_share::{bill_hosts_until_now, host_removed};
 pub(crate) use ledger::Ledger;
 pub use ledger::{BudgetUse, Payer};
 pub use month::{InvalidMonth, Month};

@@ -2,10 +2,13 @@
 
 mod emergency;
 mod login;
+mod node;
 
 pub use emergency::Emergency;
 pub(crate) use login::revoke_logins;
 pub use login::{Login, SignIn};
+pub use node::NodeCredential;
+pub(crate) use node::revoke_of_node;
 
 use std::sync::Arc;
 
@@ -13,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Feature, Revision, State,
-    id::{CredentialId, Digest},
+    id::{CredentialId, Digest, NodeId},
     limit,
     name::Name,
     principal::Role,
@@ -50,6 +53,9 @@ pub struct Credential {
     /// The stated reason, if this is emergency access obtained as root on a node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub emergency: Option<String>,
+    /// The node whose removal revokes it, if that node registered it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node: Option<NodeId>,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -96,6 +102,8 @@ pub enum CredentialCommand {
         /// The credential.
         credential: CredentialId,
     },
+    /// Creates an admin credential that lasts as long as the proposing node is a member. Since protocol 6.
+    ForNode(NodeCredential),
 }
 
 impl Resource for Credential {
@@ -131,6 +139,7 @@ impl ResourceCommand for CredentialCommand {
                 Facts::NODE.needs(Feature::SignIn)
             }
             CredentialCommand::SignOut { .. } => Facts::VIEWER.needs(Feature::SignIn),
+            CredentialCommand::ForNode(_) => Facts::NODE.needs(Feature::NodeCredentials),
         }
     }
 
@@ -138,6 +147,7 @@ impl ResourceCommand for CredentialCommand {
         match self {
             CredentialCommand::Create { scope: Scope::Cluster, .. }
             | CredentialCommand::SignIn(_)
+            | CredentialCommand::ForNode(_)
             | CredentialCommand::Emergency(_) => CommandScope::Cluster,
             CredentialCommand::Create { scope: Scope::Project(project), .. } => {
                 CommandScope::project(project)
@@ -177,6 +187,7 @@ impl ResourceCommand for CredentialCommand {
                         revoked,
                         login: None,
                         emergency: None,
+                        node: None,
                         revision,
                     },
                 )
@@ -185,6 +196,7 @@ impl ResourceCommand for CredentialCommand {
             CredentialCommand::SignIn(sign_in) => login::sign_in(draft, *sign_in),
             CredentialCommand::Emergency(emergency) => emergency::grant(draft, *emergency),
             CredentialCommand::SignOut { credential } => login::sign_out(draft, credential),
+            CredentialCommand::ForNode(request) => node::register(draft, &request),
         }
     }
 }
@@ -260,9 +272,9 @@ fn revoke(draft: &mut Draft, id: CredentialId) -> Result<(), Rejected> {
     let credential =
         state.credentials.get(&id).ok_or_else(|| Rejected::not_found(Credential::KIND, id))?;
     // Logins do not count, because they depend on an external issuer. Nor does emergency access, which expires within
-    // an hour.
+    // an hour, nor the credential of a node, which ends with the node.
     let is_admin = |row: &Credential| {
-        let is_permanent = row.login.is_none() && row.emergency.is_none();
+        let is_permanent = row.login.is_none() && row.emergency.is_none() && row.node.is_none();
         row.role == Role::Admin && row.scope.is_cluster() && is_permanent
     };
     let mut others = state.credentials.values().filter(|other| other.id != id);

@@ -20,6 +20,7 @@ mod encoded;
 mod fencing;
 mod lease;
 mod machine;
+mod overcommit;
 mod pending_events;
 mod pool_labels;
 mod reachability;
@@ -36,6 +37,7 @@ pub(crate) use fencing::{guests_ended, host_of_caller};
 pub(crate) use lease::expire;
 pub use lease::{Absence, Lease, is_extended};
 pub use machine::Machine;
+pub(crate) use overcommit::apply_cpu_overcommit;
 pub(crate) use pending_events::emit_pending_events;
 pub(crate) use pool_labels::PoolLabels;
 pub use reachability::Status;
@@ -58,6 +60,7 @@ use crate::{
     name::Name,
     operation,
     reconcile::{Recheck, RecheckQueue},
+    rejected::{Reason, Rejected},
     table::{Resource, replace_name},
 };
 
@@ -101,6 +104,8 @@ pub struct Host {
     pub drain: Option<OperationId>,
     /// When the lease was granted: lease time (the cluster's clock), milliseconds.
     pub granted_ms: u64,
+    /// Notes for admins. Since protocol 6.
+    pub description: String,
     /// Machine or zone.
     pub kind: Kind,
     /// The entry that changed it last.
@@ -118,7 +123,7 @@ impl Host {
     #[must_use]
     pub fn machine_allocatable(&self) -> Option<Capacity> {
         match &self.kind {
-            Kind::Machine(machine) => Some(machine.capacity.minus(machine.reserved)),
+            Kind::Machine(machine) => Some(machine.allocatable()),
             Kind::Zone(_) => None,
         }
     }
@@ -144,7 +149,8 @@ impl Resource for Host {
         None
     }
     fn text_bytes(&self) -> usize {
-        0
+        let bridges = self.bridges().into_iter().flatten().map(|name| name.as_str().len());
+        self.description.len() + bridges.sum::<usize>()
     }
 
     fn rechecks(old: Option<&Host>, new: Option<&Host>, queue: &mut RecheckQueue) {
@@ -174,6 +180,22 @@ impl State {
     #[must_use]
     pub fn host_named(&self, name: &Name) -> Option<&std::sync::Arc<Host>> {
         self.hosts.get(self.indexes.host_names.get(name)?)
+    }
+
+    /// Checks that no host other than `id` has this name.
+    ///
+    /// # Errors
+    /// [`Reason::NameTaken`], with the remedies.
+    pub fn ensure_host_name_free(&self, id: HostId, name: &Name) -> Result<(), Rejected> {
+        let Some(other) = self.host_named(name).filter(|other| other.id != id) else {
+            return Ok(());
+        };
+        let node = self.nodes.get(&other.node).map_or("a removed node", |node| node.name.as_str());
+        let message = format!(
+            "a host named {name} exists already, driven by {node}; choose another name in [[host]], or, when that \
+             machine is gone for good, remove it first: novacron host remove {name}"
+        );
+        Err(Rejected::new(Reason::NameTaken, message))
     }
 
     /// All hosts in the order of their names.

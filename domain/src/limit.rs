@@ -16,6 +16,8 @@ pub const SCALE_DOWN_INTERVAL_MS: u64 = 60_000;
 pub const FAILOVER_AFTER_MAX: usize = 16;
 /// Storage pools of one host.
 pub const HOST_POOLS_MAX: usize = 64;
+/// Bridges that one host reports.
+pub const HOST_BRIDGES_MAX: usize = 1_024;
 /// CPU models that one host reports.
 pub const HOST_CPUS_MAX: usize = 256;
 /// IP addresses that are reported for one guest.
@@ -101,6 +103,8 @@ pub const REGIONS_MAX: usize = 64;
 pub const OFFERS_MAX: usize = 1_024;
 /// Bytes of a secret. The secrets of all providers must fit into the one command that reseals them.
 pub const SECRET_BYTES_MAX: usize = 8 * 1024;
+/// Bytes of the names and values of all options of a provider.
+pub const PROVIDER_OPTIONS_BYTES_MAX: usize = 32 * 1024;
 /// Images that are mapped to a provider's image in one region.
 pub const MAPPED_IMAGES_MAX: usize = 1_000;
 /// Bytes of a provider's name for an account, a region, a zone, a machine type or an image.
@@ -252,6 +256,8 @@ pub const LABEL_VALUE_BYTES_MAX: usize = 255;
 pub const USER_DATA_BYTES_MAX: usize = 16 * 1024;
 /// Bytes of a cloud-init network configuration.
 pub const NETWORK_CONFIG_BYTES_MAX: usize = 16 * 1024;
+/// Bytes of the description of a VM, a host or a project.
+pub const DESCRIPTION_BYTES_MAX: usize = 4 * 1024;
 /// Bytes of a CPU model's name.
 pub const CPU_MODEL_BYTES_MAX: usize = 64;
 /// Bytes that can be appended to a guest's kernel command line.
@@ -270,6 +276,8 @@ pub const ABSENCE_MS_MAX: u64 = 2 * 3_600_000;
 pub const BATCH_MAX: usize = 1024;
 /// Related VMs that the affinity rules of one plan's placements may cover. Every node checks them again in one entry.
 pub const PLAN_RELATED_VMS_MAX: usize = 50_000;
+/// VMs that `prefer_apart_from` counts for one placement.
+pub const PREFER_APART_VMS_MAX: usize = 256;
 /// Encoded bytes of one command, and so of one log entry.
 pub const COMMAND_BYTES_MAX: usize = 1024 * 1024;
 

@@ -55,6 +55,9 @@ pub struct Project {
     /// The label of VMs by which its bills are split. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost_label: Option<LabelKey>,
+    /// Notes for its members. Since protocol 6.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub description: String,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -78,6 +81,7 @@ impl Project {
             created_revision,
             budget_micros,
             cost_label,
+            description: String::new(),
             revision,
         }
     }
@@ -106,7 +110,7 @@ impl Resource for Project {
         Some(&self.name)
     }
     fn text_bytes(&self) -> usize {
-        0
+        self.description.len()
     }
 }
 

@@ -126,22 +126,38 @@ features! {
         AbsenceEnds,
         /// VMs are backed up, deleted VMs are kept for a day, and snapshots and local volumes migrate.
         Backups,
+        /// Bridges have any name that Linux allows, hosts report them, and placement respects that.
+        Bridges,
         /// Cancelling a creation is refused where deleting the VM would be.
         CheckedCancel,
         /// A provider that may still have machines is deleted only with `abandon`.
         CheckedProviderDeletion,
+        /// Stored messages and the default alert rules say "unreachable" and "recreated".
+        CommonWords,
         /// Rented machines and own hosts are billed, budgets limit renting, and VMs can expire.
         Costs,
+        /// A host's CPU can count as several vCPUs.
+        CpuOvercommit,
+        /// Alert rules can watch the expiry of credentials.
+        CredentialAlerts,
+        /// VMs, hosts and projects have a description.
+        Descriptions,
         /// A failed instance releases the volumes that are detached from it.
         DetachFromFailed,
+        /// A setting chooses failover for the VMs that people create.
+        FailoverByDefault,
         /// A report of removed files names the host and its fence.
         FencedRemovals,
         /// Disks grow only where the host has the free space.
         FreeSpaceChecks,
         /// A volume that is being detached is not deleted with its VM.
         KeptDetachingVolumes,
+        /// A create that got stuck without a host is done when its VM is ready after all.
+        LateCreates,
         /// Instances record their rented machine, and keep the rental of a missing one.
         MachineRecords,
+        /// A node can register an admin credential that ends with its membership.
+        NodeCredentials,
         /// Offers record the size of their disk.
         OfferDisks,
         /// Regions record why their offers could not be read.
@@ -154,8 +170,16 @@ features! {
         PlaceRules,
         /// A failover still removes the old copies in pools.
         PoolCopiesSurviveFailover,
+        /// VMs can prefer hosts without certain other VMs.
+        PreferApart,
         /// One project can fill only a share of the VMs, snapshots and queues.
         ProjectShares,
+        /// Providers have options, such as an existing network or a proxy.
+        ProviderOptions,
+        /// A VM can get a new root disk from another image.
+        Rebuilds,
+        /// A VM can be renamed.
+        Renames,
         /// A change to a provider reopens its closed machine types.
         ReopenZones,
         /// Reports and zones record why a provider refused a machine.

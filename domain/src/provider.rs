@@ -67,6 +67,10 @@ pub struct Provider {
     /// The most that its machines may cost in a calendar month, millionths of the currency. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub budget_micros: Option<u64>,
+    /// Its options, such as a network or a proxy, by `NAME` or `REGION/NAME`. Only drivers interpret them. Since
+    /// protocol 6.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub options: BTreeMap<String, String>,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -78,6 +82,12 @@ impl Provider {
         let mapped = self.images.get(region).and_then(|images| images.get(&image.id));
         let uses_image_name = matches!(self.kind.as_str(), "novacron" | "simulator");
         mapped.cloned().or_else(|| uses_image_name.then(|| image.name.to_string()))
+    }
+
+    /// Whether a driver that was created from `other` is also right for this version of the provider.
+    #[must_use]
+    pub fn has_same_access(&self, other: &Provider) -> bool {
+        self.credentials == other.credentials && self.options == other.options
     }
 
     /// Whether it is on hold: nothing may be done at the cloud until an admin confirms that no other cluster uses the
@@ -105,7 +115,8 @@ impl Resource for Provider {
         let images = self.images.values().flat_map(BTreeMap::values).map(String::len);
         let machines = self.prices.overrides.values().flat_map(BTreeMap::keys).map(String::len);
         let (images, machines) = (images.sum::<usize>(), machines.sum::<usize>());
-        self.endpoint.len() + self.credentials.bytes.len() + images + machines
+        let options = option_bytes(&self.options);
+        self.endpoint.len() + self.credentials.bytes.len() + images + machines + options
     }
 
     fn reindex(state: &mut State, old: Option<&Provider>, new: Option<&Provider>) {
@@ -175,6 +186,10 @@ impl State {
         );
         Err(Rejected::new(Reason::ProviderInUse, message))
     }
+}
+
+fn option_bytes(options: &BTreeMap<String, String>) -> usize {
+    options.iter().map(|(key, value)| key.len() + value.len()).sum()
 }
 
 /// Replaces the credentials with ones sealed under a new data key.

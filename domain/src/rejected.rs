@@ -218,6 +218,19 @@ pub struct Violation {
 }
 
 impl Violation {
+    /// Returns the problem of a description that is too long, or that could control a terminal.
+    pub(crate) fn check_description(field: &str, text: &str) -> Option<Violation> {
+        let max = crate::limit::DESCRIPTION_BYTES_MAX;
+        let message = if text.len() > max {
+            format!("has {} bytes; at most {max} are allowed", text.len())
+        } else if text.contains(|c: char| c.is_control() && !matches!(c, '\n' | '\r' | '\t')) {
+            "contains a control character; remove it".to_owned()
+        } else {
+            return None;
+        };
+        Some(Violation::new(field, message))
+    }
+
     /// A problem of `field`.
     #[must_use]
     pub fn new(field: impl Into<String>, message: impl Into<String>) -> Violation {

@@ -205,7 +205,8 @@ commands! {
     Provider(provider::ProviderCommand) since 5 writes [provider::Provider, region::Region, provider::Currency],
     Host(host::HostCommand) since 4 writes [host::Host],
     Image(image::ImageCommand) since 4 writes [image::Image],
-    Vm(vm::VmCommand) since 4 writes [vm::Vm],
+    // A rebuild keeps the old disks in a snapshot.
+    Vm(vm::VmCommand) since 4 writes [vm::Vm, snapshot::Snapshot],
     Volume(volume::VolumeCommand) since 5 writes [volume::Volume],
     Snapshot(snapshot::SnapshotCommand) since 5 writes [snapshot::Snapshot],
     Instance(instance::InstanceCommand) since 4 writes [instance::Instance],

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Draft, Feature, Revision, State,
     name::Name,
+    reconcile::Effect,
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     table::{Resource, RowId},
@@ -83,6 +84,8 @@ settings! {
     FailoverReserve = "failover-reserve", 0 ..= 1, 0, "For how many lost hosts capacity is reserved. With 1, a VM is placed only if the VMs of any one host that may fail over would still fit on the others, by total capacity.";
     PoolOvercommitPercent = "pool-overcommit-percent", 10 ..= 1_000, 200, "How much disk space can be booked in a storage pool, in percent of its size. Disks take only what was written to them. What is booked already stays.";
     DiskFullPercent = "disk-full-percent", 50 ..= 99, 90, "The usage of a node's data disk, in percent, from which requests that add data are refused.";
+    CpuOvercommitPercent = "cpu-overcommit-percent", 100 ..= 2_000, 100, "How many vCPUs can be booked on one of the cluster's own hosts, in percent of its CPUs. One VM never gets more vCPUs than the host has CPUs. What is booked already stays.";
+    FailoverByDefault = "failover-by-default", 0 ..= 1, 0, "Whether the command line and the dashboard give a new VM the failover restart if its disks are in a pool: 1 for yes. Existing VMs, manifests and API calls are not affected.";
 }
 
 /// A setting that is not at its default.
@@ -164,6 +167,8 @@ impl ResourceCommand for SettingCommand {
         Facts::ADMIN
             .needs_if(matches!(key, Key::HostAwayMs | Key::HostRebootMs), Feature::Absences)
             .needs_if(*key == Key::PoolOvercommitPercent, Feature::DiskSpace)
+            .needs_if(*key == Key::CpuOvercommitPercent, Feature::CpuOvercommit)
+            .needs_if(*key == Key::FailoverByDefault, Feature::FailoverByDefault)
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
@@ -181,6 +186,9 @@ impl ResourceCommand for SettingCommand {
                 draft.put(Setting { key, value, revision: Revision::ZERO });
             }
             SettingCommand::Reset { key } => draft.delete::<Setting>(key),
+        }
+        if key == Key::CpuOvercommitPercent {
+            draft.add_effect(Effect::CpuOvercommitChanged);
         }
         if let Ok(name) = Name::new(definition.name) {
             draft.reply_object(Setting::KIND, name);

@@ -12,7 +12,10 @@ pub use automatic::Purpose;
 pub(crate) use automatic::{dated_name, release_for_backups};
 pub use command::SnapshotCommand;
 pub use decide::ensure_can_take;
-pub(crate) use decide::{expire, put_for_next_change, remove, remove_all, take};
+pub(crate) use decide::{
+    check_limits, ensure_modifiable, expire, keep_replaced, put_for_next_change, remove,
+    remove_all, take,
+};
 pub use volumes::RollbackCoverage;
 
 use std::sync::Arc;

@@ -6,9 +6,11 @@
 mod adopt;
 mod affinity;
 mod batch;
+mod bridge;
 mod command;
 mod cpu;
 mod decide;
+mod defaults;
 mod deletion;
 mod demand;
 mod evacuate;
@@ -21,6 +23,7 @@ mod label_index;
 mod mac;
 mod mutability;
 mod phase;
+mod rebuild;
 mod reference;
 mod relocate;
 mod restore_desired;
@@ -32,14 +35,16 @@ mod user_data;
 
 pub use adopt::Adoption;
 pub(crate) use adopt::finish_adoption;
-pub use affinity::{Affinity, PlacementRules, Scoring, label_refusal};
+pub use affinity::{Affinity, Crowding, PlacementRules, Scoring, label_refusal};
 pub use batch::BatchAction;
 pub(crate) use batch::run_batch;
+pub use bridge::{BridgeName, InvalidBridgeName};
 pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
 pub(crate) use decide::{
     create, create_from, ensure_idle, ensure_no_disk_move, ensure_no_rollback, find_vm,
 };
+pub use defaults::VmDefaults;
 pub(crate) use deletion::{continue_deletion, delete, discard};
 pub use demand::{agreement_last_day, demand_refusal, vm_demand_refusal};
 pub(crate) use demand::{ensure_disks_allowed, ensure_not_demanded, store_refusal};
@@ -127,7 +132,7 @@ pub struct Vm {
     pub spec: Arc<VmSpec>,
     /// Counts the changes of `spec`, so that an instance knows whether it runs the newest.
     pub generation: u32,
-    /// The image's identity, resolved when the VM was created.
+    /// The image on which its disks were created. A rebuild does not change it.
     pub image: ImageId,
     /// The size of the image's disk, MiB, if the spec does not set the root disk's size. 0: the image has no disk, or
     /// its size is unknown.
@@ -211,6 +216,12 @@ pub struct Vm {
     /// Whether the end in its spec is from before a recovery or restore. Such an end does not delete it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub expiry_on_hold: bool,
+    /// The name that it was created with, if it has another one now. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_name: Option<Name>,
+    /// The image of its last rebuild, if that is not `image`. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rebuilt_from: Option<ImageId>,
     /// Why no host takes it, when none does.
     #[serde(default)]
     pub placement_failure: Option<String>,
@@ -288,7 +299,14 @@ impl Resource for Vm {
         project::vm_changed(state, old, new);
         disk::reindex(state, old, new);
         let image = |vm: &Vm| (vm.image, vm.id);
-        shift(&mut state.indexes.vms_by_image, old.map(image), new.map(image));
+        let rebuilt = |vm: &Vm| vm.rebuilt_from.map(|image| (image, vm.id));
+        if old.map(|vm| (vm.image, vm.rebuilt_from)) != new.map(|vm| (vm.image, vm.rebuilt_from)) {
+            // An image can go from one field to the other, so remove both before adding any.
+            let index = &mut state.indexes.vms_by_image;
+            shift(index, old.and_then(rebuilt), None);
+            shift(index, old.map(image), new.map(image));
+            shift(index, None, new.and_then(rebuilt));
+        }
         if old.map(|vm| &vm.macs) != new.map(|vm| &vm.macs) {
             let macs = |vm: &Vm| vm.macs.iter().map(|mac| (*mac, vm.id)).collect::<Vec<_>>();
             for mac in old.map(macs).unwrap_or_default() {

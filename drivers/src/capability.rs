@@ -34,6 +34,11 @@ pub trait Console: Send + Sync {
 /// Changes the disks and NICs of an existing instance.
 #[async_trait]
 pub trait Reconfigure: Send + Sync {
+    /// Whether a rollback that names an image replaces the root disk's content with [`LaunchSpec::rebuild_from`].
+    fn rebuilds(&self) -> bool {
+        false
+    }
+
     /// Reconciles disks and NICs with `launch`, whether the guest runs or not: takes snapshots, rolls back, attaches,
     /// detaches and grows disks, and hotplugs NICs. When all is done, the instance's
     /// [`Observation`](crate::Observation) reports `launch.disks.changes` as its number of applied changes. Layers that

@@ -17,7 +17,7 @@ use domain::{
     instance::MigrationEndpoint,
     name::Name,
     operation::Progress,
-    vm::Cpus,
+    vm::{BridgeName, Cpus},
 };
 use telemetry::trace::{self, Span};
 use tokio::sync::broadcast;
@@ -25,7 +25,9 @@ use tokio::sync::broadcast;
 use crate::{
     Adoptable, Backup, Console, Driver, DriverError, ForeignVm, HostObservation, Inventory,
     LaunchSpec, Market, Migration, Observation, Orphan, OutgoingMigration, Owner, Pause,
-    Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Undelete, Usage, metrics,
+    Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Undelete, Usage,
+    guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
+    metrics,
 };
 
 /// Wraps a driver to count, time and trace its calls, without changing their behaviour.
@@ -154,6 +156,10 @@ impl Driver for InstrumentedDriver {
         self.call("pools", self.driver.pools()).await
     }
 
+    async fn bridges(&self) -> Result<Option<BTreeSet<BridgeName>>, DriverError> {
+        self.call("bridges", self.driver.bridges()).await
+    }
+
     async fn space(&self) -> Result<DiskUsage, DriverError> {
         self.call("space", self.driver.space()).await
     }
@@ -225,6 +231,10 @@ impl Driver for InstrumentedDriver {
         self.driver.backup().map(|_| self as &dyn Backup)
     }
 
+    fn guest_access(&self) -> Result<&dyn GuestAccess, DriverError> {
+        self.driver.guest_access().map(|_| self as &dyn GuestAccess)
+    }
+
     fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
         self.driver.undelete().map(|_| self as &dyn Undelete)
     }
@@ -240,6 +250,10 @@ impl Driver for InstrumentedDriver {
 
 #[async_trait]
 impl Reconfigure for InstrumentedDriver {
+    fn rebuilds(&self) -> bool {
+        self.driver.reconfiguring().is_ok_and(Reconfigure::rebuilds)
+    }
+
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         self.traced_call("reconfigure", self.driver.reconfiguring()?.reconfigure(launch)).await
     }
@@ -336,5 +350,16 @@ impl Undelete for InstrumentedDriver {
     async fn release_retaining(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         let call = self.driver.undelete()?.release_retaining(vm, fence);
         self.traced_call("release_retaining", call).await
+    }
+}
+
+#[async_trait]
+impl GuestAccess for InstrumentedDriver {
+    async fn ssh_socket(&self, vm: VmId) -> Result<SshSocket, DriverError> {
+        self.call("ssh_socket", self.driver.guest_access()?.ssh_socket(vm)).await
+    }
+
+    async fn call_agent(&self, vm: VmId, action: AgentAction) -> Result<AgentResult, DriverError> {
+        self.call("call_agent", self.driver.guest_access()?.call_agent(vm, action)).await
     }
 }

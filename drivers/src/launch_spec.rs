@@ -56,6 +56,8 @@ pub struct LaunchSpec {
     pub rental: Option<Arc<Rental>>,
     /// Local paths of the image's files, which are read-only.
     pub image_paths: BTreeMap<Digest, PathBuf>,
+    /// The read-only disk file of the image that a pending rebuild copies to the root disk, with its format.
+    pub rebuild_from: Option<(PathBuf, FileKind)>,
 }
 
 impl LaunchSpec {

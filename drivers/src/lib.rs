@@ -17,6 +17,7 @@ mod migration;
 mod observation;
 
 pub mod conformance;
+pub mod guest_access;
 pub mod metrics;
 pub mod owner;
 pub mod pool;
@@ -51,8 +52,9 @@ use domain::{
     host::{Capability, DiskUsage},
     id::{PoolId, VmId},
     name::Name,
-    vm::Cpus,
+    vm::{BridgeName, Cpus},
 };
+use guest_access::GuestAccess;
 use tokio::sync::broadcast;
 
 /// The lifecycle of instances on one host. Every call is idempotent: it succeeds if it is repeated after a lost
@@ -112,6 +114,11 @@ pub trait Driver: Send + Sync + 'static {
 
     /// Lists the pools that are mounted on the host, by their local names.
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError>;
+
+    /// Lists the bridges to which NICs can be connected. `None` if they are unknown.
+    async fn bridges(&self) -> Result<Option<BTreeSet<BridgeName>>, DriverError> {
+        Ok(None)
+    }
 
     /// Returns the size and free space of the file systems that hold disks, where known.
     async fn space(&self) -> Result<DiskUsage, DriverError> {
@@ -196,6 +203,11 @@ pub trait Driver: Send + Sync + 'static {
         Err(unsupported(Capability::Undelete))
     }
 
+    /// Returns the interface for SSH, commands and files in guests, or an error if the driver lacks it.
+    fn guest_access(&self) -> Result<&dyn GuestAccess, DriverError> {
+        Err(unsupported(Capability::GuestAccess))
+    }
+
     /// Gives access to offers and prices, if the host is a provider's zone.
     fn market(&self) -> Option<&dyn Market> {
         None
@@ -212,6 +224,8 @@ pub trait Driver: Send + Sync + 'static {
             Capability::Backup => self.backup().is_err(),
             Capability::Undelete => self.undelete().is_err(),
             Capability::MigrateLayers => !self.migration().is_ok_and(Migration::sends_layers),
+            Capability::Rebuild => !self.reconfiguring().is_ok_and(Reconfigure::rebuilds),
+            Capability::GuestAccess => self.guest_access().is_err(),
             // These depend on the host's software, not on the driver.
             Capability::Uefi | Capability::Tpm => false,
             // A driver that cannot adopt refuses in `adoptable`.

@@ -4,6 +4,7 @@
 mod backup;
 mod client;
 mod foreign;
+mod guest_access;
 mod host;
 mod machine;
 mod server;
@@ -18,7 +19,7 @@ use domain::{
     Fence, codec,
     disk::{AttachedVolume, DesiredDisks, Layer},
     id::{Digest, VmId},
-    image::Image,
+    image::{FileKind, Image},
     instance::{EndReason, MigrationEndpoint, ObservedState},
     label::Labels,
     name::Name,
@@ -125,6 +126,7 @@ fn write_launch(launch: &LaunchSpec) -> pb::Order {
         placement: PlacementRules::default(),
         rent: None,
         until_wall_ms: None,
+        description: String::new(),
         ..VmSpec::clone(&launch.spec)
     };
     let image = Image { disk_mib: 0, project: None, ..Image::clone(&launch.image) };
@@ -155,6 +157,11 @@ fn write_launch(launch: &LaunchSpec) -> pb::Order {
             .map(|(file, path)| (file.to_string(), path_text(path)))
             .collect(),
         machine: Some(machine::write_machine(launch)),
+        rebuild_from: launch.rebuild_from.as_ref().map(|(path, kind)| pb::Disk {
+            size_mib: 0,
+            image: path_text(path),
+            format: kind.as_str().to_owned(),
+        }),
     }
 }
 
@@ -229,6 +236,10 @@ fn read_launch(order: &pb::Order) -> Result<LaunchSpec, DriverError> {
         always_seed: order.seeded,
         image: std::sync::Arc::new(codec::decode(&order.image).map_err(protocol_error)?),
         image_paths: order.files.iter().map(file).collect::<Result<_, DriverError>>()?,
+        rebuild_from: order.rebuild_from.as_ref().map(|disk| {
+            let is_raw = disk.format == FileKind::Raw.as_str();
+            (disk.image.clone().into(), if is_raw { FileKind::Raw } else { FileKind::Qcow2 })
+        }),
     })
 }
 
@@ -302,6 +313,7 @@ mod tests {
             macs: Vec::new(),
             always_seed: false,
             image_paths: Default::default(),
+            rebuild_from: None,
         };
         // Older drivers skip unknown protobuf fields.
         let write = |order: &LaunchSpec| pb::Order { machine: None, ..write_launch(order) };

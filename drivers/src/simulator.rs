@@ -8,6 +8,7 @@ mod driver;
 mod faults;
 mod foreign;
 mod guard;
+mod guest_access;
 mod link;
 mod migration;
 mod random;

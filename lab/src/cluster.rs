@@ -282,6 +282,8 @@ impl Cluster {
         let mut command = self.nodes[node].novacron();
         let access = self.root.path().join(HOST_ACCESS);
         command.args(arguments).env("NOVACRON_ACCESS", access);
+        // `vm create` would otherwise give guests the SSH keys of the user who runs the lab.
+        command.env("HOME", self.root.path()).env_remove("SSH_AUTH_SOCK");
         let output = command.envs(trace.map(|trace| ("TRACEPARENT", trace))).output()?;
         if !output.status.success() {
             let stderr = String::from_utf8_lossy(&output.stderr).into_owned();

@@ -103,6 +103,10 @@ pub struct Api {
     pub(crate) peer_client_cache: relay::PeerClientCache,
     /// Usage samples of this node's hosts and VMs.
     pub(crate) monitor: Arc<actors::Monitor>,
+    /// Limits concurrent reads of many VMs' samples.
+    pub(crate) usage_permits: Arc<tokio::sync::Semaphore>,
+    /// The receivers of alerts in this node's configuration.
+    pub(crate) receivers: Arc<[actors::AlertReceiver]>,
     /// The identity providers with which users sign in.
     pub(crate) sign_ins: Arc<SignInFlows>,
     /// The data directory.

@@ -6,13 +6,12 @@ use std::{
 };
 
 use actors::LeaseRemaining;
-use cloud::{Cloud, Credentials, Kind, RentedRegion, ZoneDriver};
+use cloud::{Cloud, Credentials, Kind, Options, RentedRegion, ZoneDriver};
 use domain::{
     State,
     host::Host,
     id::{ClusterId, ProviderId},
     provider::Provider,
-    sealed::Sealed,
 };
 use drivers::{Driver, DriverError, ErrorKind, InstrumentedDriver};
 use futures_util::future::BoxFuture;
@@ -24,16 +23,27 @@ fn kind(provider: &Provider) -> Result<Kind, String> {
     kind.ok_or_else(|| format!("this version has no driver for {}", provider.kind))
 }
 
-/// Opens a region with the provider's credentials.
+/// Decrypts a provider's credentials.
+pub(crate) fn credentials(
+    sealer: &Sealer,
+    state: &State,
+    provider: &Provider,
+) -> Result<Credentials, String> {
+    let text = sealer.open(state, &provider.credentials, &provider.id.to_string())?;
+    Credentials::from_bytes(&text).map_err(|problem| problem.to_string())
+}
+
+/// Opens a region with the provider's credentials and options.
 pub(crate) fn open(
     sealer: &Sealer,
     state: &State,
     provider: &Provider,
     region: &str,
 ) -> Result<Arc<dyn Cloud>, String> {
-    let text = sealer.open(state, &provider.credentials, &provider.id.to_string())?;
-    let credentials = Credentials::from_bytes(&text).map_err(|problem| problem.to_string())?;
-    let cloud = cloud::open(kind(provider)?, &credentials, &provider.endpoint, region);
+    let (kind, credentials) = (kind(provider)?, credentials(sealer, state, provider)?);
+    let options = Options::parse(kind, &provider.options, region, &credentials);
+    let options = options.map_err(|problem| problem.to_string())?;
+    let cloud = cloud::open(kind, &credentials, &provider.endpoint, region, &options);
     cloud.map_err(|error| error.to_string())
 }
 
@@ -46,8 +56,8 @@ pub(crate) struct Clouds {
 }
 
 struct CachedRegion {
-    /// The region is reopened when these change.
-    credentials: Sealed,
+    /// The region is reopened when its credentials or options change.
+    provider: Provider,
     region: Arc<RentedRegion>,
 }
 
@@ -65,14 +75,13 @@ impl Clouds {
         let mut regions = self.regions.lock().unwrap_or_else(PoisonError::into_inner);
         regions.retain(|(provider, _), _| state.providers.contains_key(provider));
         let key = (provider.id, name.to_owned());
-        let cached = regions.get(&key).filter(|it| it.credentials == provider.credentials);
+        let cached = regions.get(&key).filter(|it| it.provider.has_same_access(provider));
         if let Some(cached) = cached {
             return Ok(cached.region.clone());
         }
         let cloud = open(&self.sealer, state, provider, name)?;
         let region = Arc::new(RentedRegion::new(cloud));
-        let credentials = provider.credentials.clone();
-        regions.insert(key, CachedRegion { credentials, region: region.clone() });
+        regions.insert(key, CachedRegion { provider: provider.clone(), region: region.clone() });
         Ok(region)
     }
 }

@@ -1,5 +1,6 @@
 //! Definition and dispatch of the `novacron` commands.
 
+mod access_file;
 mod dashboard;
 mod dev;
 mod diagnose;
@@ -68,7 +69,8 @@ enum Command {
     /// Add this machine to a cluster, as a node.
     ///
     /// `novacron token create` prints the join command for a new machine. On a machine without a configuration file,
-    /// `join` writes one and starts the node, as `init` does.
+    /// `join` writes one and starts the node, as `init` does. The machine gets an admin credential of its own, which
+    /// ends when its node is removed.
     Join(Join),
     /// Run this machine's node in the foreground.
     Run(ConfigFile),

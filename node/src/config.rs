@@ -124,9 +124,14 @@ pub struct HostSection {
     /// libvirt only: `kvm`, or `qemu` for emulation without hardware acceleration. It is not detected.
     #[serde(default)]
     pub virt_type: VirtType,
+    /// libvirt only: whether the node prepares the machine for [migration](migration.md#prepare-libvirt-hosts). It
+    /// then keeps certificates for libvirt and QEMU in `/etc/pki`, and opens libvirt's TLS port. Default: `false`;
+    /// `init` and `join` write `true`.
+    #[serde(default)]
+    pub managed_tls: bool,
     /// libvirt only: URI at which the libvirt daemons of other hosts reach this one for live migration:
-    /// `qemu+tls://h1.example/system`, or `qemu+tcp://…`, which is not encrypted. Without it no running guest can
-    /// migrate to this host.
+    /// `qemu+tls://h1.example/system`, or `qemu+tcp://…`, which is not encrypted. Default with `managed_tls`: TLS at
+    /// the machine of `peer_address`. Without either, no VM can migrate to this host.
     #[serde(default)]
     pub migration_uri: Option<String>,
     /// libvirt only: the socket of the host's guard, `novacron-guard`. Without a guard nothing ends the guests of
@@ -355,6 +360,7 @@ impl Config {
             .map_err(|error| ConfigError(problems::toml_error(&error, text)))?;
         config.is_drafted = text.starts_with(draft::HEADER);
         problems::check(&config, text)?;
+        config.set_default_migration_uris();
         Ok(config)
     }
 }

@@ -69,7 +69,7 @@ pub struct Daemon {
     /// Its replica of the cluster's state.
     pub store: Store,
     actors: ActorSystem,
-    hosts: Vec<Arc<LocalHost>>,
+    pub(crate) hosts: Vec<Arc<LocalHost>>,
     monitor: Arc<Monitor>,
     links: Arc<PeerLinks>,
     stop: watch::Sender<bool>,
@@ -135,6 +135,8 @@ impl Daemon {
             change_stream_permits: PermitPool::new("streams of changes", limit::CHANGE_STREAMS_MAX),
             watch_permits: PermitPool::new("watches", limit::WATCHES_MAX),
             backup_permits: Arc::new(Semaphore::new(1)),
+            usage_permits: Arc::new(Semaphore::new(2)),
+            receivers: options.receivers.clone(),
             backup_program: backup_program.clone(),
             monitor: monitor.clone(),
             directory: options.directory.clone(),

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// QEMU's group in Debian.
-const QEMU_GROUP: &str = "libvirt-qemu";
+pub(crate) const QEMU_GROUP: &str = "libvirt-qemu";
 const TRAVERSE_MODE: u32 = 0o710;
 /// The execute bits of group and others.
 const TRAVERSE_BITS: u32 = 0o011;
@@ -53,7 +53,7 @@ fn create_for_group(data: &Path, qemu_gid: Option<u32>) -> io::Result<()> {
 }
 
 /// Finds a group's id in the text of /etc/group.
-fn group_id(groups: &str, name: &str) -> Option<u32> {
+pub(crate) fn group_id(groups: &str, name: &str) -> Option<u32> {
     groups.lines().find_map(|line| {
         let mut fields = line.split(':');
         (fields.next() == Some(name)).then(|| fields.nth(1)?.parse().ok()).flatten()

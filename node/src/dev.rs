@@ -1,6 +1,9 @@
 //! `novacron dev`: a whole cluster in one process on loopback, for trials and tests. Only the hypervisors are
 //! simulated.
 
+mod power;
+mod seed;
+
 use std::{
     net::{Ipv4Addr, SocketAddr, TcpListener},
     path::{Path, PathBuf},
@@ -18,6 +21,7 @@ use drivers::simulator::Options as SimulatorOptions;
 use newtype_uuid::GenericUuid;
 use raft_store::{DataDirError, StoreError, Timing, WalOptions};
 
+pub use self::{power::PowerSwitches, seed::seed};
 use crate::{
     config::ApiSection,
     daemon::{Daemon, DaemonOptions},
@@ -234,6 +238,12 @@ impl DevCluster {
         hosts.collect()
     }
 
+    /// The hosts of the nodes that run.
+    #[must_use]
+    pub fn hosts(&self) -> Vec<Arc<LocalHost>> {
+        self.daemons.iter().flatten().flat_map(|daemon| daemon.hosts.clone()).collect()
+    }
+
     /// Stops one node without announcing it, so the leases of its hosts expire.
     pub async fn stop_node(&mut self, number: usize) {
         if let Some(daemon) = self.daemons[number].take() {
@@ -302,71 +312,4 @@ fn free_address() -> Result<SocketAddr> {
         }
     }
     anyhow::bail!("no free port after {TRIES} tries")
-}
-
-/// Creates `count` VMs named `seed-…`, and the image they need.
-///
-/// # Errors
-/// When one is refused.
-pub async fn seed(access: &Access, count: u32) -> Result<()> {
-    use proto::v1::{self, images_client::ImagesClient, vms_client::VmsClient};
-    /// Concurrent requests.
-    const PARALLEL: u32 = 64;
-    let client = client::Client::new(client::Options {
-        endpoints: access.endpoints.clone(),
-        ca_pem: access.authority.clone(),
-        server_name: access.server_name.clone(),
-        bearer: access.bearer.clone(),
-        deadline: Duration::from_secs(60),
-        traceparent: None,
-    })?;
-    let image = v1::CreateImageRequest {
-        mutation: client.new_mutation().await?,
-        name: "seed".to_owned(),
-        origin: "no bytes: for simulated hosts".to_owned(),
-        ..Default::default()
-    };
-    let created = client.call(image, async |channel, request| {
-        ImagesClient::new(channel).create_image(request).await
-    });
-    let exists = |error: &client::Error| error.code() == Some(tonic::Code::AlreadyExists);
-    match created.await {
-        Ok(_) => {}
-        Err(error) if exists(&error) => {}
-        Err(error) => return Err(error.into()),
-    }
-    let mut calls = tokio::task::JoinSet::new();
-    for worker in 0..PARALLEL {
-        let client = client.clone();
-        calls.spawn(async move {
-            for number in (worker..count).step_by(PARALLEL as usize) {
-                let request = v1::CreateVmRequest {
-                    mutation: client.new_mutation().await?,
-                    project: String::new(),
-                    name: format!("seed-{number:05}"),
-                    spec: Some(v1::VmSpec {
-                        vcpus: 1,
-                        memory_mib: 64,
-                        image: "seed".to_owned(),
-                        ..Default::default()
-                    }),
-                    stopped: false,
-                    from: None,
-                };
-                let created = client.call(request, async |channel, request| {
-                    VmsClient::new(channel).create_vm(request).await
-                });
-                match created.await {
-                    Ok(outcome) => client.record_revision(outcome.revision),
-                    Err(error) if exists(&error) => {}
-                    Err(error) => return Err(error),
-                }
-            }
-            Ok(())
-        });
-    }
-    while let Some(done) = calls.join_next().await {
-        done??;
-    }
-    Ok(())
 }

@@ -5,6 +5,7 @@ mod cluster;
 mod disk;
 mod hosts;
 mod identity;
+mod migration;
 mod places;
 mod ports;
 mod system_limits;
@@ -42,6 +43,7 @@ pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Findi
     findings.extend(system_limits::check(&config));
     findings.extend(identity::check(&config));
     findings.extend(ports::check_ports(&config).await);
+    findings.extend(migration::check(&config).await);
     let programs = Programs::of(&config);
     // Blocks: it connects to the sockets of libvirt and the guards.
     let hosts = tokio::task::spawn_blocking(move || {

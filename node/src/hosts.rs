@@ -15,7 +15,7 @@ use actors::LocalHost;
 use anyhow::{Context, Result};
 use domain::{
     host::Capacity,
-    id::{BootId, HostId, PoolId},
+    id::{BootId, ClusterId, HostId, PoolId},
     name::Name,
 };
 use drivers::{
@@ -110,6 +110,7 @@ fn with_driver_process(
         lease_deadline_ns: AtomicU64::new(0),
         drive_failure: Default::default(),
         former_guard,
+        suspended: false.into(),
     }))
 }
 
@@ -117,6 +118,13 @@ fn with_driver_process(
 pub(crate) fn state_directory(data: &Path, section: &HostSection) -> PathBuf {
     let default_path = || data.join("drivers").join(section.name.get_ref());
     section.state_directory.clone().unwrap_or_else(default_path)
+}
+
+/// Whether a host's disks are marked as those of another cluster, so that the node will refuse to drive it.
+#[must_use]
+pub fn belongs_to_other_cluster(data: &Path, section: &HostSection, cluster: ClusterId) -> bool {
+    let ownership = drivers::owner::read(&state_directory(data, section));
+    matches!(ownership, Ok(drivers::Ownership::Marked(owner)) if owner.cluster != cluster)
 }
 
 /// Returns the path of a host's driver program.
@@ -263,6 +271,7 @@ pub fn simulated_host(
         lease_deadline_ns: AtomicU64::new(0),
         drive_failure: Default::default(),
         former_guard: None,
+        suspended: false.into(),
     })
 }
 

@@ -10,8 +10,6 @@ use std::{
     process::ExitCode,
 };
 
-use clap::Parser;
-
 use command::Cli;
 
 /// A node makes many small allocations on several threads; see docs/adr/0016.
@@ -19,7 +17,7 @@ use command::Cli;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let cli: Cli = cli::parse();
     let mut runtime = tokio::runtime::Builder::new_multi_thread();
     // Without tokio's LIFO slot, woken tasks queue behind waiting ones and so find larger batches; see docs/adr/0016.
     // `cargo install` ignores this repository's `tokio_unstable` flag, so such builds keep the slot.
@@ -64,6 +62,8 @@ fn message(error: &anyhow::Error) -> String {
     }
     if client_error.reason() == "NOT_FRESH" {
         text.push_str(NO_QUORUM_HINT);
+    } else if let Some(remedy) = client_error.certificate_remedy() {
+        text.push_str(&format!("       {remedy}\n"));
     } else if matches!(client_error, client::Error::Unreachable(_)) {
         text.push_str(UNREACHABLE_HINT);
     }

@@ -1,10 +1,12 @@
 //! Node setup: `init` creates or restores a cluster, `join` enters one, `reset` deletes the node's data, and `recover`
 //! continues with this node alone.
 
+mod credential;
 mod init_result;
 mod joining;
 mod recovery;
 
+pub use credential::{is_credential_pending, register_credential, request_credential};
 use init_result::{INIT_RESULT_FILE, RestoreSource, remove_if_exists};
 pub use init_result::{InitResult, finish};
 pub use joining::{join, local_address};
@@ -16,8 +18,11 @@ use anyhow::{Context, Result, bail};
 use domain::{
     State,
     cluster::{Cluster, ClusterInit, InitialToken, PROTOCOL_VERSION},
+    envelope::Command,
     id::{CredentialId, Digest, NodeId, StoreId, TokenId},
     name::Name,
+    principal::Principal,
+    setting::{Key, SettingCommand},
     state::NewEpoch,
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
@@ -39,6 +44,9 @@ pub const FETCHED_IMAGES: &str = "images";
 
 /// Lifetime of the join tokens that `init` prints.
 const TOKEN_TTL_MS: u64 = 60 * 60 * 1000;
+
+/// `cpu-overcommit-percent` of a new cluster. The setting's default is lower, so that existing clusters do not change.
+const NEW_CPU_OVERCOMMIT_PERCENT: u64 = 400;
 
 fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
     TypedUuid::from_untyped_uuid(uuid::Uuid::now_v7())
@@ -244,9 +252,17 @@ async fn write_log(
         identity,
     )
     .await?;
-    let result = store.create_cluster(setup.peer_address, cluster_init).await;
+    let admin = Principal::Credential(cluster_init.admin);
+    let overcommit =
+        SettingCommand::Set { key: Key::CpuOvercommitPercent, value: NEW_CPU_OVERCOMMIT_PERCENT };
+    let write = async {
+        store.create_cluster(setup.peer_address, cluster_init).await?;
+        store.propose(admin, None, Command::Setting(overcommit)).await?;
+        anyhow::Ok(())
+    };
+    let result = write.await;
     store.shutdown().await;
-    Ok(result?)
+    result
 }
 
 /// Locks a data directory against a running node until the result is dropped. `None` if no node has ever run there.

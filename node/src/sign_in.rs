@@ -9,6 +9,7 @@
 //! Nodes never accept an ID token from the user; they fetch it from the provider.
 
 mod configuration;
+mod groups;
 mod http;
 mod signature;
 #[cfg(test)]
@@ -21,10 +22,11 @@ use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+pub(crate) use self::groups::Groups;
 use self::{
     configuration::{CACHE_TTL, Configuration, ConfigurationCache, REFETCH_AGE_MIN},
     http::JsonResponse,
-    token::{Claims, ExpectedClaims, TokenError, verify_token},
+    token::{ExpectedClaims, TokenError, verify_token},
 };
 
 /// The cluster's OAuth client at a provider.
@@ -51,7 +53,7 @@ pub(crate) struct User {
     pub(crate) subject: String,
     /// Display name: user name, email, name or subject, whichever comes first.
     pub(crate) display_name: String,
-    pub(crate) groups: Vec<String>,
+    pub(crate) groups: Groups,
     /// SHA-256 of the ID token.
     pub(crate) token_sha256: Digest,
 }
@@ -177,8 +179,8 @@ impl SignInFlows {
             ("redirect_uri", redirect),
             ("code_verifier", &secrets.verifier),
         ];
-        let response =
-            post_form(&configuration, client, &configuration.token_endpoint, &form).await?;
+        let url = &configuration.token_endpoint;
+        let response = post_form(&configuration, client, url, &form, ClientAuth::Basic).await?;
         if !response.is_success() {
             return Err(SignInError::Refused(failure(&response)?.message()));
         }
@@ -195,9 +197,10 @@ impl SignInFlows {
             let reason = "the identity provider lacks the device flow, which the CLI needs; use the dashboard";
             return Err(SignInError::Refused(reason.to_owned()));
         };
-        let response =
-            post_form(&configuration, client, endpoint, &[("scope", &scope(client.issuer))])
-                .await?;
+        let scope = scope(client.issuer);
+        // Entra ID and Dex read the client only from the form.
+        let (form, order) = ([("scope", scope.as_str())], [ClientAuth::Form, ClientAuth::Basic]);
+        let response = post_device_form(&configuration, client, endpoint, &form, order).await?;
         if !response.is_success() {
             return Err(SignInError::Refused(failure(&response)?.message()));
         }
@@ -213,8 +216,8 @@ impl SignInFlows {
         let configuration = self.configuration(client).await?;
         let grant_type = "urn:ietf:params:oauth:grant-type:device_code";
         let form = [("grant_type", grant_type), ("device_code", device_code)];
-        let response =
-            post_form(&configuration, client, &configuration.token_endpoint, &form).await?;
+        let (url, order) = (&configuration.token_endpoint, [ClientAuth::Basic, ClientAuth::Form]);
+        let response = post_device_form(&configuration, client, url, &form, order).await?;
         if response.is_success() {
             let user = self.identify(&configuration, client, &response, None).await?;
             return Ok(DevicePoll::Confirmed(user));
@@ -257,12 +260,7 @@ impl SignInFlows {
             };
             SignInError::Refused(format!("the ID token {reason}"))
         })?;
-        let groups = match Claims::groups(&claims.other_claims, groups_claim) {
-            Some(groups) => groups,
-            None => {
-                fetch_groups(configuration, &claims.sub, &tokens.access_token, groups_claim).await?
-            }
-        };
+        let groups = Groups::of(configuration, &claims, &tokens.access_token, groups_claim).await?;
         let names = ["preferred_username", "email", "name"].into_iter();
         let display_name = names.filter_map(|name| claims.other_claims.get(name)?.as_str()).next();
         Ok(User {
@@ -274,25 +272,6 @@ impl SignInFlows {
     }
 }
 
-/// Fetches the groups from the userinfo endpoint; some providers omit them from the token.
-async fn fetch_groups(
-    configuration: &Configuration,
-    subject: &str,
-    access_token: &str,
-    claim: &str,
-) -> Result<Vec<String>, SignInError> {
-    let Some(url) = configuration.userinfo_endpoint.as_ref().filter(|_| !access_token.is_empty())
-    else {
-        return Ok(Vec::new());
-    };
-    let fields: Map<String, Value> =
-        http::get(url, Some(access_token)).await.map_err(SignInError::Provider)?;
-    if fields.get("sub").and_then(Value::as_str) != Some(subject) {
-        return Err(SignInError::Provider(format!("{url} returned another user")));
-    }
-    Ok(Claims::groups(&fields, claim).unwrap_or_default())
-}
-
 fn scope(issuer: &Issuer) -> String {
     format!("openid {}", issuer.scopes).trim_end().to_owned()
 }
@@ -301,20 +280,53 @@ fn failure(response: &JsonResponse) -> Result<ErrorResponse, SignInError> {
     response.read().map_err(SignInError::Provider)
 }
 
-/// Posts a form with the client's credentials.
+/// How the client's credentials are sent. Okta and Authelia refuse a request that has them in both places.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum ClientAuth {
+    Basic,
+    Form,
+}
+
+/// Posts a form with the client's credentials: in the form, unless there is a secret and both `auth` and the provider
+/// allow basic authentication.
 async fn post_form(
     configuration: &Configuration,
     client: &Client<'_>,
     url: &str,
     form: &[(&str, &str)],
+    auth: ClientAuth,
 ) -> Result<JsonResponse, SignInError> {
     let id = client.issuer.client_id.as_str();
     let mut form = form.to_vec();
     let login = client.secret.as_deref().map(|secret| (id, secret));
-    let login = login.filter(|_| !configuration.takes_secret_in_form());
+    let login =
+        login.filter(|_| auth == ClientAuth::Basic && !configuration.takes_secret_in_form());
     if login.is_none() {
         form.push(("client_id", id));
         form.extend(client.secret.as_deref().map(|secret| ("client_secret", secret)));
     }
     http::post(url, &form, login).await.map_err(SignInError::Provider)
+}
+
+/// Posts a form of the device flow. If the provider refuses the client, tries the second way to send its credentials:
+/// discovery lists the ways of the provider, not the one of this client and endpoint.
+async fn post_device_form(
+    configuration: &Configuration,
+    client: &Client<'_>,
+    url: &str,
+    form: &[(&str, &str)],
+    [first, second]: [ClientAuth; 2],
+) -> Result<JsonResponse, SignInError> {
+    let refuses_client = |response: &JsonResponse| {
+        let errors = ["invalid_client", "invalid_request", "unauthorized_client"];
+        failure(response).is_ok_and(|failure| errors.contains(&failure.error.as_str()))
+    };
+    let response = post_form(configuration, client, url, form, first).await?;
+    let has_choice = client.secret.is_some() && !configuration.takes_secret_in_form();
+    if !(has_choice && refuses_client(&response)) {
+        return Ok(response);
+    }
+    let retried = post_form(configuration, client, url, form, second).await?;
+    // If both are refused, the form's refusal names the cause: the other may only miss the `client_id`.
+    Ok(if first == ClientAuth::Form && refuses_client(&retried) { response } else { retried })
 }

@@ -112,6 +112,9 @@ fn quote_own_host(state: &State, spec: &VmSpec, host: &Host) -> Result<Quote, St
     if let Some(shortage) = needed.shortage(host.allocatable(), Capacity::default()) {
         return Err(format!("without enough {shortage}"));
     }
+    if let Some(refusal) = host.vcpu_refusal(spec.vcpus) {
+        return Err(refusal);
+    }
     let price = state.host_share(host, needed);
     let price = price.ok_or("without a price (see `novacron price host`)")?;
     Ok(Quote {

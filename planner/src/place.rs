@@ -25,7 +25,7 @@ use domain::{
     instance::Instance,
     limit::PLAN_RELATED_VMS_MAX,
     name::Name,
-    vm::{Affinity, Vm, VmSpec, is_failing_over, unplaceable_message},
+    vm::{Affinity, Crowding, Firmware, Nic, Vm, VmSpec, is_failing_over, unplaceable_message},
 };
 
 /// A plan: a host for each VM that fits, and a reason for each that does not.
@@ -90,6 +90,7 @@ struct PlacementRequest<'a> {
     /// The source host of a migration.
     source_host: Option<&'a Host>,
     affinity: Affinity,
+    crowding: Crowding,
     /// Whether it fails over when its host is lost.
     fails_over: bool,
     /// The failover reserve that the placement must keep, if any: spare capacity for the VMs of a lost host.
@@ -108,6 +109,7 @@ impl<'a> PlacementRequest<'a> {
             spec: &vm.spec,
             source_host: None,
             affinity: Affinity::of(state, vm, planned),
+            crowding: Crowding::of(state, vm, planned),
             fails_over: vm.spec.failover.is_enabled(),
             reserve: None,
         }
@@ -135,7 +137,7 @@ impl<'a> PlacementRequest<'a> {
         PlacementRequest { reserve, ..self }
     }
 
-    /// Whether only its size and pinned host decide where it fits.
+    /// Whether only its size, pinned host and NICs decide where it fits.
     fn is_unconstrained(&self) -> bool {
         let spec = &self.vm.spec;
         spec.placement.is_default()
@@ -145,14 +147,16 @@ impl<'a> PlacementRequest<'a> {
             && self.vm.restore.is_none()
             && self.vm.changes == 0
             && spec.cpu.is_empty()
+            && spec.firmware == Firmware::default()
+            && !spec.tpm
             && spec.rent.is_none()
             && self.affinity.is_empty()
             && self.reserve.is_none()
     }
 }
 
-/// The size and pinned host of a VM without other constraints. VMs with equal values fit on the same hosts.
-type PlacementClass<'a> = (Capacity, Option<&'a Name>);
+/// The size, pinned host and NICs of a VM without other constraints. VMs with equal values fit on the same hosts.
+type PlacementClass<'a> = (Capacity, Option<&'a Name>, &'a [Nic]);
 
 /// Plans hosts for the VMs that have no instance, until `limit` are placed or their affinity rules cover
 /// [`PLAN_RELATED_VMS_MAX`] VMs. Unplaceable VMs do not block others.
@@ -176,8 +180,8 @@ pub fn place(state: &State, limit: usize) -> Placement {
         }
         let request =
             PlacementRequest::of(state, vm, &placement.placed).with_reserve(state, vm, &hosts);
-        let (class, is_unconstrained) =
-            ((request.allocation, request.pinned_host), request.is_unconstrained());
+        let class = (request.allocation, request.pinned_host, vm.spec.nics.as_slice());
+        let is_unconstrained = request.is_unconstrained();
         if is_unconstrained && let Some(reason) = unplaceable.get(&class) {
             placement.unplaceable.insert(vm.id, reason.clone());
             continue;
@@ -190,7 +194,7 @@ pub fn place(state: &State, limit: usize) -> Placement {
             Some(index) => {
                 let candidate = &mut hosts[index];
                 candidate.allocate(&request);
-                related_vms += request.affinity.vms_read();
+                related_vms += request.affinity.vms_read() + request.crowding.vms_read();
                 placement.placed.push((vm.id, candidate.host.id));
                 ranking.push((score::spread_score(candidate), std::cmp::Reverse(index)));
             }
@@ -236,8 +240,20 @@ fn explain(hosts: &[Candidate], request: &PlacementRequest) -> String {
         return "the cluster has no hosts yet".to_owned();
     }
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-    for refusal in hosts.iter().filter_map(|host| filter::refusal(host, request)) {
-        *counts.entry(refusal).or_default() += 1;
+    // For each anti-affinity rule, the refusals that name a VM, one for each host.
+    let mut by_rule: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for candidate in hosts {
+        let Some(refusal) = filter::refusal(candidate, request) else { continue };
+        let (affinity, host) = (&request.affinity, candidate.host);
+        let rule = affinity.rule_refusal(request.state, request.vm, host);
+        match rule.filter(|_| affinity.refusal(host).as_ref() == Some(&refusal)) {
+            Some(rule) => by_rule.entry(rule).or_default().push(refusal),
+            None => *counts.entry(refusal).or_default() += 1,
+        }
+    }
+    for (rule, refusals) in by_rule {
+        let only = refusals.first().filter(|first| refusals.iter().all(|it| it == *first));
+        *counts.entry(only.cloned().unwrap_or(rule)).or_default() += refusals.len();
     }
     // Each host may have a different reason, so limit them to keep the message readable.
     const REASONS_MAX: usize = 8;

@@ -26,7 +26,7 @@ use domain::{
     rental::{Allowance, RentalPolicy, Spend},
     sealed::Sealed,
     setting::{Key, SettingCommand},
-    vm::{Cpus, Failover, Scoring, SpecPatch, VmCommand, VmSpec},
+    vm::{Cpus, Failover, Network, Nic, Scoring, SpecPatch, VmCommand, VmSpec},
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_planner::{
@@ -168,6 +168,7 @@ fn open_zones(state: &mut State, zones: &[(u64, Offer)]) {
         credentials: Sealed { key: 1, bytes: Vec::new() },
         limit: Spend { vcpus: 10_000, price_micros_per_hour: 10_000 },
         zones: zones.iter().map(zone).collect(),
+        options: Default::default(),
     };
     apply(state, Principal::Credential(id(1)), Command::Provider(create));
     for (n, offer) in zones {
@@ -187,6 +188,7 @@ fn open_zones(state: &mut State, zones: &[(u64, Offer)]) {
         budget_micros: Default::default(),
         cost_label: Default::default(),
         etag: None,
+        description: None,
     };
     apply(state, Principal::Credential(id(1)), Command::Project(update));
 }
@@ -267,8 +269,8 @@ fn scenarios() {
 
 /// Places VMs of size `1/100` with labels and rules, and checks that `decide` accepts every placement. A VM is
 /// described by words: `app=web` is its label, `+app=web` affinity, `-app=web` anti-affinity, `@disk=ssd` a host label,
-/// `%rack` the domain, `pack` the scoring, and `*model` the CPU. A host has labels, and `*model` for each CPU that it
-/// offers.
+/// `%rack` the domain, `pack` the scoring, and `*model` the CPU. `~app=web` is soft anti-affinity, and `&br0` a NIC. A
+/// host has labels, `*model` for each CPU that it offers, and `&br0` for each bridge.
 fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
     let sizes = (vec!["8/8000"; hosts.len()], vec!["1/100"; vms.len()]);
     let mut state = build_state(&sizes.0, &sizes.1);
@@ -287,6 +289,14 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
             let cpus = Command::Host(HostCommand::Cpus { host, fence, cpus });
             apply(&mut state, Principal::Node(1), cpus);
         }
+        let (bridges, labels): (Vec<_>, Vec<_>) =
+            labels.into_iter().partition(|word| word.starts_with('&'));
+        if !bridges.is_empty() {
+            let bridges = Some(bridges.iter().map(|word| word[1..].parse().unwrap()).collect());
+            let (host, fence) = (id(n), state.hosts[&id(n)].fence);
+            let bridges = Command::Host(HostCommand::Bridges { host, fence, bridges });
+            apply(&mut state, Principal::Node(1), bridges);
+        }
         let labels = labels.into_iter().map(pair).map(|(label, value)| (label, Some(value)));
         let label = HostCommand::Label { host: id(n), labels: labels.collect() };
         apply(&mut state, admin.clone(), Command::Host(label));
@@ -298,6 +308,10 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
             match word.split_at(1) {
                 ("+", rest) => rules.near.extend([pair(rest)]),
                 ("-", rest) => rules.apart_from.extend([pair(rest)]),
+                ("~", rest) => rules.prefer_apart_from.extend([pair(rest)]),
+                ("&", rest) => {
+                    spec.nics.push(Nic { network: Network::Bridge(rest.parse().unwrap()) })
+                }
                 ("@", rest) => rules.host_labels.extend([pair(rest)]),
                 ("%", rest) => rules.domain = Some(name(rest).into()),
                 ("*", rest) => rest.clone_into(&mut spec.cpu),
@@ -484,10 +498,8 @@ fn placement_respects_labels_cpus_and_affinity() {
         &[
             "app=web -app=web: h1",
             "app=web -app=web: h2",
-            "app=web -app=web: no host of 2 can run it: 1 excluded by anti-affinity to VM vm1, which is there, 1 \
-             excluded by anti-affinity to VM vm2, which is there",
-            "app=web: no host of 2 can run it: 1 excluded by anti-affinity to VM vm1, which is there, 1 excluded by \
-             anti-affinity to VM vm2, which is there",
+            "app=web -app=web: no host of 2 can run it: 2 excluded by anti-affinity to VMs with app=web",
+            "app=web: no host of 2 can run it: 2 excluded by the anti-affinity of other VMs to app=web",
             ": h1",
         ],
     );
@@ -521,6 +533,56 @@ fn placement_respects_labels_cpus_and_affinity() {
     );
 }
 
+#[test]
+fn soft_anti_affinity_ranks_hosts_and_excludes_none() {
+    let check = |hosts: &[&str], vm: &str, expected: &[&str]| {
+        let lines: Vec<_> = expected.iter().map(|host| format!("{vm}: {host}")).collect();
+        let lines: Vec<_> = lines.iter().map(String::as_str).collect();
+        check_rules(hosts, &vec![vm; expected.len()], &lines);
+    };
+    // Packing alone would put all on one host.
+    check(&["", ""], "app=web ~app=web pack", &["h1", "h2", "h1", "h2", "h1"]);
+    check(&["rack=a", "rack=a", "rack=b"], "app=db ~app=db %rack", &["h1", "h3", "h2", "h3"]);
+}
+
+#[test]
+fn soft_anti_affinity_reads_a_bounded_number_of_vms() {
+    let count = 2 * domain::limit::PREFER_APART_VMS_MAX;
+    let mut state = build_state(&["999/99999"; 3], &vec!["1/100"; count]);
+    for vm in state.vms.values().cloned().collect::<Vec<_>>() {
+        let mut spec = VmSpec::clone(&vm.spec);
+        spec.labels = [(name("app").into(), "web".to_owned())].into();
+        spec.placement.prefer_apart_from = spec.labels.clone();
+        spec.placement.scoring = Scoring::Pack;
+        let patch = Box::new(SpecPatch { full_spec: Some(Box::new(spec)), ..SpecPatch::default() });
+        let update = VmCommand::Update { vm: vm.id, patch, etag: None };
+        apply(&mut state, Principal::Credential(id(1)), Command::Vm(update));
+    }
+    for vm in state.vms.values() {
+        assert_eq!(domain::vm::Crowding::of(&state, vm, &[]).vms_read(), count / 2);
+    }
+    let plan = place(&state, 150);
+    let on = |host| plan.placed.iter().filter(|(_, placed)| *placed == id(host)).count();
+    assert_eq!([on(1), on(2), on(3)], [50; 3]);
+}
+
+#[test]
+fn vms_go_to_hosts_with_their_bridges() {
+    // An unplaceable VM does not block one of the same size on another bridge.
+    check_rules(
+        &["&br0", "&br0 &br_lan"],
+        &["&br9", "&br_lan", "&br_lan", "&br0"],
+        &[
+            "&br9: no host of 2 can run it: 2 without bridge br9",
+            "&br_lan: h2",
+            "&br_lan: h2",
+            "&br0: h1",
+        ],
+    );
+    // A host that does not report its bridges may have any.
+    check_rules(&["&br0", ""], &["&br9"], &["&br9: h2"]);
+}
+
 /// Checks the result of each host for the first VM, which runs on host `on` if that is given. An expected line has the
 /// host, `here` if the VM is on it, its free share, and the reasons against it, if any.
 fn check_host_fits(hosts: &[&str], vms: &[&str], on: Option<u64>, expected: &[&str]) {
@@ -547,8 +609,10 @@ fn explanation_covers_every_host() {
         None,
         &[
             "h2 100 %: ",
-            "h1 100 %: not the requested host, without enough cpu",
-            "h3 100 %: not the requested host, without enough cpu",
+            "h1 100 %: not the requested host, without enough cpu (1 of 1 vCPUs are free; see the setting \
+             cpu-overcommit-percent)",
+            "h3 100 %: not the requested host, without enough cpu (1 of 1 vCPUs are free; see the setting \
+             cpu-overcommit-percent)",
         ],
     );
     // The VM's own allocation counts as free.

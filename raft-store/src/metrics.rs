@@ -131,7 +131,7 @@ pub fn sample(store: &Store) {
         let named = [named.unwrap_or_else(|| node.to_string())];
         let matched = follower.matched.map_or(0, |at| at.index);
         LAG.set(named.clone(), last.saturating_sub(matched));
-        if let Some(silent_ms) = follower.last_contact_ms {
+        if let Some(silent_ms) = follower.last_contact_ms.filter(|_| *node != status.node) {
             FOLLOWER_SILENCE.set(named, Duration::from_millis(silent_ms));
         }
     }

@@ -35,7 +35,7 @@ async function sizes() {
   };
   const first = ["app.js", "chunk.js", "style.css"];
   return [
-    { what: "what the first page loads", unit: "kB", ours: await packed(...first), most: 60 },
+    { what: "what the first page needs", unit: "kB", ours: await packed(...first), most: 60 },
     { what: "all pages", unit: "kB", ours: await packed(...first, "more.js") },
   ];
 }

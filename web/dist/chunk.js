@@ -28,36 +28,36 @@ function m(r3, i3, f5, u3, o4) {
 function $(n3) {
   return n3.children;
 }
-function x(n3, t11) {
-  this.props = n3, this.context = t11, this.__g = 0;
+function x(n3, t5) {
+  this.props = n3, this.context = t5, this.__g = 0;
 }
-function S(n3, t11) {
-  if (null != t11) {
-    for (var r3; t11 < n3.__k.length; t11++) if ((r3 = n3.__k[t11]) && r3.__e) return r3.__e;
+function S(n3, t5) {
+  if (null != t5) {
+    for (var r3; t5 < n3.__k.length; t5++) if ((r3 = n3.__k[t5]) && r3.__e) return r3.__e;
     if ("function" != typeof n3.type || n3.props.__P) return null;
   }
   return n3.__ && S(n3.__, n3.__i + 1);
 }
-function C(t11) {
-  (8 & t11.__g || (t11.__g |= 8, i.push(t11), u++)) && f == n.debounceRendering || ((f = n.debounceRendering) || queueMicrotask)(j);
+function C(t5) {
+  (8 & t5.__g || (t5.__g |= 8, i.push(t5), u++)) && f == n.debounceRendering || ((f = n.debounceRendering) || queueMicrotask)(j);
 }
 function j() {
   try {
-    for (var t11, r3, e3, l3, c3, a4, s3, p3 = 1; i.length; ) if (n.__k && n.__k(), i.length > p3 && i.sort(o), t11 = i.shift(), p3 = i.length, t11 && 8 & t11.__g && (c3 = t11.__P) && (l3 = (r3 = t11.__v).__e, a4 = [], s3 = [], (e3 = _({ constructor: h }, r3)).__v = r3.__v + 1, n.vnode && n.vnode(e3), N(c3, e3, r3, t11.__n, c3.namespaceURI, 32 & r3.__u ? [l3] : null, a4, l3 || S(r3), 32 & r3.__u, s3), e3.__v = r3.__v, e3.__.__k[e3.__i] = e3, B(a4, e3, s3), r3.__ = r3.__e = null, e3.__e != l3)) for (; (e3 = e3.__) && e3.__c && !e3.props.__P; ) e3.__e = null, e3.__k.some(function(n3) {
+    for (var t5, r3, e3, l3, c3, a4, s3, p3 = 1; i.length; ) if (n.__k && n.__k(), i.length > p3 && i.sort(o), t5 = i.shift(), p3 = i.length, t5 && 8 & t5.__g && (c3 = t5.__P) && (l3 = (r3 = t5.__v).__e, a4 = [], s3 = [], (e3 = _({ constructor: h }, r3)).__v = r3.__v + 1, n.vnode && n.vnode(e3), N(c3, e3, r3, t5.__n, c3.namespaceURI, 32 & r3.__u ? [l3] : null, a4, l3 || S(r3), 32 & r3.__u, s3), e3.__v = r3.__v, e3.__.__k[e3.__i] = e3, B(a4, e3, s3), r3.__ = r3.__e = null, e3.__e != l3)) for (; (e3 = e3.__) && e3.__c && !e3.props.__P; ) e3.__e = null, e3.__k.some(function(n3) {
       return n3 && (e3.__e = n3.__e);
     });
   } finally {
     (u = i.length) && (f || queueMicrotask)(j);
   }
 }
-function L(n3, t11, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
+function L(n3, t5, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
   var s3, h3, v3, d3, _3, g3, k2, b = i3.__k || y;
-  for (w(t11) || (t11 = [t11]), l3 = H(r3, t11, b, l3, g3 = t11.length), s3 = 0; s3 < g3; s3++) null != (v3 = r3.__k[s3]) && (h3 = ~v3.__i && b[v3.__i] || p, v3.__i = s3, k2 = N(n3, v3, h3, f5, u3, o4, e3, l3, c3, a4), d3 = v3.__e, (h3.ref != v3.ref || 8 & h3.__u) && (h3.ref && E(h3.ref, null, v3, h3), v3.ref && a4.push(v3.ref, v3.__c || d3, v3)), _3 = _3 || d3, !(4 & v3.__u) || v3.__v && l3 && l3 == h3.__e && "function" == typeof v3.type ? "function" == typeof v3.type && void 0 !== k2 ? l3 = k2 : d3 && (l3 = d3.nextSibling) : l3 = I(v3, l3, n3, !h3.__v), h3.__ && (h3.__ = h3.__e = null), v3.__u &= -21);
+  for (w(t5) || (t5 = [t5]), l3 = H(r3, t5, b, l3, g3 = t5.length), s3 = 0; s3 < g3; s3++) null != (v3 = r3.__k[s3]) && (h3 = ~v3.__i && b[v3.__i] || p, v3.__i = s3, k2 = N(n3, v3, h3, f5, u3, o4, e3, l3, c3, a4), d3 = v3.__e, (h3.ref != v3.ref || 8 & h3.__u) && (h3.ref && E(h3.ref, null, v3, h3), v3.ref && a4.push(v3.ref, v3.__c || d3, v3)), _3 = _3 || d3, !(4 & v3.__u) || v3.__v && l3 && l3 == h3.__e && "function" == typeof v3.type ? "function" == typeof v3.type && void 0 !== k2 ? l3 = k2 : d3 && (l3 = d3.nextSibling) : l3 = I(v3, l3, n3, !h3.__v), h3.__ && (h3.__ = h3.__e = null), v3.__u &= -21);
   return r3.__e = _3, l3;
 }
-function H(n3, t11, r3, i3, f5) {
+function H(n3, t5, r3, i3, f5) {
   var u3, o4, e3, l3, c3, a4, s3, p3, y3, v3 = r3.length, d3 = v3, _3 = 0, g3 = 0, k2 = n3.__k = Array(f5);
-  for (u3 = 0; u3 < f5; u3++) null != (o4 = t11[u3]) && "boolean" != typeof o4 && "function" != typeof o4 ? ("object" != typeof o4 || o4.constructor === String ? o4 = k2[u3] = m(null, o4) : w(o4) ? o4 = k2[u3] = m($, { children: o4 }) : o4.constructor === h && o4.__b ? o4 = k2[u3] = m(o4.type, o4.props, o4.key, o4.ref, o4.__v) : k2[u3] = o4, l3 = u3 + _3, o4.__ = n3, o4.__b = n3.__b + 1, e3 = null, ~(c3 = o4.__i = A(o4, r3, l3, d3)) && (d3--, (e3 = r3[c3]) && (e3.__u |= 2)), e3 && e3.__v ? (o4.__u |= 16, c3 == l3 - 1 ? _3-- : c3 == l3 + 1 ? _3++ : c3 != l3 && (c3 > l3 ? _3-- : _3++, g3 = 1)) : (~c3 || (f5 > v3 ? _3-- : f5 < v3 && _3++), "function" != typeof o4.type && (o4.__u |= 4))) : k2[u3] = null;
+  for (u3 = 0; u3 < f5; u3++) null != (o4 = t5[u3]) && "boolean" != typeof o4 && "function" != typeof o4 ? ("object" != typeof o4 || o4.constructor === String ? o4 = k2[u3] = m(null, o4) : w(o4) ? o4 = k2[u3] = m($, { children: o4 }) : o4.constructor === h && o4.__b ? o4 = k2[u3] = m(o4.type, o4.props, o4.key, o4.ref, o4.__v) : k2[u3] = o4, l3 = u3 + _3, o4.__ = n3, o4.__b = n3.__b + 1, e3 = null, ~(c3 = o4.__i = A(o4, r3, l3, d3)) && (d3--, (e3 = r3[c3]) && (e3.__u |= 2)), e3 && e3.__v ? (o4.__u |= 16, c3 == l3 - 1 ? _3-- : c3 == l3 + 1 ? _3++ : c3 != l3 && (c3 > l3 ? _3-- : _3++, g3 = 1)) : (~c3 || (f5 > v3 ? _3-- : f5 < v3 && _3++), "function" != typeof o4.type && (o4.__u |= 4))) : k2[u3] = null;
   if (g3) {
     for (a4 = [], s3 = [], u3 = 0; u3 < f5; u3++) if ((o4 = k2[u3]) && 16 & o4.__u) {
       for (_3 = 0, p3 = a4.length; _3 < p3; ) a4[y3 = _3 + p3 >> 1] < o4.__i ? _3 = y3 + 1 : p3 = y3;
@@ -68,58 +68,58 @@ function H(n3, t11, r3, i3, f5) {
   if (d3) for (u3 = 0; u3 < v3; u3++) !(e3 = r3[u3]) || 2 & e3.__u || (e3.__e == i3 && (i3 = S(e3)), F(e3, e3));
   return i3;
 }
-function I(n3, t11, r3, i3) {
+function I(n3, t5, r3, i3) {
   var f5, u3, o4, e3, l3;
   if ("function" == typeof n3.type) {
-    if (n3.props.__P) return t11;
-    if (f5 = n3.__k) for (u3 = 0; u3 < f5.length; u3++) (o4 = f5[u3]) && (o4.__ = n3, t11 = I(o4, t11, r3, false));
-    return t11;
+    if (n3.props.__P) return t5;
+    if (f5 = n3.__k) for (u3 = 0; u3 < f5.length; u3++) (o4 = f5[u3]) && (o4.__ = n3, t5 = I(o4, t5, r3, false));
+    return t5;
   }
-  for (t11 && !t11.parentNode && (t11 = S(n3)) && !t11.parentNode && (t11 = null), e3 = n3.__e, l3 = t11; l3 && 8 == l3.nodeType; ) l3 = l3.nextSibling;
-  for (e3 != l3 && (!i3 && r3.moveBefore && e3.parentNode ? r3.moveBefore(e3, t11) : r3.insertBefore(e3, t11 || null)), t11 = e3; (t11 = t11 && t11.nextSibling) && 8 == t11.nodeType && !t11.data.startsWith("$s"); ) ;
-  return t11;
+  for (t5 && !t5.parentNode && (t5 = S(n3)) && !t5.parentNode && (t5 = null), e3 = n3.__e, l3 = t5; l3 && 8 == l3.nodeType; ) l3 = l3.nextSibling;
+  for (e3 != l3 && (!i3 && r3.moveBefore && e3.parentNode ? r3.moveBefore(e3, t5) : r3.insertBefore(e3, t5 || null)), t5 = e3; (t5 = t5 && t5.nextSibling) && 8 == t5.nodeType && !t5.data.startsWith("$s"); ) ;
+  return t5;
 }
-function A(n3, t11, r3, i3) {
-  var f5, u3 = n3.key, o4 = n3.type, e3 = t11[r3], l3 = e3 && !(2 & e3.__u);
+function A(n3, t5, r3, i3) {
+  var f5, u3 = n3.key, o4 = n3.type, e3 = t5[r3], l3 = e3 && !(2 & e3.__u);
   if (null === e3 && null == u3 || l3 && u3 == e3.key && o4 == e3.type) return r3;
   if (i3 > (l3 ? 1 : 0)) {
-    for (f5 = r3 - 1; f5 >= 0; f5--) if ((e3 = t11[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
-    for (f5 = r3 + 1; f5 < t11.length; f5++) if ((e3 = t11[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
+    for (f5 = r3 - 1; f5 >= 0; f5--) if ((e3 = t5[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
+    for (f5 = r3 + 1; f5 < t5.length; f5++) if ((e3 = t5[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
   }
   return -1;
 }
-function O(n3, t11, r3) {
-  null == r3 && (r3 = ""), "-" == t11[0] ? n3.setProperty(t11, r3) : n3[t11] = r3;
+function O(n3, t5, r3) {
+  null == r3 && (r3 = ""), "-" == t5[0] ? n3.setProperty(t5, r3) : n3[t5] = r3;
 }
-function P(n3, t11, r3, i3, f5) {
+function P(n3, t5, r3, i3, f5) {
   var u3, o4;
-  if ("style" == t11) if ("string" == typeof r3) n3.style.cssText = r3;
+  if ("style" == t5) if ("string" == typeof r3) n3.style.cssText = r3;
   else {
-    if ("string" == typeof i3 && (n3.style.cssText = i3 = ""), i3) for (t11 in i3) r3 && t11 in r3 || O(n3.style, t11);
-    if (r3) for (t11 in r3) i3 && r3[t11] === i3[t11] || O(n3.style, t11, r3[t11]);
+    if ("string" == typeof i3 && (n3.style.cssText = i3 = ""), i3) for (t5 in i3) r3 && t5 in r3 || O(n3.style, t5);
+    if (r3) for (t5 in r3) i3 && r3[t5] === i3[t5] || O(n3.style, t5, r3[t5]);
   }
-  else if ("o" == t11[0] && "n" == t11[1]) "function" != typeof r3 && (r3 = null), (n3.__e || (n3.__e = {}))[t11] = r3, r3 && "function" == typeof i3 || (o4 = a[t11] || (a[t11] = T(t11)), (n3.__a || (n3.__a = {}))[t11] = c, u3 = t11 != (t11 = t11.replace(l, "$1")), (t11 = t11.slice(2))[0] < "a" && (t11 = t11.toLowerCase()), r3 ? n3.addEventListener(t11, o4, u3) : n3.removeEventListener(t11, o4, u3));
+  else if ("o" == t5[0] && "n" == t5[1]) "function" != typeof r3 && (r3 = null), (n3.__e || (n3.__e = {}))[t5] = r3, r3 && "function" == typeof i3 || (o4 = a[t5] || (a[t5] = T(t5)), (n3.__a || (n3.__a = {}))[t5] = c, u3 = t5 != (t5 = t5.replace(l, "$1")), (t5 = t5.slice(2))[0] < "a" && (t5 = t5.toLowerCase()), r3 ? n3.addEventListener(t5, o4, u3) : n3.removeEventListener(t5, o4, u3));
   else {
-    if ("http://www.w3.org/2000/svg" == f5) t11 = t11.replace(/xlink(H|:h)/, "h").replace(/sName$/, "s");
-    else if ("width" != t11 && "height" != t11 && "href" != t11 && "list" != t11 && "form" != t11 && "tabIndex" != t11 && "download" != t11 && "rowSpan" != t11 && "colSpan" != t11 && "role" != t11 && "popover" != t11 && t11 in n3) try {
-      return void (n3[t11] = null == r3 ? "" : r3);
+    if ("http://www.w3.org/2000/svg" == f5) t5 = t5.replace(/xlink(H|:h)/, "h").replace(/sName$/, "s");
+    else if ("width" != t5 && "height" != t5 && "href" != t5 && "list" != t5 && "form" != t5 && "tabIndex" != t5 && "download" != t5 && "rowSpan" != t5 && "colSpan" != t5 && "role" != t5 && "popover" != t5 && t5 in n3) try {
+      return void (n3[t5] = null == r3 ? "" : r3);
     } catch (n4) {
     }
     if ("function" == typeof r3) return;
-    null == r3 || false === r3 && "-" != t11[4] ? n3.removeAttribute(t11) : n3.setAttribute(t11, "popover" == t11 && 1 == r3 ? "" : r3);
+    null == r3 || false === r3 && "-" != t5[4] ? n3.removeAttribute(t5) : n3.setAttribute(t5, "popover" == t5 && 1 == r3 ? "" : r3);
   }
 }
-function T(t11) {
+function T(t5) {
   return function(r3) {
     var i3 = this.__e;
     if (i3) {
-      if (i3 = i3[t11], null == r3[e]) r3[e] = c++;
-      else if (r3[e] < this.__a[t11]) return;
+      if (i3 = i3[t5], null == r3[e]) r3[e] = c++;
+      else if (r3[e] < this.__a[t5]) return;
       return i3(n.event ? n.event(r3) : r3);
     }
   };
 }
-function N(t11, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
+function N(t5, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
   var s3, p3, v3, w2, d3, k2, b, m3, M, C3, j3, H2, I2, q, A3, O3, P3, T2, N2 = r3.type;
   if (r3.constructor !== h) return null;
   128 & i3.__u && (c3 = 32 & i3.__u, s3 = i3.__c.__z) && (r3.__u |= c3, p3 = o4 = [], 8 == s3.nodeType ? l3 = V(s3, o4) : o4.push(s3), l3 = o4[0] || l3), (s3 = n.__b) && s3(r3);
@@ -137,15 +137,15 @@ function N(t11, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
           w2.componentDidUpdate(d3, k2, b);
         });
       } else M && !N2.getDerivedStateFromProps && w2.componentWillMount && w2.componentWillMount(), M && w2.componentDidMount && w2.__h.push(w2.componentDidMount);
-      w2.context = j3, w2.props = m3, w2.__P = t11, w2.__g &= -5, H2 = n.__r, I2 = M ? 1 : 25;
+      w2.context = j3, w2.props = m3, w2.__P = t5, w2.__g &= -5, H2 = n.__r, I2 = M ? 1 : 25;
       do {
         w2.__g &= -9, H2 && H2(r3), s3 = w2.render(w2.props, w2.state = w2.__s, w2.context);
       } while (8 & w2.__g && --I2);
-      M && (y.push.apply(w2.__h, w2.__k), w2.__k = []), w2.state = w2.__s, w2.getChildContext && (f5 = _({}, f5, w2.getChildContext())), M && i3.__c && w2.getSnapshotBeforeUpdate && (b = w2.getSnapshotBeforeUpdate(d3, k2)), q = s3 && s3.type === $ && null == s3.key ? s3.props.children : s3, m3.__P && (s3 = l3, u3 = (t11 = m3.__P).namespaceURI, c3 = o4 = null, i3.props && i3.props.__P != t11 && (i3.__k.some(function(n3) {
+      M && (y.push.apply(w2.__h, w2.__k), w2.__k = []), w2.state = w2.__s, w2.getChildContext && (f5 = _({}, f5, w2.getChildContext())), M && i3.__c && w2.getSnapshotBeforeUpdate && (b = w2.getSnapshotBeforeUpdate(d3, k2)), q = s3 && s3.type === $ && null == s3.key ? s3.props.children : s3, m3.__P && (s3 = l3, u3 = (t5 = m3.__P).namespaceURI, c3 = o4 = null, i3.props && i3.props.__P != t5 && (i3.__k.some(function(n3) {
         n3 && F(n3, n3);
-      }), i3.__k = null), l3 = i3.__k && S(i3, 0)), l3 = L(t11, q, r3, i3, f5, u3, o4, e3, l3, c3, a4), m3.__P && (r3.__e = null, l3 = s3), r3.__u &= -161, p3 && p3.some(g), w2.__h.length && e3.push(w2), 1 & w2.__g && (w2.__g &= -4);
-    } catch (t12) {
-      if (e3.length = v3, r3.__v = null, c3 || o4) if (t12 && t12.then) {
+      }), i3.__k = null), l3 = i3.__k && S(i3, 0)), l3 = L(t5, q, r3, i3, f5, u3, o4, e3, l3, c3, a4), m3.__P && (r3.__e = null, l3 = s3), r3.__u &= -161, p3 && p3.some(g), w2.__h.length && e3.push(w2), 1 & w2.__g && (w2.__g &= -4);
+    } catch (t6) {
+      if (e3.length = v3, r3.__v = null, c3 || o4) if (t6 && t6.then) {
         if (r3.__u |= 128 | c3, o4) {
           for (~(P3 = o4.indexOf(l3 || void 0)) || (P3 = o4.length); (T2 = o4[P3 - 1]) && 8 == T2.nodeType; ) P3--;
           for (; P3 < o4.length; P3++) if (T2 = o4[P3]) if (o4[P3] = null, A3) {
@@ -164,101 +164,101 @@ function N(t11, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
       else r3.__e = i3.__e;
       r3.__k || (r3.__k = i3.__k || []), r3.__k.some(function(n3) {
         n3 && (n3.__ = r3);
-      }), t12 && t12.then || z(r3), (s3 = i3.__c) && s3.__v != r3 && ((r3.__c = s3).__v = r3), n.__e(t12, r3, i3);
+      }), t6 && t6.then || z(r3), (s3 = i3.__c) && s3.__v != r3 && ((r3.__c = s3).__v = r3), n.__e(t6, r3, i3);
     }
-  } else l3 = r3.__e = D(i3.__e, r3, i3, f5, u3, o4, e3, c3, a4, t11);
+  } else l3 = r3.__e = D(i3.__e, r3, i3, f5, u3, o4, e3, c3, a4, t5);
   return (s3 = n.diffed) && s3(r3), l3;
 }
-function V(n3, t11) {
+function V(n3, t5) {
   if (n3 && 8 == n3.nodeType && n3.data.startsWith("$s")) for (var r3 = 1; n3 = n3.nextSibling; ) {
     if (8 == n3.nodeType) {
       if (n3.data.startsWith("$s")) r3++;
       else if (n3.data.startsWith("/$s") && !--r3) return n3;
     }
-    t11 && t11.push(n3);
+    t5 && t5.push(n3);
   }
 }
 function z(n3) {
   n3 && (n3.__c && (n3.__c.__g |= 4), n3.__k && n3.__k.some(z));
 }
-function B(t11, r3, i3) {
+function B(t5, r3, i3) {
   for (var f5 = 0; f5 < i3.length; ) E(i3[f5++], i3[f5++], i3[f5++]);
-  n.__c && n.__c(r3, t11), t11.some(function(r4) {
+  n.__c && n.__c(r3, t5), t5.some(function(r4) {
     try {
-      t11 = r4.__h, r4.__h = [], t11.some(function(n3) {
+      t5 = r4.__h, r4.__h = [], t5.some(function(n3) {
         n3.call(r4);
       });
-    } catch (t12) {
-      n.__e(t12, r4.__v);
+    } catch (t6) {
+      n.__e(t6, r4.__v);
     }
   });
 }
-function D(t11, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
+function D(t5, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
   var s3, h3, y3, w2, _3, k2, b, m3, M = i3.props || p, $2 = r3.props, x3 = r3.type;
   if ("svg" == x3 ? u3 = "http://www.w3.org/2000/svg" : "math" == x3 ? u3 = "http://www.w3.org/1998/Math/MathML" : u3 || (u3 = "http://www.w3.org/1999/xhtml"), o4) {
     for (s3 = 0; s3 < o4.length; s3++) if ((_3 = o4[s3]) && (x3 ? _3.localName == x3 : 3 == _3.nodeType)) {
-      t11 = _3, o4[s3] = null;
+      t5 = _3, o4[s3] = null;
       break;
     }
   }
-  if (!t11) {
+  if (!t5) {
     if (m3 = a4.ownerDocument || document, !x3) return m3.createTextNode($2);
-    t11 = m3.createElementNS(u3, x3, $2.is ? $2 : a4), l3 && (n.__m && n.__m(r3, o4), l3 = false), o4 = null;
+    t5 = m3.createElementNS(u3, x3, $2.is ? $2 : a4), l3 && (n.__m && n.__m(r3, o4), l3 = false), o4 = null;
   }
   if (x3) {
-    if (a4 = "template" == x3 && t11.content || t11, o4 = "textarea" == x3 && null != $2.defaultValue ? null : o4 && d.call(a4.childNodes), !l3 && o4) for (M = {}, s3 = 0; s3 < t11.attributes.length; s3++) M[(_3 = t11.attributes[s3]).name] = _3.value;
-    for (s3 in M) _3 = M[s3], "dangerouslySetInnerHTML" == s3 ? y3 = _3 : "children" == s3 || s3 in $2 || "value" == s3 && "defaultValue" in $2 || "checked" == s3 && "defaultChecked" in $2 || P(t11, s3, null, _3, u3);
-    for (s3 in $2) _3 = $2[s3], "children" == s3 ? w2 = _3 : "dangerouslySetInnerHTML" == s3 ? h3 = _3 : "value" == s3 ? k2 = _3 : "checked" == s3 ? b = _3 : l3 && "function" != typeof _3 || M[s3] === _3 || P(t11, s3, _3, M[s3], u3);
-    h3 ? (l3 || y3 && (h3.__html == y3.__html || h3.__html == t11.innerHTML) || (t11.innerHTML = h3.__html), r3.__k = []) : (y3 && (t11.textContent = ""), ("foreignObject" == x3 || "http://www.w3.org/1998/Math/MathML" == u3 && v.test(x3)) && (u3 = "http://www.w3.org/1999/xhtml"), L(a4, w2, r3, i3, f5, u3, o4, e3, o4 ? o4[0] : i3.__k && S(i3, 0), l3, c3), o4 && o4.some(g)), l3 && "textarea" != x3 || (s3 = "value", "progress" == x3 && null == k2 ? t11.removeAttribute(s3) : null == k2 || k2 === t11[s3] && ("progress" != x3 || k2) || P(t11, s3, k2, M[s3], u3), s3 = "checked", null != b && b != t11[s3] && P(t11, s3, b, M[s3], u3));
-  } else M === $2 || l3 && t11.data == $2 || (t11.data = $2);
-  return t11;
+    if (a4 = "template" == x3 && t5.content || t5, o4 = "textarea" == x3 && null != $2.defaultValue ? null : o4 && d.call(a4.childNodes), !l3 && o4) for (M = {}, s3 = 0; s3 < t5.attributes.length; s3++) M[(_3 = t5.attributes[s3]).name] = _3.value;
+    for (s3 in M) _3 = M[s3], "dangerouslySetInnerHTML" == s3 ? y3 = _3 : "children" == s3 || s3 in $2 || "value" == s3 && "defaultValue" in $2 || "checked" == s3 && "defaultChecked" in $2 || P(t5, s3, null, _3, u3);
+    for (s3 in $2) _3 = $2[s3], "children" == s3 ? w2 = _3 : "dangerouslySetInnerHTML" == s3 ? h3 = _3 : "value" == s3 ? k2 = _3 : "checked" == s3 ? b = _3 : l3 && "function" != typeof _3 || M[s3] === _3 || P(t5, s3, _3, M[s3], u3);
+    h3 ? (l3 || y3 && (h3.__html == y3.__html || h3.__html == t5.innerHTML) || (t5.innerHTML = h3.__html), r3.__k = []) : (y3 && (t5.textContent = ""), ("foreignObject" == x3 || "http://www.w3.org/1998/Math/MathML" == u3 && v.test(x3)) && (u3 = "http://www.w3.org/1999/xhtml"), L(a4, w2, r3, i3, f5, u3, o4, e3, o4 ? o4[0] : i3.__k && S(i3, 0), l3, c3), o4 && o4.some(g)), l3 && "textarea" != x3 || (s3 = "value", "progress" == x3 && null == k2 ? t5.removeAttribute(s3) : null == k2 || k2 === t5[s3] && ("progress" != x3 || k2) || P(t5, s3, k2, M[s3], u3), s3 = "checked", null != b && b != t5[s3] && P(t5, s3, b, M[s3], u3));
+  } else M === $2 || l3 && t5.data == $2 || (t5.data = $2);
+  return t5;
 }
-function E(t11, r3, i3, f5) {
+function E(t5, r3, i3, f5) {
   try {
-    "function" == typeof t11 ? r3 ? r3.__x = t11(r3) || 1 : f5 && (f5 = f5.__c || f5.__e) && (r3 = f5.__x) && (f5.__x = null, "function" == typeof r3 ? r3() : t11(null)) : t11.current = r3;
-  } catch (t12) {
-    n.__e(t12, i3);
+    "function" == typeof t5 ? r3 ? r3.__x = t5(r3) || 1 : f5 && (f5 = f5.__c || f5.__e) && (r3 = f5.__x) && (f5.__x = null, "function" == typeof r3 ? r3() : t5(null)) : t5.current = r3;
+  } catch (t6) {
+    n.__e(t6, i3);
   }
 }
-function F(t11, r3, i3) {
+function F(t5, r3, i3) {
   var f5, u3, o4, e3;
-  if (n.unmount && n.unmount(t11), !(f5 = t11.ref) || f5.current && f5.current != t11.__e || E(f5, null, r3, t11), f5 = t11.__c) {
+  if (n.unmount && n.unmount(t5), !(f5 = t5.ref) || f5.current && f5.current != t5.__e || E(f5, null, r3, t5), f5 = t5.__c) {
     if (f5.componentWillUnmount) try {
       f5.componentWillUnmount();
-    } catch (t12) {
-      n.__e(t12, r3);
+    } catch (t6) {
+      n.__e(t6, r3);
     }
     f5.__P = f5.__n = null;
   }
-  if (f5 = t11.__k) for (e3 = 0; e3 < f5.length; e3++) f5[e3] && F(f5[e3], r3, "function" != typeof t11.type || i3 && !t11.props.__P);
-  i3 || ((f5 = t11.__c) && (f5 = f5.__z) && (u3 = V(f5, o4 = [])) && (f5 == t11.__e && o4.some(g), g(u3), g(f5)), g(t11.__e)), t11.__e = t11.__c = t11.__ = null;
+  if (f5 = t5.__k) for (e3 = 0; e3 < f5.length; e3++) f5[e3] && F(f5[e3], r3, "function" != typeof t5.type || i3 && !t5.props.__P);
+  i3 || ((f5 = t5.__c) && (f5 = f5.__z) && (u3 = V(f5, o4 = [])) && (f5 == t5.__e && o4.some(g), g(u3), g(f5)), g(t5.__e)), t5.__e = t5.__c = t5.__ = null;
 }
-function G(n3, t11, r3) {
+function G(n3, t5, r3) {
   return this.constructor(n3, r3);
 }
-function J(t11, r3) {
+function J(t5, r3) {
   var i3, f5, u3, o4;
-  n.__ && n.__(t11, r3), 9 == r3.nodeType && (r3 = r3.documentElement), f5 = (i3 = t11 && 32 & t11.__u) ? null : r3.__k, r3.__k = m($, { children: [t11] }), u3 = [], o4 = [], N(r3, r3.__k, f5 || p, p, r3.namespaceURI, f5 ? null : r3.firstChild ? d.call(r3.childNodes) : null, u3, f5 ? f5.__e : r3.firstChild, i3, o4), B(u3, r3.__k, o4), r3.__k.props.children = null;
+  n.__ && n.__(t5, r3), 9 == r3.nodeType && (r3 = r3.documentElement), f5 = (i3 = t5 && 32 & t5.__u) ? null : r3.__k, r3.__k = m($, { children: [t5] }), u3 = [], o4 = [], N(r3, r3.__k, f5 || p, p, r3.namespaceURI, f5 ? null : r3.firstChild ? d.call(r3.childNodes) : null, u3, f5 ? f5.__e : r3.firstChild, i3, o4), B(u3, r3.__k, o4), r3.__k.props.children = null;
 }
-n = { __e: function(n3, t11, r3, i3) {
-  for (var f5, o4, e3; t11 = t11.__; ) if ((f5 = t11.__c) && (t11 = f5.__v) && !(1 & f5.__g)) {
+n = { __e: function(n3, t5, r3, i3) {
+  for (var f5, o4, e3; t5 = t5.__; ) if ((f5 = t5.__c) && (t5 = f5.__v) && !(1 & f5.__g)) {
     f5.__g |= 4;
     try {
       if ((e3 = (o4 = f5.constructor) && o4.getDerivedStateFromError) && f5.setState(o4.getDerivedStateFromError(n3)), f5.componentDidCatch && (f5.componentDidCatch(n3, i3 || {}), e3 = 1), e3 && 8 & f5.__g) return void (f5.__g |= 2);
-    } catch (t12) {
-      n3 = t12;
+    } catch (t6) {
+      n3 = t6;
     }
   }
   throw u = 0, n3;
 } }, t = 0, r = function(n3) {
   return null != n3 && n3.constructor === h;
-}, x.prototype.setState = function(n3, t11) {
+}, x.prototype.setState = function(n3, t5) {
   var r3 = this.__s;
-  r3 && r3 != this.state || (r3 = this.__s = _({}, this.state)), "function" == typeof n3 && (n3 = n3(_({}, r3), this.props)), n3 && (_(r3, n3), this.__v && (t11 && this.__k.push(t11), C(this)));
+  r3 && r3 != this.state || (r3 = this.__s = _({}, this.state)), "function" == typeof n3 && (n3 = n3(_({}, r3), this.props)), n3 && (_(r3, n3), this.__v && (t5 && this.__k.push(t5), C(this)));
 }, x.prototype.forceUpdate = function(n3) {
   this.__v && (this.__g |= 4, n3 && this.__h.push(n3), C(this));
-}, x.prototype.render = $, i = [], u = 0, o = function(n3, t11) {
-  return n3.__v.__b - t11.__v.__b;
+}, x.prototype.render = $, i = [], u = 0, o = function(n3, t5) {
+  return n3.__v.__b - t5.__v.__b;
 }, e = /* @__PURE__ */ Symbol(), l = /(PointerCapture)$|Capture$/i, c = 0, a = {}, s = 0;
 
 // node_modules/preact/hooks/dist/hooks.mjs
@@ -283,69 +283,74 @@ function m2(n3) {
 function s2(n3) {
   return i2 = 1, p2(D2, n3);
 }
-function p2(n3, t11, u3) {
+function p2(n3, t5, u3) {
   var i3, f5 = m2(2);
-  return f5.t = n3, f5.__c || (f5.__ = [u3 ? u3(t11) : D2(void 0, t11), function(n4) {
-    var t12 = (f5.__N || f5.__)[0], r3 = f5.t(t12, n4);
-    o2(t12, r3) || (f5.__N = [r3, f5.__[1]], f5.__c.setState({}));
-  }], f5.__c = r2, r2.__f || (r2.__f = true, r2.shouldComponentUpdate = (i3 = r2.shouldComponentUpdate, function(n4, t12, r3) {
+  return f5.t = n3, f5.__c || (f5.__ = [u3 ? u3(t5) : D2(void 0, t5), function(n4) {
+    var t6 = (f5.__N || f5.__)[0], r3 = f5.t(t6, n4);
+    o2(t6, r3) || (f5.__N = [r3, f5.__[1]], f5.__c.setState({}));
+  }], f5.__c = r2, r2.__f || (r2.__f = true, r2.shouldComponentUpdate = (i3 = r2.shouldComponentUpdate, function(n4, t6, r3) {
     var u4 = this.__H;
     if (!u4) return true;
     var f6 = false, c3 = this.props != n4;
     if (u4.__.some(function(n5) {
       n5.__N && (f6 = true, o2(n5.__[0], n5.__N[0]) || (c3 = true));
     }), i3) {
-      var e3 = i3.call(this, n4, t12, r3);
+      var e3 = i3.call(this, n4, t6, r3);
       return f6 ? e3 || c3 : e3;
     }
     return !f6 || c3;
   }))), f5.__;
 }
-function y2(n3, t11) {
+function y2(n3, t5) {
   var u3 = m2(3);
-  !e2.__s && C2(u3.__H, t11) && (u3.__P = true, u3.__ = n3, u3.u = t11, r2.__H.__h.push(u3));
+  !e2.__s && C2(u3.__H, t5) && (u3.__P = true, u3.__ = n3, u3.u = t5, r2.__H.__h.push(u3));
 }
-function d2(n3, t11) {
+function d2(n3, t5) {
   var u3 = m2(4);
-  !e2.__s && C2(u3.__H, t11) && (u3.__P = false, u3.__ = n3, u3.u = t11, r2.__h.push(u3));
+  !e2.__s && C2(u3.__H, t5) && (u3.__P = false, u3.__ = n3, u3.u = t5, r2.__h.push(u3));
 }
 function _2(n3) {
   return i2 = 5, A2(function() {
     return { current: n3 };
   }, []);
 }
-function A2(n3, t11) {
+function A2(n3, t5) {
   var r3 = m2(7);
-  return C2(r3.__H, t11) && (r3.__ = n3(), r3.__H = t11), r3.__;
+  return C2(r3.__H, t5) && (r3.__ = n3(), r3.__H = t5), r3.__;
+}
+function F2(n3, t5) {
+  return i2 = 8, A2(function() {
+    return n3;
+  }, t5);
 }
 function j2() {
-  for (var n3 = m2(11), t11 = r2.__v; !n3.__; ) {
-    var u3 = t11.__c || t11, o4 = u3.__m || !t11.__ && (u3.__m = ["P0", 0]);
-    o4 && (n3.__ = o4[0] + "-" + o4[1]++), t11 = t11.__;
+  for (var n3 = m2(11), t5 = r2.__v; !n3.__; ) {
+    var u3 = t5.__c || t5, o4 = u3.__m || !t5.__ && (u3.__m = ["P0", 0]);
+    o4 && (n3.__ = o4[0] + "-" + o4[1]++), t5 = t5.__;
   }
   return n3.__;
 }
 function x2(n3) {
-  for (var t11, r3 = [], u3 = function() {
+  for (var t5, r3 = [], u3 = function() {
     try {
-      z2(t11);
+      z2(t5);
     } catch (u4) {
-      n3 ? e2.__e(u4, { __: (t11 = t11.__P) && t11.__v }) : (t11.__c = function() {
+      n3 ? e2.__e(u4, { __: (t5 = t5.__P) && t5.__v }) : (t5.__c = function() {
         throw u4;
-      }, r3.push(t11));
+      }, r3.push(t5));
     }
-  }; t11 = c2.shift(); ) u3();
+  }; t5 = c2.shift(); ) u3();
   c2 = r3;
 }
 function O2() {
   var n3;
   do {
     for (x2(1); n3 = f2.shift(); ) {
-      var t11 = n3.__H;
-      if (n3.__P && t11) try {
-        t11.__h.some(z2), t11.__h.some(B2), t11.__h = [];
+      var t5 = n3.__H;
+      if (n3.__P && t5) try {
+        t5.__h.some(z2), t5.__h.some(B2), t5.__h = [];
       } catch (r3) {
-        t11.__h = [], e2.__e(r3, n3.__v);
+        t5.__h = [], e2.__e(r3, n3.__v);
       }
     }
   } while (c2.length);
@@ -358,25 +363,25 @@ e2.__k = x2, e2.__r = function(n3) {
   })), r2 = u3, t2 = 0;
 }, e2.diffed = function(n3) {
   v2 && v2(n3);
-  var t11 = n3.__c;
-  t11 && t11.__H && (t11.__H.__h.length && k(f2.push(t11)), t11.__H.__.some(function(n4) {
+  var t5 = n3.__c;
+  t5 && t5.__H && (t5.__H.__h.length && k(f2.push(t5)), t5.__H.__.some(function(n4) {
     n4.u && (n4.__H = n4.u);
   })), r2 = null;
-}, e2.__c = function(n3, t11) {
-  t11.some(function(n4) {
+}, e2.__c = function(n3, t5) {
+  t5.some(function(n4) {
     try {
       n4.__h.some(z2), n4.__h = n4.__h.filter(function(n5) {
         return !n5.__ || B2(n5);
       });
-    } catch (t12) {
+    } catch (t6) {
       n4.__h = [function() {
-        throw t12;
+        throw t6;
       }];
     }
-  }), l2 && l2(n3, t11);
+  }), l2 && l2(n3, t5);
 }, e2.unmount = function(n3) {
   h2 && h2(n3);
-  var t11, r3, u3 = n3.__c;
+  var t5, r3, u3 = n3.__c;
   u3 && u3.__H && (u3.__H.__.some(function(u4) {
     try {
       if (u4.__P && u4.__c) {
@@ -387,33 +392,33 @@ e2.__k = x2, e2.__r = function(n3) {
         u4.__P = r3, k(c2.push(u4));
       } else z2(u4);
     } catch (n4) {
-      t11 = n4;
+      t5 = n4;
     }
-  }), u3.__H = void 0, t11 && e2.__e(t11, u3.__v));
+  }), u3.__H = void 0, t5 && e2.__e(t5, u3.__v));
 };
 var P2 = "function" == typeof requestAnimationFrame;
 function g2(n3) {
-  var t11 = function() {
+  var t5 = function() {
     clearTimeout(r3), P2 && cancelAnimationFrame(u3), setTimeout(n3);
-  }, r3 = setTimeout(t11, 35), u3 = P2 && requestAnimationFrame(t11);
+  }, r3 = setTimeout(t5, 35), u3 = P2 && requestAnimationFrame(t5);
 }
 function k(n3) {
   1 != n3 && u2 == e2.requestAnimationFrame || ((u2 = e2.requestAnimationFrame) || g2)(O2);
 }
 function z2(n3) {
-  var t11 = n3.__c;
-  "function" == typeof t11 && (n3.__c = void 0, t11());
+  var t5 = n3.__c;
+  "function" == typeof t5 && (n3.__c = void 0, t5());
 }
 function B2(n3) {
   n3.__c = n3.__();
 }
-function C2(n3, t11) {
-  return !n3 || n3.length != t11.length || t11.some(function(t12, r3) {
-    return !o2(t12, n3[r3]);
+function C2(n3, t5) {
+  return !n3 || n3.length != t5.length || t5.some(function(t6, r3) {
+    return !o2(t6, n3[r3]);
   });
 }
-function D2(n3, t11) {
-  return "function" == typeof t11 ? t11(n3) : t11;
+function D2(n3, t5) {
+  return "function" == typeof t5 ? t5(n3) : t5;
 }
 
 // src/live/cell.ts
@@ -645,6 +650,10 @@ function navigate(address) {
   route.set(read2());
   if (route.get().path !== before) restoreView(0);
 }
+function replacePath(path) {
+  history.replaceState(history.state, "", path + location.search);
+  route.set(read2());
+}
 function restoreView(top) {
   requestAnimationFrame(
     () => requestAnimationFrame(() => {
@@ -681,11 +690,11 @@ function followLinks() {
 // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
 var f3 = /* @__PURE__ */ Symbol.for("pv");
 var o3 = 0;
-function a3(t11, e3, n3, u3, a4, i3) {
+function a3(t5, e3, n3, u3, a4, i3) {
   e3 || (e3 = {});
   var c3, l3, p3 = e3;
-  if ("ref" in p3 && "function" != typeof t11) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
-  var s3 = { type: t11, props: p3, key: n3, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
+  if ("ref" in p3 && "function" != typeof t5) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
+  var s3 = { type: t5, props: p3, key: n3, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
   return (a4 || i3) && (s3.__source = a4, s3.__self = i3), n.vnode && n.vnode(s3), s3;
 }
 
@@ -959,6 +968,7 @@ function hostNamed(name = "") {
   if (named.of !== all) named = { of: all, byName: new Map(all.map((host) => [host.name ?? "", host])) };
   return named.byName.get(name);
 }
+var vmNamed = (project, name) => vms.list().find((vm) => vm.name === name && vm.project === project);
 var changes = /* @__PURE__ */ new Map();
 function changesOf(kind) {
   const known = changes.get(kind) ?? new Cell(0);
@@ -1072,6 +1082,46 @@ function storeOperation(operation) {
   operations.retain((row) => !row.done || row.status === "stuck" || kept.has(row));
 }
 
+// src/nav/pages.ts
+var NAV_ENTRIES = [
+  [
+    { id: "overview", path: "/", key: "o" },
+    { id: "vms", path: "/vms", key: "v" },
+    { id: "hosts", path: "/hosts", key: "h", clusterWide: true }
+  ],
+  [
+    { id: "operations", path: "/operations", key: "p" },
+    { id: "alerts", path: "/alerts", key: "a" },
+    { id: "events", path: "/events", key: "e" }
+  ],
+  [
+    { id: "cost", path: "/cost", key: "m" },
+    { id: "backups", path: "/backups", key: "b" }
+  ],
+  [
+    { id: "images", path: "/images", key: "i" },
+    { id: "volumes", path: "/volumes", key: "d" },
+    { id: "pools", path: "/pools", clusterWide: true },
+    { id: "providers", path: "/providers", key: "r", clusterWide: true },
+    { id: "policies", path: "/policies", clusterWide: true }
+  ],
+  [
+    { id: "projects", path: "/projects", key: "j" },
+    { id: "access", path: "/access", key: "c" },
+    { id: "settings", path: "/settings", key: "s", clusterWide: true }
+  ]
+];
+var navEntries = () => NAV_ENTRIES.map((group) => group.filter(({ clusterWide }) => !clusterWide || !session.get()?.project)).filter((group) => group.length);
+function find(pages2, path) {
+  const parts = path.split("/");
+  for (const page of pages2) {
+    const pattern = page.path.split("/");
+    if (pattern.length !== parts.length || !pattern.every((part, index) => part === "*" || part === parts[index])) continue;
+    return { page, names: parts.filter((_3, index) => pattern[index] === "*").map(decodeURIComponent) };
+  }
+  return void 0;
+}
+
 // src/text/count.ts
 var n2 = new Intl.NumberFormat().format;
 var vms2 = (count2) => count2 === 1 ? "1 VM" : `${n2(count2)} VMs`;
@@ -1145,12 +1195,15 @@ var kinds = {
   detach: "Detach volume",
   batch: "Many VMs",
   reset: "Reset",
+  rebuild: "Rebuild",
+  move: "Move disks",
   backup: "Back up",
   restore_backup: "Restore backup",
   store_job: "Job in store"
 };
 var shortcuts = [
-  ["Ctrl K", "Go to any page, VM or host"],
+  ["Ctrl K", "Find anything, or act on it: “reboot web-1”"],
+  [".", "Open the menu of the focused VM or host"],
   ["/", "Filter the table"],
   ["c", "Create, where the page has something to create"],
   ["t", "Show exact times, or how long ago"],
@@ -1163,7 +1216,7 @@ var common = {
   nav: {
     label: "Pages",
     menu: "Menu",
-    find: "Go to…",
+    find: "Search…",
     skip: "Skip to the page",
     signOut: "Sign out",
     scope: (project) => `Your credential is for the project ${project} only.`
@@ -1206,14 +1259,7 @@ var common = {
     nothing: "No operations yet.",
     all: "All operations"
   },
-  palette: {
-    title: "Go to",
-    label: "Page, VM or host",
-    page: "page",
-    host: "host",
-    vm: (project = "") => `VM in ${project}`,
-    none: (typed) => `Nothing is called “${typed}”.`
-  },
+  palette: { title: "Search", label: "A name, address, label or note" },
   keys: { title: "Keys", all: shortcuts },
   command: { label: "The same on the command line", copy: "Copy", copied: "Copied" },
   form: {
@@ -1263,23 +1309,6 @@ var common = {
     labels: "Labels",
     month: "A month"
   },
-  use: {
-    title: "Usage",
-    period: "Period",
-    hour: "1 h",
-    day: "1 day",
-    month: "30 days",
-    ago: (period) => `${period} ago`,
-    now: "now",
-    most: (value) => `max ${value}`,
-    of: (whole) => `of ${whole}`,
-    cpus: "CPUs",
-    memory: "Memory",
-    disk: "Disk",
-    network: "Network",
-    nothing: "Nothing was measured in this period yet.",
-    silent: (nodes) => `Without the values of ${nodes.join(", ")}, which did not answer.`
-  },
   candidates: {
     free: "In use",
     verdict: "Can it take the VM?",
@@ -1305,13 +1334,12 @@ var effects = {
   migrate: "The guest keeps running while it is copied, with a short pause at the end.",
   delete: "The guest ends, and all its disks are deleted. This cannot be undone."
 };
-var hostVerbs = { cordon: "Cordon", drain: "Drain", uncordon: "Open", restore: "Restore", confirmDead: "Confirmation" };
+var hostVerbs = { cordon: "Cordon", drain: "Drain", uncordon: "Open", restore: "Restore", confirmDead: "Confirm the end of" };
 var actions = {
   vmActions: {
     verbs,
     effects,
     title: (verb, name) => `${verb} ${name}?`,
-    asked: (verb, name) => `${verb} ${name}: accepted`,
     many: vms2,
     names: (names, more) => names.join(", ") + (more > 0 ? ` and ${n2(more)} more` : ""),
     left: (count2) => `${n2(count2)} of the selected VMs are skipped: their state does not allow it.`,
@@ -1357,7 +1385,6 @@ var actions = {
       drained: "No VM is left on it: it can be switched off.",
       unattended: "No node drives it. Its VMs keep running."
     },
-    asked: (verb, name) => `${verb} ${name}: accepted`,
     cordon: "Cordon",
     cordonTitle: (name) => `Cordon ${name}?`,
     cordonEffect: "It gets no new VMs. Those on it stay and keep running.",
@@ -1399,6 +1426,7 @@ var actions = {
     nowOn: "VM is on",
     actions: "Actions",
     copied: (share2) => `${share2} copied`,
+    batch: (kind) => `${kind} several VMs`,
     retry: "Retry",
     resume: "Resume step",
     retried: "The operation continues.",
@@ -1448,6 +1476,8 @@ var actions = {
     until: "Ends",
     endSilence: "End",
     silenceEnded: (name) => `Silence ${name} has ended`,
+    testReceivers: "Send a test alert",
+    tested: (accepted) => accepted.length ? `accepted by ${accepted.join(", ")}` : "no receivers are configured in cluster.toml",
     silences: "Silences",
     rules: "Rules",
     newRule: "New rule",
@@ -1545,6 +1575,7 @@ var overview = {
     unsafeAdvice: (names, count2) => `A disk failure would lose data of ${names.join(", ")}${count2 > names.length ? ` and ${n2(count2 - names.length)} more` : ""}.`,
     stuck: (kind, name) => `${kind} ${name} is stuck`,
     provider: (name, state) => `Provider ${name} is ${state}`,
+    receiver: (name) => `Alerts do not reach the receiver ${name}`,
     alert: (summary, names) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,
     alertAdvice: (rule) => `Alert ${rule}`
   }
@@ -1636,9 +1667,9 @@ var vmTexts = {
       rootDisk: "Root disk",
       rootDiskHint: "as the image",
       sshKeys: "SSH keys",
-      sshKeysHint: "Public keys, one a line. They log in as the image's user.",
+      sshKeysHint: "Public keys, one a line. They log in as the image's user. This browser remembers them.",
       network: "Networks",
-      networkHint: "nat, or bridge:NAME for a bridge on the hosts. Several with spaces.",
+      networkHint: "nat, or bridge:NAME for a bridge on the hosts. Several with spaces; empty for none.",
       disks: "More disks",
       disksHint: "The size of each, with spaces between them.",
       pool: "Storage pool",
@@ -1657,6 +1688,7 @@ var vmTexts = {
       hostLabels: "Only on hosts labelled",
       near: "Near VMs labelled",
       apartFrom: "Apart from VMs labelled",
+      preferApartFrom: "If possible, apart from VMs labelled",
       until: "Delete it after",
       untilHint: "Such as 8h or 7d; 28d at most. Budgets count it only until then.",
       countries: "Only in countries",
@@ -1680,36 +1712,124 @@ var vmTexts = {
     diskBus: "Disk bus",
     buses: [["virtio", "virtio: the fastest"], ["sata", "SATA: needs no drivers"]],
     tpm: "TPM 2.0"
-  },
-  events: { none: "No events match.", more: (count2) => ` and ${n2(count2)} more`, name: "Name of a VM, host…", by: "Requested by", kind: "Kind" }
+  }
 };
 
 // src/text.ts
 var text = { ...common, ...actions, ...overview, ...vmTexts };
 
-// src/pages/create/pairs.ts
-var words = (typed = "") => typed.split(/[\s,]+/).filter(Boolean);
-var toLines = (pairs = {}) => Object.entries(pairs).map(([key2, value]) => `${key2}=${value}`).join("\n");
-function fromLines(typed = "") {
-  const lines = typed.split(/[\n,]/).filter((line) => line.trim());
-  return Object.fromEntries(
-    lines.map((line) => {
-      const [key2 = "", ...value] = line.split("=");
-      return [key2.trim(), value.join("=").trim()];
-    })
-  );
-}
-var MILLISECONDS = [/^([^\s,=]+=\d{1,9}([\s,]+|$))+$/, text.form.noMs];
-var fromMilliseconds = (typed = "") => Object.fromEntries(Object.entries(fromLines(words(typed).join())).map(([name, ms]) => [name, Number(ms) || 0]));
-
 // src/shell/notice.ts
 var SHOWN_MS = 12e3;
-var notice = new Cell(void 0);
-var timer;
-function showNotice(what, operation) {
-  notice.set({ what: what || text.footer.noResponse, operation });
-  clearTimeout(timer);
-  timer = setTimeout(() => notice.set(void 0), SHOWN_MS);
+var notices = new Cell(/* @__PURE__ */ new Map());
+var lastId = 0;
+var newNoticeId = () => ++lastId;
+var stays = ({ state }) => state === "underway" || state === "failed";
+var removeNotice = (id) => notices.set(new Map([...notices.get()].filter(([other]) => other !== id)));
+function setNotice(id, notice) {
+  const isNew = !notices.get().has(id);
+  notices.set(new Map([...notices.get()].filter(([, other]) => !isNew || stays(other))).set(id, notice));
+  if (!stays(notice)) setTimeout(() => notices.get().get(id) === notice && removeNotice(id), SHOWN_MS);
+}
+var showNotice = (what) => setNotice(newNoticeId(), { what: what || text.footer.noResponse });
+
+// src/ui/message.ts
+var f4 = text.create.fields;
+var FIELDS = [
+  [/ \(see --rent\)/g, ""],
+  [/\bsee --until\b/g, `see “${f4.until}”`],
+  [/\bspec\.rent\b/g, `“${f4.price}”`],
+  [/\bspec\.(vcpus)\b/g, `“${f4.vcpus}”`],
+  [/\bspec\.memory_?[mM]ib\b/g, `“${f4.memory}”`],
+  [/`([^`]+)`/g, "“$1”"]
+];
+var isName = (word) => hostNamed(word) !== void 0 || vms.list().some(({ name }) => name === word);
+function capitalise(text2) {
+  const word = /^[a-z]+(?=[\s,:;]|$)/.exec(text2)?.[0];
+  return word && !isName(word) ? word.charAt(0).toUpperCase() + text2.slice(1) : text2;
+}
+var formatMessage = (message = "") => capitalise(FIELDS.reduce((words, [what, word]) => words.replace(what, word), message));
+function formatFieldError(message, kind) {
+  const format = kind === "size" ? mib : count;
+  return formatMessage(message.replace(/^is [^;]*; (it must be) (\d+) to (\d+)/, (_3, must, least, most) => `${must} ${format(least)} to ${format(most)}`));
+}
+
+// src/ui/errors.ts
+function errorMessage(error, shownFields = []) {
+  if (!(error instanceof ApiError)) return error instanceof Error ? error.message : String(error);
+  if (error.status === 0) return noQuorum.get() ? text.form.noQuorum : text.form.unreachable;
+  const left = Object.entries(error.fields).filter(([field]) => !shownFields.some((path) => matches(field, path)));
+  return formatMessage(Object.keys(error.fields).length ? left.map(([field, what]) => `${field} ${what}`).join("; ") : error.message);
+}
+var matches = (field, path) => field === path || field.endsWith(`.${path}`) || field.startsWith(`${path}.`);
+function fieldError(error, path) {
+  if (!(error instanceof ApiError)) return void 0;
+  return Object.entries(error.fields).find(([field]) => matches(field, path))?.[1];
+}
+function placeholderText(error, missing) {
+  if (error === void 0) return text.footer.connecting;
+  return error instanceof ApiError && error.status === 404 ? missing : errorMessage(error);
+}
+
+// src/ui/fetch.ts
+var DEBOUNCE_MS = 150;
+var MIN_INTERVAL_MS2 = 1e3;
+var RETRY_DELAY_MS2 = 5e3;
+var failures = new Cell(/* @__PURE__ */ new Map());
+function setFailure(path, failure) {
+  const known = failures.get();
+  if (!failure && !known.has(path)) return;
+  const next = new Map(known);
+  failure ? next.set(path, failure) : next.delete(path);
+  failures.set(next);
+}
+var isFinal = (error) => error instanceof ApiError && error.status >= 400 && error.status < 500 && error.status !== 429;
+function useFetch(path, { kinds: kinds2 = [], minIntervalMs = MIN_INTERVAL_MS2, pollMs = 0, showsError = false, read: read3 = get } = {}) {
+  const [state, setState] = s2({});
+  const [generation, setGeneration] = s2(0);
+  const refetch = () => setGeneration((before) => before + 1);
+  y2(() => {
+    if (!path) return;
+    const end = new AbortController();
+    let timer;
+    read3(path, end.signal).then(
+      (value) => setState({ path, value, at: Date.now() }),
+      (error2) => {
+        if (end.signal.aborted) return;
+        setState((before) => before.path === path && !isFinal(error2) ? { ...before, error: error2 } : { path, error: error2 });
+        if (!isFinal(error2)) timer = setTimeout(refetch, RETRY_DELAY_MS2);
+      }
+    );
+    return () => {
+      end.abort();
+      clearTimeout(timer);
+    };
+  }, [path, generation]);
+  const { error, at } = state.path === path ? state : {};
+  y2(() => {
+    const denied = error instanceof ApiError && error.status === 403;
+    if (!path || error === void 0 || denied || showsError && at === void 0) return;
+    setFailure(path, { at, error });
+    return () => setFailure(path);
+  }, [path, error, at]);
+  y2(() => {
+    let timer;
+    let last = 0;
+    const scheduleRefetch = () => {
+      timer ??= setTimeout(() => {
+        timer = void 0;
+        last = Date.now();
+        refetch();
+      }, Math.max(DEBOUNCE_MS, last + minIntervalMs - Date.now()));
+    };
+    const unsubscribers = kinds2.map((kind) => changesOf(kind).listen(scheduleRefetch));
+    const clock2 = pollMs ? setInterval(() => document.hidden || refetch(), pollMs) : void 0;
+    return () => {
+      unsubscribers.forEach((end) => end());
+      clearTimeout(timer);
+      clearInterval(clock2);
+    };
+  }, [path, pollMs]);
+  return state.path === path ? { ...state, refetch } : { refetch };
 }
 
 // src/ui/time.tsx
@@ -1764,261 +1884,6 @@ function toMs(typed) {
   return number ? Math.round(Number(number) * size) : NaN;
 }
 
-// src/ui/validate.ts
-var KEY = /(^|\s)(ssh-|ecdsa-|sk-)[\w.@-]+ [\w+/]{16,}={0,3}(\s|$)/;
-function validationError({ kind, format }, value = "") {
-  if (!value.trim()) return void 0;
-  if (format && !format[0].test(value.trim())) return format[1];
-  if ((kind === "number" || kind === "price") && !Number.isFinite(Number(value))) return text.form.noNumber;
-  if (kind === "size" && Number.isNaN(toMib(value))) return text.form.noSize;
-  if (kind === "duration" && Number.isNaN(toMs(value))) return text.form.noTime;
-  if (kind === "keys" && value.split("\n").some((line) => line.trim() && !KEY.test(line.trim()))) return text.form.noKey;
-  return void 0;
-}
-var allValid = (fields, values) => fields.every((field) => !validationError(field, values[field.name]));
-
-// src/ui/command.tsx
-var shellQuote = (value = "") => !value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
-function novacron(verb, names = [], options = {}) {
-  const parts = ["novacron", verb, ...names.map(shellQuote)];
-  for (const [option, value] of Object.entries(options)) {
-    for (const one of Array.isArray(value) ? value : [value]) {
-      if (one === void 0 || one === "" || one === false) continue;
-      parts.push(one === true ? `--${option}` : `--${option} ${one === null ? "''" : shellQuote(String(one))}`);
-    }
-  }
-  return parts.join(" ");
-}
-var inProject = (project) => project === "default" ? void 0 : project;
-var allProjects = (list3) => session.get()?.project ? list3 : `${list3} -A`;
-function Command({ line, plain: plain2 }) {
-  const [copied, setCopied] = s2(false);
-  const copy = async () => {
-    await navigator.clipboard.writeText(line);
-    setCopied(true);
-    setTimeout(() => setCopied(false), 2e3);
-  };
-  return a3("div", { class: `command ${plain2 ? "plain" : ""}`, children: [
-    a3("code", { tabIndex: 0, "aria-label": plain2 ? void 0 : text.command.label, children: line }),
-    a3("button", { type: "button", class: "quiet small", onClick: copy, children: copied ? text.command.copied : text.command.copy })
-  ] });
-}
-
-// src/ui/control-position.ts
-var CONTROLS = "a, input, button";
-var rowOf = (element) => element.closest("tr[data-row]");
-var rowId = (target) => target instanceof Element ? rowOf(target)?.dataset.row : void 0;
-function positionOf(element) {
-  const [row, cell] = [rowOf(element), element.closest("td")];
-  if (!row || !cell) return void 0;
-  return { row: row.dataset.row ?? "", cell: [...row.children].indexOf(cell), control: [...cell.querySelectorAll(CONTROLS)].indexOf(element) };
-}
-function controlAt(table, { row, cell, control }) {
-  const found = table.querySelector(`tr[data-row="${CSS.escape(row)}"]`)?.children[cell];
-  return found?.querySelectorAll(CONTROLS)[control];
-}
-
-// src/ui/dialog.tsx
-var shown = new Cell(null);
-var openDialog = (dialog) => shown.set(dialog);
-var closeDialog = () => shown.set(null);
-var Dialogs = () => a3($, { children: useCell(shown) });
-function Dialog({ title, large, onClose, children }) {
-  const dialog = _2(null);
-  const heading = j2();
-  const unmounted = _2(false);
-  d2(() => {
-    const opener = document.activeElement;
-    const table = opener?.closest("table");
-    const position = opener && positionOf(opener);
-    const own = dialog.current;
-    own?.showModal();
-    return () => {
-      unmounted.current = true;
-      own?.close();
-      const now2 = table && position ? controlAt(table, position) : opener;
-      if (now2?.isConnected) now2.focus();
-    };
-  }, []);
-  const cancel2 = (event) => {
-    if (event.target !== event.currentTarget) return;
-    event.preventDefault();
-    onClose?.();
-  };
-  const closed = () => !unmounted.current && (onClose ? onClose() : dialog.current?.showModal());
-  return a3("dialog", { ref: dialog, class: large ? "large" : "", "aria-labelledby": heading, onCancel: cancel2, onClose: closed, children: [
-    a3("h2", { id: heading, children: title }),
-    children
-  ] });
-}
-
-// src/ui/draft.ts
-var stored = (key2) => JSON.parse(sessionStorage.getItem(key2) ?? "{}");
-var filled = (fields, typed) => ({ ...Object.fromEntries(fields.map(({ name, value = "" }) => [name, value])), ...typed });
-function useDraft(form) {
-  const [key2] = s2(() => `draft:${location.pathname}${location.search} ${form}`);
-  const [typed, setTyped] = s2(() => stored(key2));
-  const set = ({ name, kind, value: first = "" }, value) => {
-    const put = ({ [name]: _3, ...others }) => value === first ? others : { ...others, [name]: value };
-    setTyped(put);
-    if (kind !== "secret" && kind !== "file") sessionStorage.setItem(key2, JSON.stringify(put(stored(key2))));
-  };
-  return { typed, set, discard: () => sessionStorage.removeItem(key2) };
-}
-
-// src/ui/message.ts
-var f4 = text.create.fields;
-var FIELDS = [
-  [/ \(see --rent\)/g, ""],
-  [/\bsee --until\b/g, `see “${f4.until}”`],
-  [/\bspec\.rent\b/g, `“${f4.price}”`],
-  [/\bspec\.(vcpus)\b/g, `“${f4.vcpus}”`],
-  [/\bspec\.memory_?[mM]ib\b/g, `“${f4.memory}”`],
-  [/`([^`]+)`/g, "“$1”"]
-];
-var isName = (word) => hostNamed(word) !== void 0 || vms.list().some(({ name }) => name === word);
-function capitalise(text2) {
-  const word = /^[a-z]+(?=[\s,:;]|$)/.exec(text2)?.[0];
-  return word && !isName(word) ? word.charAt(0).toUpperCase() + text2.slice(1) : text2;
-}
-var formatMessage = (message = "") => capitalise(FIELDS.reduce((words2, [what, word]) => words2.replace(what, word), message));
-function formatFieldError(message, kind) {
-  const format = kind === "size" ? mib : count;
-  return formatMessage(message.replace(/^is [^;]*; (it must be) (\d+) to (\d+)/, (_3, must, least, most) => `${must} ${format(least)} to ${format(most)}`));
-}
-
-// src/ui/field.tsx
-var SECRET = { type: "password" };
-var PLAIN = { type: "text" };
-var LONG = 28;
-function Field({ name, label, hint, kind = "text", options = [], value, placeholder, required, current, error, autofocus, onChange }) {
-  const id = j2();
-  const about = [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || void 0;
-  const shared = { id, name, required, autofocus, "aria-describedby": about, "aria-invalid": error ? true : void 0 };
-  const onInput = (event) => onChange(event.currentTarget.value);
-  const notes = a3($, { children: [
-    hint && a3("p", { class: "hint", id: `${id}-hint`, children: hint }),
-    error && a3("p", { class: "wrong", id: `${id}-error`, children: formatFieldError(error, kind) })
-  ] });
-  if (kind === "check")
-    return a3("div", { class: "field check", children: [
-      a3("input", { ...shared, type: "checkbox", checked: current === "true", onChange: (event) => onChange(event.currentTarget.checked ? "true" : "") }),
-      a3("label", { for: id, children: label }),
-      notes
-    ] });
-  return a3("div", { class: `field of-${kind} ${options.some(([, word]) => word.length > LONG) ? "long" : ""}`, children: [
-    a3("label", { for: id, children: [
-      label,
-      !required && !placeholder && !value && kind !== "select" && a3("span", { class: "optional", children: text.form.optional })
-    ] }),
-    kind === "select" ? a3("select", { ...shared, value: current, onChange: onInput, children: (options.some(([value2]) => value2 === current) ? options : [[current, current], ...options]).map(([value2, word]) => a3("option", { value: value2, children: word }, value2)) }) : kind === "area" || kind === "keys" || kind === "file" ? a3($, { children: [
-      a3("textarea", { ...shared, rows: 3, spellcheck: false, placeholder, value: current, onInput }),
-      kind === "file" && a3("input", { type: "file", "aria-label": text.form.file(label), onChange: (event) => void event.currentTarget.files?.[0]?.text().then(onChange) })
-    ] }) : a3(
-      "input",
-      {
-        ...shared,
-        ...kind === "secret" ? SECRET : PLAIN,
-        inputMode: { number: "numeric", price: "decimal" }[kind],
-        autoComplete: "off",
-        spellcheck: false,
-        placeholder,
-        value: current,
-        onInput
-      }
-    ),
-    notes
-  ] });
-}
-
-// src/ui/groups.tsx
-var isUsed = ({ name, value = "" }, values) => (values[name] ?? "") !== value;
-var Groups = ({ groups, values, input }) => a3($, { children: groups.map(
-  ({ id, title, fields }) => title ? a3("details", { open: fields.some((field) => isUsed(field, values)) || void 0, children: [
-    a3("summary", { children: title }),
-    a3("div", { class: "fields", children: fields.map(input) })
-  ] }, id) : a3("div", { class: "fields", children: fields.map(input) }, id)
-) });
-
-// src/ui/errors.ts
-function errorMessage(error, shownFields = []) {
-  if (!(error instanceof ApiError)) return error instanceof Error ? error.message : String(error);
-  if (error.status === 0) return noQuorum.get() ? text.form.noQuorum : text.form.unreachable;
-  const left = Object.entries(error.fields).filter(([field]) => !shownFields.some((path) => matches(field, path)));
-  return formatMessage(Object.keys(error.fields).length ? left.map(([field, what]) => `${field} ${what}`).join("; ") : error.message);
-}
-var matches = (field, path) => field === path || field.endsWith(`.${path}`) || field.startsWith(`${path}.`);
-function fieldError(error, path) {
-  if (!(error instanceof ApiError)) return void 0;
-  return Object.entries(error.fields).find(([field]) => matches(field, path))?.[1];
-}
-function placeholderText(error, missing) {
-  if (error === void 0) return text.footer.connecting;
-  return error instanceof ApiError && error.status === 404 ? missing : errorMessage(error);
-}
-
-// src/ui/fetch.ts
-var DEBOUNCE_MS = 150;
-var MIN_INTERVAL_MS2 = 1e3;
-var RETRY_DELAY_MS2 = 5e3;
-var failures = new Cell(/* @__PURE__ */ new Map());
-function setFailure(path, failure) {
-  const known = failures.get();
-  if (!failure && !known.has(path)) return;
-  const next = new Map(known);
-  failure ? next.set(path, failure) : next.delete(path);
-  failures.set(next);
-}
-var isFinal = (error) => error instanceof ApiError && error.status >= 400 && error.status < 500 && error.status !== 429;
-function useFetch(path, { kinds: kinds2 = [], minIntervalMs = MIN_INTERVAL_MS2, pollMs = 0, showsError = false, read: read3 = get } = {}) {
-  const [state, setState] = s2({});
-  const [generation, setGeneration] = s2(0);
-  const refetch = () => setGeneration((before) => before + 1);
-  y2(() => {
-    if (!path) return;
-    const end = new AbortController();
-    let timer2;
-    read3(path, end.signal).then(
-      (value) => setState({ path, value, at: Date.now() }),
-      (error2) => {
-        if (end.signal.aborted) return;
-        setState((before) => before.path === path && !isFinal(error2) ? { ...before, error: error2 } : { path, error: error2 });
-        if (!isFinal(error2)) timer2 = setTimeout(refetch, RETRY_DELAY_MS2);
-      }
-    );
-    return () => {
-      end.abort();
-      clearTimeout(timer2);
-    };
-  }, [path, generation]);
-  const { error, at } = state.path === path ? state : {};
-  y2(() => {
-    const denied = error instanceof ApiError && error.status === 403;
-    if (!path || error === void 0 || denied || showsError && at === void 0) return;
-    setFailure(path, { at, error });
-    return () => setFailure(path);
-  }, [path, error, at]);
-  y2(() => {
-    let timer2;
-    let last = 0;
-    const scheduleRefetch = () => {
-      timer2 ??= setTimeout(() => {
-        timer2 = void 0;
-        last = Date.now();
-        refetch();
-      }, Math.max(DEBOUNCE_MS, last + minIntervalMs - Date.now()));
-    };
-    const unsubscribers = kinds2.map((kind) => changesOf(kind).listen(scheduleRefetch));
-    const clock2 = pollMs ? setInterval(() => document.hidden || refetch(), pollMs) : void 0;
-    return () => {
-      unsubscribers.forEach((end) => end());
-      clearTimeout(timer2);
-      clearInterval(clock2);
-    };
-  }, [path, pollMs]);
-  return state.path === path ? { ...state, refetch } : { refetch };
-}
-
 // src/ui/outdated.tsx
 var t3 = text.freshness;
 var age = (at) => at ? t3.at(clockTime(at), ago(new Date(at).toISOString())) : "";
@@ -2049,83 +1914,16 @@ function ActionGroup({ class: style = "actions", label, children }) {
   return a3("fieldset", { class: style, "aria-label": label, disabled: blocker !== void 0, title: blocker, children });
 }
 
-// src/ui/action-dialog.tsx
-function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups = [], command, run, children }) {
-  const fields = [...first, ...groups.flatMap((group) => group.fields)];
-  const { typed, set, discard } = useDraft(title);
-  const values = filled(fields, typed);
-  const [confirmation, setConfirmation] = s2("");
-  const [busy, setBusy] = s2(false);
-  const [error, setError] = s2();
-  const blocker = useBlocker();
-  const open = _2(true);
-  y2(() => () => void (open.current = false), []);
-  const cancel2 = () => {
-    discard();
-    closeDialog();
-  };
-  const submit = async (event) => {
-    event.preventDefault();
-    if (!allValid(fields, values)) return;
-    setBusy(true);
-    try {
-      const next = await run?.(values, typed);
-      discard();
-      if (!open.current) return;
-      r(next) ? openDialog(next) : closeDialog();
-    } catch (reason) {
-      setError(reason);
-      setBusy(false);
-    }
-  };
-  const onlyChecks = fields.every(({ kind }) => kind === "check");
-  const direct = !danger && !confirm && onlyChecks;
-  const paths = fields.map(({ name, path }) => path ?? name);
-  const input = (field) => a3(
-    Field,
-    {
-      ...field,
-      current: values[field.name] ?? "",
-      error: validationError(field, values[field.name]) ?? fieldError(error, field.path ?? field.name),
-      onChange: (value) => set(field, value)
-    },
-    field.name
-  );
-  return a3(Dialog, { title, large: large || groups.length > 0, onClose: cancel2, children: a3("form", { onSubmit: submit, children: [
-    children,
-    a3(Groups, { groups: [{ id: "", title: "", fields: first }, ...groups], values, input }),
-    confirm && a3(Field, { name: "confirm", label: text.form.confirm(confirm), required: true, autofocus: onlyChecks, current: confirmation, onChange: setConfirmation }),
-    error !== void 0 && a3("p", { class: "wrong", role: "alert", children: errorMessage(error, paths) || text.create.fixFields }),
-    run && blocker && a3("p", { class: "wrong", children: blocker }),
-    a3("div", { class: "buttons", children: [
-      a3("button", { type: "button", onClick: cancel2, children: run ? dismiss : text.form.close }),
-      run && a3("button", { class: danger ? "danger" : "main", autofocus: direct, disabled: busy || blocker !== void 0 || confirm !== void 0 && confirmation !== confirm, children: busy ? text.form.busy : verb })
-    ] }),
-    command && a3(Command, { line: command(values) })
-  ] }) });
-}
-
-// src/ui/facts.tsx
-function Facts({ of }) {
-  return a3("dl", { class: "facts", children: of.filter(([, value]) => value !== void 0 && value !== null && value !== "" && value !== false).map(([name, value]) => a3("div", { children: [
-    a3("dt", { children: name }),
-    a3("dd", { children: value })
-  ] }, name)) });
-}
-function Labels({ labels = {} }) {
-  const pairs = Object.entries(labels);
-  if (!pairs.length) return null;
-  return a3("span", { class: "labels", children: pairs.map(([key2, value]) => a3("span", { children: value ? `${key2}=${value}` : key2 }, key2)) });
-}
-
 // src/ui/heading.tsx
 var problemCount = new Cell(0);
+var backgroundStatus = new Cell("");
 function Heading({ title, within, actions: actions2, showsAge, children }) {
   const count2 = useCell(problemCount);
   const name = useCell(cluster)?.name;
+  const status = useCell(backgroundStatus);
   y2(() => {
-    document.title = `${count2 ? `(${count2}) ` : ""}${title} · ${name ?? "NovaCron"}`;
-  }, [title, count2, name]);
+    document.title = `${count2 ? `(${count2}) ` : ""}${status || title} · ${name ?? "NovaCron"}`;
+  }, [title, status, count2, name]);
   return a3($, { children: [
     a3("header", { class: "heading", children: [
       a3("div", { children: [
@@ -2139,16 +1937,156 @@ function Heading({ title, within, actions: actions2, showsAge, children }) {
   ] });
 }
 
-// src/ui/meter.tsx
-function Meter({ label, part, whole, caption }) {
-  const share2 = whole > 0 ? Math.min(1, part / whole) : 0;
-  return a3("div", { class: `meter ${share2 > 0.95 ? "full" : share2 > 0.8 ? "high" : ""}`, children: [
-    a3("span", { class: "label", children: label }),
-    whole > 0 ? a3(Bar, { share: share2 }) : a3("span", {}),
-    a3("span", { class: "words", children: caption })
+// src/ui/control-position.ts
+var CONTROLS = "a, input, button";
+var rowOf = (element) => element.closest("tr[data-row]");
+var rowId = (target) => target instanceof Element ? rowOf(target)?.dataset.row : void 0;
+function positionOf(element) {
+  const [row, cell] = [rowOf(element), element.closest("td")];
+  if (!row || !cell) return void 0;
+  return { row: row.dataset.row ?? "", cell: [...row.children].indexOf(cell), control: [...cell.querySelectorAll(CONTROLS)].indexOf(element) };
+}
+function controlAt(table, { row, cell, control }) {
+  const found = table.querySelector(`tr[data-row="${CSS.escape(row)}"]`)?.children[cell];
+  return found?.querySelectorAll(CONTROLS)[control];
+}
+
+// src/ui/dialog.tsx
+var shown = new Cell(null);
+var opened = 0;
+var openDialog = (dialog) => shown.set(a3($, { children: dialog }, ++opened));
+var closeDialog = () => shown.set(null);
+var Dialogs = () => a3($, { children: useCell(shown) });
+var MARGIN_PX = 8;
+function place(popup, { x: x3, y: y3 }) {
+  popup.style.left = `${Math.max(MARGIN_PX, Math.min(x3, innerWidth - popup.offsetWidth - MARGIN_PX))}px`;
+  popup.style.top = `${Math.max(MARGIN_PX, Math.min(y3, innerHeight - popup.offsetHeight - MARGIN_PX))}px`;
+}
+function Dialog({ title, large, at, onClose, children }) {
+  const dialog = _2(null);
+  const heading = j2();
+  const unmounted = _2(false);
+  d2(() => {
+    const opener = document.activeElement;
+    const table = opener?.closest("table");
+    const position = opener && positionOf(opener);
+    const own = dialog.current;
+    own?.showModal();
+    if (own && at) place(own, at);
+    return () => {
+      unmounted.current = true;
+      own?.close();
+      const now2 = table && position ? controlAt(table, position) : opener;
+      if (now2?.isConnected) now2.focus();
+    };
+  }, []);
+  const cancel = (event) => {
+    if (event.target !== event.currentTarget) return;
+    event.preventDefault();
+    onClose?.();
+  };
+  const closed = () => !unmounted.current && (onClose ? onClose() : dialog.current?.showModal());
+  const outside = (event) => {
+    if (!at || event.target !== event.currentTarget) return;
+    event.preventDefault();
+    onClose?.();
+  };
+  return a3("dialog", { ref: dialog, class: at ? "popup" : large ? "large" : "", "aria-labelledby": heading, onCancel: cancel, onClose: closed, onClick: outside, onContextMenu: outside, children: [
+    a3("h2", { id: heading, children: title }),
+    children
   ] });
 }
-var Bar = ({ share: share2, neutral }) => a3("span", { class: `bar ${neutral ? "" : share2 > 0.95 ? "full" : share2 > 0.8 ? "high" : ""}`, "aria-hidden": "true", children: a3("span", { style: { width: `${Math.round(100 * Math.min(1, share2))}%` } }) });
+
+// src/pages/hosts/load.ts
+function load(host) {
+  const share2 = (used = "0", all = "0") => Number(all) ? Number(used) / Number(all) : 0;
+  return Math.max(share2(host.usedCpuMillicores, host.cpuMillicores), share2(host.usedMemoryMib, host.memoryMib));
+}
+var isZone = (host) => !Number(host.cpuMillicores ?? 0) && host.status !== "lost";
+var isUnfenced = ({ status, ended }) => status === "lost" && ended !== "agent" && ended !== "person";
+function hostState(host) {
+  if (host.status !== "ready") return host.status ?? "";
+  if (Number(host.awayMs ?? 0)) return "away";
+  return host.schedule === "open" || !host.schedule ? "ready" : host.schedule;
+}
+
+// src/ui/command.tsx
+var COMMANDS_MAX = 5;
+var shellQuote = (value = "") => !value ? "NAME" : /^[\w@%+=:,./-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`;
+function novacron(verb, names = [], options = {}) {
+  const parts = ["novacron", verb, ...names.map(shellQuote)];
+  for (const [option, value] of Object.entries(options)) {
+    for (const one of Array.isArray(value) ? value : [value]) {
+      if (one === void 0 || one === "" || one === false) continue;
+      parts.push(one === true ? `--${option}` : `--${option} ${one === null ? "''" : shellQuote(String(one))}`);
+    }
+  }
+  return parts.join(" ");
+}
+var inProject = (project) => project === "default" ? void 0 : project;
+var allProjects = (list3) => session.get()?.project ? list3 : `${list3} -A`;
+function Command({ line, plain: plain2 }) {
+  const [copied, setCopied] = s2(false);
+  const id = j2();
+  const copy = async () => {
+    await navigator.clipboard.writeText(line);
+    setCopied(true);
+    setTimeout(() => setCopied(false), 2e3);
+  };
+  return a3("div", { class: `command ${plain2 ? "plain" : ""}`, children: [
+    a3("code", { id, tabIndex: 0, "aria-label": plain2 ? void 0 : text.command.label, children: line }),
+    a3("button", { type: "button", class: "quiet small", "aria-describedby": plain2 ? void 0 : id, onClick: copy, children: copied ? text.command.copied : text.command.copy })
+  ] });
+}
+
+// src/ui/field.tsx
+var SECRET = { type: "password" };
+var PLAIN = { type: "text" };
+var LONG = 28;
+function Field({ name, label, hint, kind = "text", options = [], suggestions, value, placeholder, required, current, error, autofocus, onChange }) {
+  const id = j2();
+  const about = [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || void 0;
+  const shared = { id, name, required, autofocus, "aria-describedby": about, "aria-invalid": error ? true : void 0 };
+  const onInput = (event) => onChange(event.currentTarget.value);
+  const notes = a3($, { children: [
+    hint && a3("p", { class: "hint", id: `${id}-hint`, children: hint }),
+    error && a3("p", { class: "wrong", id: `${id}-error`, children: formatFieldError(error, kind) })
+  ] });
+  if (kind === "check")
+    return a3("div", { class: "field check", children: [
+      a3("input", { ...shared, type: "checkbox", checked: current === "true", onChange: (event) => onChange(event.currentTarget.checked ? "true" : "") }),
+      a3("label", { for: id, children: label }),
+      notes
+    ] });
+  return a3("div", { class: `field of-${kind} ${options.some(([, word]) => word.length > LONG) ? "long" : ""}`, children: [
+    a3("label", { for: id, children: [
+      label,
+      !required && !placeholder && !value && kind !== "select" && a3("span", { class: "optional", children: text.form.optional })
+    ] }),
+    kind === "select" ? a3("select", { ...shared, value: current, onChange: onInput, children: (options.some(([value2]) => value2 === current) ? options : [[current, current], ...options]).map(([value2, word]) => a3("option", { value: value2, children: word }, value2)) }) : kind === "area" || kind === "prose" || kind === "keys" || kind === "file" ? a3($, { children: [
+      a3("textarea", { ...shared, rows: kind === "prose" ? 6 : 3, spellcheck: kind === "prose", placeholder, value: current, onInput }),
+      kind === "file" && a3("input", { type: "file", "aria-label": text.form.file(label), onChange: (event) => void event.currentTarget.files?.[0]?.text().then(onChange) })
+    ] }) : a3(
+      "input",
+      {
+        ...shared,
+        ...kind === "secret" ? SECRET : { ...PLAIN, list: suggestions && `${id}-list` },
+        inputMode: { number: "numeric", price: "decimal" }[kind],
+        autoComplete: "off",
+        spellcheck: false,
+        placeholder,
+        value: current,
+        onInput
+      }
+    ),
+    suggestions && a3("datalist", { id: `${id}-list`, children: suggestions.map((value2) => a3("option", { value: value2 }, value2)) }),
+    notes
+  ] });
+}
+
+// src/ui/host-name.tsx
+var firstLine = (notes) => notes?.split("\n", 1)[0];
+var HostName = ({ name }) => session.get()?.project ? a3($, { children: name }) : a3("a", { href: urlPath`/hosts/${name}`, title: firstLine(hostNamed(name)?.description), children: name });
 
 // src/ui/state.tsx
 var API_STATES = {
@@ -2235,287 +2173,36 @@ function State({ state, word }) {
   ] });
 }
 
-// src/ui/row-guard.ts
-var REACTION_MS = 250;
-function useRowGuard(ids, view) {
-  const slots = _2([]);
-  const before = _2(view);
-  const pressed = _2(void 0);
-  d2(() => {
-    const moved = before.current === view ? performance.now() : -Infinity;
-    slots.current = ids.map((id, index) => {
-      const slot = slots.current[index];
-      return slot?.id === id ? slot : { id, since: slot ? moved : -Infinity };
-    });
-    before.current = view;
-  });
-  return {
-    onPointerDownCapture: ({ target }) => void (pressed.current = rowId(target)),
-    onClickCapture: (event) => {
-      const id = rowId(event.target);
-      const slot = slots.current.find((slot2) => slot2.id === id);
-      const byKey = event.detail === 0;
-      if (byKey || !slot || pressed.current === id && performance.now() - slot.since > REACTION_MS) return;
-      event.preventDefault();
-      event.stopPropagation();
-    }
-  };
+// src/pages/operations/line.tsx
+var operationState = ({ status }) => status === "running" ? "underway" : status ?? "";
+var canRetry = ({ status, kind }) => status === "stuck" && !["batch", "drain", "restore"].includes(kind);
+function kindName({ id, kind }) {
+  const part = kind === "batch" ? operations.list().find(({ parent }) => parent === id) : void 0;
+  return part ? text.operations.batch(kindName(part)) : text.kinds[kind] ?? kind;
 }
-
-// src/ui/window.ts
-var ROW_PX = 34;
-var STEP = 6;
-function useWindow(table, rows) {
-  const [first, setFirst] = s2(0);
-  const [height, setHeight] = s2(900);
-  const [rowPx, setRowPx] = s2(ROW_PX);
-  d2(() => {
-    const scroller2 = table.current?.closest("main");
-    if (!scroller2 || !table.current) return;
-    const measure = () => {
-      const above = scroller2.getBoundingClientRect().top - (table.current?.getBoundingClientRect().top ?? 0);
-      const own = table.current?.querySelector("tr[data-row]")?.offsetHeight || ROW_PX;
-      setRowPx(own);
-      setFirst(Math.max(0, Math.floor(above / own / STEP) * STEP - STEP));
-      setHeight(scroller2.clientHeight);
-    };
-    measure();
-    scroller2.addEventListener("scroll", measure, { passive: true });
-    const size = new ResizeObserver(measure);
-    size.observe(scroller2);
-    return () => {
-      scroller2.removeEventListener("scroll", measure);
-      size.disconnect();
-    };
-  }, [rows > 0]);
-  const start2 = Math.min(first, Math.max(0, rows - STEP));
-  const most = Math.ceil(height / rowPx) + 3 * STEP;
-  return [start2, Math.min(rows, start2 + most), most, rowPx];
+var operationName = (operation) => [kindName(operation), operation.vm || operation.host || operation.volume || operation.store].filter(Boolean).join(" ");
+function Subject({ operation }) {
+  if (operation.vm) return a3("a", { href: urlPath`/vms/${operation.project}/${operation.vm}`, children: operation.vm });
+  if (operation.store) return a3("a", { href: "/backups/stores", children: operation.store });
+  return operation.host ? a3(HostName, { name: operation.host }) : null;
 }
-
-// src/ui/table.tsx
-var natural = (key2) => typeof key2 === "string" ? key2.replace(/\d+/g, (digits) => digits.padStart(9, "0")) : key2;
-var compare = (a4, b) => a4 < b ? -1 : a4 > b ? 1 : 0;
-var cellStyle = ({ number, wide }) => `${number ? "number" : ""} ${wide ? "wide" : ""}`;
-function sorted(rows, columns, order) {
-  const down = order.startsWith("-");
-  const sortKey = columns.find(({ id }) => id === order.replace("-", ""))?.sortKey;
-  if (!sortKey) return rows;
-  const keys = rows.map((row) => ({ row, key: natural(sortKey(row)) }));
-  keys.sort((a4, b) => down ? compare(b.key, a4.key) : compare(a4.key, b.key));
-  return keys.map(({ row }) => row);
+function Progress({ operation: { done, progress } }) {
+  const total = Number(progress?.totalBytes ?? 0);
+  return done || !total ? null : a3("span", { children: text.operations.copied(percent(total - Number(progress?.remainingBytes ?? 0), total)) });
 }
-function Table({ name, columns, rows, id, selection, order = "", empty, tall, secondary, rowLabel = (row) => String(columns[0]?.sortKey?.(row) ?? "") }) {
-  const [own, setOwn] = s2("");
-  const urlOrder = useQuery("order");
-  const requested = secondary ? own : urlOrder;
-  const sort = (order2) => secondary ? setOwn(order2) : setQuery({ order: order2 });
-  const current = columns.some((column) => column.id === requested.replace("-", "")) ? requested : order;
-  const ordered = A2(() => sorted(rows, columns, current), [rows, current]);
-  const table = _2(null);
-  const [first, end, poolSize, rowPx] = useWindow(table, ordered.length);
-  const shown2 = ordered.slice(first, end);
-  const guard = useRowGuard(shown2.map(id), `${first} ${current} ${location.search}`);
-  const onFocusIn = useFocusedRow(table);
-  const last = _2(void 0);
-  const toggle2 = (index, event) => {
-    if (!selection) return;
-    const key2 = id(ordered[index]);
-    const chosen = new Set(selection.chosen);
-    const on = !chosen.has(key2);
-    const anchor = event.shiftKey ? ordered.findIndex((row) => id(row) === last.current) : -1;
-    const from = anchor < 0 ? index : anchor;
-    for (const row of ordered.slice(Math.min(from, index), Math.max(from, index) + 1)) on ? chosen.add(id(row)) : chosen.delete(id(row));
-    last.current = key2;
-    selection.choose(chosen);
-  };
-  if (!rows.length && empty) return a3("div", { class: "nothing", children: empty });
-  const all = rows.length > 0 && rows.every((row) => selection?.chosen.has(id(row)));
-  const part = ({ id: id2, share: share2 = 1, wide }, narrow) => narrow && wide ? 0 : narrow && id2 === "actions" ? 1.4 * share2 : share2;
-  const width = (column, narrow = false) => `${100 * part(column, narrow) / columns.reduce((sum, other) => sum + part(other, narrow), 0)}%`;
-  const totals = columns.some(({ total }) => total);
-  const space = (count2) => count2 > 0 && a3("tr", { "aria-hidden": "true", style: { height: `${count2 * rowPx}px` } });
-  return a3("table", { ref: table, class: `rows ${tall ? "tall" : ""}`, tabIndex: -1, "aria-label": name, "aria-rowcount": rows.length + (totals ? 2 : 1), onKeyDown: moveFocus, onFocusIn, children: [
-    a3("colgroup", { children: [
-      selection && a3("col", { class: "pick" }),
-      columns.map((column) => a3("col", { class: column.wide ? "wide" : "", style: { "--width": width(column), "--narrow": width(column, true) } }, column.id))
-    ] }),
-    a3("thead", { children: a3("tr", { children: [
-      selection && a3("th", { class: "pick", children: a3(
-        "input",
-        {
-          type: "checkbox",
-          "aria-label": text.table.all,
-          checked: all,
-          onChange: () => selection.choose(all ? /* @__PURE__ */ new Set() : new Set(rows.map(id)))
-        }
-      ) }),
-      columns.map((column) => a3(Heading2, { column, order: current, sort }, column.id))
-    ] }) }),
-    a3("tbody", { ...guard, children: [
-      space(first),
-      shown2.map((row, index) => {
-        const key2 = id(row);
-        const chosen = selection?.chosen.has(key2);
-        return (
-          // The key reuses the elements of rows that scroll out of view, which halves the rendering work.
-          a3("tr", { "data-row": key2, class: chosen ? "chosen" : "", "aria-rowindex": first + index + 2, children: [
-            selection && a3("td", { class: "pick", children: a3("input", { type: "checkbox", "aria-label": text.table.pick(rowLabel(row)), checked: chosen, onClick: (event) => toggle2(first + index, event) }) }),
-            columns.map((column) => a3("td", { class: `${cellStyle(column)} ${column.id === "actions" ? "deeds" : ""}`, children: column.id === "actions" ? a3(ActionGroup, { class: "of-row", label: rowLabel(row), children: column.cell(row) }) : column.cell(row) }, column.id))
-          ] }, (first + index) % poolSize)
-        );
-      }),
-      space(ordered.length - end)
-    ] }),
-    totals && a3("tfoot", { children: a3("tr", { "aria-rowindex": rows.length + 2, children: columns.map((column) => a3("td", { class: cellStyle(column), children: column.total }, column.id)) }) })
-  ] });
-}
-function useFocusedRow(table) {
-  const focused = _2(void 0);
-  d2(() => {
-    const [own, position, active] = [table.current, focused.current, document.activeElement];
-    if (!own || !position || !own.contains(active)) return;
-    const right = controlAt(own, position) ?? own;
-    if (right !== active) right.focus({ preventScroll: true });
-  });
-  return ({ target }) => {
-    if (target !== table.current) focused.current = positionOf(target);
-  };
-}
-function Heading2({ column, order, sort }) {
-  const on = order.replace("-", "") === column.id;
-  const down = order.startsWith("-");
-  const style = cellStyle(column);
-  if (column.id === "actions") {
-    return a3("th", { class: `deeds ${column.wide ? "wide" : ""}`, children: a3("span", { class: "unseen", children: column.name }) });
-  }
-  if (!column.sortKey) return a3("th", { class: style, children: column.name });
-  return a3("th", { class: style, "aria-sort": on ? down ? "descending" : "ascending" : void 0, children: a3("button", { type: "button", onClick: () => sort(on && !down ? `-${column.id}` : column.id), children: [
-    column.name,
-    on && a3("span", { class: "order", "aria-hidden": "true", children: down ? "↓" : "↑" })
-  ] }) });
-}
-function moveFocus(event) {
-  const step = { ArrowDown: "nextElementSibling", ArrowUp: "previousElementSibling" }[event.key];
-  const cell = event.target.closest("td");
-  const row = cell?.parentElement?.[step ?? "nextElementSibling"];
-  if (!step || !cell || !row) return;
-  event.preventDefault();
-  const index = [...cell.parentElement?.children ?? []].indexOf(cell);
-  row.children[index]?.querySelector("a, input, button")?.focus();
-}
-
-// src/ui/filter.tsx
-function Filter({ label }) {
-  const filter = useQuery("q");
-  return a3(
-    "input",
-    {
-      type: "search",
-      class: "filter",
-      "aria-label": label,
-      placeholder: text.table.filter,
-      title: text.table.filterHelp,
-      value: filter,
-      onInput: (event) => setQuery({ q: event.currentTarget.value }),
-      onKeyDown: (event) => event.key === "Escape" && setQuery({ q: "" })
-    }
-  );
-}
-function Choices({ name, choices, current, choose }) {
-  return a3("div", { class: "choices", role: "group", "aria-label": name, children: choices.map(({ value, label }) => a3("button", { type: "button", "aria-pressed": value === current, onClick: () => choose(value), children: label }, value)) });
-}
-
-// src/ui/selector.ts
-function term({ not, field, label, values }, names) {
-  const [value = ""] = values;
-  if (values.length !== 1 || value.includes("*")) return void 0;
-  if (label) return `labels.${label}${not ? "!=" : "="}${value}`;
-  if (!field) return not ? void 0 : `name:${value}`;
-  const name = names[field];
-  const lower = value.toLowerCase();
-  if (typeof name === "function") return not ? void 0 : name(lower);
-  return name && `${name}${not ? "!=" : "="}${lower}`;
-}
-function textAt(row, path) {
-  const steps = path.startsWith("labels.") ? [..."labels" in row || !("spec" in row) ? [] : ["spec"], "labels", path.slice(7)] : path.split(".");
-  const found = steps.reduce((at, step) => at?.[step], row);
-  return found === void 0 || found === null ? "" : String(found);
-}
-function matchesTerm(row, term2) {
-  const [, path = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
-  const text2 = textAt(row, path);
-  return sign === ":" ? text2.includes(value) : text2 === value === (sign === "=");
-}
-var terms = (parts, names) => parts.map((part) => term(part, names)?.split(" AND "));
-function selector(parts, names, all, shown2) {
-  if (!parts.length) return "";
-  const found = terms(parts, names);
-  if (found.includes(void 0)) return void 0;
-  const flat = found.flatMap((term2) => term2 ?? []);
-  const passes = (row) => flat.every((term2) => matchesTerm(row, term2));
-  return shown2.every(passes) && all.filter(passes).length === shown2.length ? flat.join(" AND ") : void 0;
-}
-
-// src/pages/vms/filter.ts
-function matcher(values) {
-  const wanted = values.map((value) => value.toLowerCase());
-  const patterns = wanted.filter((value) => value.includes("*")).map((value) => new RegExp(`^${value.split("*").map(escaped).join(".*")}$`, "s"));
-  return (value) => wanted.includes(value.toLowerCase()) || patterns.some((pattern) => pattern.test(value.toLowerCase()));
-}
-var escaped = (text2) => text2.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
-function parse(filter) {
-  return filter.split(/\s+/).filter(Boolean).map((typed) => {
-    const not = typed.length > 1 && "!-".includes(typed[0] ?? "");
-    const part = not ? typed.slice(1) : typed;
-    const [, name = "", sign, rest = ""] = /^([^:=]+)([:=])(.+)$/.exec(part) ?? [];
-    const values = sign === ":" ? rest.split(",") : [sign ? rest : part];
-    return { not, field: sign === ":" ? name.toLowerCase() : void 0, label: sign === "=" ? name : void 0, values, matches: matcher(values) };
-  });
-}
-function matchesTerm2({ field, label, values, matches: matches2 }, data) {
-  if (label !== void 0) return label in (data.labels ?? {}) && matches2(data.labels?.[label] ?? "");
-  if (field !== void 0 && field in data.fields) return [data.fields[field] ?? ""].flat().some(matches2);
-  return data.words.includes((field === void 0 ? values[0] ?? "" : `${field}:${values.join(",")}`).toLowerCase());
-}
-var matchesFilter = (parts, data) => parts.every((part) => matchesTerm2(part, data) !== part.not);
-function toggle(filter, field, value) {
-  const others = filter.split(/\s+/).filter((part) => part && !part.startsWith(`${field}:`));
-  const present = filter.split(/\s+/).includes(`${field}:${value}`);
-  return [...others, ...present || !value ? [] : [`${field}:${value}`]].join(" ");
-}
-
-// src/act/alert.tsx
-var t4 = text.alerts;
-var acknowledge = (alert) => void change("POST", urlPath`/v1/alerts/${alert.rule}/${alert.name}` + ":acknowledge", { project: alert.project }).then(
-  () => showNotice(t4.acknowledged(alert.rule ?? "", alert.name ?? "")),
-  (error) => showNotice(error.message)
-);
-function silence(alert = {}) {
-  openDialog(
-    a3(
-      ActionDialog,
-      {
-        title: t4.silenceTitle(alert.name ?? ""),
-        verb: t4.silence,
-        fields: [
-          { name: "name", label: text.columns.name, required: true, value: [alert.rule, alert.name].filter(Boolean).join("-").toLowerCase(), path: "silence" },
-          { name: "reason", label: t4.reason, hint: t4.reasonHint, required: true },
-          { name: "hours", label: t4.hours, kind: "number", value: "4", required: true, path: "until" },
-          { name: "rule", label: t4.rule, hint: t4.ruleHint, value: alert.rule },
-          { name: "of", label: t4.of, hint: t4.ofHint, value: alert.name },
-          { name: "project", label: text.columns.project, value: alert.project }
-        ],
-        command: ({ name, rule, of, project, hours, reason }) => novacron("silence set", [name], { rule, of, project, hours, reason }),
-        run: ({ name, rule, of, project, hours, reason }) => {
-          const until = new Date(Date.now() + Number(hours) * 36e5).toISOString();
-          return change("PUT", urlPath`/v1/silences/${name}`, { what: { rule, of, project, reason, until } });
-        },
-        children: a3("p", { children: t4.silenceEffect })
-      }
-    )
-  );
-}
+var OperationLine = ({ operation }) => a3("span", { class: "operation-line", children: [
+  a3(StateIcon, { state: operationState(operation) }),
+  a3("a", { href: urlPath`/operations/${operation.id}`, children: kindName(operation) }),
+  a3(Subject, { operation }),
+  a3("small", { children: [
+    text.states[operationState(operation)],
+    " ",
+    a3(Progress, { operation }),
+    " ",
+    a3(Time, { at: operation.endedAt || operation.createdAt })
+  ] })
+] });
+var OperationState = ({ operation }) => a3(State, { state: operationState(operation) });
 
 // src/pages/alerts/state.ts
 var needsAttention = (alert) => alert.state === "firing" && !alert.acknowledgedBy && !alert.silence;
@@ -2523,9 +2210,6 @@ function alertState(alert) {
   if (alert.state !== "firing") return alert.state ?? "";
   return alert.silence ? "silenced" : alert.acknowledgedBy ? "known" : "firing";
 }
-
-// src/ui/tabs.tsx
-var Tabs = ({ label, base, tabs, current }) => a3("nav", { class: "tabs", "aria-label": label, children: tabs.map(([id, name], index) => a3("a", { href: index ? `${base}/${id}` : base, "aria-current": id === current ? "page" : void 0, children: name }, id)) });
 
 // src/pages/cost/use-costs.ts
 var REFRESH = { kinds: ["vm", "project", "provider", "region", "host price", "power price"], minIntervalMs: 3e3, pollMs: 6e4 };
@@ -2536,63 +2220,16 @@ function useCosts(query, showsError = false) {
 }
 var monthName = (month) => (/* @__PURE__ */ new Date(`${month}-01`)).toLocaleDateString(void 0, { month: "long", timeZone: "UTC" });
 
-// src/pages/events/list.tsx
-var SHOWN = 4;
-function Events({ name, kinds: kinds2 = [], project, by, limit = 100, plain: plain2 }) {
-  const query = new URLSearchParams({ limit: String(limit) });
-  for (const kind of kinds2) query.append("kinds", kind);
-  if (name) query.set("name", name);
-  if (by) query.set("by", by);
-  const { value } = useFetch(`/v1/events?${query}`, { kinds: kinds2.length ? kinds2 : ["vm", "operation", "host"] });
-  const matchesQuery = (change2) => (!project || !change2.project || change2.project === project) && (!plain2 || kinds2.includes(change2.kind ?? ""));
-  const all = (value?.events ?? []).map((event) => ({ event, changes: uniqueChanges(event).filter(matchesQuery) })).filter(({ changes: changes2 }) => changes2.length);
-  const rows = all.filter((row, index) => !repeats(row, all[index - 1]));
-  if (value && !rows.length) return a3("p", { class: "hint", children: text.events.none });
-  return a3("ol", { class: "events", children: rows.reverse().map(({ event, changes: changes2 }) => a3("li", { children: [
-    a3(Time, { at: event.at }),
-    a3("span", { children: [
-      changes2.slice(0, SHOWN).map((change2, index) => a3("span", { children: [
-        index > 0 && ", ",
-        change2.kind?.replace("_", " "),
-        " ",
-        a3(Subject, { change: change2 }),
-        " ",
-        change2.verb
-      ] }, index)),
-      changes2.length > SHOWN && text.events.more(changes2.length - SHOWN)
-    ] }),
-    a3("small", { children: changes2[0]?.by })
-  ] }, event.revision)) });
+// src/ui/meter.tsx
+function Meter({ label, part, whole, caption }) {
+  const share2 = whole > 0 ? Math.min(1, part / whole) : 0;
+  return a3("div", { class: `meter ${share2 > 0.95 ? "full" : share2 > 0.8 ? "high" : ""}`, children: [
+    a3("span", { class: "label", children: label }),
+    whole > 0 ? a3(Bar, { share: share2 }) : a3("span", {}),
+    a3("span", { class: "words", children: caption })
+  ] });
 }
-function repeats(row, before) {
-  const signature = ({ event, changes: changes2 }) => [event.at?.slice(0, 19), ...changes2.map(({ kind, object, verb, by }) => `${kind} ${object} ${verb} ${by}`)].join();
-  return before !== void 0 && signature(row) === signature(before);
-}
-function uniqueChanges({ changes: changes2 = [] }) {
-  const seen = /* @__PURE__ */ new Set();
-  return changes2.filter(({ kind, object, verb }) => {
-    const key2 = `${kind} ${object} ${verb}`;
-    return !seen.has(key2) && seen.add(key2);
-  });
-}
-var PAGES = {
-  vm: (change2) => urlPath`/vms/${change2.project}/${change2.name}`,
-  host: (change2) => urlPath`/hosts/${change2.name}`,
-  operation: (change2) => urlPath`/operations/${change2.object}`,
-  project: (change2) => urlPath`/projects/${change2.name}`,
-  provider: (change2) => urlPath`/providers/${change2.name}`,
-  "deleted vm": (change2) => urlPath`/vms/deleted?q=vm:${change2.name}`,
-  store: () => "/backups/stores",
-  "backup policy": () => "/backups/policies",
-  "host price": () => "/cost/prices",
-  territory: () => "/settings/places",
-  location: () => "/settings/places"
-};
-function Subject({ change: change2 }) {
-  const name = change2.name || change2.object;
-  const address = change2.deleted || !change2.name ? void 0 : PAGES[change2.kind ?? ""]?.(change2);
-  return address ? a3("a", { href: address, children: name }) : a3("span", { children: name });
-}
+var Bar = ({ share: share2, neutral }) => a3("span", { class: `bar ${neutral ? "" : share2 > 0.95 ? "full" : share2 > 0.8 ? "high" : ""}`, "aria-hidden": "true", children: a3("span", { style: { width: `${Math.round(100 * Math.min(1, share2))}%` } }) });
 
 // src/live/group.ts
 function groupBy(rows, by) {
@@ -2605,220 +2242,11 @@ function groupBy(rows, by) {
   return groups;
 }
 
-// src/ui/host-name.tsx
-var HostName = ({ name }) => session.get()?.project ? a3($, { children: name }) : a3("a", { href: urlPath`/hosts/${name}`, children: name });
-
-// src/pages/operations/line.tsx
-var operationState = ({ status }) => status === "running" ? "underway" : status ?? "";
-var operationName = ({ kind, vm, host, volume, store: store2 }) => [text.kinds[kind] ?? kind, vm || host || volume || store2].filter(Boolean).join(" ");
-function Subject2({ operation }) {
-  if (operation.vm) return a3("a", { href: urlPath`/vms/${operation.project}/${operation.vm}`, children: operation.vm });
-  if (operation.store) return a3("a", { href: "/backups/stores", children: operation.store });
-  return operation.host ? a3(HostName, { name: operation.host }) : null;
-}
-function Progress({ operation: { done, progress } }) {
-  const total = Number(progress?.totalBytes ?? 0);
-  return done || !total ? null : a3("span", { children: text.operations.copied(percent(total - Number(progress?.remainingBytes ?? 0), total)) });
-}
-var OperationLine = ({ operation }) => a3("span", { class: "operation-line", children: [
-  a3(StateIcon, { state: operationState(operation) }),
-  a3("a", { href: urlPath`/operations/${operation.id}`, children: text.kinds[operation.kind ?? ""] ?? operation.kind }),
-  a3(Subject2, { operation }),
-  a3("small", { children: [
-    text.states[operationState(operation)],
-    " ",
-    a3(Progress, { operation }),
-    " ",
-    a3(Time, { at: operation.endedAt || operation.createdAt })
-  ] })
-] });
-var OperationState = ({ operation }) => a3(State, { state: operationState(operation) });
-
-// src/act/operation.tsx
-var t5 = text.operations;
-var send2 = (action, operation) => change("POST", urlPath`/v1/operations/${operation.id}` + `:${action}`);
-async function retry(...operations2) {
-  try {
-    for (const operation of operations2) await send2("retry", operation);
-    showNotice(t5.retried);
-  } catch (error) {
-    showNotice(error.message);
-  }
-}
-var resume2 = (operation) => void send2("resume", operation).then(() => showNotice(t5.retried), (error) => showNotice(error.message));
-function cancel(operation) {
-  openDialog(
-    a3(ActionDialog, { title: t5.cancelTitle(operationName(operation)), verb: t5.cancelVerb, dismiss: t5.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send2("cancel", operation), children: a3("p", { children: t5.cancelEffect }) })
-  );
-}
-function abandon(operation) {
-  openDialog(
-    a3(ActionDialog, { title: t5.abandonTitle(operationName(operation)), verb: t5.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send2("abandon", operation), children: a3("p", { children: t5.abandonEffect }) })
-  );
-}
-
-// src/pages/operations/actions.tsx
-var t6 = text.operations;
-function OperationActions({ operation, small }) {
-  const stuck = operation.status === "stuck";
-  if (!hasRole("operator") || operation.done && !stuck) return null;
-  const style = small ? "small" : "";
-  return a3("span", { class: "actions", children: [
-    stuck && a3($, { children: [
-      a3("button", { type: "button", class: style, onClick: () => void retry(operation), children: t6.retry }),
-      !small && a3("button", { type: "button", class: style, onClick: () => resume2(operation), children: t6.resume }),
-      a3("button", { type: "button", class: `danger-text ${style}`, onClick: () => abandon(operation), children: t6.abandon })
-    ] }),
-    !stuck && operation.status !== "unwinding" && a3("button", { type: "button", class: style, onClick: () => cancel(operation), children: t6.cancel })
-  ] });
-}
-
-// src/pages/operations/page.tsx
-var t7 = text.operations;
-var STATES = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back"];
-var took = ({ createdAt = "", endedAt }) => endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0;
-var COLUMNS = [
-  { id: "kind", name: t7.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a3("a", { href: urlPath`/operations/${row.id}`, children: text.kinds[row.kind ?? ""] ?? row.kind }) },
-  { id: "of", name: t7.of, share: 1.6, sortKey: ({ vm, host, store: store2 }) => vm || host || store2 || "", cell: (row) => a3(Subject2, { operation: row }) },
-  { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => a3(OperationState, { operation: row }) },
-  {
-    id: "message",
-    name: t7.message,
-    share: 2.4,
-    wide: true,
-    cell: (row) => a3("span", { class: "reason", title: row.message, children: row.message || a3(Progress, { operation: row }) })
-  },
-  { id: "created", name: t7.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a3(Time, { at: createdAt }) },
-  { id: "took", name: t7.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
-  { id: "actions", name: t7.actions, share: 1.4, wide: true, cell: (row) => a3(OperationActions, { operation: row, small: true }) }
-];
-var NAMES = { state: (state) => `status=${state === "underway" ? "running" : state}`, vm: "vm", host: "host", kind: "kind", project: "project" };
-function Operations() {
-  const live = useRows(operations);
-  const filter = useQuery("q");
-  const older2 = useFetch("/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc").value?.operations;
-  const all = A2(() => {
-    const known = new Set(live.map(({ id }) => id));
-    return [...live, ...(older2 ?? []).filter(({ id }) => !known.has(id))];
-  }, [live, older2]);
-  const parts = parse(filter);
-  const state = parts.find(({ field }) => field === "state")?.values[0] ?? "";
-  const matching = all.filter(
-    (row) => matchesFilter(parts.filter(({ field }) => field !== "state"), {
-      words: [row.kind, text.kinds[row.kind ?? ""], text.states[operationState(row)], row.vm, row.host, row.store, row.project, row.message, row.id].join(" ").toLowerCase(),
-      fields: { vm: row.vm, host: row.host, kind: row.kind, project: row.project }
-    })
-  );
-  const states2 = parts.filter(({ field }) => field === "state");
-  const rows = matching.filter((row) => matchesFilter(states2, { words: "", fields: { state: operationState(row) } }));
-  const selected = selector(parts, NAMES, all, rows);
-  const choices = STATES.map((value) => ({ value, part: matching.filter((row) => operationState(row) === value).length })).filter(({ part, value }) => part || value === state).map(({ value, part }) => ({
-    value,
-    label: a3($, { children: [
-      text.states[value],
-      " ",
-      a3("b", { children: count(part) })
-    ] })
-  }));
-  return a3($, { children: [
-    a3(Heading, { title: text.pages.operations ?? "" }),
-    a3("div", { class: "toolbar", children: [
-      a3(Filter, { label: t7.filter }),
-      a3(Choices, { name: text.columns.state, current: state, choices, choose: (value) => setQuery({ q: toggle(filter, "state", value) }) }),
-      selected !== void 0 && a3(Command, { line: novacron("operation list", [], { selector: selected }) })
-    ] }),
-    a3(Table, { name: text.pages.operations ?? "", columns: COLUMNS, rows, id: ({ id = "" }) => id, order: "-created", empty: a3("p", { children: operations.complete ? t7.none : text.vms.loading }), rowLabel: operationName }),
-    !session.get()?.project && a3(Queues, {})
-  ] });
-}
-function Queues() {
-  const queues = useFetch("/v1/queues", { pollMs: 5e3 }).value?.queues ?? [];
-  return a3("section", { children: [
-    a3("h2", { children: t7.queues }),
-    a3("table", { class: "plain", children: [
-      a3("thead", { children: a3("tr", { children: [
-        a3("th", { children: t7.class }),
-        a3("th", { class: "number", children: t7.running }),
-        a3("th", { class: "number", children: t7.waiting }),
-        a3("th", { class: "number", children: t7.workers })
-      ] }) }),
-      a3("tbody", { children: queues.map((queue) => a3("tr", { children: [
-        a3("td", { children: queue.class }),
-        a3("td", { class: "number", children: count(queue.running) }),
-        a3("td", { class: "number", children: count(queue.waiting) }),
-        a3("td", { class: "number", children: count(queue.workers) })
-      ] }, queue.class)) })
-    ] })
-  ] });
-}
-
-// src/pages/hosts/load.ts
-function load(host) {
-  const share2 = (used = "0", all = "0") => Number(all) ? Number(used) / Number(all) : 0;
-  return Math.max(share2(host.usedCpuMillicores, host.cpuMillicores), share2(host.usedMemoryMib, host.memoryMib));
-}
-var isZone = (host) => !Number(host.cpuMillicores ?? 0) && host.status !== "lost";
-var isUnfenced = ({ status, ended }) => status === "lost" && ended !== "agent" && ended !== "person";
-function hostState(host) {
-  if (host.status !== "ready") return host.status ?? "";
-  if (Number(host.awayMs ?? 0)) return "away";
-  return host.schedule === "open" || !host.schedule ? "ready" : host.schedule;
-}
-
-// src/ui/candidates.tsx
-var t8 = text.candidates;
-var zonesOf = (hosts2) => new Set(hosts2.filter(isZone).map(({ name }) => name));
-function useCandidates(all, rents) {
-  const zones = zonesOf(useRows(hosts));
-  return all.filter(({ host, here }) => rents || here || !zones.has(host));
-}
-function explainReason(reason, host) {
-  const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
-  if (reason === "without enough cpu" && cpus) return t8.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
-  if (reason === "without enough memory" && all) return t8.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
-  return reason;
-}
-var DETAILS = [
-  [t8.country, ({ country }) => country],
-  [t8.latency, ({ latencyMs }) => roundTrips(latencyMs)],
-  [text.columns.month, ({ costMicrosPerHour }) => costMicrosPerHour && monthly(costMicrosPerHour)]
-];
-function Candidates({ hosts: hosts2, chosen }) {
-  const zones = zonesOf(useRows(hosts));
-  if (!hosts2.length) return null;
-  const details = DETAILS.filter(([, value]) => hosts2.some(value));
-  return a3("table", { class: "plain verdicts", children: [
-    a3("thead", { children: a3("tr", { children: [
-      a3("th", { children: text.columns.host }),
-      a3("th", { children: t8.free }),
-      details.map(([name]) => a3("th", { class: "wide", children: name }, name)),
-      a3("th", { children: t8.verdict })
-    ] }) }),
-    a3("tbody", { children: hosts2.map((row) => a3("tr", { class: row.here || row.host === chosen ? "chosen" : "", children: [
-      a3("td", { children: a3("a", { href: urlPath`/hosts/${row.host}`, children: row.host }) }),
-      a3("td", { children: !zones.has(row.host) && a3("span", { class: "full-of", children: [
-        a3(Bar, { share: 1 - (row.freePpm ?? 0) / 1e6 }),
-        a3("span", { children: percent(1e6 - (row.freePpm ?? 0), 1e6) })
-      ] }) }),
-      details.map(([name, value]) => a3("td", { class: "wide", children: value(row) }, name)),
-      a3("td", { children: [
-        a3(StateIcon, { state: row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked" }),
-        " ",
-        row.here ? t8.here : row.host === chosen ? t8.chosen : row.fits ? t8.fits : formatMessage(row.reasons?.map((reason) => explainReason(reason, hostNamed(row.host))).join("; ")),
-        row.rental && a3("small", { children: [
-          " ",
-          t8.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))
-        ] })
-      ] })
-    ] }, row.host)) })
-  ] });
-}
-
 // src/pages/overview/problems.ts
 var UNREACHABLE_MS = 1e4;
 var PENDING_MS = 1e4;
-var t9 = text.problems;
-var list2 = (address) => [t9.show, address];
+var t4 = text.problems;
+var list2 = (address) => [t4.show, address];
 function unreachableNodes(cluster2) {
   if (!cluster2?.fromLeader) return unreachableSince(cluster2?.nodes).map(({ node }) => node);
   const follows = ({ role }) => role === "voter" || role === "learner";
@@ -2829,7 +2257,7 @@ function problems(state) {
   const guests = vmProblems(state.vms, stuck);
   const covered = new Set(guests.flatMap((problem) => problem.stuck ?? []));
   const others = operationProblems(stuck.filter((operation) => !covered.has(operation)));
-  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...backupProblems(state.backups)];
+  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...backupProblems(state.backups), ...receiverProblems(state.cluster)];
   const broken = new Set(state.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
   const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken));
   return [...found, ...alertProblems(rest)].sort((a4, b) => rank(a4) - rank(b));
@@ -2845,14 +2273,14 @@ function nodeProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
     return {
       id: `node ${node.name}`,
       level: "critical",
-      title: t9.node(node.name ?? ""),
-      advice: t9.nodeAdvice(own.length, countVmsOn(vms3, own), Boolean(noTolerance)),
+      title: t4.node(node.name ?? ""),
+      advice: t4.nodeAdvice(own.length, countVmsOn(vms3, own), Boolean(noTolerance)),
       link: own.length ? list2(`/hosts?q=${encodeURIComponent(`node:${node.name}`)}`) : list2("/settings/nodes"),
       confirm: only && isUnfenced(only) ? only : void 0
     };
   });
-  if (cluster2 && !cluster2.leader) found.push({ id: "leader", level: "critical", title: t9.leaderless, advice: t9.leaderlessAdvice, link: list2("/settings/nodes") });
-  else if (noTolerance && !unreachable2.length) found.push({ id: "quorum", level: "critical", title: t9.quorum, advice: t9.quorumAdvice, link: list2("/settings/nodes") });
+  if (cluster2 && !cluster2.leader) found.push({ id: "leader", level: "critical", title: t4.leaderless, advice: t4.leaderlessAdvice, link: list2("/settings/nodes") });
+  else if (noTolerance && !unreachable2.length) found.push({ id: "quorum", level: "critical", title: t4.quorum, advice: t4.quorumAdvice, link: list2("/settings/nodes") });
   return found;
 }
 var countVmsOn = (vms3, hosts2) => {
@@ -2865,9 +2293,9 @@ function hostProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
   return lost.map((host) => ({
     id: `host ${host.id}`,
     level: "critical",
-    title: t9.host(host.name ?? ""),
-    advice: isUnfenced(host) ? t9.hostAdvice(countVmsOn(vms3, [host])) : t9.hostEnded(countVmsOn(vms3, [host])),
-    link: [t9.open, urlPath`/hosts/${host.name}`],
+    title: t4.host(host.name ?? ""),
+    advice: isUnfenced(host) ? t4.hostAdvice(countVmsOn(vms3, [host])) : t4.hostEnded(countVmsOn(vms3, [host])),
+    link: [t4.open, urlPath`/hosts/${host.name}`],
     confirm: isUnfenced(host) ? host : void 0
   }));
 }
@@ -2883,9 +2311,9 @@ function grouped(vms3, phase, stuck) {
   return [...groupBy(vms3, ({ message = "" }) => message)].map(([reason, same]) => ({
     id: `${phase} ${reason}`,
     level: phase === "failed" ? "critical" : "warning",
-    title: t9[phase](same.length, same[0]?.name ?? ""),
-    advice: reason || t9.noReason,
-    link: same.length === 1 ? [t9.why, urlPath`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list2(`/vms?q=state:${phase}`),
+    title: t4[phase](same.length, same[0]?.name ?? ""),
+    advice: reason || t4.noReason,
+    link: same.length === 1 ? [t4.why, urlPath`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list2(`/vms?q=state:${phase}`),
     stuck: same.flatMap(({ project, name }) => operations2.get(nameOf(project, name)) ?? [])
   }));
 }
@@ -2893,26 +2321,27 @@ function operationProblems(stuck) {
   return stuck.map((operation) => ({
     id: `operation ${operation.id}`,
     level: "critical",
-    title: t9.stuck(text.kinds[operation.kind ?? ""] ?? "", operation.vm || operation.host || operation.store || ""),
-    advice: operation.message || t9.noReason,
-    link: [t9.open, urlPath`/operations/${operation.id}`],
-    stuck: [operation]
+    title: t4.stuck(kindName(operation), operation.vm || operation.host || operation.store || ""),
+    advice: operation.message || t4.noReason,
+    link: [t4.open, urlPath`/operations/${operation.id}`],
+    stuck: [operation].filter(canRetry)
   }));
 }
 function providerProblems(providers) {
   return providers.filter(({ status }) => status === "refused" || status === "on_hold").map((provider) => ({
     id: `provider ${provider.id}`,
     level: "warning",
-    title: t9.provider(provider.name ?? "", text.states[provider.status ?? ""] ?? ""),
+    title: t4.provider(provider.name ?? "", text.states[provider.status ?? ""] ?? ""),
     advice: provider.message ?? "",
-    link: [t9.open, urlPath`/providers/${provider.name}`]
+    link: [t4.open, urlPath`/providers/${provider.name}`]
   }));
 }
 function backupProblems({ statuses = [], counts } = {}) {
   const count2 = Number(counts?.missing ?? 0);
   const names = statuses.slice(0, count2).map(({ vm = "" }) => vm);
-  return count2 ? [{ id: "backups", level: "warning", title: t9.unsafe(count2, names[0] ?? ""), advice: t9.unsafeAdvice(names, count2), link: list2("/backups") }] : [];
+  return count2 ? [{ id: "backups", level: "warning", title: t4.unsafe(count2, names[0] ?? ""), advice: t4.unsafeAdvice(names, count2), link: list2("/backups") }] : [];
 }
+var receiverProblems = (cluster2) => Object.entries(cluster2?.receiverFailures ?? {}).map(([name, advice]) => ({ id: `receiver ${name}`, level: "warning", title: t4.receiver(name), advice, link: list2("/alerts") }));
 var CLUSTER_RULES = ["quorum-at-risk", "node-silent", "operation-stuck"];
 var BROKEN = ["pending", "failed", "unknown"];
 function isCovered({ of, name, project, rule = "" }, { hosts: hosts2, cluster: cluster2, providers, backups }, broken) {
@@ -2933,69 +2362,23 @@ function alertProblems(alerts2) {
   return [...groupBy(alerts2, ({ rule = "" }) => rule)].map(([rule, same]) => ({
     id: `alert ${rule}`,
     level: same.some(({ severity }) => severity === "critical") ? "critical" : "warning",
-    title: t9.alert(same[0]?.summary || rule, same.map(({ name }) => name ?? "")),
-    advice: t9.alertAdvice(rule),
-    link: [t9.open, `/alerts?q=${encodeURIComponent(rule)}`],
+    title: t4.alert(same[0]?.summary || rule, same.map(({ name }) => name ?? "")),
+    advice: t4.alertAdvice(rule),
+    link: [t4.open, `/alerts?q=${encodeURIComponent(rule)}`],
     alert: same.length === 1 ? same[0] : void 0
   }));
 }
 
-// src/pages/vms/columns.tsx
-var t10 = text.columns;
-function HostCell({ vm }) {
-  if (vm.host) return a3(HostName, { name: vm.host });
-  return a3("span", { class: "reason", title: vm.message, children: vm.message });
-}
-var USAGE_VMS_MAX = 2e3;
-var usageByVm = (uses = []) => new Map(uses.map(({ project, name, sample = {} }) => [`${project}/${name}`, sample]));
-var cpuShare = (vm, uses) => Math.min(1, (uses.get(`${vm.project}/${vm.name}`)?.cpus ?? 0) / (vm.spec?.vcpus || 1));
-var CpuUse = ({ vm, uses }) => vm.phase === "running" ? a3("span", { class: "full-of", children: [
-  a3(Bar, { neutral: true, share: cpuShare(vm, uses) }),
-  a3("span", { children: percent(cpuShare(vm, uses), 1) })
-] }) : null;
-var withUsage = (uses) => [
-  ...COLUMNS2.slice(0, 4),
-  {
-    id: "use",
-    name: t10.use,
-    share: 1.1,
-    wide: true,
-    sortKey: (vm) => cpuShare(vm, uses),
-    cell: (vm) => a3(CpuUse, { vm, uses })
-  },
-  ...COLUMNS2.slice(4)
-];
-var COLUMNS2 = [
-  { id: "name", name: t10.name, share: 2.1, sortKey: ({ name = "" }) => name, cell: (vm) => a3("a", { href: urlPath`/vms/${vm.project}/${vm.name}`, children: vm.name }) },
-  { id: "state", name: t10.state, share: 1.3, sortKey: ({ phase = "" }) => phase, cell: (vm) => a3(State, { state: vm.phase }) },
-  { id: "host", name: t10.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a3(HostCell, { vm }) },
-  { id: "project", name: t10.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "cpus", name: t10.cpus, share: 0.7, number: true, wide: true, sortKey: ({ spec }) => spec?.vcpus ?? 0, cell: ({ spec }) => spec?.vcpus },
-  { id: "memory", name: t10.memory, share: 0.9, number: true, wide: true, sortKey: ({ spec }) => spec?.memoryMib ?? 0, cell: ({ spec }) => mib(spec?.memoryMib) },
-  { id: "cost", name: t10.month, share: 1.1, number: true, wide: true, sortKey: (vm) => Number(vm.costMicrosPerHour ?? -1), cell: (vm) => vm.costMicrosPerHour && monthly(vm.costMicrosPerHour) },
-  { id: "image", name: t10.image, share: 1.7, wide: true, sortKey: ({ spec }) => spec?.image ?? "", cell: ({ spec }) => spec?.image },
-  { id: "address", name: t10.address, share: 1.4, wide: true, sortKey: ({ addresses }) => addresses?.[0] ?? "", cell: ({ addresses }) => a3("span", { title: addresses?.join(", "), children: addresses?.[0] }) }
-];
-var family = (image = "") => image.replace(/(-\d+)+$/, "");
-var cache = /* @__PURE__ */ new WeakMap();
-function searchData(vm) {
-  const before = cache.get(vm);
-  if (before) return before;
-  const labels = vm.spec?.labels;
-  const pairs = Object.entries(labels ?? {}).map(([key2, value]) => `${key2}=${value}`);
-  const words2 = [vm.name, vm.phase, vm.host || vm.message, vm.project, vm.spec?.image, ...vm.addresses ?? [], vm.id, ...pairs].join(" ").toLowerCase();
-  const result = { words: words2, labels, fields: { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, image: [vm.spec?.image ?? "", family(vm.spec?.image)] } };
-  cache.set(vm, result);
-  return result;
-}
-
 export {
+  r,
   $,
   J,
   s2 as s,
   y2 as y,
+  d2 as d,
   _2 as _,
   A2 as A,
+  F2 as F,
   j2 as j,
   Cell,
   useSources,
@@ -3035,6 +2418,7 @@ export {
   cluster,
   asOf,
   unreachableSince,
+  older,
   useRows,
   alertId,
   vms,
@@ -3043,11 +2427,16 @@ export {
   alerts,
   VMS_MAX,
   hostNamed,
+  vmNamed,
   start,
   useHostsWithAllocation,
+  NAV_ENTRIES,
+  navEntries,
+  find,
   route,
   urlPath,
   navigate,
+  replacePath,
   setQuery,
   useQuery,
   followLinks,
@@ -3055,13 +2444,16 @@ export {
   vms2,
   listed,
   text,
-  words,
-  toLines,
-  fromLines,
-  MILLISECONDS,
-  fromMilliseconds,
-  notice,
+  notices,
+  newNoticeId,
+  removeNotice,
+  setNotice,
   showNotice,
+  formatMessage,
+  errorMessage,
+  fieldError,
+  placeholderText,
+  useFetch,
   a3 as a,
   now,
   showExactTimes,
@@ -3072,79 +2464,50 @@ export {
   formatDuration,
   durationInput,
   toMs,
-  validationError,
-  allValid,
-  novacron,
-  inProject,
-  allProjects,
-  Command,
-  openDialog,
-  closeDialog,
-  Dialogs,
-  Dialog,
-  filled,
-  useDraft,
-  formatMessage,
-  Field,
-  Groups,
-  errorMessage,
-  fieldError,
-  placeholderText,
-  useFetch,
   age,
   useBlocker,
   Outdated,
   ActionGroup,
-  ActionDialog,
-  Facts,
-  Labels,
   problemCount,
+  backgroundStatus,
   Heading,
-  Meter,
-  Bar,
-  appearance,
-  StateIcon,
-  State,
-  Table,
-  Filter,
-  Choices,
-  HostName,
-  USAGE_VMS_MAX,
-  usageByVm,
-  CpuUse,
-  withUsage,
-  COLUMNS2 as COLUMNS,
-  searchData,
+  rowId,
+  positionOf,
+  controlAt,
+  openDialog,
+  closeDialog,
+  Dialogs,
+  Dialog,
   load,
   isZone,
   isUnfenced,
   hostState,
-  terms,
-  selector,
-  parse,
-  matchesFilter,
-  toggle,
-  acknowledge,
-  silence,
-  alertState,
-  groupBy,
-  Tabs,
+  COMMANDS_MAX,
+  novacron,
+  inProject,
+  allProjects,
+  Command,
+  Field,
+  firstLine,
+  HostName,
+  appearance,
+  StateIcon,
+  State,
   operationState,
+  canRetry,
+  kindName,
   operationName,
-  Subject2 as Subject,
+  Subject,
   Progress,
   OperationLine,
   OperationState,
-  retry,
-  OperationActions,
-  COLUMNS as COLUMNS2,
-  Operations,
+  groupBy,
+  alertState,
   REFRESH,
   useCosts,
   monthName,
-  useCandidates,
-  Candidates,
-  Events,
+  Meter,
+  Bar,
   unreachableNodes,
   problems
 };

@@ -2,11 +2,12 @@
 import { useEffect } from "preact/hooks";
 import { useCell } from "./live/cell";
 import { session } from "./api/session";
-import { start } from "./live/cluster";
+import { start, vms } from "./live/cluster";
 import { freshness } from "./live/freshness";
 import { NAV_ENTRIES, find } from "./nav/pages";
 import { route } from "./nav/route";
 import { PAGES } from "./pages/all";
+import { loadMore } from "./pages/lazy";
 import { SignInGate } from "./shell/sign-in-gate";
 import { Footer } from "./shell/footer";
 import { Nav } from "./shell/nav";
@@ -21,6 +22,8 @@ export const App = () => (
 
 function Layout() {
   useEffect(start, []);
+  // Load the other pages once the first has its data, so that they also open when no node responds later.
+  useEffect(() => vms.listen(() => vms.complete && void loadMore()), []);
   return (
     <div class={`frame ${["frozen", "silent", "stalled"].includes(useCell(freshness)) ? "stale" : ""}`}>
       <a class="skip" href="#page">

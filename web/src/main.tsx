@@ -3,14 +3,10 @@ import { render } from "preact";
 import { initSession } from "./api/session";
 import { App } from "./app";
 import { listenForKeys } from "./nav/keys";
-import { Help, Palette } from "./nav/palette";
 import { followLinks } from "./nav/route";
 
 followLinks();
-listenForKeys(
-  () => <Palette />,
-  () => <Help />,
-);
+listenForKeys();
 // Remove the placeholder of index.html.
 document.body.replaceChildren();
 render(<App />, document.body);

@@ -6,7 +6,7 @@ import { audit } from "./axe.mjs";
 import { open } from "./browser.mjs";
 
 const PAGES =
-  "/ /vms /vms/new /vms/default/seed-00001 /vms/default/seed-00001/console /vms/default/seed-00001/screen /vms/default/seed-00001/disks /vms/default/seed-00001/backups /vms/deleted /backups /vms/default/seed-00001/placement /vms/default/seed-00001/history /hosts /hosts/host-0001 /operations /alerts /events /cost /cost/budgets /cost/prices /images /volumes /pools /providers /policies /projects /projects/default /access /settings /settings/nodes /settings/secrets /settings/places /nowhere".split(" ");
+  "/ /vms /vms/new /vms/default/seed-00001 /vms/default/seed-00001/console /vms/default/seed-00001/screen /vms/default/seed-00001/disks /vms/default/seed-00001/backups /vms/deleted /vms/usage /backups /vms/default/seed-00001/placement /vms/default/seed-00001/history /hosts /hosts/host-0001 /operations /alerts /events /cost /cost/budgets /cost/prices /images /volumes /pools /providers /policies /projects /projects/default /access /settings /settings/nodes /settings/secrets /settings/places /nowhere".split(" ");
 
 let cluster;
 let browser;
@@ -33,6 +33,22 @@ test("axe finds nothing in dialogs", async () => {
     await page.getByRole("button", { name, exact: true }).click();
     await page.getByRole("dialog").waitFor();
     assert.deepEqual(await audit(page), [], name);
+    await page.keyboard.press("Escape");
+  }
+});
+
+test("axe finds nothing in menus, the search and the filter's suggestions", async () => {
+  const page = await browser.visit("/vms", { bypassCSP: true });
+  const openers = {
+    menu: () => page.getByRole("button", { name: "Actions for seed-00001" }).click(),
+    dialog: () => page.getByRole("button", { name: "Choose columns" }).click(),
+    listbox: () => page.getByLabel("Filter VMs").fill("host:"),
+    option: () => page.keyboard.press("Control+k"),
+  };
+  for (const [role, open] of Object.entries(openers)) {
+    await open();
+    await page.getByRole(role).first().waitFor();
+    assert.deepEqual(await audit(page), [], role);
     await page.keyboard.press("Escape");
   }
 });

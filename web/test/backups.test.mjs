@@ -235,7 +235,7 @@ test("a store is checked and removed, and is on hold when it is added again", as
   await store.locator("time").waitFor();
   await idle();
   await button(store, "Scan").click();
-  await page.getByText("Scan nas: accepted").waitFor();
+  await page.getByText("Scan nas: done").waitFor();
   await idle();
   await act(button(store, "Remove"), { confirm: "nas" });
   await page.getByText("No stores yet.").waitFor();

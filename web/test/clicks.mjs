@@ -4,7 +4,7 @@ import { appendFile, readFile, readdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-const built = join(dirname(dirname(fileURLToPath(import.meta.url))), "dist");
+const built = process.env.WEB_DIST ?? join(dirname(dirname(fileURLToPath(import.meta.url))), "dist");
 
 /** Matches the code before a click or submit handler. It does not match in the console's bundle, which is minified. */
 const HANDLER = /\b(?:onClick:|run:|run =) (?=async\b|\()/g;

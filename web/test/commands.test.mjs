@@ -33,7 +33,7 @@ const PAGES = [
   "/access",
   "/vms/shop/orders-db-1/disks",
 ];
-const NONE = ["/vms?q=state:running,paused", "/vms?q=host-0001", "/vms?q=image:debian", "/vms?q=-staging", "/images?q=debian", "/events?name=web-1"];
+const NONE = ["/vms?q=state:running,paused", "/vms?q=host-0001", "/vms?q=image:debian", "/vms?q=-staging", "/vms?q=cpus>8", "/vms?q=has:snapshot", "/images?q=debian", "/events?name=web-1"];
 
 let cluster;
 let browser;
@@ -80,8 +80,8 @@ for (const path of NONE) {
 
 test("the command of a VM's history prints the operations that it shows", async () => {
   const page = await visit("/vms/shop/web-1/history");
-  await page.locator("article.operation").first().waitFor();
-  const links = await page.locator("article.operation h3 a").evaluateAll((all) => all.map(({ href }) => href.split("/").at(-1)));
+  await page.locator("a.operation").first().waitFor();
+  const links = await page.locator("a.operation").evaluateAll((all) => all.map(({ href }) => href.split("/").at(-1)));
   assert.deepEqual((await run(await page.locator("main .command code").innerText())).map(({ id }) => id).sort(), links.sort());
 });
 

@@ -56,13 +56,13 @@ const FORMS = [
   { path: "/volumes", row: "data", opens: "Detach", fields: {}, sends: "Detach", shows: /^available$/ },
   { path: "/vms/default/seed-00002/disks", opens: "Take snapshot", fields: { Name: "before" }, sends: "Take snapshot", shows: "ready" },
   { path: "/vms/default/seed-00002/disks", opens: "Roll back", fields: { confirm: "seed-00002" }, sends: "Roll back", shows: /^(24 h|23 h 59 min)$/ },
-  { path: "/vms/default/seed-00001", opens: "Migrate", fields: {}, sends: "Migrate", shows: "Migrate seed-00001: accepted" },
-  { path: "/vms/default/seed-00003", opens: "Reboot", fields: { "Power off at once": true }, sends: "Reboot", shows: "Reboot seed-00003: accepted" },
+  { path: "/vms/default/seed-00000", opens: "Migrate", fields: {}, sends: "Migrate", shows: /Migrate seed-00000: (host-\d+ → host-\d+|done)/ },
+  { path: "/vms/default/seed-00003", opens: "Reboot", fields: { "Power off at once": true }, sends: "Reboot", shows: "Reboot seed-00003: done" },
   { path: "/vms/default/seed-00003", opens: "Pause", fields: {}, sends: "Pause", shows: /^paused$/ },
   { path: "/vms/default/seed-00004", opens: "Stop", fields: {}, sends: "Stop", shows: /^stopped$/ },
-  { path: "/vms/default/seed-00003", opens: "Resume", shows: "Resume seed-00003: accepted" },
-  { path: "/vms/default/seed-00004", opens: "Start", shows: "Start seed-00004: accepted" },
-  { path: "/hosts/host-0001", opens: "Open for VMs", shows: "Open host-0001: accepted" },
+  { path: "/vms/default/seed-00003", opens: "Resume", shows: "Resume seed-00003: done" },
+  { path: "/vms/default/seed-00004", opens: "Start", shows: "Start seed-00004: done" },
+  { path: "/hosts/host-0001", opens: "Open for VMs", shows: "Open host-0001: done" },
   { path: "/hosts/host-0001", opens: "Check driver", shows: "Probe" },
   { path: "/vms/default/seed-00002/disks", row: "before", opens: "Delete", fields: {}, sends: "Delete" },
   { path: "/volumes", row: "data", opens: "Grow", fields: { Size: "30G" }, sends: "Grow", shows: "30 GiB" },
@@ -71,6 +71,7 @@ const FORMS = [
   { path: "/policies", row: "careful", opens: "Change", fields: { "MiB/s": "100" }, sends: "Save", shows: /^100/ },
   { path: "/policies", row: "careful", opens: "Delete", fields: { confirm: "careful" }, sends: "Delete" },
   { path: "/alerts", row: "calm", opens: "End" },
+  { path: "/alerts", opens: "Send a test alert", shows: "add a [[receiver]] on every node" },
   { path: "/", opens: "Acknowledge", shows: /: acknowledged$/ },
   { path: "/alerts", row: "firing", opens: "Acknowledge", shows: /: acknowledged$/ },
   { path: "/alerts", row: "acknowledged", opens: "Silence", fields: { Reason: "no web servers yet" }, sends: "Silence", shows: "no web servers yet" },
@@ -163,15 +164,29 @@ test("a project deletes its own image, and none that others use too", async () =
   await shared.waitFor();
 });
 
-test("a setting is changed, marked, and restored", async () => {
-  const page = await browser.visit("/settings?q=voters-max");
-  const row = page.getByRole("row", { name: /voters-max/ });
-  for (const [value, marked] of [["7", 1], ["", 0]]) {
+/** Each entry has a setting, what is typed, what the table then shows, and the stored value. An empty input restores the default. */
+const SETTINGS = [
+  ["voters-max", "7", "7", "7"],
+  ["voters-max", "", "5", "5"],
+  ["host-lease-ttl-ms", "30s", "30 s", "30000"],
+  ["migration-deadline-ms-per-gib", "2m", "2 min", "120000"],
+  ["canary-memory-mib", "1G", "1 GiB", "1024"],
+  ["cpu-overcommit-percent", "250%", "250%", "250"],
+  ["failover-by-default", "on", "on", "1"],
+];
+
+test("settings are typed and shown with their units, and marked when changed", async () => {
+  const page = await browser.visit("/settings");
+  const dialog = page.getByRole("dialog");
+  for (const [name, typed, shown, stored] of SETTINGS) {
+    await page.getByLabel("Filter settings").fill(name);
+    const row = page.locator(`tr[data-row="${name}"]`);
     await row.getByRole("button", { name: "Change" }).click();
-    await page.getByRole("dialog").getByLabel("Value").fill(value);
-    await page.getByRole("dialog").getByRole("button", { name: "Save" }).click();
-    await page.getByRole("dialog").waitFor({ state: "detached" });
-    await row.locator("b").first().waitFor({ state: marked ? "visible" : "detached" });
+    await fill(dialog, { Value: typed });
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await row.getByRole("cell", { name: shown, exact: true }).waitFor();
+    assert.equal(await row.locator("b").count(), typed ? 1 : 0, name);
+    assert.equal((await call(cluster, "GET", "/v1/settings")).settings.find((setting) => setting.name === name).value, stored);
   }
 });
 

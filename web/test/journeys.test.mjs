@@ -101,7 +101,7 @@ test("a VM is offered the images of its project", async () => {
 test("how full a host is follows from its VMs without a reload", async () => {
   const { vms } = await call(cluster, "GET", "/v1/hosts/host-0001");
   const page = await browser.visit("/hosts");
-  const count = (vms) => page.getByRole("row", { name: /^host-0001/ }).getByRole("link", { name: String(vms), exact: true });
+  const count = (vms) => page.getByRole("row", { name: /host-0001/ }).getByRole("link", { name: String(vms), exact: true });
   await count(vms).waitFor();
   await call(cluster, "POST", "/v1/projects/default/vms", { name: "one-more", spec: { vcpus: 1, memoryMib: 64, image: "seed", host: "host-0001" } });
   await count(vms + 1).waitFor();
@@ -154,6 +154,8 @@ test("many VMs are stopped with one question, and the table follows", async () =
   const dialog = page.getByRole("dialog", { name: "Stop 5 VMs?" });
   assert.match(await dialog.locator("code").innerText(), /^novacron vm stop seed-00020 .*seed-00024$/);
   await dialog.getByRole("button", { name: "Stop" }).click();
+  await page.getByRole("status").getByText("Stop 5 VMs: done").waitFor();
+  await page.getByRole("button", { name: "Clear" }).click();
   await page.getByRole("button", { name: "stopped 5" }).waitFor();
 });
 
@@ -191,7 +193,7 @@ test("the keyboard alone leads everywhere", async () => {
 
 test("the mouse alone leads everywhere too, on a phone as well", async () => {
   const page = await browser.visit("/");
-  await page.getByRole("button", { name: "Go to…" }).click();
+  await page.getByRole("button", { name: "Search…" }).click();
   await page.getByRole("combobox").fill("host-000");
   await page.getByRole("option", { name: "host-0002" }).click();
   await page.getByRole("heading", { name: "host-0002", level: 1 }).waitFor();

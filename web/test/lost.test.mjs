@@ -32,7 +32,7 @@ test("a killed node is one problem, and its VMs are unknown without a reload", a
   const dialog = page.getByRole("dialog", { name: "Is host-n1 powered off?" });
   await dialog.getByRole("textbox").fill("host-n1");
   await dialog.getByRole("button", { name: "Confirm it is off" }).click();
-  await page.getByRole("status").filter({ hasText: "accepted" }).waitFor();
+  await page.getByRole("status").filter({ hasText: "host-n1: done" }).waitFor();
 });
 
 test("another node is made the leader, and the lost one is removed once its VM is", async () => {

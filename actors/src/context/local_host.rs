@@ -45,9 +45,15 @@ pub struct LocalHost {
     pub drive_failure: Mutex<Option<(Instant, String)>>,
     /// A previously configured guard that must be dismissed.
     pub former_guard: Option<FormerGuard>,
+    /// Whether the node neither renews nor claims the host's lease. `novacron dev` kills a host this way.
+    pub suspended: AtomicBool,
 }
 
 impl LocalHost {
+    pub(crate) fn is_suspended(&self) -> bool {
+        self.suspended.load(Ordering::Relaxed)
+    }
+
     /// Records why this node cannot drive the host. `None` clears the reason.
     pub(crate) fn set_drive_failure(&self, reason: Option<String>) {
         let mut drive_failure = self.drive_failure.lock().unwrap_or_else(PoisonError::into_inner);

@@ -99,6 +99,10 @@ impl Claim {
 impl HostState {
     /// Returns whether this node may act on the host. Claims the host if this node does not hold its lease.
     pub(super) async fn ensure_lease(&mut self, state: &State) -> bool {
+        if self.context.host.is_suspended() {
+            self.last_revision = None;
+            return false;
+        }
         let node = self.context.store.node();
         let held =
             host_guard::host_if_leased(&self.context.store, state, &self.context.host).is_some();

@@ -37,7 +37,7 @@ pub(crate) fn renewable_leases(
     /// Another node takes over a zone whose provider this node cannot reach for this long.
     const HANDOVER_AFTER: Duration = Duration::from_secs(120);
     let view = store.view();
-    let leases = hosts.iter().filter_map(|local| {
+    let leases = hosts.iter().filter(|local| !local.is_suspended()).filter_map(|local| {
         let row = host_if_leased(store, &view.state, local)?;
         if row.zone().is_some() && local.lasting_drive_failure(HANDOVER_AFTER).is_some() {
             return None;

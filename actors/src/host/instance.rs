@@ -11,6 +11,7 @@ use backon::{BackoffBuilder, ExponentialBuilder};
 use domain::{
     Feature, State,
     id::VmId,
+    image::Image,
     instance::{Action, Instance, Liveness, MigrationEndpoint, ObservedState, Phase, Report},
     limit,
     name::Name,
@@ -22,7 +23,7 @@ use drivers::{Driver, DriverError, ErrorKind, LaunchSpec, Observation, OutgoingM
 use raft_store::{Consistency, Store};
 use telemetry::trace::Span;
 
-use super::{LocalHost, launch_spec, rented};
+use super::{LocalHost, launch::add_image_paths, launch_spec, rented};
 use crate::{context::AuthFailures, files::ImageFiles, reporter::Reporter};
 
 /// Exit reason: the action is done.
@@ -71,8 +72,8 @@ pub(super) struct InstanceTask {
     /// Target and policy of an outgoing migration.
     pub(super) outgoing: Option<OutgoingMigration>,
     pub(super) action: Option<Action>,
-    /// Whether image files must be fetched first.
-    needs_image: bool,
+    /// An image whose files must be fetched first.
+    missing_image: Option<Arc<Image>>,
     /// Whether an operation is waiting, so that every failure is reported.
     pub(super) operation_waits: bool,
     /// Whether the VM is being deleted.
@@ -140,16 +141,7 @@ impl InstanceTask {
             offline: instance.phase.is_powered_off(),
             pooled: vm.pool.is_some(),
         });
-        let creates_guest =
-            matches!(action, Some(Action::Prepare | Action::Start | Action::Receive));
-        let needs_image = match context.images.paths(&launch_spec.image) {
-            Some(files) => {
-                launch_spec.image_paths = files;
-                false
-            }
-            // Providers use their own images.
-            None => creates_guest && context.provider.is_none(),
-        };
+        let missing_image = add_image_paths(context, state, action, &mut launch_spec);
         let (context, row, operation_waits) =
             (context.clone(), instance.clone(), vm.operation.is_some());
         let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
@@ -164,7 +156,7 @@ impl InstanceTask {
             launch_spec,
             outgoing,
             action,
-            needs_image,
+            missing_image,
             operation_waits,
             vm_is_deleting: vm.deleting,
             discards_pool_disks: vm.deleting
@@ -182,8 +174,8 @@ impl InstanceTask {
 
     /// Runs the action and observes the result. Retries transient failures.
     async fn run(&self) -> Result<(), String> {
-        if self.needs_image {
-            return self.fetch_image().await;
+        if let Some(image) = &self.missing_image {
+            return self.fetch_image(image).await;
         }
         if let Some(provider) = &self.context.provider {
             return self.run_at_provider(provider).await;
@@ -240,9 +232,8 @@ impl InstanceTask {
 
     /// Fetches the image's files. That may take long and leave this task stale, so the action is not run afterwards;
     /// the instance is rechecked instead.
-    async fn fetch_image(&self) -> Result<(), String> {
-        let fetched =
-            self.context.images.fetch_missing(&self.context.store, &self.launch_spec.image).await;
+    async fn fetch_image(&self, image: &Arc<Image>) -> Result<(), String> {
+        let fetched = self.context.images.fetch_missing(&self.context.store, image).await;
         let Err(error) = fetched else { return Ok(()) };
         match with_timeout(self.driver().observe(self.row.vm)).await {
             Ok(seen) => self.report(&seen, Some(error), ReportDetails::default()).await,

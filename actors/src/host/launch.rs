@@ -1,12 +1,15 @@
 //! Describes an instance for its driver.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use domain::{
     State,
-    instance::{Instance, Role},
+    image::{FileKind, Image},
+    instance::{Action, Instance, Role},
 };
 use drivers::LaunchSpec;
+
+use super::instance::HostContext;
 
 /// Returns an instance's launch spec, without the paths of its image. `None` if the VM, its host or its image no longer
 /// exists.
@@ -19,7 +22,7 @@ pub(crate) fn launch_spec(state: &State, instance: &Instance) -> Option<LaunchSp
         lease_fence: host.fence,
         project: vm.project.clone(),
         isolated: state.projects.get(&vm.project).is_some_and(|project| project.isolated),
-        name: vm.name.clone(),
+        name: vm.launch_name().clone(),
         spec: vm.spec.clone(),
         generation: vm.generation,
         reboots: instance.reboots,
@@ -35,5 +38,28 @@ pub(crate) fn launch_spec(state: &State, instance: &Instance) -> Option<LaunchSp
         always_seed: vm.seeded,
         image: state.images.get(&vm.image)?.clone(),
         image_paths: BTreeMap::new(),
+        rebuild_from: None,
     })
+}
+
+/// Adds the paths of the image files that are on this node. Returns an image that the action needs and the node lacks.
+pub(super) fn add_image_paths(
+    context: &HostContext,
+    state: &State,
+    action: Option<Action>,
+    launch: &mut LaunchSpec,
+) -> Option<Arc<Image>> {
+    let creates_guest = matches!(action, Some(Action::Prepare | Action::Start | Action::Receive));
+    match context.images.paths(&launch.image) {
+        Some(paths) => launch.image_paths = paths,
+        // Providers use their own images.
+        None if creates_guest && context.provider.is_none() => return Some(launch.image.clone()),
+        None => {}
+    }
+    let changes_disks = creates_guest || action == Some(Action::Reconfigure);
+    let image = state.rebuild_image(state.vms.get(&launch.vm)?).filter(|_| changes_disks)?;
+    let Some(mut paths) = context.images.paths(image) else { return Some(image.clone()) };
+    let disk = image.files.iter().find(|file| matches!(file.kind, FileKind::Qcow2 | FileKind::Raw));
+    launch.rebuild_from = disk.and_then(|file| Some((paths.remove(&file.sha256)?, file.kind)));
+    None
 }

@@ -2,6 +2,7 @@
 //! is made only once. Transient errors are waited out and never fail the VM.
 
 use domain::{
+    Feature,
     id::OperationId,
     instance::{Action, Failure, Instance, ObservedState, Report},
     limit,
@@ -72,14 +73,28 @@ pub(super) fn to_failure(error: &DriverError, is_rented: bool) -> Failure {
 /// Whether a failure to release a machine is worth reporting, after the message `reported`. Words with digits are
 /// ignored, since providers include times and ids. Transient errors do not replace an earlier message.
 fn is_new_failure(reported: Option<&str>, cause: &DriverError) -> bool {
+    let is_transient =
+        matches!(cause.kind, ErrorKind::Transient | ErrorKind::Throttled | ErrorKind::NotFound);
+    reported.is_none_or(|reported| !is_transient && !has_same_wording(reported, cause))
+}
+
+fn has_same_wording(reported: &str, cause: &DriverError) -> bool {
     fn wording(text: &str) -> impl Iterator<Item = &str> {
         text.split_whitespace().filter(|word| !word.contains(|it: char| it.is_ascii_digit()))
     }
-    let is_transient =
-        matches!(cause.kind, ErrorKind::Transient | ErrorKind::Throttled | ErrorKind::NotFound);
-    reported.is_none_or(|reported| {
-        !is_transient && !wording(reported).eq(wording(&limit::truncate(&cause.to_string())))
-    })
+    wording(reported).eq(wording(&limit::truncate(&cause.to_string())))
+}
+
+/// Returns the reason to show while a request is retried, unless `shown` says the same. Only a response of the cloud
+/// counts: the driver's own delays, such as its rate limit, would hide their cause.
+fn retry_reason(shown: Option<&str>, error: &DriverError) -> Option<DriverError> {
+    /// How drivers introduce a cloud's response.
+    const QUOTES: [&str; 3] =
+        ["the cloud returned", "the cloud's action failed", "the cloud is throttling"];
+    let cause = vm_failure(error.clone()).unwrap_or_else(|| error.clone());
+    let is_quote = QUOTES.iter().any(|quote| cause.message.contains(quote));
+    let is_new = shown.is_none_or(|shown| !has_same_wording(shown, &cause));
+    (is_retryable(cause.kind) && is_quote && is_new).then_some(cause)
 }
 
 /// Returns an operation id for recreating the VM, if the provider has preempted its machine.
@@ -112,6 +127,7 @@ impl InstanceTask {
                 if error.kind == ErrorKind::Fenced {
                     return Err(error.to_string());
                 }
+                self.show_retry_reason(&error).await;
                 if self.vm_is_deleting {
                     return self.report_release_failure(error).await;
                 }
@@ -151,6 +167,26 @@ impl InstanceTask {
             return Err(PENDING.to_owned());
         }
         self.report(&seen, failure, details).await
+    }
+
+    /// Shows the cloud's response beside the VM. Needs no observation, which often fails for the same reason.
+    async fn show_retry_reason(&self, error: &DriverError) {
+        let shown = self.row.failure.as_deref();
+        // A release has its own rule for replacing a message.
+        if (self.vm_is_deleting && shown.is_some())
+            || !self.context.store.view().state.has(Feature::Shortages)
+        {
+            return;
+        }
+        let Some(cause) = retry_reason(shown, error) else { return };
+        let report = Report {
+            failure: Some(to_failure(&cause, true)),
+            unobserved: true,
+            ..Report::new(self.row.id, self.row.fence, ObservedState::Absent)
+        };
+        if let Err(error) = self.send_report(report).await {
+            tracing::debug!(instance = %self.row.id, %error, "cannot report why a request is retried");
+        }
     }
 
     /// Reports why the machine of a deleted VM was not released, once per reason. Needs no observation, since only a
@@ -205,6 +241,25 @@ mod tests {
         ] {
             let found = is_new_failure(reported, &DriverError::new(kind, message));
             assert_eq!(found, expected, "{message} after {reported:?}");
+        }
+    }
+
+    #[test]
+    fn each_new_response_of_the_cloud_is_shown_during_retries() {
+        use ErrorKind::{Ambiguous, Auth, Capacity, Permanent, Transient};
+        let down = "the cloud returned 503: down until 19:40 (ambiguous)";
+        for (shown, kind, message, expected) in [
+            (None, Ambiguous, "the cloud returned 503: down", true),
+            (Some("the login took too long"), Transient, "the cloud returned 409: busy", true),
+            (Some(down), Auth, "the cloud returned 403: denied", true),
+            (Some(down), Ambiguous, "the cloud returned 503: down until 20:15", false),
+            (Some(down), Transient, "the cloud has not responded to 5 requests", false),
+            // These are reported with their observation.
+            (None, Permanent, "the cloud returned 400: no such image", false),
+            (None, Capacity, "the cloud returned 412: sold out", false),
+        ] {
+            let found = retry_reason(shown, &DriverError::new(kind, message));
+            assert_eq!(found.is_some(), expected, "{message} after {shown:?}");
         }
     }
 

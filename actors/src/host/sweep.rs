@@ -30,8 +30,7 @@ impl HostState {
             Instant::now() + until_next_interval(self.sweep_interval(state), wall_ms());
         let is_zone = self.context.provider.is_some();
         if !is_zone {
-            self.report_pools(state).await;
-            self.report_space(state).await;
+            self.report_resources(state).await;
         }
         machine_record::expect_machines(&*self.context.host.driver, state, self.context.host.id);
         self.report_capabilities(state).await;
@@ -93,6 +92,12 @@ impl HostState {
         self.reconcile_orphans(&orphans).await;
     }
 
+    async fn report_resources(&mut self, state: &State) {
+        self.report_pools(state).await;
+        self.report_bridges(state).await;
+        self.report_space(state).await;
+    }
+
     /// Reports the pools that the host sees, if they differ from the state.
     async fn report_pools(&self, state: &State) {
         // Do not wait for a hanging file system.
@@ -109,6 +114,21 @@ impl HostState {
         let command = HostCommand::Pools { host: host.id, fence: row.fence, pools };
         if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
             tracing::debug!(host = %host.name, %error, "cannot report the host's pools");
+        }
+    }
+
+    /// Reports the host's bridges, if they differ from the state.
+    async fn report_bridges(&self, state: &State) {
+        const TIMEOUT: Duration = Duration::from_secs(3);
+        let host = &self.context.host;
+        let Some(row) = state.hosts.get(&host.id) else { return };
+        let Ok(Ok(found)) = tokio::time::timeout(TIMEOUT, host.driver.bridges()).await else {
+            tracing::debug!(host = %host.name, "cannot get the bridges from the host's driver");
+            return;
+        };
+        let Some(command) = row.bridge_report(state, found) else { return };
+        if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
+            tracing::debug!(host = %host.name, %error, "cannot report the host's bridges");
         }
     }
 

@@ -1,6 +1,7 @@
 //! Reports the state of the voters, carries out `notify` operations, and refreshes firing alerts at Alertmanagers.
 
 mod payload;
+mod receiver;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,7 +19,6 @@ use domain::{
 };
 use newtype_uuid::GenericUuid;
 use raft_store::Store;
-use serde_json::Value;
 use tokio::{task::JoinHandle, time::Instant};
 
 use self::payload::Payload;
@@ -27,8 +27,6 @@ use crate::{
     periodic::{PeriodicTask, RunsOn},
 };
 
-/// Timeout of a request to a receiver.
-const TIMEOUT: Duration = Duration::from_secs(10);
 /// First and longest delay before a failed notification is retried.
 const RETRY_MIN: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(60);
@@ -84,6 +82,10 @@ impl PeriodicTask for Alerts {
         }
         if context.receivers.is_empty() {
             return;
+        }
+        if self.next_refresh.is_none() {
+            // Failures from an earlier term may be out of date.
+            context.receivers.iter().for_each(|receiver| receiver.set_failure(None));
         }
         let pending = state.alerts_to_notify(wall_ms());
         if !pending.is_empty() {
@@ -142,7 +144,7 @@ impl Alerts {
         self.deliveries.insert(notification.operation, delivery);
     }
 
-    /// Resends all firing alerts that Alertmanagers may know. That includes silenced ones, which they would otherwise
+    /// Resends all firing alerts that Alertmanagers may know, including silenced ones, which they would otherwise
     /// resolve.
     fn refresh(context: &NodeContext, state: &State) -> Option<JoinHandle<()>> {
         let was_sent = |alert: &&Arc<Alert>| {
@@ -162,7 +164,7 @@ impl Alerts {
                 if payload.alerts.is_empty() {
                     continue;
                 }
-                if let Err(reason) = send(receiver, &payload, None).await {
+                if let Err(reason) = receiver.send(&payload, None).await {
                     tracing::warn!(receiver = %receiver.name, why = reason, "cannot refresh firing alerts at a receiver; retrying");
                 }
             }
@@ -220,7 +222,7 @@ async fn deliver(
         if pending.alerts.is_empty() {
             continue;
         }
-        match send(receiver, &pending, Some(pending.idempotency_key(operation))).await {
+        match receiver.send(&pending, Some(pending.idempotency_key(operation))).await {
             Ok(()) => {
                 accepted.push(receiver.name.as_str());
                 let mut delivered = delivered.lock().unwrap_or_else(PoisonError::into_inner);
@@ -243,58 +245,4 @@ async fn deliver(
     let states = payload.alerts.iter();
     let states = states.map(|(alert, _)| (alert.key(), alert.state)).collect();
     propose(&store, AlertCommand::Notified { operation, result, sent: states }).await;
-}
-
-/// Sends a payload to one receiver. `key` is the idempotency key, which is the same for a retry.
-async fn send(
-    receiver: &AlertReceiver,
-    payload: &Payload,
-    key: Option<String>,
-) -> Result<(), String> {
-    let failed = |error: reqwest::Error| {
-        // The URL may contain a secret.
-        let reason = error.without_url();
-        let mut text = reason.to_string();
-        let mut cause = std::error::Error::source(&reason);
-        while let Some(error) = cause {
-            text = format!("{text}: {error}");
-            cause = error.source();
-        }
-        text
-    };
-    let client = client(receiver).map_err(failed)?;
-    let (url, body) = match receiver.kind {
-        ReceiverKind::Alertmanager => {
-            let url = format!("{}/api/v2/alerts", receiver.url.trim_end_matches('/'));
-            (url, Value::Array(payload.for_alertmanager(wall_ms())))
-        }
-        ReceiverKind::Webhook => (receiver.url.clone(), payload.for_webhook()),
-    };
-    let mut request =
-        client.post(url).header("content-type", "application/json").body(body.to_string());
-    if let Some(key) = key {
-        request = request.header("idempotency-key", key);
-    }
-    if let Some(bearer) = &receiver.bearer_token {
-        request = request.bearer_auth(bearer);
-    }
-    let response = request.send().await.map_err(failed)?;
-    let status = response.status();
-    if status.is_success() {
-        return Ok(());
-    }
-    // Leave out the response body: it may echo the request, including the credential.
-    Err(format!("the receiver responded with {status}"))
-}
-
-fn client(receiver: &AlertReceiver) -> Result<reqwest::Client, reqwest::Error> {
-    // An error only means that rustls has its crypto provider already.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    // A redirect counts as a failed delivery.
-    let redirect = reqwest::redirect::Policy::none();
-    let mut builder = reqwest::Client::builder().timeout(TIMEOUT).redirect(redirect);
-    if let Some(authority) = &receiver.ca_pem {
-        builder = builder.tls_certs_only([reqwest::Certificate::from_pem(authority.as_bytes())?]);
-    }
-    builder.build()
 }

@@ -99,7 +99,7 @@ impl CredentialChecks {
             let (id, is_closed) = (provider.id, provider.refusal.is_some());
             let series = before.remove(&id);
             let is_outdated = series.as_ref().is_some_and(|(old, _)| {
-                old.credentials != provider.credentials || (old.refusal.is_some() && !is_closed)
+                !old.has_same_access(provider) || (old.refusal.is_some() && !is_closed)
             });
             if is_outdated || ended.contains(&(id, true)) {
                 auth_failures.remove(&id);
@@ -156,7 +156,7 @@ async fn set_refusal(store: &Store, checked: &Provider, reason: Option<String>) 
     let Ok(newest) = store.read(Consistency::Linearizable).await else { return false };
     let row = newest.state.providers.get(&checked.id);
     if row.is_none_or(|row| {
-        row.credentials != checked.credentials || row.refusal.is_some() == reason.is_some()
+        !row.has_same_access(checked) || row.refusal.is_some() == reason.is_some()
     }) {
         return false;
     }

@@ -69,7 +69,7 @@ impl Bed<'_> {
         std::fs::write(directory.join("password"), PASSWORD)?;
         let disk = format!("{DISK_MIB}M");
         let vm = ["vm", "create", "db", "--image", "tiny", "--memory", "96M", "--disk", &disk];
-        cluster.novacron(0, &[&vm[..], &["--cmdline", "g.tick=0"]].concat())?;
+        cluster.novacron(0, &[&vm[..], &["--cmdline", "g.tick=0", "--nic", "none"]].concat())?;
         let id = await_guest(&cluster, "db", Instant::now()).await?;
         let baseline = BaselineGuest::from_model(&cluster, 0, &id)?;
         create_plain_disk(&baseline.file("disk-0.qcow2"))?;

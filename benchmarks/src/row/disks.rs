@@ -38,7 +38,7 @@ pub(crate) async fn measure(
     guest.import(&cluster, "tiny")?;
     let disk = format!("{DISK_MIB}M");
     let vm = ["vm", "create", "db", "--image", "tiny", "--memory", "96M", "--disk", &disk];
-    cluster.novacron(0, &[&vm[..], &["--cmdline", "g.tick=0"]].concat())?;
+    cluster.novacron(0, &[&vm[..], &["--cmdline", "g.tick=0", "--nic", "none"]].concat())?;
     let shown = cluster.novacron(0, &["vm", "get", "db", "-o", "json"])?;
     let shown: serde_json::Value = serde_json::from_str(&shown)?;
     let id = shown["id"].as_str().context("the VM has no id")?;

@@ -1,5 +1,7 @@
 //! Alerts, alert rules and silences.
 
+mod receivers;
+
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use client::v1::{self, alerts_client::AlertsClient};
@@ -9,8 +11,9 @@ use serde_json::Value;
 use super::vm::Project;
 use crate::{
     Session, all_pages, call,
-    output::{Column, at, column, labels, number, wide},
+    output::{Column, Format, at, column, labels, number, wide},
     spec::read_labels,
+    when,
 };
 
 /// Alerts; without a verb they are listed.
@@ -24,6 +27,8 @@ pub struct Alerts {
 #[derive(Clone, Debug, Subcommand)]
 pub enum AlertVerb {
     /// List alerts: firing, pending, and resolved within the last hour.
+    ///
+    /// The table leaves out resolved ones, unless you give a filter or `-o wide`.
     #[command(visible_alias = "ls")]
     List {
         /// A filter, such as `state=firing` or `severity=critical`.
@@ -39,6 +44,11 @@ pub enum AlertVerb {
         #[command(flatten)]
         project: Project,
     },
+    /// Send a test alert to the receivers, and show whether they accept it.
+    Test {
+        /// The name of a receiver in cluster.toml. Default: all.
+        receiver: Option<String>,
+    },
 }
 
 /// Subcommands for alert rules.
@@ -46,7 +56,7 @@ pub enum AlertVerb {
 pub enum RuleVerb {
     /// Create or replace a rule. Options that are not given get their defaults.
     #[command(
-        after_help = "Examples:\n  novacron alert-rule set db-down vm-running --below 1 --for 30 -l role=db --severity critical --summary \"a database does not run\"\n  novacron alert-rule set no-db vm-running --absent -l role=db\n  novacron alert-rule set disk-fills disk-used-percent --rises 10 --within 3600"
+        after_help = "Examples:\n  novacron alert-rule set db-down vm-running --below 1 --for 30s -l role=db --severity critical --summary \"a database does not run\"\n  novacron alert-rule set no-db vm-running --absent -l role=db\n  novacron alert-rule set disk-fills disk-used-percent --rises 10 --within 1h"
     )]
     Set(Box<Rule>),
     /// Show one rule.
@@ -94,12 +104,12 @@ pub struct Rule {
     signal: String,
     #[command(flatten)]
     test: Condition,
-    /// The period for --rises, in seconds.
-    #[arg(long, value_name = "SECONDS", default_value_t = 3_600)]
-    within: u64,
-    /// How long the condition must hold before the alert fires, in seconds.
-    #[arg(long = "for", value_name = "SECONDS", default_value_t = 0)]
-    lasting: u64,
+    /// The period for --rises: seconds, or with a unit as in 10m.
+    #[arg(long = "within", value_name = "TIME", default_value = "1h", value_parser = when::seconds_as_ms)]
+    within_ms: u64,
+    /// How long the condition must hold before the alert fires: seconds, or with a unit as in 5m.
+    #[arg(long = "for", value_name = "TIME", default_value = "0", value_parser = when::seconds_as_ms)]
+    for_ms: u64,
     /// Watch the VMs of this project only.
     #[arg(short, long, value_name = "NAME", default_value = "")]
     project: String,
@@ -152,7 +162,10 @@ pub struct Silence {
     /// Mute alerts about this VM, host or node only.
     #[arg(long, value_name = "NAME", default_value = "")]
     of: String,
-    /// How long the silence lasts, in hours.
+    /// How long the silence lasts: seconds, or with a unit as in 30m.
+    #[arg(long = "for", value_name = "TIME", value_parser = when::seconds, conflicts_with = "hours")]
+    seconds: Option<u32>,
+    /// The same in hours.
     #[arg(long, value_name = "HOURS", default_value_t = 1)]
     hours: u32,
     /// The reason, for your colleagues.
@@ -214,11 +227,14 @@ fn seconds(row: &Value, field: &str) -> String {
 pub(crate) async fn run(session: &Session, alerts: Alerts) -> Result<()> {
     match alerts.verb.unwrap_or(AlertVerb::List { selector: String::new() }) {
         AlertVerb::List { selector } => {
+            let shows_all = !selector.is_empty() || session.output.format != Format::Table;
             let page = Some(v1::Page { filter: selector, ..Default::default() });
             let request = v1::ListAlertsRequest { page, freshness: None };
-            let (rows, _) = all_pages!(session, AlertsClient<_>, list_alerts, request, alerts);
+            let (mut rows, _) = all_pages!(session, AlertsClient<_>, list_alerts, request, alerts);
+            rows.retain(|alert| shows_all || alert.state != "resolved");
             session.output.rows(&rows, ALERTS)
         }
+        AlertVerb::Test { receiver } => receivers::test(session, receiver).await,
         AlertVerb::Ack { rule, name, project } => {
             let what = format!("alert {rule} of {name} acknowledged");
             let mutation = session.client.new_mutation().await?;
@@ -291,13 +307,12 @@ impl Rule {
             (.., Some(value)) => ("rises", value),
             (None, None, None) => ("absent", 0),
         };
-        let milliseconds = |seconds: u64| seconds.saturating_mul(1_000);
         let mut rule = v1::AlertRule {
             signal: self.signal,
             test: test.to_owned(),
             value,
-            within_ms: if test == "rises" { milliseconds(self.within) } else { 0 },
-            for_ms: milliseconds(self.lasting),
+            within_ms: if test == "rises" { self.within_ms } else { 0 },
+            for_ms: self.for_ms,
             project: self.project,
             severity: self.severity,
             summary: self.summary,
@@ -310,8 +325,9 @@ impl Rule {
 
 impl Silence {
     fn request(self, mutation: Option<v1::Mutation>) -> Result<v1::SetSilenceRequest> {
-        let hours = jiff::SignedDuration::from_hours(self.hours.into());
-        let until = jiff::Timestamp::now().checked_add(hours).context("--hours is too large")?;
+        let seconds = self.seconds.map_or(i64::from(self.hours) * 3_600, i64::from);
+        let until = jiff::Timestamp::now().checked_add(jiff::SignedDuration::from_secs(seconds));
+        let until = until.context("--hours is too large")?;
         let what = v1::Silence {
             rule: self.rule,
             project: self.project,

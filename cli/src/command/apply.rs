@@ -1,6 +1,6 @@
 //! `apply` and `plan`: create and update VMs from a manifest.
 
-use std::path::PathBuf;
+use std::{io::IsTerminal, path::PathBuf};
 
 use anyhow::{Context, Result, bail};
 use clap::Args;
@@ -144,16 +144,26 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
                 if action == "update" {
                     eprintln!("VM {}: {}", desired.name, describe_changes(&row));
                 }
-                changed.push(desired);
+                let is_unplaceable = action == "create" && row.host.is_empty();
+                changed.push((desired, if is_unplaceable { row.message } else { String::new() }));
             }
         }
     }
+    let (changed, reasons): (Vec<_>, Vec<_>) = changed.into_iter().unzip();
     let changes = session.client.changes();
     let results = stream::iter(changed).map(|desired| apply_vm(session, &changes, desired));
     let results: Vec<ApplyResult> = results.buffered(CONCURRENCY).collect().await;
+    // Scripts expect to wait for a host; `finish_vm` then prints the reason once.
+    let ends_early = !session.no_wait && !session.has_timeout && std::io::stderr().is_terminal();
     let mut failed = Vec::new();
-    for ApplyResult { name, done, outcome } in results {
+    for (ApplyResult { name, done, outcome }, reason) in results.into_iter().zip(reasons) {
         let finished = match outcome {
+            // The plan has found no host, so waiting helps only if the user expects one.
+            Ok(outcome) if !reason.is_empty() && ends_early => {
+                let what = format!("VM {name} {done}");
+                Err(Exit::Stuck(still_running_text(&what, &plain(&reason), &outcome.operation))
+                    .into())
+            }
             Ok(outcome) => session.finish_vm(&name, done, &outcome).await,
             Err(error) => Err(error),
         };

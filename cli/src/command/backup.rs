@@ -142,7 +142,7 @@ const COLUMNS: &[Column] = &[
     column("ID", |row| short_id(&at(row, "id")).to_owned()),
     column("VM", |row| at(row, "vm")),
     wide("PROJECT", |row| at(row, "project")),
-    column("TAKEN", |row| when::local(&at(row, "takenAt"))),
+    column("TAKEN", |row| at(row, "takenAt")),
     column("STATE", |row| at(row, "state")),
     column("STORES", stores),
     column("SIZE", |row| mib(row, "sizeMib")),

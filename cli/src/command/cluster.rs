@@ -203,6 +203,9 @@ fn print_health(cluster: &v1::Cluster) {
     undriven_hosts(cluster).iter().for_each(|host| println!("           {host}"));
     println!("vms        {}", cluster.vms);
     println!("operations {} unfinished", cluster.open_operations);
+    for (name, reason) in &cluster.receiver_failures {
+        println!("receiver   {name} did not accept its last notification: {reason}");
+    }
 }
 
 /// Returns one node's view of the cluster, which may be stale.

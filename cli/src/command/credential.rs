@@ -2,9 +2,11 @@
 
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Error, Result};
 use clap::Subcommand;
 use client::v1::{self, credentials_client::CredentialsClient};
+use jiff::Timestamp;
+use tonic::Code;
 
 use super::project::Owner;
 use crate::{
@@ -66,7 +68,46 @@ const COLUMNS: &[Column] = &[
     wide("ISSUER", |row| at(row, "issuer")),
     wide("SUBJECT", |row| at(row, "subject")),
     wide("EMERGENCY", |row| at(row, "emergency")),
+    column("EXPIRED", |row| if is_past(&at(row, "expiresAt")) { "yes" } else { "no" }.to_owned()),
 ];
+
+fn is_past(time: &str) -> bool {
+    time.parse::<Timestamp>().is_ok_and(|time| time < Timestamp::now())
+}
+
+async fn list(session: &Session) -> Result<Vec<v1::Credential>> {
+    let request = v1::ListCredentialsRequest::default();
+    Ok(all_pages!(session, CredentialsClient<_>, list_credentials, request, credentials).0)
+}
+
+/// Adds the remedy to a refusal that other credentials of the same name explain.
+async fn explain(session: &Session, error: client::Error, name: &str, project: &str) -> Error {
+    if !matches!(error.code(), Some(Code::NotFound | Code::AlreadyExists)) {
+        return error.into();
+    }
+    let mut named = list(session).await.unwrap_or_default();
+    named.retain(|it| it.name == name && !it.revoked);
+    let project = if project.is_empty() { session.own_project.as_deref() } else { Some(project) };
+    let (here, elsewhere): (Vec<_>, Vec<_>) =
+        named.into_iter().partition(|it| it.project == project.unwrap_or_default());
+    let commands = |credentials: &[v1::Credential]| {
+        let all = credentials
+            .iter()
+            .map(|it| format!("`novacron credential revoke {name} -p {:?}`", it.project));
+        all.collect::<Vec<_>>().join(" or ")
+    };
+    let advice = match error.code() {
+        // A revocation cannot be undone, so the command does not choose another project by itself.
+        Some(Code::NotFound) if !elsewhere.is_empty() => {
+            format!("credential {name} has another owner; use {}", commands(&elsewhere))
+        }
+        Some(Code::AlreadyExists) if here.iter().any(|it| is_past(&it.expires_at)) => {
+            format!("credential {name} has expired; {} frees its name", commands(&here))
+        }
+        _ => return error.into(),
+    };
+    Error::from(error).context(advice)
+}
 
 pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
     let mutation = session.client.new_mutation().await?;
@@ -77,9 +118,18 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             let what = format!("credential {name} created");
             let scope = Some(project.clone()).filter(|project| !project.is_empty());
             let scope = scope.or_else(|| session.own_project.clone());
-            let request =
-                v1::CreateCredentialRequest { mutation, name, role, ttl_seconds: ttl, project };
-            let response = call!(session, CredentialsClient<_>, create_credential, request).await?;
+            let request = v1::CreateCredentialRequest {
+                mutation,
+                name: name.clone(),
+                role,
+                ttl_seconds: ttl,
+                project: project.clone(),
+            };
+            let created = call!(session, CredentialsClient<_>, create_credential, request).await;
+            let response = match created {
+                Ok(response) => response,
+                Err(error) => return Err(explain(session, error, &name, &project).await),
+            };
             ensure_secret("credential", &response.bearer)?;
             if let Some(file) = file {
                 let path =
@@ -99,18 +149,17 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             );
             Ok(())
         }
-        CredentialVerb::List => {
-            let request = v1::ListCredentialsRequest::default();
-            let (rows, _) =
-                all_pages!(session, CredentialsClient<_>, list_credentials, request, credentials);
-            session.output.rows(&rows, COLUMNS)
-        }
+        CredentialVerb::List => session.output.rows(&list(session).await?, COLUMNS),
         CredentialVerb::Revoke { name, owner: Owner { project } } => {
             session.ensure_project_option(&project).await?;
             let what = format!("credential {name} revoked");
-            let request = v1::RevokeCredentialRequest { mutation, credential: name, project };
-            let outcome = call!(session, CredentialsClient<_>, revoke_credential, request).await?;
-            session.finish(&what, Some(outcome)).await
+            let credential = name.clone();
+            let request =
+                v1::RevokeCredentialRequest { mutation, credential, project: project.clone() };
+            match call!(session, CredentialsClient<_>, revoke_credential, request).await {
+                Ok(outcome) => session.finish(&what, Some(outcome)).await,
+                Err(error) => Err(explain(session, error, &name, &project).await),
+            }
         }
     }
 }

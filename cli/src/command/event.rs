@@ -89,7 +89,7 @@ impl EventFilter {
 }
 
 const COLUMNS: &[Column] = &[
-    column("TIME", |row| when::local(&at(row, "at"))),
+    column("TIME", |row| at(row, "at")),
     column("KIND", |row| at(row, "kind")),
     column("NAME", |row| at(row, "name")),
     column("EVENT", |row| at(row, "event")),

@@ -1,26 +1,21 @@
 //! Hosts.
 
+mod drain;
 mod foreign;
 mod label;
 pub(super) mod selection;
 
-use std::{
-    collections::BTreeMap,
-    time::{Duration, Instant},
-};
-
 use anyhow::Result;
 use clap::Subcommand;
 use client::v1::{self, hosts_client::HostsClient, operations_client::OperationsClient};
-use indicatif::ProgressBar;
+use domain::Feature;
 
 use super::cluster;
 use crate::{
     Session, all_pages, call,
     confirm::Confirm,
-    exit::Exit,
     metrics,
-    output::{Column, at, bytes, column, list, mib, number, plain, wide},
+    output::{Column, at, bytes, column, list, mib, number, showing, wide},
 };
 
 /// Subcommands for hosts.
@@ -107,6 +102,14 @@ pub enum HostVerb {
         after_help = "Examples:\n  novacron host label h1 rack=a country=DE\n  novacron host label -l provider=aws hipaa=2027-12-31"
     )]
     Label(label::LabelFlags),
+    /// Change the description of a host.
+    Update {
+        /// The name or id of the host.
+        name: String,
+        /// Free text, which `host get` shows. Empty for none.
+        #[arg(long, value_name = "TEXT")]
+        description: String,
+    },
     /// Check whether the drivers of hosts respond, and how fast.
     Probe {
         /// Names or ids of hosts. Default: all reachable hosts.
@@ -153,7 +156,28 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("ID", |row| at(row, "id")),
     wide("MODEL", |row| at(row, "cpu")),
     wide("CAPABILITIES", |row| list(row, "capabilities")),
+    wide("BRIDGES", |row| {
+        if row["bridgesKnown"] == true { list(row, "bridges") } else { "unknown".to_owned() }
+    }),
 ];
+
+/// Returns the columns. On a terminal, tables say that the percentages are what VMs were given, not what they use.
+fn columns(session: &Session, show_bridges: bool) -> Vec<Column> {
+    let mut columns = showing(COLUMNS, "BRIDGES", show_bridges);
+    for column in columns.iter_mut().filter(|_| session.output.is_terminal_table()) {
+        match column.header {
+            "CPU" => column.cell = |row| allocated(row, "usedCpuMillicores", "cpuMillicores"),
+            "MEMORY" => column.cell = |row| allocated(row, "usedMemoryMib", "memoryMib"),
+            "DISK" => column.cell = |row| allocated(row, "usedDiskMib", "diskMib"),
+            _ => {}
+        }
+    }
+    columns
+}
+
+fn allocated(row: &serde_json::Value, used: &str, capacity: &str) -> String {
+    usage_percent(row, used, capacity).replace('%', "% allocated")
+}
 
 const PROBE_COLUMNS: &[Column] = &[
     column("HOST", |row| at(row, "host")),
@@ -169,14 +193,6 @@ const ORPHAN_COLUMNS: &[Column] = &[
     column("SIZE", |row| bytes(row, "sizeBytes")),
     column("SINCE", |row| at(row, "since")),
     column("RUNNING", |row| if row["running"] == true { "yes" } else { "no" }.to_owned()),
-    column("REASON", |row| at(row, "reason")),
-];
-
-const DRAIN_COLUMNS: &[Column] = &[
-    column("PROJECT", |row| at(row, "project")),
-    column("VM", |row| at(row, "vm")),
-    column("FATE", |row| at(row, "fate")),
-    column("HOST", |row| at(row, "host")),
     column("REASON", |row| at(row, "reason")),
 ];
 
@@ -208,13 +224,15 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
         HostVerb::Get { name } => {
             let request = v1::GetHostRequest { host: name, freshness: None };
             let host = call!(session, HostsClient<_>, get_host, request).await?;
-            session.output.row(&host, COLUMNS)
+            session.output.row(&host, &columns(session, host.bridges_known))?;
+            session.output.note(&host.description);
+            Ok(())
         }
         HostVerb::List { selector } => {
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
             let request = v1::ListHostsRequest { page: Some(page), freshness: None };
             let (hosts, _) = all_pages!(session, HostsClient<_>, list_hosts, request, hosts);
-            session.output.rows(&hosts, COLUMNS)?;
+            session.output.rows(&hosts, &columns(session, false))?;
             // This only adds hints, so errors are ignored.
             if let Ok(cluster) = cluster::stale_view(session).await {
                 cluster::undriven_hosts(&cluster).iter().for_each(|host| eprintln!("{host}"));
@@ -253,11 +271,18 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let outcome = call!(session, HostsClient<_>, restore_host, request).await?;
             session.finish(&format!("host {name} restored"), Some(outcome)).await
         }
-        HostVerb::Drain { name, dry_run: true } => {
-            session.output.rows(&preview_drain(session, &name).await?, DRAIN_COLUMNS)
-        }
-        HostVerb::Drain { name, dry_run: false } => drain(session, &name).await,
+        HostVerb::Drain { name, dry_run: true } => drain::dry_run(session, &name).await,
+        HostVerb::Drain { name, dry_run: false } => drain::run(session, &name).await,
         HostVerb::Label(flags) => label::run(session, flags).await,
+        HostVerb::Update { name, description } => {
+            session.ensure_protocol("--description", Feature::Descriptions.protocol()).await?;
+            let what = format!("host {name} updated");
+            let mutation = session.client.new_mutation().await?;
+            let request =
+                v1::UpdateHostRequest { mutation, host: name, description: Some(description) };
+            let outcome = call!(session, HostsClient<_>, update_host, request).await?;
+            session.finish(&what, Some(outcome)).await
+        }
         HostVerb::Probe { names, class } => probe(session, names, class).await,
         HostVerb::ConfirmDead { name } => {
             let what = format!("host {name} confirmed dead");
@@ -299,72 +324,6 @@ async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<(
         eprintln!("{text}");
     }
     Ok(())
-}
-
-async fn preview_drain(session: &Session, host: &str) -> Result<Vec<v1::DrainRow>> {
-    let request = v1::PreviewDrainRequest { host: host.to_owned() };
-    Ok(call!(session, HostsClient<_>, preview_drain, request).await?.vms)
-}
-
-/// Drains a host, waits until all VMs that can leave have left, and lists the others.
-async fn drain(session: &Session, name: &str) -> Result<()> {
-    const POLL_INTERVAL: Duration = Duration::from_millis(500);
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::ScheduleHostRequest { mutation, host: name.to_owned() };
-    let outcome = call!(session, HostsClient<_>, drain_host, request).await?;
-    session.client.record_revision(outcome.revision);
-    if session.no_wait {
-        return session.print_accepted(&outcome.operation, &outcome);
-    }
-    let hint = format!(
-        "The drain continues: `novacron host drain {name}` follows it, `novacron host uncordon {name}` stops it"
-    );
-    session.pending.add(&outcome.operation, format!("host {name} is not drained yet\n{hint}"));
-    let started = Instant::now();
-    let bar = ProgressBar::new_spinner();
-    bar.enable_steady_tick(Duration::from_millis(100));
-    let mut reported = BTreeMap::new();
-    loop {
-        let remaining = preview_drain(session, name).await?;
-        for row in remaining.iter().filter(|row| row.fate != "stays" && !row.reason.is_empty()) {
-            let (vm, reason) = ((row.project.clone(), row.vm.clone()), row.reason.clone());
-            if reported.insert(vm, reason).as_ref() != Some(&row.reason) {
-                let (vm, reason) = (&row.vm, plain(&row.reason));
-                if !session.output.is_structured() {
-                    bar.suspend(|| eprintln!("VM {vm} is still on the host: {reason}"));
-                }
-            }
-        }
-        let request = v1::GetHostRequest { host: name.to_owned(), freshness: None };
-        let host = call!(session, HostsClient<_>, get_host, request).await?;
-        if !host.schedule.starts_with("drain") {
-            anyhow::bail!("the drain of host {name} was stopped: it is {} now", host.schedule);
-        }
-        let unmovable: Vec<_> =
-            remaining.iter().filter(|row| row.fate == "stays").cloned().collect();
-        if unmovable.len() == remaining.len() {
-            bar.finish_and_clear();
-            if unmovable.is_empty() {
-                let took = started.elapsed().as_secs_f64();
-                let mut result = serde_json::to_value(&outcome)?;
-                result["status"] = "done".into();
-                return session.report(&format!("host {name} drained in {took:.1} s"), result);
-            }
-            session.output.rows(&unmovable, DRAIN_COLUMNS)?;
-            let text = format!("host {name} is not empty: {} VMs cannot leave", unmovable.len());
-            return Err(Exit::Stuck(text).into());
-        }
-        let count = remaining.len() - unmovable.len();
-        bar.set_message(format!("host {name}: {count} VMs left to migrate"));
-        if started.elapsed() > session.timeout {
-            bar.finish_and_clear();
-            session.output.rows(&remaining, DRAIN_COLUMNS)?;
-            let text =
-                format!("host {name} is not drained yet: {count} VMs are still on it\n{hint}");
-            return Err(Exit::Timeout(text).into());
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
 }
 
 #[cfg(test)]

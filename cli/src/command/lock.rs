@@ -15,6 +15,7 @@ use crate::{
     Session, all_pages, call,
     exit::Exit,
     output::{Column, at, column, number, wide},
+    when,
 };
 
 /// The options of `lock acquire` and `lock run`.
@@ -27,13 +28,13 @@ pub struct LockRequest {
     /// The owner of the lock. Default: this machine's name and the process id.
     #[arg(long, default_value = "")]
     owner: String,
-    /// How long the lock is held unless it is renewed, in seconds.
-    #[arg(long, value_name = "SECONDS", default_value_t = 30)]
-    ttl: u64,
-    /// How long to wait if another owner holds the lock, in seconds; 0 to fail at once. Owners take turns in the order
-    /// in which they asked.
-    #[arg(long, value_name = "SECONDS", default_value_t = 0)]
-    wait: u64,
+    /// How long the lock is held unless it is renewed: seconds, or with a unit as in 5m.
+    #[arg(long = "ttl", value_name = "TIME", default_value = "30s", value_parser = when::seconds_as_ms)]
+    ttl_ms: u64,
+    /// How long to wait if another owner holds the lock: seconds, or with a unit; 0 to fail at once. Owners take turns
+    /// in the order in which they asked.
+    #[arg(long = "wait", value_name = "TIME", default_value = "0", value_parser = when::seconds_as_ms)]
+    wait_ms: u64,
 }
 
 /// A held lock and its fencing token.
@@ -60,7 +61,7 @@ pub enum Verb {
     ///
     /// The command gets the fencing token in NOVACRON_FENCE. It is killed when the lock is lost. If it fails, the exit
     /// code is 3.
-    #[command(after_help = "Example:\n  novacron lock run backup --wait 600 -- ./backup.sh")]
+    #[command(after_help = "Example:\n  novacron lock run backup --wait 10m -- ./backup.sh")]
     Run {
         #[command(flatten)]
         wish: LockRequest,
@@ -168,8 +169,8 @@ async fn acquire(session: &Session, options: &LockRequest) -> Result<u64> {
         project: options.project.resolve(session),
         lock: options.name.clone(),
         owner,
-        ttl_ms: options.ttl.saturating_mul(1_000),
-        wait_ms: options.wait.saturating_mul(1_000),
+        ttl_ms: options.ttl_ms,
+        wait_ms: options.wait_ms,
     };
     // Repeating the same request keeps its position in the queue.
     loop {
@@ -204,7 +205,7 @@ async fn run_with_lock(
         .kill_on_drop(true)
         .spawn()
         .with_context(|| format!("cannot run {program}"))?;
-    let ttl = Duration::from_secs(options.ttl);
+    let ttl = Duration::from_millis(options.ttl_ms);
     let mut renewal = tokio::time::interval(ttl / 3);
     renewal.tick().await;
     let status = loop {

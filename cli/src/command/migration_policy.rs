@@ -8,6 +8,8 @@ use crate::{
     Session, all_pages, call,
     output::{Column, at, column, labels, number, wide},
     spec::read_labels,
+    unit::parse_bandwidth,
+    when,
 };
 
 /// Subcommands for migration policies.
@@ -49,11 +51,11 @@ pub struct Policy {
     /// Apply the policy to VMs with this label; repeat for VMs that have all of them.
     #[arg(short, long = "label", value_name = "KEY=VALUE")]
     labels: Vec<String>,
-    /// The bandwidth limit in MiB/s; 0 for no limit.
-    #[arg(long, value_name = "MIB", default_value_t = 0)]
+    /// The bandwidth limit per second: MiB, or with a unit as in 1G; 0 for no limit.
+    #[arg(long, value_name = "MIB", default_value_t = 0, value_parser = parse_bandwidth)]
     bandwidth: u32,
-    /// How long a guest may be paused for the switch, in milliseconds.
-    #[arg(long, value_name = "MS", default_value_t = 300, value_parser = value_parser!(u32).range(1..))]
+    /// How long a guest may be paused for the switch: milliseconds, or with a unit as in 2s.
+    #[arg(long, value_name = "MS", default_value_t = 300, value_parser = downtime)]
     downtime: u32,
     /// Do not throttle a guest's CPUs when it writes memory faster than it can be copied.
     #[arg(long)]
@@ -64,19 +66,26 @@ pub struct Policy {
     /// After how many rounds of copying without progress a migration counts as stalled.
     #[arg(long, value_name = "COUNT", default_value_t = 20, value_parser = value_parser!(u32).range(1..))]
     rounds: u32,
-    /// How long a guest may be paused once its migration has stalled, in milliseconds; 0 to undo the migration instead.
-    #[arg(long, value_name = "MS", default_value_t = 0)]
+    /// How long a guest may be paused once its migration has stalled: milliseconds, or with a unit; 0 to undo the
+    /// migration instead.
+    #[arg(long, value_name = "MS", default_value_t = 0, value_parser = when::milliseconds)]
     stalled_downtime: u32,
-    /// How long a migration may take once it has started, in seconds. Default: the setting migration-deadline-ms.
-    #[arg(long, value_name = "SECONDS")]
-    deadline: Option<u64>,
-    /// How many seconds to add for each GiB of memory and disks. Default: the setting migration-deadline-ms-per-gib.
-    #[arg(long, value_name = "SECONDS")]
-    deadline_per_gib: Option<u64>,
+    /// How long a migration may take once it has started: seconds, or with a unit as in 10m. Default: the setting
+    /// migration-deadline-ms.
+    #[arg(long = "deadline", value_name = "TIME", value_parser = when::seconds_as_ms)]
+    deadline_ms: Option<u64>,
+    /// How much time to add for each GiB of memory and disks. Default: the setting migration-deadline-ms-per-gib.
+    #[arg(long = "deadline-per-gib", value_name = "TIME", value_parser = when::seconds_as_ms)]
+    deadline_ms_per_gib: Option<u64>,
     /// What to do with a guest that does not respond on its new host for 30 s: `stay` leaves it there and keeps
     /// checking until the migration is stuck; `return` moves it back to its old host.
     #[arg(long, value_name = "WHAT", default_value = "stay", value_parser = ["stay", "return"])]
     when_silent: String,
+}
+
+fn downtime(text: &str) -> Result<u32, String> {
+    let ms = when::milliseconds(text)?;
+    if ms == 0 { Err("must be at least 1ms".to_owned()) } else { Ok(ms) }
 }
 
 const COLUMNS: &[Column] = &[
@@ -147,7 +156,6 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 impl Policy {
     fn request(self, mutation: Option<v1::Mutation>) -> Result<v1::SetMigrationPolicyRequest> {
-        let milliseconds = |seconds: u64| seconds.saturating_mul(1_000);
         let mut policy = v1::MigrationPolicy {
             project: self.project,
             bandwidth_mib_per_second: self.bandwidth,
@@ -156,8 +164,8 @@ impl Policy {
             connections: self.connections,
             rounds_max: self.rounds,
             stalled_downtime_ms: self.stalled_downtime,
-            deadline_ms: self.deadline.map(milliseconds),
-            deadline_ms_per_gib: self.deadline_per_gib.map(milliseconds),
+            deadline_ms: self.deadline_ms,
+            deadline_ms_per_gib: self.deadline_ms_per_gib,
             when_silent: self.when_silent,
             ..Default::default()
         };

@@ -1,12 +1,15 @@
 //! Operations.
 
+use std::cmp::Reverse;
+
 use anyhow::Result;
 use clap::Subcommand;
 use client::v1::{self, operations_client::OperationsClient};
+use jiff::Timestamp;
 
 use crate::{
     Session, all_pages, call,
-    output::{Column, at, column, number, wide},
+    output::{Column, at, column, number, showing, wide},
 };
 
 /// Subcommands for operations.
@@ -18,7 +21,7 @@ pub enum Verb {
         /// The id of the operation.
         id: String,
     },
-    /// List operations.
+    /// List operations. The table has the newest first.
     #[command(visible_alias = "ls")]
     List {
         /// A filter, such as `status=stuck` or `vm=web`.
@@ -103,9 +106,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::List { selector } => {
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
             let request = v1::ListOperationsRequest { page: Some(page), freshness: None };
-            let (operations, _) =
+            let (mut operations, _) =
                 all_pages!(session, OperationsClient<_>, list_operations, request, operations);
-            session.output.rows(&operations, COLUMNS)
+            if session.output.is_table() {
+                operations
+                    .sort_by_cached_key(|it| Reverse(it.created_at.parse::<Timestamp>().ok()));
+            }
+            session.output.rows(&operations, &showing(COLUMNS, "CREATED", true))
         }
         Verb::Wait { id } => {
             session.await_operation(&format!("operation {id} completed"), &id).await

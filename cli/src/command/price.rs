@@ -13,7 +13,6 @@ use crate::{
     confirm::Confirm,
     output::{Column, at, column, number},
     price::{parse_or_none, parse_per, parse_per_hour, parse_rate},
-    when,
 };
 
 /// Subcommands for prices.
@@ -118,7 +117,7 @@ pub enum Verb {
 const COLUMNS: &[Column] = &[
     column("CURRENCY", |row| at(row, "code")),
     column("US DOLLAR", |row| format_micros(number(row, "dollarMicros").parse().unwrap_or(0))),
-    column("SINCE", |row| when::local(&at(row, "ratedAt"))),
+    column("SINCE", |row| at(row, "ratedAt")),
 ];
 
 /// A machine type of a region: `aws/eu-central-1/m6a.large`.

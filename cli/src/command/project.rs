@@ -1,10 +1,11 @@
 //! Projects.
 
-use anyhow::Result;
+use anyhow::{Context, Error, Result};
 use clap::{Arg, Args, Subcommand};
 use client::v1::{self, projects_client::ProjectsClient};
 use indicatif::BinaryBytes;
 use serde_json::Value;
+use tonic::Code;
 
 use crate::{
     Session, all_pages, budget, call,
@@ -39,9 +40,12 @@ impl Owner {
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Create a project.
+    #[command(after_help = "Example:\n  novacron project create red --vms 20 --memory 128G")]
     Create {
         /// The name of the project.
         name: String,
+        #[command(flatten)]
+        change: Box<UpdateFlags>,
     },
     /// Show what a project uses, its quota, and what is taken of its budget.
     #[command(visible_alias = "show")]
@@ -74,7 +78,7 @@ pub enum Verb {
 }
 
 /// A project's quotas and permissions. `unlimited` removes a limit.
-#[derive(Args, Clone, Debug, Default)]
+#[derive(Args, Clone, Debug, Default, PartialEq)]
 pub struct UpdateFlags {
     /// The most VMs, running or not; `unlimited` for no limit, here and below.
     #[arg(long, value_name = "N", value_parser = count)]
@@ -114,6 +118,9 @@ pub struct UpdateFlags {
     /// Whether to isolate its VMs on `nat` from those of other projects on the same host. New projects are isolated.
     #[arg(long, value_name = "BOOL")]
     isolated: Option<bool>,
+    /// Free text, which `project get` shows. Empty for none.
+    #[arg(long, value_name = "TEXT")]
+    description: Option<String>,
 }
 
 /// A limit; `None` for unlimited.
@@ -187,6 +194,7 @@ impl UpdateFlags {
             }),
             isolated: self.isolated,
             etag: old.etag,
+            description: self.description,
             budget: self.budget,
             cost_label: self.cost_label.map(|key| if key == "none" { String::new() } else { key }),
         }
@@ -246,17 +254,50 @@ fn columns(show_budget: bool) -> Vec<Column> {
     COLUMNS.iter().copied().chain(budget).collect()
 }
 
-async fn update(session: &Session, name: String, change: UpdateFlags) -> Result<()> {
+/// Names the project in the error for a missing object, since the usual cause is the wrong project.
+pub(crate) async fn explain_not_found(session: &Session, error: Error) -> Error {
+    let message = error.root_cause().to_string();
+    let is_in_project = ["VM", "volume", "lock"]
+        .iter()
+        .any(|noun| message.starts_with(&format!("there is no {noun} ")));
+    match session.chosen_project.get() {
+        Some(project) if is_in_project && !message.contains(" project ") => {
+            match get(session, project.clone()).await {
+                Err(missing) if missing.code() == Some(Code::NotFound) => missing.into(),
+                Ok(_) | Err(_) => error.context(format!("in project {project}")),
+            }
+        }
+        Some(_) | None => error,
+    }
+}
+
+async fn create(session: &Session, name: String, change: UpdateFlags) -> Result<()> {
+    let mutation = session.client.new_mutation().await?;
+    let request = v1::CreateProjectRequest { mutation, name: name.clone() };
+    let outcome = call!(session, ProjectsClient<_>, create_project, request).await?;
+    if change == UpdateFlags::default() {
+        return session.finish(&format!("project {name} created"), Some(outcome)).await;
+    }
+    session.client.record_revision(outcome.revision);
+    let advice = format!("project {name} was created without its options; use `project update`");
+    update(session, name, change, "created").await.context(advice)
+}
+
+async fn update(session: &Session, name: String, change: UpdateFlags, done: &str) -> Result<()> {
     let sets_budget = change.budget.is_some();
-    if sets_budget || change.cost_label.is_some() {
-        let option = if sets_budget { "--budget" } else { "--cost-label" };
+    let newer = [
+        ("--budget", sets_budget),
+        ("--cost-label", change.cost_label.is_some()),
+        ("--description", change.description.is_some()),
+    ];
+    if let Some((option, _)) = newer.into_iter().find(|(_, is_given)| *is_given) {
         session.ensure_protocol(option, protocol::COSTS).await?;
     }
     let mutation = session.client.new_mutation().await?;
     let request = change.into_request(get(session, name.clone()).await?);
     let request = v1::UpdateProjectRequest { mutation, ..request };
     let outcome = call!(session, ProjectsClient<_>, update_project, request).await?;
-    session.finish(&format!("project {name} updated"), Some(outcome)).await?;
+    session.finish(&format!("project {name} {done}"), Some(outcome)).await?;
     // This only adds a warning, so errors are ignored.
     if sets_budget && let Ok(project) = get(session, name).await {
         budget::warn_if_exceeded(project.budget);
@@ -265,89 +306,31 @@ async fn update(session: &Session, name: String, change: UpdateFlags) -> Result<
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    let mutation = session.client.new_mutation().await?;
-    let (what, outcome) = match verb {
-        Verb::Create { name } => {
-            let what = format!("project {name} created");
-            let request = v1::CreateProjectRequest { mutation, name };
-            (what, call!(session, ProjectsClient<_>, create_project, request).await?)
-        }
+    match verb {
+        Verb::Create { name, change } => create(session, name, *change).await,
         Verb::Get { name } => {
             let project = get(session, name).await?;
             let show_budget = project.budget.as_ref().is_some_and(|it| it.budget_micros.is_some());
-            return session.output.row(&project, &columns(show_budget));
+            session.output.row(&project, &columns(show_budget))?;
+            session.output.note(&project.description);
+            Ok(())
         }
         Verb::List => {
             let request = v1::ListProjectsRequest::default();
             let (rows, _) =
                 all_pages!(session, ProjectsClient<_>, list_projects, request, projects);
-            return session.output.rows(&rows, &columns(false));
+            session.output.rows(&rows, &columns(false))
         }
-        Verb::Update { name, change } => return update(session, name, *change).await,
+        Verb::Update { name, change } => update(session, name, *change, "updated").await,
         Verb::Delete { name } => {
             let what = format!("project {name} deleted");
+            let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteProjectRequest { mutation, project: name };
-            (what, call!(session, ProjectsClient<_>, delete_project, request).await?)
+            let outcome = call!(session, ProjectsClient<_>, delete_project, request).await?;
+            session.finish(&what, Some(outcome)).await
         }
-    };
-    session.finish(&what, Some(outcome)).await
+    }
 }
 
 #[cfg(test)]
-mod tests {
-    use clap::Parser;
-
-    use super::*;
-
-    #[derive(Parser)]
-    struct Flags {
-        #[command(flatten)]
-        change: UpdateFlags,
-    }
-
-    /// Limits that are not given stay, and `unlimited` removes one.
-    #[test]
-    fn update_changes_only_the_given_limits() {
-        let quota = v1::Quota { vms: Some(5), disk_mib: Some(7), ..Default::default() };
-        let offers = v1::Offers { bridges: vec!["br0".to_owned()], ..Default::default() };
-        let old =
-            v1::Project { quota: Some(quota), offers: Some(offers.clone()), ..Default::default() };
-        let none = v1::Offers::default();
-        let labelled = v1::Offers { host_labels: vec!["zone".to_owned()], ..offers.clone() };
-        let aws = v1::RentOffer {
-            provider: "aws".to_owned(),
-            vm_price_max_micros_per_hour: 100_000,
-            price_max_micros_per_hour: 1_000_000,
-        };
-        let rented = v1::Offers { providers: vec![aws], ..offers.clone() };
-        let table: [(&[&str], v1::Quota, &v1::Offers); 8] = [
-            (&["--rent", "aws=0.10/h,1.00/h"], quota, &rented),
-            (&["--rent", "none"], quota, &offers),
-            (&["--host-label", "zone"], quota, &labelled),
-            (&[], quota, &offers),
-            (&["--vms", "20"], v1::Quota { vms: Some(20), ..quota }, &offers),
-            (&["--vms", "unlimited"], v1::Quota { vms: None, ..quota }, &offers),
-            (&["--memory", "128G"], v1::Quota { memory_mib: Some(131_072), ..quota }, &offers),
-            (
-                &["--disk", "unlimited", "--bridge", "none"],
-                v1::Quota { disk_mib: None, ..quota },
-                &none,
-            ),
-        ];
-        for (flags, expected, offered) in table {
-            let given =
-                Flags::parse_from([&["update"], flags].concat()).change.into_request(old.clone());
-            assert_eq!(
-                (given.quota, given.offers.as_ref()),
-                (Some(expected), Some(offered)),
-                "{flags:?}"
-            );
-        }
-        for wrong in [["--vms", "many"], ["--memory", "2X"], ["--rent", "aws=0.10/h"]] {
-            assert!(
-                Flags::try_parse_from([&["update"][..], &wrong].concat()).is_err(),
-                "{wrong:?}"
-            );
-        }
-    }
-}
+mod tests;

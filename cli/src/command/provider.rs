@@ -1,8 +1,7 @@
 //! Providers: accounts at clouds, in which machines are rented.
 
+mod access;
 mod details;
-
-use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use clap::{Args, Subcommand, value_parser};
@@ -15,13 +14,14 @@ use crate::{
     price, protocol,
     spec::parse_mib,
 };
+use access::AccessFlags;
 
 /// Subcommands for providers.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Add an account. Its credentials are tried first, and its zones become hosts.
     #[command(
-        after_help = "Examples:\n  novacron provider create aws --kind aws --region eu-central-1 --credentials ~/.aws/credentials --vcpus-max 32 --price-max 2.00/h\n  novacron provider create lab --kind openstack --credentials clouds.yaml --profile lab --vcpus-max 64 --price-max 500/month"
+        after_help = "Examples:\n  novacron provider create aws --kind aws --region eu-central-1 --credentials ~/.aws/credentials --vcpus-max 32 --price-max 2.00/h\n  novacron provider create lab --kind openstack --credentials clouds.yaml --profile lab --vcpus-max 64 --price-max 500/month\n  novacron provider create aws --kind aws --region eu-central-1 --node-role --option subnet=subnet-0abc --option public-address=no --vcpus-max 32 --price-max 2.00/h"
     )]
     Create(Box<NewProvider>),
     /// Show a provider: what is rented there, what it costs, its budget, its prices and its zones.
@@ -33,17 +33,17 @@ pub enum Verb {
     /// List providers, with what is rented and what it costs.
     #[command(visible_alias = "ls")]
     List,
-    /// Change the limits or the budget of a provider, or its credentials.
+    /// Change the limits, budget, options or credentials of a provider.
     ///
-    /// A limit below the current usage stops nothing: it only keeps more from being rented. Without options, the
+    /// A limit below the current usage stops nothing: it only keeps more from being rented. Without flags, the
     /// command accepts prices that have changed so much that the cluster still uses the old ones.
     #[command(
-        after_help = "Examples:\n  novacron provider update aws --price-max 2.00/h\n  novacron provider update aws --budget 1200"
+        after_help = "Examples:\n  novacron provider update aws --price-max 2.00/h\n  novacron provider update aws --budget 1200\n  novacron provider update aws --option eu-central-1/security-groups=sg-0abc"
     )]
-    Update(UpdateFlags),
+    Update(Box<UpdateFlags>),
     /// Set what an image is called in a region, so that VMs can be rented there from it.
     #[command(
-        after_help = "Example:\n  novacron provider map-image aws debian-12 --region eu-central-1 --id ami-0123456789abcdef0"
+        after_help = "Examples:\n  novacron provider map-image aws debian-12 --region eu-central-1 --id ami-0123456789abcdef0\n  novacron provider map-image lab debian-13 --region RegionOne --id 'newest:name=Debian 13*'"
     )]
     MapImage {
         /// The name or id of the provider.
@@ -53,7 +53,8 @@ pub enum Verb {
         /// The region, as the provider names it.
         #[arg(long, value_name = "NAME")]
         region: String,
-        /// The image's id or name there; `none` to remove the mapping.
+        /// The image's id or name there; `newest:KEY=VALUE,…` for the newest one that matches when a machine is
+        /// rented; `none` to remove the mapping.
         #[arg(long, value_name = "ID")]
         id: String,
     },
@@ -122,7 +123,7 @@ pub struct NewProvider {
     #[arg(long, value_name = "URL", default_value = "")]
     endpoint: String,
     #[command(flatten)]
-    key: CredentialFlags,
+    access: AccessFlags,
     /// The most virtual CPUs that may be rented at one time.
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..))]
     vcpus_max: u32,
@@ -134,25 +135,13 @@ pub struct NewProvider {
     budget: Option<v1::BudgetChange>,
 }
 
-/// The credentials of a cloud account.
-#[derive(Args, Clone, Debug)]
-pub struct CredentialFlags {
-    /// The file with the credentials, as the vendor provides it: AWS' credentials file, clouds.yaml, openrc, or an
-    /// access file of NovaCron. The cluster stores it encrypted and never shows it.
-    #[arg(long, value_name = "FILE")]
-    credentials: Option<PathBuf>,
-    /// The profile or cloud to use, if the file has several.
-    #[arg(long, value_name = "NAME", default_value = "", requires = "credentials")]
-    profile: String,
-}
-
 /// The options of `provider update`.
 #[derive(Args, Clone, Debug)]
 pub struct UpdateFlags {
     /// The name or id of the provider.
     name: String,
     #[command(flatten)]
-    key: CredentialFlags,
+    access: AccessFlags,
     /// The most virtual CPUs that may be rented at one time; 0 to rent nothing more.
     #[arg(long, value_name = "N")]
     vcpus_max: Option<u32>,
@@ -163,15 +152,6 @@ pub struct UpdateFlags {
     /// no limit.
     #[arg(long, value_name = "AMOUNT", value_parser = budget::parse_for_provider)]
     budget: Option<v1::BudgetChange>,
-}
-
-impl CredentialFlags {
-    fn read(&self) -> Result<Vec<u8>> {
-        let read = |path: &Path| {
-            std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))
-        };
-        Ok(self.credentials.as_deref().map(read).transpose()?.unwrap_or_default())
-    }
 }
 
 const COLUMNS: &[Column] = &[
@@ -214,7 +194,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 all_pages!(session, ProvidersClient<_>, list_providers, request, providers);
             return session.output.rows(&rows, &columns());
         }
-        Verb::Update(change) => return update(session, change).await,
+        Verb::Update(change) => return update(session, *change).await,
         Verb::MapImage { name, image, region, id } => {
             let what = format!("image {image} mapped at provider {name}");
             let called = if id == "none" { String::new() } else { id };
@@ -269,6 +249,7 @@ async fn get(session: &Session, name: String) -> Result<v1::Provider> {
 async fn create(session: &Session, new: NewProvider) -> Result<()> {
     let (provider, budget) = (new.name.clone(), new.budget);
     let what = format!("provider {provider} created");
+    new.access.ensure_supported(session).await?;
     if budget.is_some() {
         session.ensure_protocol("--budget", protocol::COSTS).await?;
     }
@@ -288,6 +269,7 @@ async fn create(session: &Session, new: NewProvider) -> Result<()> {
 
 async fn update(session: &Session, change: UpdateFlags) -> Result<()> {
     let (name, sets_budget) = (change.name.clone(), change.budget.is_some());
+    change.access.ensure_supported(session).await?;
     if sets_budget {
         session.ensure_protocol("--budget", protocol::COSTS).await?;
     }
@@ -305,9 +287,12 @@ async fn update(session: &Session, change: UpdateFlags) -> Result<()> {
 impl UpdateFlags {
     fn request(self) -> Result<v1::UpdateProviderRequest> {
         Ok(v1::UpdateProviderRequest {
-            credentials: self.key.read()?,
+            credentials: self.access.credentials()?,
+            proxy_password: self.access.proxy_password()?,
+            node_role: self.access.node_role,
+            options: self.access.options.into_iter().collect(),
             provider: self.name,
-            profile: self.key.profile,
+            profile: self.access.profile,
             vcpus_max: self.vcpus_max,
             price_max_micros_per_hour: self.price_max,
             budget: self.budget,
@@ -320,12 +305,15 @@ impl NewProvider {
     fn request(self) -> Result<v1::CreateProviderRequest> {
         Ok(v1::CreateProviderRequest {
             mutation: None,
-            credentials: self.key.read()?,
+            credentials: self.access.credentials()?,
+            proxy_password: self.access.proxy_password()?,
+            node_role: self.access.node_role,
+            options: self.access.options.into_iter().collect(),
             name: self.name,
             kind: self.kind,
             endpoint: self.endpoint,
             regions: self.regions,
-            profile: self.key.profile,
+            profile: self.access.profile,
             vcpus_max: self.vcpus_max,
             price_max_micros_per_hour: self.price_max,
         })

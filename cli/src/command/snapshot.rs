@@ -48,7 +48,7 @@ pub enum Verb {
     Create {
         /// The name or id of the VM.
         vm: String,
-        /// The name of the snapshot. Default: the time, as in 20260302-091407.
+        /// The name of the snapshot. Default: the time in UTC, as in 20260302-091407.
         name: Option<String>,
         #[command(flatten)]
         project: Project,
@@ -59,7 +59,7 @@ pub enum Verb {
     /// Show one snapshot.
     #[command(visible_alias = "show")]
     Get(SnapshotRef),
-    /// List the snapshots of a VM, or of all VMs.
+    /// List the snapshots of a VM, or of all VMs, the oldest first.
     #[command(visible_alias = "ls")]
     List {
         /// The name or id of the VM. Default: all VMs of the project.
@@ -131,7 +131,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.output.row(&snapshot, COLUMNS)
         }
         Verb::List { vm, project } => {
-            session.output.rows(&list(session, project.resolve(session), vm).await?, COLUMNS)
+            let mut snapshots = list(session, project.resolve(session), vm).await?;
+            snapshots
+                .sort_by_cached_key(|it| (it.vm.clone(), it.created_at.parse::<Timestamp>().ok()));
+            session.output.rows(&snapshots, COLUMNS)
         }
         Verb::Delete { which, confirm } => {
             confirm.ask(&format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm)).await?;

@@ -57,7 +57,10 @@ pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
         }
         TokenVerb::List => {
             let request = v1::ListTokensRequest::default();
-            let (rows, _) = all_pages!(session, TokensClient<_>, list_tokens, request, tokens);
+            let (mut rows, _) = all_pages!(session, TokensClient<_>, list_tokens, request, tokens);
+            if session.output.is_table() {
+                rows.sort_by_cached_key(|token| token.expires_at.parse::<jiff::Timestamp>().ok());
+            }
             session.output.rows(&rows, COLUMNS)
         }
         TokenVerb::Revoke { id } => {

@@ -16,15 +16,15 @@ use serde_json::Value;
 use tokio::sync::mpsc;
 
 use super::{cluster, host, operation, vm};
-use crate::{Session, all_pages, call};
+use crate::{Session, all_pages, call, when};
 use screen::{Screen, View};
 
 /// The options of `novacron top`.
 #[derive(Args, Clone, Debug)]
 pub struct Top {
-    /// The time between updates, in seconds.
-    #[arg(long, value_name = "SECONDS", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=3600))]
-    interval: u64,
+    /// The time between updates: seconds, or with a unit as in 1m.
+    #[arg(long, value_name = "TIME", default_value = "2s", value_parser = parse_interval)]
+    interval: u32,
     /// The view to start with.
     #[arg(long, value_enum, default_value_t = View::Vms)]
     view: View,
@@ -34,6 +34,11 @@ pub struct Top {
     /// Print one screen of this width, in columns, and exit: for files and scripts.
     #[arg(long, value_name = "COLUMNS", value_parser = clap::value_parser!(u16).range(40..=500))]
     once: Option<u16>,
+}
+
+fn parse_interval(text: &str) -> Result<u32, String> {
+    let seconds = when::seconds(text).ok().filter(|seconds| (1..=3_600).contains(seconds));
+    seconds.ok_or_else(|| "use a time from 1s to 1h".to_owned())
 }
 
 /// The cluster at one moment.
@@ -88,7 +93,7 @@ pub(crate) async fn run(session: &Session, top: Top) -> Result<()> {
         std::io::stdout().is_terminal(),
         "this needs a terminal; `novacron top --once 120` prints one screen"
     );
-    let interval = Duration::from_secs(top.interval);
+    let interval = Duration::from_secs(top.interval.into());
     let mut terminal = ratatui::try_init()?;
     let result = event_loop(session, &mut terminal, &mut screen, interval).await;
     ratatui::restore();

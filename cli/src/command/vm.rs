@@ -2,13 +2,20 @@
 
 mod adopt;
 mod bulk;
+mod clone;
 mod console;
+mod cp;
+mod create;
 mod delete;
 mod deleted;
+mod exec;
+mod filter;
+mod guest;
 pub(super) mod identity;
 pub(super) mod import;
 mod listing;
 mod placement;
+mod rebuild;
 mod screen;
 mod ssh;
 mod verb;
@@ -23,16 +30,16 @@ use bulk::Action;
 use client::v1::{
     self, operations_client::OperationsClient, vms_client::VmsClient, volumes_client::VolumesClient,
 };
+use domain::Feature;
 
 use super::{snapshot, volume};
 use crate::{
     Session, all_pages, call,
-    exit::Exit,
+    exit::{Exit, exit_code},
     manifest, metrics,
     output::{self, Column, Format, at, bytes, column, number, plain, wide},
     price,
-    spec::{SpecFlags, place},
-    when,
+    spec::SpecFlags,
 };
 
 const USAGE_COLUMNS: &[Column] = &[
@@ -68,7 +75,7 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("SPOT SAVES", price::spot_savings),
     wide("REBOOT", |row| if row["restartNeeded"] == true { "needed" } else { "-" }.to_owned()),
     wide("A MONTH", |row| price::per_month_at(row, "costMicrosPerHour")),
-    wide("UNTIL", |row| when::local(&at(row, "spec.until"))),
+    wide("UNTIL", |row| at(row, "spec.until")),
     wide("MISPLACED", |row| at(row, "misplacement")),
 ];
 
@@ -94,24 +101,21 @@ fn columns_of(vm: &v1::Vm) -> Vec<Column> {
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
-        Verb::Create { name, project, spec, from, stopped, dry_run } => {
-            let project = project.resolve(session);
-            let spec = match &from {
-                Some((vm, snapshot)) => cloned_spec(session, &project, vm, snapshot, *spec).await?,
-                None => new_spec(*spec)?,
-            };
-            identity::warn_of_duplicates(session, &[(&project, &name, &spec)]).await?;
-            match dry_run {
-                true => placement::dry_run(session, project, name, spec).await,
-                false => create(session, name, project, spec, from, stopped).await,
-            }
+        Verb::Create(options) => create::run(session, options).await,
+        Verb::Clone(options) => clone::run(session, options).await,
+        Verb::Rebuild(options) => rebuild::run(session, options).await,
+        Verb::Rename { name, new_name, project } => {
+            rename(session, project.resolve(session), name, new_name).await
         }
         Verb::Import(import) => import::run(session, import).await,
         Verb::Adopt(adopt) => adopt::run(session, adopt).await,
         Verb::Get { name, project } => {
             let vm = get(session, &project.resolve(session), &name).await?;
-            show_manifest(session, slice::from_ref(&vm))
-                .unwrap_or_else(|| session.output.row(&vm, &columns_of(&vm)))
+            show_manifest(session, slice::from_ref(&vm)).unwrap_or_else(|| {
+                session.output.row(&vm, &columns_of(&vm))?;
+                session.output.note(vm.spec.as_ref().map_or("", |spec| &spec.description));
+                Ok(())
+            })
         }
         Verb::List(options) => listing::run(session, options).await,
         Verb::Describe { name, project } => {
@@ -128,6 +132,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Screen(screen) => screen::run(session, screen).await,
         Verb::Ssh(ssh) => ssh::run(session, ssh).await,
+        Verb::Exec(exec) => exec::run(session, exec).await,
+        Verb::Cp(cp) => cp::run(session, cp).await,
         Verb::Usage { name, project } => {
             let request = v1::GetVmUsageRequest { project: project.resolve(session), vm: name };
             let usage = call!(session, VmsClient<_>, get_vm_usage, request).await?;
@@ -176,46 +182,27 @@ fn show_manifest(session: &Session, vms: &[v1::Vm]) -> Option<Result<()>> {
     wanted.then(|| manifest::write(vms).map(|text| print!("{text}")))
 }
 
-/// Returns the default spec, small enough for a first try.
-pub(crate) fn default_spec() -> v1::VmSpec {
-    v1::VmSpec { vcpus: 1, memory_mib: 256, ..Default::default() }
+async fn rename(session: &Session, project: String, name: String, new_name: String) -> Result<()> {
+    session.ensure_protocol("vm rename", Feature::Renames.protocol()).await?;
+    let what = format!("VM {name} renamed");
+    let mutation = session.client.new_mutation().await?;
+    let request = v1::RenameVmRequest { mutation, project, name, new_name: new_name.clone() };
+    let outcome = call!(session, VmsClient<_>, rename_vm, request).await?;
+    session.finish(&what, Some(outcome)).await?;
+    session.add_to_result("name", new_name);
+    session.hint("the guest keeps its host name");
+    Ok(())
 }
 
-/// Returns the default spec with the flags applied.
-fn new_spec(flags: SpecFlags) -> Result<v1::VmSpec> {
-    let mut spec = default_spec();
-    flags.apply_to(&mut spec)?;
-    if spec.image.is_empty() {
-        let text = "a VM needs an image: name one with --image; `novacron image list` shows all";
-        return Err(Exit::Usage(text.to_owned()).into());
+/// Refuses a name that another VM has, before slow work is done for a new one.
+async fn ensure_name_free(session: &Session, project: &str, name: &str, how: &str) -> Result<()> {
+    match get(session, project, name).await {
+        Ok(_) => {
+            Err(Exit::Usage(format!("VM {name} exists already; choose another name{how}")).into())
+        }
+        Err(error) if exit_code(&error) == 4 => Ok(()),
+        Err(error) => Err(error),
     }
-    Ok(spec)
-}
-
-/// Returns the spec of a clone: the snapshot's with the flags applied, without deletion protection, end and fixed
-/// addresses. Its rules for places are the VM's current ones.
-async fn cloned_spec(
-    session: &Session,
-    project: &str,
-    vm: &str,
-    snapshot: &str,
-    flags: SpecFlags,
-) -> Result<v1::VmSpec> {
-    let found =
-        snapshot::get(session, project.to_owned(), vm.to_owned(), snapshot.to_owned()).await?;
-    let skipped = found.skipped_volumes.iter().filter(|volume| volume.reason != "attached_later");
-    for volume in found.volumes.iter().chain(skipped.map(|volume| &volume.name)) {
-        eprintln!("warning: volume {volume} of VM {vm} is not cloned; a clone gets no volumes");
-    }
-    let origin = found.spec.unwrap_or_default();
-    let mut spec = v1::VmSpec { deletion_protection: false, ..identity::for_clone(&origin) };
-    spec.until.clear();
-    let current = get(session, project, vm).await?.spec.unwrap_or_default();
-    place::inherit(&mut spec, &current);
-    flags.apply_to(&mut spec)?;
-    place::ensure_inherited(&spec, &current)?;
-    identity::explain_clone(vm, &origin, &spec);
-    Ok(spec)
 }
 
 /// Moves the disks that a VM was created with, and names its volumes that stay elsewhere.
@@ -303,7 +290,7 @@ async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {
     for operation in found.operations {
         println!(
             "  {}  {:<8} {:<12} {}",
-            operation.created_at,
+            output::time_text(&operation.created_at),
             operation.kind,
             operation.status,
             plain(&operation.message)
@@ -319,8 +306,9 @@ fn to_yaml(value: &serde_json::Value) -> String {
 
 async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) -> Result<()> {
     let vm = get(session, project, name).await?;
-    let mut spec = vm.spec.unwrap_or_default();
+    let mut spec = vm.spec.clone().unwrap_or_default();
     flags.apply_to(&mut spec)?;
+    let done = if vm.spec.as_ref() == Some(&spec) { "unchanged" } else { "updated" };
     session.ensure_spec_options(&[&spec]).await?;
     let request = v1::UpdateVmRequest {
         mutation: session.client.new_mutation().await?,
@@ -331,7 +319,7 @@ async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) 
         exact: true,
     };
     let outcome = call!(session, VmsClient<_>, update_vm, request).await?;
-    session.finish_vm(name, "updated", &outcome).await?;
+    session.finish_vm(name, done, &outcome).await?;
     let vm = get(session, project, name).await?;
     // If its host is lost, the VM starts elsewhere with the whole change.
     if vm.restart_needed && vm.phase != "unknown" {

@@ -8,7 +8,7 @@ use super::vm::Project;
 use crate::{
     Session, all_pages, call,
     confirm::Confirm,
-    output::{Column, at, column, number, wide, yes_no},
+    output::{Column, at, column, number, showing, wide, yes_no},
     spec::parse_mib,
 };
 
@@ -159,7 +159,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::ListVolumesRequest { project, page: Some(page), freshness: None };
             let (volumes, _) =
                 all_pages!(session, VolumesClient<_>, list_volumes, request, volumes);
-            session.output.rows(&volumes, COLUMNS)
+            session.output.rows(&volumes, &showing(COLUMNS, "PROJECT", all_projects))
         }
         Verb::Resize { name, size, project } => {
             let request = v1::UpdateVolumeRequest {

@@ -1,19 +1,27 @@
 
-# The names of VMs, hosts, images, stores, backup policies, territories and locations, as the cluster has them now.
+# The names of objects, as the cluster has them now.
 _novacron_names() {
-    local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]} noun='' names
-    case "$before ${COMP_WORDS[1]} ${COMP_WORDS[2]}" in
+    local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]} noun='' of='' names
+    # The previous word, the command, its verb, and the position of this word.
+    case "$before ${COMP_WORDS[1]} ${COMP_WORDS[2]} $COMP_CWORD" in
         --image\ *) noun=image ;;
+        -p\ * | --project\ *) noun=project ;;
+        --pool\ * | --to\ vm\ move-disk* | --to\ volume\ *) noun=pool ;;
         --host\ * | --to\ *) noun=host ;;
         --where\ *) noun=territory ;;
         --store\ * | --copy-to\ * | --from\ backup\ *) noun=store ;;
         --attach-to\ * | create\ backup\ * | list\ backup\ * | get\ backup\ * | restore\ backup\ * | test\ backup\ *) noun=vm ;;
-        -* | *\ create | *\ list | *\ ls | *\ top | *\ undelete | *\ purge) ;;
-        *\ price\ host) ((COMP_CWORD > 2)) && noun=host ;;
-        *\ vm\ * | *\ host\ * | *\ image\ * | *\ store\ * | *\ backup-policy\ * | *\ territory\ * | *\ location\ *) ((COMP_CWORD > 2)) && noun=${COMP_WORDS[1]} ;;
+        -* | *\ 1 | *\ 2) ;;
+        *\ snapshot\ *\ 3) noun=vm ;;
+        *\ create\ * | *\ list\ * | *\ ls\ * | *\ top\ * | *\ undelete\ * | *\ purge\ * | *\ import\ * | *\ clone\ 4 | *\ rename\ 4) ;;
+        *\ vm\ attach\ 4 | *\ vm\ detach\ 4) noun=volume ;;
+        *\ vm\ rollback\ 4 | *\ snapshot\ *\ 4) noun=snapshot of=$before ;;
+        *\ price\ host\ *) noun=host ;;
+        *\ setting\ *\ 3 | *\ project\ *\ 3 | *\ operation\ *\ 3 | *\ volume\ *\ 3 | *\ pool\ *\ 3) noun=${COMP_WORDS[1]} ;;
+        *\ vm\ * | *\ host\ * | *\ image\ * | *\ store\ * | *\ backup-policy\ * | *\ territory\ * | *\ location\ *) noun=${COMP_WORDS[1]} ;;
     esac
     if [[ -n $noun && $word != -* ]]; then
-        names=$(novacron "$noun" list -o name --stale --timeout 2 2>/dev/null | tr -cd 'a-z0-9\n-')
+        names=$(novacron "$noun" list ${of:+"$of"} -o name --stale --timeout 2 2>/dev/null | tr -cd 'a-z0-9\n-')
         COMPREPLY=($(compgen -W "$names" -- "$word"))
         [[ ${#COMPREPLY[@]} -gt 0 ]] && return
     fi

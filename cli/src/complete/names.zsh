@@ -1,20 +1,28 @@
 
-# The names of VMs, hosts, images, stores, backup policies, territories and locations, as the cluster has them now.
+# The names of objects, as the cluster has them now.
 _novacron_names() {
-    local noun='' before=$words[CURRENT-1]
+    local noun='' of='' before=$words[CURRENT-1]
     local -a names
-    case "$before $words[2] $words[3]" in
+    # The previous word, the command, its verb, and the position of this word.
+    case "$before $words[2] $words[3] $((CURRENT - 1))" in
         (--image\ *) noun=image ;;
+        (-p\ *|--project\ *) noun=project ;;
+        (--pool\ *|--to\ vm\ move-disk*|--to\ volume\ *) noun=pool ;;
         (--host\ *|--to\ *) noun=host ;;
         (--where\ *) noun=territory ;;
         (--store\ *|--copy-to\ *|--from\ backup\ *) noun=store ;;
         (--attach-to\ *|create\ backup\ *|list\ backup\ *|get\ backup\ *|restore\ backup\ *|test\ backup\ *) noun=vm ;;
-        (-*|*\ create|*\ list|*\ ls|*\ top|*\ undelete|*\ purge) ;;
-        (*\ price\ host) (( CURRENT > 3 )) && noun=host ;;
-        (*\ vm\ *|*\ host\ *|*\ image\ *|*\ store\ *|*\ backup-policy\ *|*\ territory\ *|*\ location\ *) (( CURRENT > 3 )) && noun=$words[2] ;;
+        (-*|*\ 1|*\ 2) ;;
+        (*\ snapshot\ *\ 3) noun=vm ;;
+        (*\ create\ *|*\ list\ *|*\ ls\ *|*\ top\ *|*\ undelete\ *|*\ purge\ *|*\ import\ *|*\ clone\ 4|*\ rename\ 4) ;;
+        (*\ vm\ attach\ 4|*\ vm\ detach\ 4) noun=volume ;;
+        (*\ vm\ rollback\ 4|*\ snapshot\ *\ 4) noun=snapshot of=$before ;;
+        (*\ price\ host\ *) noun=host ;;
+        (*\ setting\ *\ 3|*\ project\ *\ 3|*\ operation\ *\ 3|*\ volume\ *\ 3|*\ pool\ *\ 3) noun=$words[2] ;;
+        (*\ vm\ *|*\ host\ *|*\ image\ *|*\ store\ *|*\ backup-policy\ *|*\ territory\ *|*\ location\ *) noun=$words[2] ;;
     esac
     if [[ -n $noun && $words[CURRENT] != -* ]]; then
-        names=(${(f)"$(novacron $noun list -o name --stale --timeout 2 2>/dev/null)"})
+        names=(${(f)"$(novacron $noun list $of -o name --stale --timeout 2 2>/dev/null)"})
         compadd -a names && return
     fi
     _novacron "$@"

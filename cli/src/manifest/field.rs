@@ -5,7 +5,8 @@ use serde_json::{Map, Value as Json, json};
 use super::tree::{LineError, Node, Value};
 use crate::{
     price,
-    spec::{parse_mib, parse_whole, place::parse_ms},
+    spec::place::parse_ms,
+    unit::{parse_mib, whole},
 };
 
 /// A field of a manifest.
@@ -79,6 +80,7 @@ const SPEC: &[Field] = &[
     field("userDataBytes", FieldType::Base64, "userDataBytes: H4sIAAAAAAAA"),
     field("networkConfig", FieldType::Text, "networkConfig: 'version: 2'"),
     field("labels", LABELS, "labels: {tier: gold}"),
+    field("description", FieldType::Text, "description: The shop"),
     field("runPolicy", FieldType::OneOf(&["always", "on_failure", "manual"]), "runPolicy: always"),
     field("failover", FieldType::OneOf(&["stay", "rebuild", "restart"]), "failover: rebuild"),
     field("failoverPriority", FieldType::Number, "failoverPriority: 80"),
@@ -98,6 +100,7 @@ const PLACEMENT: &[Field] = &[
     field("hostLabels", LABELS, "hostLabels: {disk: ssd}"),
     field("near", LABELS, "near: {app: db}"),
     field("apartFrom", LABELS, "apartFrom: {app: web}"),
+    field("preferApartFrom", LABELS, "preferApartFrom: {app: web}"),
     field("domain", FieldType::Text, "domain: rack"),
     field("scoring", FieldType::OneOf(&["spread", "pack"]), "scoring: pack"),
     alias(field("countries", FieldType::List(&FieldType::Text), "where: [eu, CH]"), "where"),
@@ -212,7 +215,7 @@ impl FieldType {
     fn parse_scalar(&self, text: &str) -> Option<Json> {
         match self {
             FieldType::Text => Some(text.into()),
-            FieldType::Number => parse_whole(text, 1.0).map(Json::from),
+            FieldType::Number => u32::try_from(whole(text.trim(), 1)?).ok().map(Json::from),
             FieldType::Size => parse_mib(text).ok().map(Json::from),
             FieldType::Price => price::parse(text).ok().map(Json::from),
             FieldType::Micros => text.parse::<u64>().ok().map(Json::from),

@@ -1,9 +1,9 @@
-//! Detects Unicode spaces in a manifest that look like ordinary ones.
+//! Detects Unicode spaces in YAML that look like ordinary ones.
 
 use super::tree::LineError;
 
 /// Finds the first unusual space where YAML needs an ordinary one, as in text copied from a web page.
-pub(super) fn find_unusual(text: &str) -> Option<LineError> {
+pub(crate) fn find_unusual_space(text: &str) -> Option<LineError> {
     let is_unusual = |c: char| {
         matches!(c, '\u{200b}' | '\u{feff}') || (c.is_whitespace() && !matches!(c, ' ' | '\t'))
     };

@@ -69,7 +69,7 @@ fn unset_fields_keep_their_values() {
 #[test]
 fn a_new_vm_has_the_defaults_of_vm_create() {
     let wanted = parse(b"kind: vm\nname: web\nspec: {image: tiny}\n", "default").unwrap();
-    let expected = v1::VmSpec { image: "tiny".to_owned(), ..vm::default_spec() };
+    let expected = v1::VmSpec { image: "tiny".to_owned(), ..default_spec() };
     assert_eq!(wanted[0].spec(None).unwrap(), expected);
 }
 

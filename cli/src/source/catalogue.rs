@@ -200,6 +200,19 @@ impl PublishedImage {
     async fn published_sum(&self) -> Result<Checksum> {
         let url = self.sums_url();
         let text = download::text(&url).await;
+        let is_offline = |error: &anyhow::Error| {
+            error
+                .downcast_ref::<reqwest::Error>()
+                .is_some_and(|it| it.is_connect() || it.is_timeout())
+        };
+        let text = match text {
+            Err(error) if is_offline(&error) => {
+                let server = url.split('/').nth(2).unwrap_or(&url);
+                let advice = "check this machine's connection, or use another --mirror";
+                return Err(error.context(format!("cannot reach {server}; {advice}")));
+            }
+            text => text,
+        };
         let sum = text.and_then(|text| {
             Checksum::find_in(&text, file_name(&self.file)).map_err(|why| anyhow!("{url} {why}"))
         });

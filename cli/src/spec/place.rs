@@ -3,7 +3,7 @@
 use clap::Args;
 use client::v1;
 
-use crate::exit::Exit;
+use crate::{exit::Exit, when};
 
 /// Rules for the places where a VM may be.
 #[derive(Clone, Debug, Default, PartialEq, Args)]
@@ -99,9 +99,9 @@ impl RoundTrip {
     }
 }
 
-/// Parses `30` or `30ms`.
+/// Parses `30`, `30ms` or `1s` into milliseconds.
 pub(crate) fn parse_ms(text: &str) -> Option<u32> {
-    text.strip_suffix("ms").unwrap_or(text).trim().parse().ok()
+    when::milliseconds(&text.trim().replace(" ms", "ms")).ok()
 }
 
 #[cfg(test)]
@@ -138,7 +138,7 @@ mod tests {
                 .apply_to(&mut rules);
             assert_eq!(rules, serde_json::from_value(expected).unwrap(), "{flags}");
         }
-        for wrong in ["paris", "paris=", "=3", "-", "paris=1.5", "paris=-1", "paris=1s"] {
+        for wrong in ["paris", "paris=", "=3", "-", "paris=1.5", "paris=-1", "paris=1x"] {
             assert!(RoundTrip::parse(wrong).is_err(), "{wrong}");
         }
     }

@@ -63,6 +63,7 @@ impl RestoreFlags {
             if let Some(rules) = &mut spec.placement {
                 rules.near.clear();
                 rules.apart_from.clear();
+                rules.prefer_apart_from.clear();
                 rules.domain.clear();
             }
         }

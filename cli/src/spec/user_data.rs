@@ -6,7 +6,7 @@ use anyhow::{Context, Result};
 
 use crate::{
     exit::Exit,
-    manifest::{LineError, document_starts},
+    manifest::{LineError, document_starts, find_unusual_space},
     text::decode,
 };
 
@@ -20,18 +20,33 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>> {
     Ok(decode(&data).map_or(data, String::into_bytes))
 }
 
-/// Reads and checks user data, and prints any warning.
-pub(super) fn read_and_check(path: &Path) -> Result<Vec<u8>> {
+/// Reads and checks user data, and prints any warning. Returns it as text or, if it is none, as bytes.
+pub(crate) fn read_and_check(path: &Path) -> Result<(String, Vec<u8>)> {
     let data = read(path)?;
-    match check(&data) {
-        Ok(None) => {}
-        Ok(Some(warning)) => eprintln!("warning: {}: {warning}", path.display()),
-        Err(error) => {
-            let text = format!("{}, {error}", path.display());
-            return Err(Exit::Usage(text).into());
-        }
+    report(path, check(&data))?;
+    Ok(match String::from_utf8(data) {
+        Ok(text) => (text, Vec::new()),
+        Err(no_text) => (String::new(), no_text.into_bytes()),
+    })
+}
+
+/// Prints the warning of a file's check, or returns its error.
+pub(super) fn report(path: &Path, checked: Result<Option<String>, LineError>) -> Result<(), Exit> {
+    let path = path.display();
+    if let Some(warning) = checked.map_err(|error| Exit::Usage(format!("{path}, {error}")))? {
+        eprintln!("warning: {path}: {warning}");
     }
-    Ok(data)
+    Ok(())
+}
+
+/// Checks that a text is at most one valid YAML document.
+pub(super) fn check_yaml(text: &str) -> Result<(), LineError> {
+    // YAML's own errors about an unusual space are misleading.
+    let starts = document_starts(text).map_err(|error| {
+        find_unusual_space(text).filter(|space| space.line <= error.line).unwrap_or(error)
+    })?;
+    let text = "a second document begins here, but cloud-init reads only one; merge them";
+    starts.get(1).map_or(Ok(()), |line| Err(LineError { line: *line, text: text.to_owned() }))
 }
 
 /// Returns a warning if cloud-init would ignore the data.
@@ -45,14 +60,12 @@ pub(crate) fn check(data: &[u8]) -> Result<Option<String>, LineError> {
     let Ok(text) = std::str::from_utf8(data) else {
         return Ok(Some("cloud-init ignores it: it is neither text nor packed by gzip".to_owned()));
     };
-    let warning = check_prefix(text);
-    if text.split_whitespace().next() == Some("#cloud-config")
-        && let Some(line) = document_starts(text)?.get(1)
-    {
-        let text = "a second document begins here, but cloud-init reads only one; merge them";
-        return Err(LineError { line: *line, text: text.to_owned() });
+    if text.split_whitespace().next() != Some("#cloud-config") {
+        return Ok(check_prefix(text));
     }
-    Ok(warning)
+    check_yaml(text)?;
+    // Only a warning: in a script or a file's content the space may be meant.
+    Ok(check_prefix(text).or_else(|| find_unusual_space(text).map(|space| space.to_string())))
 }
 
 fn check_gzip(data: &[u8]) -> Option<String> {
@@ -101,7 +114,7 @@ mod tests {
         };
         let mime = "Content-Type: multipart/mixed; boundary=\"b\"\nMIME-Version: 1.0\n\n--b--\n";
         // User data, and a word of the warning or the error; empty for neither.
-        let table: [(&[u8], &str); 18] = [
+        let table: [(&[u8], &str); 19] = [
             (b"", ""),
             (b"#cloud-config\npackages: [nginx]\n", ""),
             (b"#cloud-config\r\n---\r\na: 1\r\na: 2\r\n", ""),
@@ -118,6 +131,7 @@ mod tests {
             (b"---\n#cloud-config\na: 1\n", "begins with \"---\"; remove everything before"),
             (b"\n#cloud-config\na: 1\n", "remove everything before"),
             (b"\x00\xff", "neither text nor"),
+            (b"#cloud-config\na: 1\nb:\xc2\xa02\nc: 3\n", "line 3: there is a no-break space"),
             (b"#cloud-config\na: 1\nb: [1\nc: 2\n", "line "),
             (b"#cloud-config\na: 1\n---\nb: 1\n", "line 3: a second document"),
         ];

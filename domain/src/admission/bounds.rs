@@ -45,6 +45,7 @@ pub(super) fn check_limits_and_conflicts(
         ("spec.placement.host_labels", &rules.host_labels),
         ("spec.placement.near", &rules.near),
         ("spec.placement.apart_from", &rules.apart_from),
+        ("spec.placement.prefer_apart_from", &rules.prefer_apart_from),
     ] {
         at_most(field, "labels", labels.len(), limit::LABELS_MAX);
         for (label, value) in labels {
@@ -82,6 +83,7 @@ pub(super) fn check_limits_and_conflicts(
 }
 
 fn check_characters(state: &State, spec: &VmSpec, violations: &mut Vec<Violation>) {
+    violations.extend(Violation::check_description("spec.description", &spec.description));
     if spec.cmdline.chars().any(char::is_control) {
         violations.push(Violation::new("spec.cmdline", "contains a control character; remove it"));
     }

@@ -1,12 +1,12 @@
 //! The alert rules that a cluster gets when it is created or upgraded.
 
 use super::{Rule, RuleCondition, Severity, Signal};
-use crate::{Draft, Revision, label::Labels, limit, name::Name};
+use crate::{Draft, Feature, Revision, label::Labels, limit, name::Name};
 
 /// A rule's name, signal, condition, `for_ms`, severity and summary.
 type DefaultRule = (&'static str, Signal, RuleCondition, u64, Severity, &'static str);
 
-const RULES_OF_PROTOCOL_6: [DefaultRule; 9] = [
+const RULES_OF_PROTOCOL_6: [DefaultRule; 10] = [
     (
         "budget-50",
         Signal::BudgetUsedPercent,
@@ -79,10 +79,42 @@ const RULES_OF_PROTOCOL_6: [DefaultRule; 9] = [
         Severity::Warning,
         "the backup store is more than 80 % full; once it is full, backups fail",
     ),
+    // It waits for a day, so that credentials that are meant to be short-lived raise no alert.
+    (
+        "credential-expires",
+        Signal::CredentialDays,
+        RuleCondition::Below(15),
+        86_400_000,
+        Severity::Warning,
+        "the credential expires within 14 days: create a new one for its users, and revoke it",
+    ),
 ];
+
+/// Summaries of default rules: as they were stored before protocol 6, and since.
+const REWORDED: [(&str, &str); 3] = [
+    (
+        "the host is not heard of: its VMs are unknown, or start elsewhere",
+        "the host is unreachable: its VMs are unknown, or start elsewhere",
+    ),
+    ("a node that votes is not heard of", "a node that votes is unreachable"),
+    (
+        "a VM could not be made, run or deleted on the host, as a canary tried",
+        "a canary VM could not be created, run or deleted on the host",
+    ),
+];
+
+/// Returns the rule with its summary of protocol 6, if it still has an older default one.
+fn reworded(rule: &Rule) -> Option<Rule> {
+    let (_, summary) = REWORDED.into_iter().find(|(old, _)| *old == rule.summary)?;
+    Some(Rule { summary: summary.to_owned(), ..rule.clone() })
+}
 
 /// Adds the rules of protocol 6 to an upgraded cluster. It skips a rule if its name is taken or the limit is reached.
 pub(crate) fn add_rules_of_protocol_6(draft: &mut Draft) {
+    let rules = draft.state().alert_rules.values();
+    for rule in rules.filter_map(|rule| reworded(rule)).collect::<Vec<_>>() {
+        draft.put(rule);
+    }
     for rule in RULES_OF_PROTOCOL_6.map(to_rule) {
         let rules = &draft.state().alert_rules;
         if rules.len() < limit::ALERT_RULES_MAX && !rules.contains_key(&rule.name) {
@@ -261,5 +293,8 @@ impl Rule {
         .chain(RULES_OF_PROTOCOL_6)
         .filter(move |(_, signal, ..)| signal.feature().is_none_or(|it| it.protocol() <= protocol))
         .map(to_rule)
+        .map(move |rule| {
+            reworded(&rule).filter(|_| Feature::CommonWords.protocol() <= protocol).unwrap_or(rule)
+        })
     }
 }

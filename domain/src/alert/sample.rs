@@ -79,12 +79,16 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             known.map(|it| (Subject::Node(it.id), it.disk_used_percent.into())).collect()
         }
         Signal::SyncMs => sample_nodes(&|condition| condition.slowest_sync_ms.into()),
-        Signal::CertificateDays => sample_nodes(&|condition| {
-            const DAY_MS: i64 = 86_400_000;
-            let signed = |ms: u64| i64::try_from(ms).unwrap_or(i64::MAX);
-            let until_ms = signed(condition.certificate_until_wall_ms);
-            until_ms.saturating_sub(signed(wall_ms)).div_euclid(DAY_MS)
-        }),
+        Signal::CertificateDays => {
+            sample_nodes(&|condition| days_until(condition.certificate_until_wall_ms, wall_ms))
+        }
+        Signal::CredentialDays => {
+            let rows = state.credentials.values();
+            let rows = rows.filter(|row| row.login.is_none() && row.emergency.is_none());
+            let rows = rows.filter(|row| row.expires_wall_ms > 0 && row.is_valid(wall_ms));
+            rows.map(|row| (Subject::Credential(row.id), days_until(row.expires_wall_ms, wall_ms)))
+                .collect()
+        }
         Signal::ClockSkewMs => sample_nodes(&|condition| condition.clock_skew_ms.saturating_abs()),
         Signal::CanaryFailures => {
             // Skip hosts that get no more canaries: their results are stale.
@@ -139,6 +143,12 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
         }
         Signal::StoreUsedPercent => sample_stores(state, |it| it.usage?.used_percent()),
     }
+}
+
+fn days_until(until_wall_ms: u64, wall_ms: u64) -> i64 {
+    const DAY_MS: i64 = 86_400_000;
+    let signed = |ms: u64| i64::try_from(ms).unwrap_or(i64::MAX);
+    signed(until_wall_ms).saturating_sub(signed(wall_ms)).div_euclid(DAY_MS)
 }
 
 fn sample_backups(
@@ -203,6 +213,7 @@ pub(super) fn project_and_name(state: &State, subject: &Subject) -> (Option<Name
         Subject::Provider(id) => (None, name(state.providers.get(&id).map(|it| &it.name))),
         Subject::Pool(id) => (None, name(state.name_of_pool(id))),
         Subject::Project(ref project) => (Some(project.clone()), project.to_string()),
+        Subject::Credential(id) => (None, name(state.credentials.get(&id).map(|it| &it.name))),
         Subject::Store(ref store) => (None, store.to_string()),
     }
 }

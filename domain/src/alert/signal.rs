@@ -59,6 +59,8 @@ pub enum Signal {
     StoreProblem,
     /// Use of a backup store, percent.
     StoreUsedPercent,
+    /// Days until a credential expires.
+    CredentialDays,
 }
 
 variants!(Signal: ALL);
@@ -237,6 +239,11 @@ impl Signal {
                 "store",
                 "the backup store's share of its own and the free space, in percent; only if its free space is known",
             ),
+            Signal::CredentialDays => gauge_signal(
+                "credential-days",
+                "credential",
+                "days until the credential expires; only for valid ones that expire, without sign-ins and emergency access",
+            ),
         }
     }
 
@@ -262,6 +269,7 @@ impl Signal {
             | Signal::HostDiskUsedPercent
             | Signal::EmergencyAccess => Some(Feature::MoreSignals),
             Signal::BudgetUsedPercent | Signal::PricesDoubted => Some(Feature::Costs),
+            Signal::CredentialDays => Some(Feature::CredentialAlerts),
             Signal::VmMisplaced => Some(Feature::PlaceRules),
             Signal::VmBackupOverdue
             | Signal::VmBootTestFailed

@@ -9,10 +9,12 @@ use crate::{
 
 impl State {
     /// Returns the summary of the alert's rule. Until the alert is resolved, it is followed by the current amounts or
-    /// reasons, if the signal has any. Empty if the rule was deleted.
+    /// reasons, if the signal has any. If the rule was deleted, it says so.
     #[must_use]
     pub fn alert_summary(&self, alert: &Alert) -> String {
-        let Some(rule) = self.alert_rules.get(&alert.rule) else { return String::new() };
+        let Some(rule) = self.alert_rules.get(&alert.rule) else {
+            return format!("rule {} was deleted", alert.rule);
+        };
         let is_open = alert.state != AlertState::Resolved;
         match is_open.then(|| detail(self, rule.signal, &alert.subject)).flatten() {
             Some(detail) if rule.summary.is_empty() => detail,
@@ -39,6 +41,10 @@ fn detail(state: &State, signal: Signal, subject: &Subject) -> Option<String> {
         (Signal::VmBootTestFailed, Subject::Vm(id)) => state.failed_boot_test(*id),
         (Signal::StoreProblem, Subject::Store(name)) => {
             state.store_problem(state.backup_stores.get(name)?)
+        }
+        (Signal::CredentialDays, Subject::Credential(id)) => {
+            let project = state.credentials.get(id)?.scope.project()?;
+            Some(format!("it is for project {project}"))
         }
         _ => None,
     }

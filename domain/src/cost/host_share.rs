@@ -105,7 +105,7 @@ pub(super) fn bill_hosts(draft: &mut Draft, to: u64) {
 }
 
 /// Bills own hosts up to now. Call it before a price changes, so that the new one applies only from now on.
-pub(super) fn bill_hosts_until_now(draft: &mut Draft) {
+pub(crate) fn bill_hosts_until_now(draft: &mut Draft) {
     let now = draft.state().last_wall_ms;
     bill_hosts(draft, now);
     if draft.state().host_prices.is_empty() {

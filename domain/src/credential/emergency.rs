@@ -41,6 +41,7 @@ pub(super) fn grant(draft: &mut Draft, emergency: Emergency) -> Result<(), Rejec
         revoked: false,
         login: None,
         emergency: Some(truncate(&reason)),
+        node: None,
         revision: Revision::ZERO,
     };
     create(draft, new)

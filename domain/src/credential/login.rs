@@ -92,6 +92,7 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
         revoked: false,
         login: Some(Login { subject, member, token_sha256 }),
         emergency: None,
+        node: None,
         revision: Revision::ZERO,
     };
     create(draft, new)

@@ -102,7 +102,10 @@ pub(crate) fn project_deleted(draft: &mut Draft, project: &Name) {
 
 /// Purges the deleted VMs whose disks are based on a deleted image.
 pub(crate) fn image_deleted(draft: &mut Draft, image: ImageId) {
-    rows_where(draft, |row| row.vm.image == image).iter().for_each(|row| abandon(draft, row));
+    let rows = rows_where(draft, |row| {
+        row.vm.image == image || row.vm.rollback.is_some_and(|it| it.image == Some(image))
+    });
+    rows.iter().for_each(|row| abandon(draft, row));
 }
 
 /// Purges the deleted VMs of a removed host. The caller then drops the removals there.

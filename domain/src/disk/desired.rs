@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{DiskFiles, DiskOwner, Layer};
 use crate::{
     State,
-    id::{PoolId, VmId, VolumeId},
+    id::{ImageId, PoolId, VmId, VolumeId},
     name::Name,
     state::is_zero,
     vm::Vm,
@@ -76,6 +76,10 @@ pub struct Rollback {
     pub layer: Layer,
     /// The snapshot's layer. `layer` is based on the content below it.
     pub to: Layer,
+    /// Set for a rebuild: the root disk's new layer is filled with this image, so that no lower layer shows through.
+    /// Only drivers with [`Capability::Rebuild`](crate::host::Capability::Rebuild) get one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image: Option<ImageId>,
 }
 
 /// The source of cloned disks: a snapshot of another VM.

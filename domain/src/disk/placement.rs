@@ -45,6 +45,10 @@ pub fn disk_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     {
         return Some("without the snapshot that the VM is cloned from".to_owned());
     }
+    let awaits_rebuild = vm.pool.is_some() && vm.rollback.is_some_and(|it| it.image.is_some());
+    if awaits_rebuild && !host.supports(Capability::Rebuild) {
+        return Some("unable to rebuild VMs".to_owned());
+    }
     let is_leaving = |vm| state.secondary_of(vm).is_some_and(|it| it.role == Role::Incoming);
     if state.has(Feature::Backups) && origin.is_some_and(|origin| is_leaving(origin.vm)) {
         return Some("from which the VM that it is cloned from is migrating".to_owned());

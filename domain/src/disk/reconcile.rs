@@ -26,8 +26,12 @@ pub(crate) fn request_change(draft: &mut Draft, id: VmId, rollback: Option<Rollb
     let Some(vm) = draft.state().vms.get(&id).cloned() else { return };
     // A rollback gives the guest different disks, so reset its crash back-off.
     let restarts = if rollback.is_some() { vm.restarts.reset_backoff() } else { vm.restarts };
+    let vm = match rollback.filter(|rollback| rollback.image.is_none()) {
+        Some(rollback) => Vm::clone(&vm).rolled_back_to(draft.state(), rollback.to),
+        None => Vm::clone(&vm),
+    };
     let rollback = rollback.or(vm.rollback);
-    draft.put(Vm { changes: vm.changes + 1, rollback, restarts, ..Vm::clone(&vm) });
+    draft.put(Vm { changes: vm.changes + 1, rollback, restarts, ..vm });
     if let Some(instance) = draft.state().instance_of(id).cloned() {
         let fence = draft.revision();
         draft.put(Instance { fence, ..Instance::clone(&instance) });

@@ -43,6 +43,10 @@ pub enum Capability {
     Undelete,
     /// Migrate a VM together with its snapshots and the volumes on its host.
     MigrateLayers,
+    /// Fill a layer of a root disk with an image.
+    Rebuild,
+    /// Connect users to a guest's SSH server and agent.
+    GuestAccess,
 }
 
 variants!(Capability: as_str, ALL);
@@ -51,7 +55,14 @@ impl Capability {
     /// Whether a driver has it only if it says so.
     #[must_use]
     pub const fn is_opt_in(self) -> bool {
-        matches!(self, Capability::Backup | Capability::Undelete | Capability::MigrateLayers)
+        matches!(
+            self,
+            Capability::Backup
+                | Capability::Undelete
+                | Capability::MigrateLayers
+                | Capability::Rebuild
+                | Capability::GuestAccess
+        )
     }
 
     /// The error text for a driver that lacks it, with an alternative.
@@ -74,6 +85,8 @@ impl Capability {
             }
             Capability::Adopt => "cannot adopt VMs; create a new one, and copy the data",
             Capability::Backup => "cannot back up or restore disks; use a backup tool in the guest",
+            Capability::GuestAccess => "reaches neither the agent nor the SSH server of guests",
+            Capability::Rebuild => "cannot rebuild VMs; create a new one",
             Capability::Undelete => "cannot keep the disks of deleted VMs",
             Capability::MigrateLayers => {
                 "cannot migrate snapshots or volumes that are on the host; use a pool"

@@ -12,7 +12,7 @@ use crate::{
     name::Name,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
-    vm::Cpus,
+    vm::{BridgeName, Cpus},
 };
 
 /// A command for hosts.
@@ -141,6 +141,22 @@ pub enum HostCommand {
         /// Capabilities that are not opt-in are ignored.
         has: BTreeSet<Capability>,
     },
+    /// The lease holder's report of a host's bridges. Since protocol 6.
+    Bridges {
+        /// The host.
+        host: HostId,
+        /// The lease's fence.
+        fence: Fence,
+        /// `None` if its driver does not know them.
+        bridges: Option<BTreeSet<BridgeName>>,
+    },
+    /// Replaces the description of a host. Since protocol 6.
+    Describe {
+        /// The host.
+        host: HostId,
+        /// Empty for none.
+        description: String,
+    },
 }
 
 impl ResourceCommand for HostCommand {
@@ -160,6 +176,8 @@ impl ResourceCommand for HostCommand {
             HostCommand::Cpus { .. } | HostCommand::Capabilities { .. } => {
                 Facts::NODE.needs(Feature::Capabilities)
             }
+            HostCommand::Bridges { .. } => Facts::NODE.needs(Feature::Bridges),
+            HostCommand::Describe { .. } => Facts::ADMIN.needs(Feature::Descriptions),
             HostCommand::ZoneCountries(_) => Facts::NODE.needs(Feature::PlaceRules),
             HostCommand::Label { labels, .. } => {
                 Facts::ADMIN.needs(label::required_feature(labels.keys()))

@@ -1,13 +1,13 @@
 //! Handlers of the host commands.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
     Capacity, Evidence, Grant, Host, HostCommand, Kind, Lease, Machine, Status, Zone, fencing,
     lease, pending_events, schedule, space, zone,
 };
 use crate::{
-    Draft, Feature, State, canary,
+    Draft, Feature, Fence, State, canary,
     disk::DiskPlace,
     id::{BootId, HostId, NodeId},
     label::LabelKey,
@@ -17,6 +17,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     setting::Key,
     table::Resource,
+    vm::BridgeName,
 };
 
 pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
@@ -84,7 +85,34 @@ pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Reje
         HostCommand::ConfirmDead { host, boot } => fencing::confirm_dead(draft, host, boot),
         HostCommand::Remove { host } => remove(draft, host),
         HostCommand::ZoneCountries(zones) => zone::set_countries(draft, zones),
+        HostCommand::Bridges { host, fence, bridges } => set_bridges(draft, host, fence, bridges),
+        HostCommand::Describe { host, description } => describe(draft, host, description),
     }
+}
+
+fn set_bridges(
+    draft: &mut Draft,
+    id: HostId,
+    fence: Fence,
+    bridges: Option<BTreeSet<BridgeName>>,
+) -> Result<(), Rejected> {
+    let host = fencing::host_of_caller(draft, id, fence)?;
+    if bridges.as_ref().is_some_and(|bridges| bridges.len() > limit::HOST_BRIDGES_MAX) {
+        let message = format!("a host can report at most {} bridges", limit::HOST_BRIDGES_MAX);
+        return Err(Rejected::new(Reason::TooLarge, message));
+    }
+    draft.put(host.with_machine(|machine| machine.bridges = bridges));
+    Ok(())
+}
+
+fn describe(draft: &mut Draft, id: HostId, description: String) -> Result<(), Rejected> {
+    let host = draft.state().hosts.get(&id).ok_or_else(|| Rejected::not_found(Host::KIND, id))?;
+    let violation = Violation::check_description("description", &description);
+    Rejected::check_violations(violation.into_iter().collect())?;
+    let host = Host { description, ..Host::clone(host) };
+    draft.put(host);
+    draft.reply_object(Host::KIND, id);
+    Ok(())
 }
 
 fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
@@ -96,10 +124,7 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
     };
     let state = draft.state();
     let old = state.hosts.get(&grant.host).cloned();
-    let holder = state.host_named(&grant.name).map(|host| host.id);
-    if holder.is_some_and(|id| id != grant.host) {
-        return Err(Rejected::name_taken("a host named", &grant.name));
-    }
+    state.ensure_host_name_free(grant.host, &grant.name)?;
     if old.is_none() {
         // A grant without capacity is for a provider's zone, which is stored as a host. A zone that was deleted with
         // its provider must not be recreated as a machine.
@@ -120,10 +145,9 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
     let ttl_ms = state.setting(Key::HostLeaseTtlMs);
     let before = state.leases.get(&grant.host);
     let lease = Lease::grant(fence, grant.boot, state.now_ms, ttl_ms, before);
-    let used = state.allocated_on(grant.host);
     let kind = match old.as_ref().map(|old| &old.kind) {
-        None => Kind::Machine(Machine::from_grant(&grant, used, None)),
-        Some(Kind::Machine(old)) => Kind::Machine(Machine::from_grant(&grant, used, Some(old))),
+        None => Kind::Machine(Machine::from_grant(state, &grant, None)),
+        Some(Kind::Machine(old)) => Kind::Machine(Machine::from_grant(state, &grant, Some(old))),
         Some(Kind::Zone(zone)) => Kind::Zone(Zone { foreign: grant.foreign, ..zone.clone() }),
     };
     draft.grant_lease(grant.host, lease);
@@ -138,6 +162,7 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         fence,
         schedule: old.as_ref().map(|old| old.schedule).unwrap_or_default(),
         drain: old.as_ref().and_then(|old| old.drain),
+        description: old.as_ref().map(|old| old.description.clone()).unwrap_or_default(),
         labels: old.map(|old| old.labels.clone()).unwrap_or_default(),
         granted_ms: draft.state().now_ms,
         kind,
@@ -225,10 +250,10 @@ fn remove(draft: &mut Draft, id: HostId) -> Result<(), Rejected> {
     let instances = state.instances_on(id).count();
     if instances > 0 || host.is_reachable() {
         let message = match instances {
-            0 => format!(
-                "host {} is in service; remove it from its node's configuration first",
-                host.name
-            ),
+            0 => state.not_lost_yet(host).unwrap_or_else(|| {
+                let name = &host.name;
+                format!("host {name} is in service; remove it from its node's configuration first")
+            }),
             n => format!(
                 "host {} still has instances of {n} VMs; delete these VMs or migrate them away first",
                 host.name

@@ -13,7 +13,7 @@ use crate::{
     id::{BootId, HostId, NodeId, OperationId, PoolId},
     label::Labels,
     name::Name,
-    vm::Cpus,
+    vm::{BridgeName, Cpus},
 };
 
 #[derive(Serialize, Deserialize)]
@@ -58,6 +58,12 @@ pub(super) struct Encoded {
     revision: Revision,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     opt_ins: BTreeSet<Capability>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cpu_overcommit_percent: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    bridges: Option<BTreeSet<BridgeName>>,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    description: String,
 }
 
 impl From<Encoded> for Host {
@@ -75,6 +81,8 @@ impl From<Encoded> for Host {
                 overcommitted: row.shrank,
                 fencing: row.fencing,
                 fencing_evidence: row.ended,
+                cpu_overcommit_percent: row.cpu_overcommit_percent,
+                bridges: row.bridges,
             }),
         };
         Host {
@@ -90,6 +98,7 @@ impl From<Encoded> for Host {
             labels: row.labels,
             drain: row.drain,
             granted_ms: row.granted_ms,
+            description: row.description,
             kind,
             revision: row.revision,
         }
@@ -127,6 +136,9 @@ impl From<Host> for Encoded {
             zone,
             revision: host.revision,
             opt_ins: host.opt_ins,
+            cpu_overcommit_percent: machine.cpu_overcommit_percent,
+            bridges: machine.bridges,
+            description: host.description,
         }
     }
 }

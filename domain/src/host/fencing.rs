@@ -124,9 +124,14 @@ pub(super) fn confirm_dead(draft: &mut Draft, id: HostId, boot: BootId) -> Resul
         return Err(Rejected::new(Reason::HostUnfit, message));
     };
     let is_absent = state.absence_left_ms(id).is_some();
-    if (host.is_guest_state_known() && !is_absent) || machine.boot != boot {
-        let message =
-            format!("host {} is reachable again or has rebooted; check its state again", host.name);
+    if machine.boot != boot {
+        let message = format!("host {} has rebooted; check its state again", host.name);
+        return Err(Rejected::new(Reason::HostUnfit, message));
+    }
+    if host.is_guest_state_known() && !is_absent {
+        let message = state.not_lost_yet(host).unwrap_or_else(|| {
+            format!("host {} is ready; only a lost host can be confirmed dead", host.name)
+        });
         return Err(Rejected::new(Reason::HostUnfit, message));
     }
     if is_absent {

@@ -128,6 +128,16 @@ impl State {
         const LATE_MS: u64 = 5_000;
         self.leases.get(&host).is_some_and(|lease| self.now_ms > lease.at_ms + LATE_MS)
     }
+
+    /// The refusal's text for a host that misses its renewals, but whose lease has not expired yet.
+    pub(super) fn not_lost_yet(&self, host: &Host) -> Option<String> {
+        let lease = self.leases.get(&host.id).filter(|_| self.misses_renewals(host.id))?;
+        let left_s = lease.expires_ms().saturating_sub(self.now_ms).div_ceil(1_000).max(1);
+        Some(format!(
+            "host {} does not renew its lease, and counts as lost in {left_s} s; try again then",
+            host.name
+        ))
+    }
 }
 
 /// Ends an inherited absence. The node has just reported that the guard has the deadline of the current lease, or that

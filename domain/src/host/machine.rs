@@ -3,11 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Capacity, DiskUsage, Evidence, Fencing, Grant, Host, Kind};
+use super::{Capacity, DiskUsage, Evidence, Fencing, Grant, Host, HostCommand, Kind};
 use crate::{
+    Feature, State,
     id::{BootId, PoolId},
+    limit,
     name::Name,
-    vm::Cpus,
+    vm::{BridgeName, Cpus},
 };
 
 /// A machine that runs VMs.
@@ -34,13 +36,16 @@ pub struct Machine {
     pub fencing: Fencing,
     /// The proof that its guests have ended, if it is lost and there is any.
     pub fencing_evidence: Option<Evidence>,
+    /// The setting `cpu-overcommit-percent`; `None` for 100. Since protocol 6.
+    pub cpu_overcommit_percent: Option<u64>,
+    /// The bridges that exist on it. `None` if its driver does not report them. Since protocol 6.
+    pub bridges: Option<BTreeSet<BridgeName>>,
 }
 
 impl Machine {
-    /// Builds the machine for a new lease. `used` is the capacity allocated on it, and `before` its previous state.
-    pub(super) fn from_grant(grant: &Grant, used: Capacity, before: Option<&Machine>) -> Machine {
-        let allocatable = grant.capacity.minus(grant.reserved);
-        Machine {
+    /// Builds the machine for a new lease. `before` is its previous state.
+    pub(super) fn from_grant(state: &State, grant: &Grant, before: Option<&Machine>) -> Machine {
+        let mut machine = Machine {
             capacity: grant.capacity,
             reserved: grant.reserved,
             boot: grant.boot,
@@ -48,11 +53,15 @@ impl Machine {
             pools: before.map(|before| before.pools.clone()).unwrap_or_default(),
             space: before.map(|before| before.space.clone()).unwrap_or_default(),
             cpus: before.map(|before| before.cpus.clone()).unwrap_or_default(),
-            overcommitted: !used.fits(allocatable, Capacity::default()),
+            overcommitted: false,
             // The node reports the guard once it has verified it under the new lease.
             fencing: Fencing::None,
             fencing_evidence: None,
-        }
+            cpu_overcommit_percent: state.cpu_overcommit_percent(),
+            bridges: before.and_then(|before| before.bridges.clone()),
+        };
+        machine.check_allocation(state.allocated_on(grant.host));
+        machine
     }
 }
 
@@ -105,6 +114,25 @@ impl Host {
     pub fn pools(&self) -> &BTreeMap<Name, PoolId> {
         static NONE: BTreeMap<Name, PoolId> = BTreeMap::new();
         self.machine().map_or(&NONE, |machine| &machine.pools)
+    }
+
+    /// Its bridges, if its driver reports them.
+    #[must_use]
+    pub fn bridges(&self) -> Option<&BTreeSet<BridgeName>> {
+        self.machine()?.bridges.as_ref()
+    }
+
+    /// Returns the report that brings this row in line with the bridges that its driver has `found`, if the protocol in
+    /// force has one. More than the limit count as unknown, so that none of them excludes the host.
+    #[must_use]
+    pub fn bridge_report(
+        &self,
+        state: &State,
+        found: Option<BTreeSet<BridgeName>>,
+    ) -> Option<HostCommand> {
+        let bridges = found.filter(|found| found.len() <= limit::HOST_BRIDGES_MAX);
+        let is_due = state.has(Feature::Bridges) && self.machine()?.bridges != bridges;
+        is_due.then_some(HostCommand::Bridges { host: self.id, fence: self.fence, bridges })
     }
 
     /// The CPU models that it offers to guests.

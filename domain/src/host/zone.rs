@@ -79,9 +79,14 @@ impl Zone {
     /// Whether a machine type is still in its back-off.
     #[must_use]
     pub fn is_backing_off(&self, machine_type: &str, now_ms: u64) -> bool {
+        self.backoff(machine_type, now_ms).is_some()
+    }
+
+    /// The back-off that is in effect for a machine type.
+    pub(crate) fn backoff(&self, machine_type: &str, now_ms: u64) -> Option<&Backoff> {
         let mut entries =
             [machine_type, ALL_TYPES].into_iter().filter_map(|key| self.backoffs.get(key));
-        entries.any(|backoff| now_ms < backoff.until_ms)
+        entries.find(|backoff| now_ms < backoff.until_ms)
     }
 
     /// The provider's reason for the back-off that ends last, if any is in effect.
@@ -148,6 +153,7 @@ pub(crate) fn add_zones(
             labels,
             drain: None,
             granted_ms: draft.state().now_ms,
+            description: String::new(),
             kind: Kind::Zone(zone),
             revision: Revision::ZERO,
         });

@@ -41,7 +41,7 @@ impl ResourceCommand for InstanceCommand {
                 .needs_if(report.changes > 0, Feature::DiskChanges)
                 .needs_if(report.preempted.is_some() || is_refused, Feature::Renting)
                 .needs_if(report.machine.is_some(), Feature::MachineRecords)
-                .needs_if(report.shortage.is_some(), Feature::Shortages)
+                .needs_if(report.shortage.is_some() || report.unobserved, Feature::Shortages)
         };
         match self {
             InstanceCommand::Place(_)

@@ -147,6 +147,15 @@ pub(super) fn record_release_failure(draft: &mut Draft, old: &Instance, error: &
     }
 }
 
+/// Records why a request to a provider is being retried. It does not count against the VM's operation, and the next
+/// observation replaces it. A failed instance keeps the reason of its failure.
+pub(super) fn record_retry_reason(draft: &mut Draft, old: &Instance, error: Option<&Failure>) {
+    let failure = error.map(|error| limit::truncate(&error.message));
+    if old.phase != Phase::Failed && old.failure != failure {
+        draft.put(Instance { failure, ..Instance::clone(old) });
+    }
+}
+
 /// Refuses to start an adopted VM whose machine is missing, because no image can recreate its disks.
 pub(crate) fn ensure_machine_exists(state: &State, vm: &Vm) -> Result<(), Rejected> {
     let instance = state.instance_of(vm.id).filter(|_| vm.is_adopted_original());

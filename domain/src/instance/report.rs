@@ -133,6 +133,9 @@ pub struct Report {
     /// The cause of the provider's refusal, if it is not the machine type. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shortage: Option<Shortage>,
+    /// Whether nothing was observed, and the report only carries a provider's reason for a retry. Since protocol 6.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unobserved: bool,
 }
 
 impl Report {
@@ -158,6 +161,7 @@ impl Report {
             preempted: None,
             machine: None,
             shortage: None,
+            unobserved: false,
         }
     }
 }
@@ -183,6 +187,9 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
     let Some(old) = draft.state().instances.get(&report.instance).cloned() else { return };
     if old.fence != report.fence || !accepts_reports(draft, node, &old) {
         return;
+    }
+    if report.unobserved {
+        return rented::record_retry_reason(draft, &old, report.failure.as_ref());
     }
     let Some(vm) = draft.state().vms.get(&old.vm).cloned() else { return };
     let awaits_disks = (vm.pool.is_some() && !vm.disks_created) || vm.undeleted_on.is_some();

@@ -82,6 +82,8 @@ pub enum Kind {
     RestoreBackup,
     /// Scan, check or prune a backup store, or back up the cluster to it.
     StoreJob,
+    /// Replace the content of the VM's root disk with an image.
+    Rebuild,
 }
 
 variants!(Kind: ALL);
@@ -142,6 +144,7 @@ impl Kind {
             Kind::Notify => &notify::DEFINITION,
             Kind::Snapshot => &disks::SNAPSHOT,
             Kind::Rollback => &disks::ROLLBACK,
+            Kind::Rebuild => &disks::REBUILD,
             Kind::Attach => &disks::ATTACH,
             Kind::Detach => &disks::DETACH,
             Kind::Batch => &batch::DEFINITION,

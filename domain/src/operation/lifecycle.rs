@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use newtype_uuid::GenericUuid;
 
-use super::{Kind, Operation, Status, Subject, job, kind, parent, step};
+use super::{Kind, Operation, Status, Subject, job, kind, parent, step, stuck};
 use crate::{
     Draft, Feature, State, alert, backup, backup_store, disk,
     id::{OperationId, VmId},
@@ -21,7 +21,9 @@ use crate::{
 pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).cloned() else { return };
-    let Some(operation) = unfinished_operation(state, &vm).cloned() else { return };
+    let Some(operation) = unfinished_operation(state, &vm).cloned() else {
+        return stuck::finish_late_create(draft, id);
+    };
     if operation.kind == Kind::Migrate {
         return migration::reconcile(draft, id);
     }
@@ -132,6 +134,7 @@ pub(crate) fn guest_ended(draft: &mut Draft, vm: VmId, ended: EndReason) {
         Kind::Stop
         | Kind::Snapshot
         | Kind::Rollback
+        | Kind::Rebuild
         | Kind::Attach
         | Kind::Detach
         | Kind::Kill

@@ -97,7 +97,7 @@ pub(super) fn open_for_subject(
 }
 
 const fn changes_disks(kind: Kind) -> bool {
-    matches!(kind, Kind::Snapshot | Kind::Rollback | Kind::Attach | Kind::Detach)
+    matches!(kind, Kind::Snapshot | Kind::Rollback | Kind::Rebuild | Kind::Attach | Kind::Detach)
 }
 
 /// Stores an operation, superseding the current one of its VM.

@@ -90,6 +90,7 @@ fn current_step(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) ->
         | Kind::Notify
         | Kind::Snapshot
         | Kind::Rollback
+        | Kind::Rebuild
         | Kind::Attach
         | Kind::Detach
         | Kind::Batch

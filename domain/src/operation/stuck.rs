@@ -5,10 +5,10 @@ use std::sync::Arc;
 use newtype_uuid::GenericUuid;
 use uuid::Uuid;
 
-use super::{Kind, Migration, Operation, Status, migration, queue, step};
+use super::{Kind, Migration, Operation, Status, StepName, migration, queue, step};
 use crate::{
     Draft, Feature,
-    id::{HostId, OperationId},
+    id::{HostId, OperationId, VmId},
     project,
     reconcile::Effect,
     rejected::{Reason, Rejected},
@@ -85,8 +85,7 @@ pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected
     }
     draft.reply_operation(id);
     if is_goal_reached(draft, &operation) {
-        let message = format!("it came about later; {}", operation.message);
-        draft.put(Operation { status: Status::Done, message, ..operation });
+        mark_done(draft, operation);
         return Ok(());
     }
     let row = operation.vm().and_then(|vm| draft.state().vms.get(&vm));
@@ -96,7 +95,8 @@ pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected
         let message = format!("VM {} has run since; if you do not need it, delete it", row.name);
         return Err(Rejected::new(Reason::NotCancellable, message));
     }
-    if operation.kind == Kind::Rollback && row.is_some_and(|row| row.rollback.is_some()) {
+    let replaces_disks = matches!(operation.kind, Kind::Rollback | Kind::Rebuild);
+    if replaces_disks && row.is_some_and(|row| row.rollback.is_some()) {
         let message = format!(
             "operation {id} may already have rolled back some of the VM's disks, so it cannot be abandoned; retry it"
         );
@@ -107,6 +107,33 @@ pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected
     draft.put(Operation { status: Status::RolledBack, message, ..operation.clone() });
     draft.add_effect(Effect::RestoreDesired(Arc::new(operation)));
     Ok(())
+}
+
+/// Marks a create as done that got stuck without a host, once its VM is ready after all. Placement continues without the
+/// operation, so there is nothing left for a user to decide.
+pub(super) fn finish_late_create(draft: &mut Draft, vm: VmId) {
+    /// Ids are in order of time, so the create is the first unless clocks differed. A VM may have thousands more.
+    const OLDEST: usize = 4;
+    let state = draft.state();
+    if state.indexes.operations_stuck.is_empty() || !state.has(Feature::LateCreates) {
+        return;
+    }
+    let [first, last] = [Uuid::nil(), Uuid::max()].map(OperationId::from_untyped_uuid);
+    let stuck = state.indexes.operations_stuck.range((Some(vm), first)..=(Some(vm), last));
+    let late =
+        stuck.take(OLDEST).filter_map(|(_, id)| state.operations.get(id)).find(|operation| {
+            operation.kind == Kind::Create
+                && operation.steps.iter().all(|(step, _)| *step == StepName::Place)
+                && is_goal_reached(draft, operation)
+        });
+    if let Some(operation) = late.map(|operation| Operation::clone(operation)) {
+        mark_done(draft, operation);
+    }
+}
+
+fn mark_done(draft: &mut Draft, operation: Operation) {
+    let message = format!("it came about later; {}", operation.message);
+    draft.put(Operation { status: Status::Done, message, ..operation });
 }
 
 /// Whether the goal has been reached since: the host keeps trying while the operation is stuck.

@@ -10,6 +10,7 @@ use crate::{
     patch::Patch,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
+    vm::BridgeName,
 };
 
 /// A command about a project.
@@ -40,6 +41,9 @@ pub enum ProjectCommand {
         /// See [`Project::cost_label`](super::Project::cost_label).
         #[serde(default, skip_serializing_if = "Patch::is_keep")]
         cost_label: Patch<LabelKey>,
+        /// See [`Project::description`](super::Project::description).
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        description: Option<String>,
     },
     /// Delete an empty project.
     Delete {
@@ -52,9 +56,14 @@ impl ResourceCommand for ProjectCommand {
     fn facts(&self) -> Facts {
         match self {
             ProjectCommand::Create { .. } => Facts::ADMIN.grows(),
-            ProjectCommand::Update { budget_micros, cost_label, .. } => Facts::ADMIN
-                .needs(Feature::Tenants)
-                .needs_if(!budget_micros.is_keep() || !cost_label.is_keep(), Feature::Costs),
+            ProjectCommand::Update { offers, budget_micros, cost_label, description, .. } => {
+                let mut bridges = offers.iter().flat_map(|offers| &offers.bridges);
+                Facts::ADMIN
+                    .needs(Feature::Tenants)
+                    .needs_if(!budget_micros.is_keep() || !cost_label.is_keep(), Feature::Costs)
+                    .needs_if(description.is_some(), Feature::Descriptions)
+                    .needs_if(bridges.any(BridgeName::needs_protocol_6), Feature::Bridges)
+            }
             ProjectCommand::Delete { .. } => Facts::ADMIN,
         }
     }

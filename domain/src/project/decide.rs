@@ -6,7 +6,7 @@ use crate::{
     name::Name,
     provider::Provider,
     reconcile::Effect,
-    rejected::{Reason, Rejected},
+    rejected::{Reason, Rejected, Violation},
     table::Resource,
 };
 
@@ -27,6 +27,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
             etag,
             budget_micros,
             cost_label,
+            description,
         } => {
             let old = find_project(draft.state(), &name)?;
             Rejected::check_etag(Project::KIND, &name, old.revision, etag)?;
@@ -35,7 +36,11 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
             if let Some(unknown) = providers.find(|name| !known.contains_key(*name)) {
                 return Err(Rejected::not_found(Provider::KIND, unknown));
             }
+            let description = description.unwrap_or_else(|| old.description.clone());
+            let violation = Violation::check_description("description", &description);
+            Rejected::check_violations(violation.into_iter().collect())?;
             let new = Project {
+                description,
                 quota: quota.unwrap_or(old.quota),
                 offers: offers.unwrap_or_else(|| old.offers.clone()),
                 isolated: isolated.unwrap_or(old.isolated),

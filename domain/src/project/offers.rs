@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::Project;
 use crate::{
     Draft, label::LabelKey, name::Name, principal::Principal, rejected::Rejected,
-    rental::Allowance, table::Resource,
+    rental::Allowance, table::Resource, vm::BridgeName,
 };
 
 /// The infrastructure that callers with only a project role may name in a spec. Callers with a cluster role may name
@@ -19,7 +19,7 @@ use crate::{
 #[serde(default, deny_unknown_fields)]
 pub struct Offers {
     /// Bridges of hosts.
-    pub bridges: BTreeSet<Name>,
+    pub bridges: BTreeSet<BridgeName>,
     /// Storage pools.
     pub pools: BTreeSet<Name>,
     /// Keys of hosts' labels, which may have any value.

@@ -98,6 +98,7 @@ pub(crate) fn check_operation_quota(
         | Kind::Resume
         | Kind::Snapshot
         | Kind::Rollback
+        | Kind::Rebuild
         | Kind::Attach
         | Kind::RestoreBackup
         | Kind::Detach => true,

@@ -1,5 +1,7 @@
 //! Commands about providers, and nodes' reports about them.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::decide;
@@ -52,8 +54,11 @@ pub enum ProviderCommand {
         limit: Spend,
         /// The provider's zones. Each becomes a host.
         zones: Vec<NewZone>,
+        /// See [`Provider::options`](super::Provider::options).
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        options: BTreeMap<String, String>,
     },
-    /// Change its limit, budget or credentials. Fields that are `None` stay unchanged.
+    /// Change its limit, budget, credentials or options. Fields that are `None` stay unchanged.
     Update {
         /// The provider.
         provider: ProviderId,
@@ -66,6 +71,9 @@ pub enum ProviderCommand {
         /// See [`Provider::budget_micros`](super::Provider::budget_micros).
         #[serde(default, skip_serializing_if = "Patch::is_keep")]
         budget_micros: Patch<u64>,
+        /// Replaces all of [`Provider::options`](super::Provider::options).
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        options: Option<BTreeMap<String, String>>,
     },
     /// Set or remove the provider's name for an image in a region.
     MapImage {
@@ -173,12 +181,15 @@ pub enum ProviderCommand {
 impl ResourceCommand for ProviderCommand {
     fn facts(&self) -> Facts {
         match self {
-            ProviderCommand::Create { .. }
-            | ProviderCommand::MapImage { .. }
-            | ProviderCommand::SetPrice { .. } => Facts::ADMIN.grows(),
-            ProviderCommand::Update { budget_micros, .. } => {
-                Facts::ADMIN.needs_if(!budget_micros.is_keep(), Feature::Costs)
+            ProviderCommand::Create { options, .. } => {
+                Facts::ADMIN.grows().needs_if(!options.is_empty(), Feature::ProviderOptions)
             }
+            ProviderCommand::MapImage { .. } | ProviderCommand::SetPrice { .. } => {
+                Facts::ADMIN.grows()
+            }
+            ProviderCommand::Update { budget_micros, options, .. } => Facts::ADMIN
+                .needs_if(!budget_micros.is_keep(), Feature::Costs)
+                .needs_if(options.is_some(), Feature::ProviderOptions),
             ProviderCommand::SetExtraPrice { .. } => Facts::ADMIN.needs(Feature::Costs),
             ProviderCommand::OffersDoubted { .. } => Facts::NODE.needs(Feature::Costs),
             ProviderCommand::AdjustPrices { .. }

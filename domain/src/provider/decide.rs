@@ -1,8 +1,8 @@
 //! Handlers of provider commands.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
-use super::{NewZone, Prices, Provider, ProviderCommand, currency, offers};
+use super::{NewZone, Prices, Provider, ProviderCommand, currency, offers, option_bytes};
 use crate::{
     Draft, Feature, Revision, State,
     cost::{self, Extra},
@@ -29,6 +29,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             credentials,
             limit,
             zones,
+            options,
         } => {
             let (epoch, revision) = (draft.state().epoch, Revision::ZERO);
             let (credentials_wall_ms, refusal) = (draft.wall_ms(), None);
@@ -36,12 +37,12 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             #[rustfmt::skip]
             let row = Provider {
                 id: provider, name, kind, endpoint, account, credentials, credentials_wall_ms, limit, images, prices,
-                epoch, refusal, updated, budget_micros: None, revision,
+                epoch, refusal, updated, budget_micros: None, options, revision,
             };
             create(draft, row, zones)
         }
-        ProviderCommand::Update { provider, credentials, limit, etag, budget_micros } => {
-            update(draft, provider, credentials, limit, budget_micros, etag)
+        ProviderCommand::Update { provider, credentials, limit, etag, budget_micros, options } => {
+            update(draft, provider, credentials, limit, budget_micros, options, etag)
         }
         ProviderCommand::MapImage { provider, region, image, provider_image_id } => {
             map_image(draft, provider, region, image, provider_image_id)
@@ -76,16 +77,26 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             set_extra_price(draft, provider, extra, micros)
         }
         ProviderCommand::Refused { provider, reason } => {
-            let old = find_provider(draft.state(), provider)?;
-            let refusal = reason.as_deref().map(limit::truncate);
-            // Concurrent requests are refused with different messages. Keep the first.
-            if old.refusal.is_some() != refusal.is_some() {
-                let new = Provider { refusal, ..Provider::clone(old) };
-                draft.put(new);
-            }
-            Ok(())
+            record_refusal(draft, provider, reason.as_deref())
         }
     }
+}
+
+fn record_refusal(draft: &mut Draft, id: ProviderId, reason: Option<&str>) -> Result<(), Rejected> {
+    let old = find_provider(draft.state(), id)?;
+    let refusal = reason.map(limit::truncate);
+    // Concurrent requests are refused with different messages. Keep the first.
+    if old.refusal.is_some() != refusal.is_some() {
+        let new = Provider { refusal, ..Provider::clone(old) };
+        draft.put(new);
+    }
+    Ok(())
+}
+
+fn check_options(options: &BTreeMap<String, String>) -> Option<Violation> {
+    let max = limit::PROVIDER_OPTIONS_BYTES_MAX;
+    let violation = || Violation::new("options", format!("have more than {max} bytes"));
+    (option_bytes(options) > max).then(violation)
 }
 
 pub(super) fn find_provider(state: &State, id: ProviderId) -> Result<&Arc<Provider>, Rejected> {
@@ -109,6 +120,7 @@ fn update(
     credentials: Option<Sealed>,
     limit: Option<Spend>,
     budget_micros: Patch<u64>,
+    options: Option<BTreeMap<String, String>>,
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
     let old = find_provider(draft.state(), id)?;
@@ -122,6 +134,11 @@ fn update(
         credentials.check(draft.state())?;
         (new.credentials, new.refusal) = (credentials, None);
         new.credentials_wall_ms = draft.wall_ms();
+    }
+    if let Some(options) = options {
+        Rejected::check_violations(check_options(&options).into_iter().collect())?;
+        // The proposing node has tried the credentials with these options.
+        (new.options, new.refusal) = (options, None);
     }
     new.limit = limit.unwrap_or(new.limit);
     new.budget_micros = budget_micros.apply(new.budget_micros);
@@ -138,7 +155,7 @@ fn create(draft: &mut Draft, row: Provider, zones: Vec<NewZone>) -> Result<(), R
     row.credentials.check(state)?;
     draft.ensure_below_limit("providers", state.providers.len(), limit::PROVIDERS_MAX)?;
     draft.ensure_below_limit("hosts", state.hosts.len() + zones.len(), limit::HOSTS_MAX)?;
-    let mut violations = Vec::new();
+    let mut violations = Vec::from_iter(check_options(&row.options));
     if zones.is_empty() {
         violations.push(Violation::new("regions", "have no zone; name at least one region"));
     }

@@ -57,6 +57,8 @@ pub(crate) enum Effect {
     PricesChanged(ProviderId, Option<String>),
     /// Another currency was chosen. Carries the price of a US dollar in the old and in the new one.
     CurrencyChanged(u64, u64),
+    /// The setting `cpu-overcommit-percent` was set or reset.
+    CpuOvercommitChanged,
     /// A project is billed by another label.
     CostLabelChanged(Name),
     /// An image's disk was measured: the size in MiB to allocate for its VMs.
@@ -172,6 +174,7 @@ impl Effect {
             Effect::NodeRemoved(id) => {
                 host::node_removed(draft, id);
                 image::forget_holder(draft, id);
+                credential::revoke_of_node(draft, id);
             }
             Effect::ProjectDeleted(name) => {
                 credential::forget_project(draft, &name);
@@ -209,6 +212,7 @@ impl Effect {
             Effect::ProviderUpdated(provider) => host::clear_backoffs(draft, provider),
             Effect::PricesChanged(id, region) => cost::reprice(draft, id, region.as_deref()),
             Effect::CurrencyChanged(old, new) => cost::convert_bills(draft, old, new),
+            Effect::CpuOvercommitChanged => host::apply_cpu_overcommit(draft),
             Effect::CostLabelChanged(project) => cost::recheck_charges(draft, Some(&project)),
             Effect::DiskMeasured(id, disk_mib) => image::allocate_image_disks(draft, id, disk_mib),
             Effect::CanaryStep(host, vm, operation) => {

@@ -171,8 +171,12 @@ impl Constraints<'_> {
             ));
         }
         let key = backoff_key(&offer.machine_type, self.rent.spot);
-        if self.zone.is_backing_off(&key, self.now_ms) {
-            return Some(format!("out of machines of type {key}"));
+        if let Some(backoff) = self.zone.backoff(&key, self.now_ms) {
+            // Before protocol 6 no reason is stored.
+            return Some(match backoff.reason.as_str() {
+                "" => format!("out of machines of type {key}"),
+                reason => format!("out of machines of type {key}: {reason}"),
+            });
         }
         self.room.refusal(Spend { vcpus: offer.vcpus, price_micros_per_hour: price })
     }

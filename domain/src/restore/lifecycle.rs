@@ -177,8 +177,8 @@ fn undo(draft: &mut Draft, vm: &Vm, restore: &Restore) {
             }
             let until_ms = draft.state().now_ms + limit::REPLACED_DISKS_RETENTION_MS;
             draft.put(Snapshot { until_ms, ..Snapshot::clone(&kept) });
-            let rollback =
-                Rollback { layer: Layer::for_revision(draft.revision()), to: kept.layer };
+            let layer = Layer::for_revision(draft.revision());
+            let rollback = Rollback { layer, to: kept.layer, image: None };
             disk::request_change(draft, vm.id, Some(rollback));
         }
     }

@@ -32,6 +32,7 @@ pub(super) fn create_for_test(draft: &mut Draft, source: &Source) -> Result<(), 
     spec.failover_after.clear();
     spec.placement.near.clear();
     spec.placement.apart_from.clear();
+    spec.placement.prefer_apart_from.clear();
     spec.placement.domain = None;
     let is_taken = |name: &Name| state.vm_named(&manifest.project, name).is_some();
     let name = Name::unused(&format!("boot-test-{}", manifest.name), is_taken);

@@ -152,17 +152,23 @@ fn roll_back(
     }
     check_limits(draft, &vm)?;
     let opened = operation::open(draft, operation, Kind::Rollback, &vm)?;
-    // Keep the current data for a while, in case the user chose the wrong snapshot.
-    let replaced = Layer::for_revision(draft.revision());
-    let until_ms = draft.state().now_ms + limit::REPLACED_DISKS_RETENTION_MS;
-    let kept = Snapshot::new(draft, &vm, unused_name(draft.state(), id), replaced);
-    draft.put(Snapshot { until_ms, ..kept });
-    let rollback = Rollback { layer: replaced.next(), to: snapshot.layer };
+    let replaced = keep_replaced(draft, &vm);
+    let rollback = Rollback { layer: replaced.next(), to: snapshot.layer, image: None };
     draft.add_effect(Effect::Reconfigure(id, Some(rollback)));
     draft.add_effect(Effect::BeginOperation(Box::new(opened)));
     draft.reply_operation(operation);
     draft.reply_object("snapshot", name);
     Ok(())
+}
+
+/// Keeps the data that a rollback or a rebuild replaces for a while, in case the user was wrong. Returns the layer of
+/// that snapshot.
+pub(crate) fn keep_replaced(draft: &mut Draft, vm: &Vm) -> Layer {
+    let replaced = Layer::for_revision(draft.revision());
+    let until_ms = draft.state().now_ms + limit::REPLACED_DISKS_RETENTION_MS;
+    let kept = Snapshot::new(draft, vm, unused_name(draft.state(), vm.id), replaced);
+    draft.put(Snapshot { until_ms, ..kept });
+    replaced
 }
 
 impl Snapshot {
@@ -197,7 +203,7 @@ fn modifiable_vm(draft: &Draft, id: VmId) -> Result<Vm, Rejected> {
     Ok(vm)
 }
 
-fn ensure_modifiable(state: &State, vm: &Vm) -> Result<(), Rejected> {
+pub(crate) fn ensure_modifiable(state: &State, vm: &Vm) -> Result<(), Rejected> {
     vm::ensure_idle(vm)?;
     vm::ensure_no_disk_move(state, vm)?;
     let Some(host) = state.host_of(vm) else {
@@ -208,7 +214,7 @@ fn ensure_modifiable(state: &State, vm: &Vm) -> Result<(), Rejected> {
     vm::ensure_no_rollback(vm)
 }
 
-fn check_limits(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
+pub(crate) fn check_limits(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
     let state = draft.state();
     let project = state.has(Feature::ProjectShares).then_some(&vm.project);
     project::check_row_limit::<Snapshot>(draft, project, "snapshots", limit::SNAPSHOTS_MAX)?;

@@ -4,7 +4,7 @@
 use super::State;
 use crate::{
     Draft, Feature,
-    credential::Credential,
+    credential::{self, Credential},
     deleted_vm, disk,
     host::{self, Capability, Fencing},
     image,
@@ -51,6 +51,7 @@ impl State {
         let other_nodes: Vec<_> = self.nodes.keys().copied().filter(|id| *id != node.id).collect();
         for other in other_nodes {
             image::forget_holder(&mut draft, other);
+            credential::revoke_of_node(&mut draft, other);
             draft.delete::<Node>(other);
         }
         draft.put(node);

@@ -3,6 +3,10 @@
 //! A rule names a failure domain: a host label such as `rack`. Without one, each host is its own domain. Anti-affinity
 //! is symmetric: a VM is not placed in the domain of another VM whose rule excludes it.
 
+mod crowding;
+
+pub use crowding::Crowding;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
@@ -43,7 +47,7 @@ pub struct PlacementRules {
     pub near: Labels,
     /// Anti-affinity: it must not share a domain with VMs that have these labels.
     pub apart_from: Labels,
-    /// The host label that defines domains for `near` and `apart_from`. `None`: each host is a domain.
+    /// The host label that defines domains for the affinity rules. `None`: each host is a domain.
     pub domain: Option<LabelKey>,
     /// How the suitable hosts are ranked.
     pub scoring: Scoring,
@@ -56,6 +60,9 @@ pub struct PlacementRules {
     /// The longest round trip from its host to each of these locations, milliseconds. Since protocol 6.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub latency_ms: BTreeMap<Name, u32>,
+    /// Soft anti-affinity: suitable hosts whose domain has the fewest VMs with these labels come first. Since protocol 6.
+    #[serde(skip_serializing_if = "Labels::is_empty")]
+    pub prefer_apart_from: Labels,
 }
 
 impl PlacementRules {
@@ -100,12 +107,12 @@ impl PlacementRules {
     /// Whether it has an affinity or anti-affinity rule.
     #[must_use]
     pub fn has_affinity(&self) -> bool {
-        !self.near.is_empty() || !self.apart_from.is_empty()
+        !(self.near.is_empty() && self.apart_from.is_empty() && self.prefer_apart_from.is_empty())
     }
 }
 
 /// A failure domain: one host, or all hosts with a label and value.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Domain {
     Host(HostId),
     Labelled(LabelKey, String),
@@ -190,6 +197,26 @@ impl Affinity {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.forbidden.is_empty() && self.near.is_none()
+    }
+
+    /// Like [`Affinity::refusal`] for anti-affinity, but it names the rule's labels instead of a VM, so that it is the
+    /// same for many hosts.
+    #[must_use]
+    pub fn rule_refusal(&self, state: &State, vm: &Vm, host: &Host) -> Option<String> {
+        let (_, other) = self.forbidden.iter().find(|(domain, _)| domain.contains(host))?;
+        let other = state.vm_named(&vm.project, other)?;
+        let text = |labels: &Labels| {
+            let pairs = labels.iter().map(|(key, value)| format!("{key}={value}"));
+            pairs.collect::<Vec<_>>().join(" and ")
+        };
+        let own = &vm.spec.placement.apart_from;
+        Some(match matches(own, other) {
+            true => format!("excluded by anti-affinity to VMs with {}", text(own)),
+            false => {
+                let labels = text(&other.spec.placement.apart_from);
+                format!("excluded by the anti-affinity of other VMs to {labels}")
+            }
+        })
     }
 
     /// Returns why the VM may not be on a host, as a phrase for a placement summary such as "3 excluded by affinity to

@@ -4,7 +4,10 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Adoption, BatchAction, Failover, Nic, RunPolicy, VmSpec, decide};
+use super::{
+    Adoption, BatchAction, Failover, Nic, RunPolicy, UserData, VmSpec, decide,
+    spec::has_new_bridge_name,
+};
 use crate::{
     Draft, Feature, Revision, State,
     id::{HostId, OperationId, VmId},
@@ -157,6 +160,26 @@ pub enum VmCommand {
     Unplaceable(BTreeMap<VmId, String>),
     /// Delete those of these VMs whose end has come, each by its own operation. Since protocol 6.
     Expire(Vec<(VmId, OperationId)>),
+    /// Give the VM another name. Since protocol 6.
+    Rename {
+        /// The VM.
+        vm: VmId,
+        /// The new name, unique in the project.
+        name: Name,
+    },
+    /// Replace the content of the root disk with an image. Since protocol 6.
+    Rebuild {
+        /// The VM.
+        vm: VmId,
+        /// The image's name. `None`: the one in the spec.
+        image: Option<Name>,
+        /// The new user data. `None`: that in the spec.
+        user_data: Option<UserData>,
+        /// The revision the decision is based on.
+        etag: Option<Revision>,
+        /// The operation's id.
+        operation: OperationId,
+    },
 }
 
 impl ResourceCommand for VmCommand {
@@ -173,6 +196,10 @@ impl ResourceCommand for VmCommand {
                 let labels = patch.labels.iter().flat_map(Labels::keys);
                 let facts = Facts::OPERATOR
                     .needs(label::required_feature(labels))
+                    .needs_if(
+                        patch.nics.as_deref().is_some_and(has_new_bridge_name),
+                        Feature::Bridges,
+                    )
                     .needs_if(patch.keep_omitted, Feature::Costs);
                 patch
                     .full_spec
@@ -190,6 +217,8 @@ impl ResourceCommand for VmCommand {
             VmCommand::Batch { action, .. } => Facts::OPERATOR
                 .needs(Feature::Batches)
                 .needs_if(*action == BatchAction::DeleteNow, Feature::Backups),
+            VmCommand::Rename { .. } => Facts::OPERATOR.needs(Feature::Renames),
+            VmCommand::Rebuild { .. } => Facts::OPERATOR.needs(Feature::Rebuilds),
             VmCommand::Unplaceable(_) => Facts::NODE,
             VmCommand::Expire(_) => Facts::NODE.needs(Feature::Costs),
         }
@@ -208,6 +237,8 @@ impl ResourceCommand for VmCommand {
             | VmCommand::Resume { vm, .. }
             | VmCommand::Migrate { vm, to: None, .. }
             | VmCommand::MoveDisks { vm, .. }
+            | VmCommand::Rename { vm, .. }
+            | VmCommand::Rebuild { vm, .. }
             | VmCommand::Delete { vm, .. } => {
                 CommandScope::object("VM", vm, state.vms.get(vm).and_then(|row| row.project()))
             }
@@ -252,8 +283,9 @@ pub struct SpecPatch {
     /// The whole spec, as `apply` sends it. The other fields must then be absent.
     #[serde(rename = "whole")]
     pub full_spec: Option<Box<VmSpec>>,
-    /// Whether the VM keeps its end and its rules for places where `full_spec` has none. Older clients do not know these
-    /// fields, and drop them from a spec that they read and write back. Since protocol 6.
+    /// Whether the VM keeps its end, description, `prefer_apart_from` and rules for places where `full_spec` has none.
+    /// Older clients do not know these fields, and drop them from a spec that they read and write back. Since
+    /// protocol 6.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keep_omitted: bool,
 }
@@ -281,6 +313,12 @@ impl SpecPatch {
         if self.keep_omitted {
             new.until_wall_ms = new.until_wall_ms.or(old.until_wall_ms);
             new.placement.inherit_demands(&old.placement);
+            if new.description.is_empty() {
+                new.description.clone_from(&old.description);
+            }
+            if new.placement.prefer_apart_from.is_empty() {
+                new.placement.prefer_apart_from.clone_from(&old.placement.prefer_apart_from);
+            }
         }
         new
     }

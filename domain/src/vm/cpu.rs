@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{VmSpec, hardware::firmware_or_tpm_refusal};
+use super::{VmSpec, bridge::bridge_refusal, hardware::firmware_or_tpm_refusal};
 use crate::host::Host;
 
 /// The default model. Intel and AMD processors have supported it since 2011, and Linux distributions require it.
@@ -33,10 +33,17 @@ impl Cpus {
     }
 }
 
-/// Returns the CPU or other hardware that a host lacks for this spec, as a phrase for a placement summary such as "3
+/// Returns the CPU, bridge or other hardware that a host lacks for this spec, as a phrase for a placement summary such as "3
 /// without CPU x86-64-v3". `from` is the source host if the guest is migrated with its memory.
 #[must_use]
 pub fn hardware_refusal(spec: &VmSpec, from: Option<&Host>, host: &Host) -> Option<String> {
+    model_refusal(spec, from, host)
+        .or_else(|| host.vcpu_refusal(spec.vcpus))
+        .or_else(|| bridge_refusal(&spec.nics, host))
+}
+
+/// Like [`hardware_refusal`], for the CPU model, the firmware and the TPM only.
+pub(super) fn model_refusal(spec: &VmSpec, from: Option<&Host>, host: &Host) -> Option<String> {
     if let Some(reason) = firmware_or_tpm_refusal(spec, host) {
         return Some(reason);
     }

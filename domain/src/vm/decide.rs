@@ -1,12 +1,13 @@
 //! Handlers of VM commands.
 
 mod clone;
+mod rename;
 
 use std::sync::Arc;
 
 use super::{
     Desired, Restarts, Vm, VmCommand, VmSpec, adopt, awaits_failover, batch, delete, evacuate,
-    expiry, mac, relocate, update::update,
+    expiry, mac, rebuild, relocate, update::update,
 };
 use crate::{
     Draft, Feature, Revision, State, admission,
@@ -57,6 +58,10 @@ pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Reject
         VmCommand::MoveDisks { vm, pool, operation } => relocate::begin(draft, vm, pool, operation),
         VmCommand::Batch { operation, project, action, vms } => {
             batch::begin(draft, operation, project, action, vms)
+        }
+        VmCommand::Rename { vm, name } => rename::rename(draft, vm, name),
+        VmCommand::Rebuild { vm, image, user_data, etag, operation } => {
+            rebuild::begin(draft, vm, image, user_data, etag, operation)
         }
         VmCommand::Expire(vms) => expiry::expire_all(draft, vms),
         VmCommand::Unplaceable(reasons) => {
@@ -159,6 +164,8 @@ pub(crate) fn create_from(
         adopted: false,
         restored: false,
         expiry_on_hold: false,
+        first_name: None,
+        rebuilt_from: None,
         placement_failure: None,
         created_wall_ms: wall,
         revision: Revision::ZERO,

@@ -16,6 +16,7 @@ use crate::{
     name::Name,
     operation::{self, Kind, Operation, Status},
     reconcile::Recheck,
+    snapshot,
 };
 
 /// Whether the VM should fail over, and safely can now.
@@ -87,8 +88,9 @@ pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
     {
         // Only the lost host could have finished the move, and recreated disks have nothing to move.
         let message = format!(
-            "host {} was lost while it moved the disks; they are made anew from the image",
-            host.name
+            "host {} was lost while it moved the disks; they are {} from the image",
+            host.name,
+            recreated(draft.state())
         );
         operation::end(draft, moving.operation, Status::RolledBack, message);
         let Some(updated) = draft.state().vms.get(&id).cloned() else { return };
@@ -105,6 +107,7 @@ pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
     };
     let updated =
         Vm { restarts, copies, disks_created: vm.disks_created && !keep_disks, ..Vm::clone(&vm) };
+    let updated = forget_old_disks(draft, updated, keep_disks);
     // An unfinished operation continues with the new instance.
     if vm.operation.is_some() {
         if updated != *vm {
@@ -116,13 +119,22 @@ pub(crate) fn fail_over(draft: &mut Draft, id: VmId, operation: OperationId) {
     if let Ok(opened) = opened {
         let disks = match &vm.spec.pool {
             Some(pool) => format!("it finds its disks in pool {pool}"),
-            None => "its disks are made anew from the image".to_owned(),
+            None => format!("its disks are {} from the image", recreated(draft.state())),
         };
         let message = format!("{}; {disks}", stored_loss_message(&host));
         draft.put(updated);
         let priority = vm.spec.failover_priority;
         operation::accept(draft, Operation { message, priority, ..opened });
     }
+}
+
+/// Removes what a rebuild has left of a VM's disks, if they are recreated.
+fn forget_old_disks(draft: &mut Draft, vm: Vm, are_recreated: bool) -> Vm {
+    if !are_recreated || !draft.state().has(Feature::Rebuilds) {
+        return vm;
+    }
+    snapshot::remove_all(draft, vm.id);
+    vm.with_recreated_disks(draft.state())
 }
 
 /// Places a VM again after the provider preempted its machine, which also destroyed its disks.
@@ -137,10 +149,16 @@ pub(crate) fn recreate(draft: &mut Draft, id: VmId, operation: OperationId, reas
         return draft.recheck(Recheck::Readiness(id));
     }
     if let Ok(opened) = operation::open(draft, operation, Kind::Failover, &vm) {
-        let message = format!("{reason}; its disks are made anew from the image");
+        let message =
+            format!("{reason}; its disks are {} from the image", recreated(draft.state()));
         let priority = vm.spec.failover_priority;
         operation::accept(draft, Operation { message, priority, ..opened });
     }
+}
+
+/// The word for new disks in the messages of operations, which are stored.
+const fn recreated(state: &State) -> &'static str {
+    if state.has(Feature::CommonWords) { "recreated" } else { "made anew" }
 }
 
 /// The message for a VM with failover `stay` whose guest has ended with its host, with the remedy if the host never
@@ -216,6 +234,25 @@ fn why_migrating(state: &State, source: &Instance) -> Option<String> {
     ))
 }
 
+/// Explains a VM that may have a duplicate guest after a recovery, and names the hosts that it waits for.
+fn why_recovering(state: &State, instance: &Instance) -> String {
+    const NAMES_MAX: usize = 8;
+    let hosts = state.possible_duplicate_hosts(instance);
+    let mut names: Vec<&str> = hosts.map(|host| host.name.as_str()).collect();
+    names.sort_unstable();
+    let others = match names.len().saturating_sub(NAMES_MAX) {
+        0 => String::new(),
+        count => format!(" and {count} more"),
+    };
+    names.truncate(NAMES_MAX);
+    format!(
+        "the cluster was recovered, and the guest may still be running on a host that is not back; the VM continues \
+         once each of these hosts has been back for {} s or is confirmed dead: {}{others}",
+        limit::HOST_INSPECTION_MS / 1_000,
+        names.join(", ")
+    )
+}
+
 /// Why it is not known whether the VM's guest runs, and what would help; `None` when it is known.
 #[must_use]
 pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
@@ -235,11 +272,7 @@ pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
         ));
     }
     if state.may_run_elsewhere(instance) {
-        return Some(format!(
-            "the cluster was recovered, and the guest may still be running on a host that is not back; the VM \
-             continues once every host known at that time has been back for {} s or is confirmed dead",
-            limit::HOST_INSPECTION_MS / 1_000
-        ));
+        return Some(why_recovering(state, instance));
     }
     let Some(host) = lost_host(state, instance) else { return why_migrating(state, instance) };
     if has_ended(state, instance) {

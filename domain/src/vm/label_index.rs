@@ -31,6 +31,20 @@ fn first_id() -> VmId {
     VmId::from_untyped_uuid(uuid::Uuid::nil())
 }
 
+/// Collects the shortest list. All advance together, so a common label is read only as far as the rarest one.
+fn shortest<L: Iterator<Item = VmId>>(lists: impl Iterator<Item = L>) -> Vec<VmId> {
+    let mut lists: Vec<_> = lists.map(|list| (list, Vec::new())).collect();
+    while !lists.is_empty() {
+        for (rest, found) in &mut lists {
+            match rest.next() {
+                Some(vm) => found.push(vm),
+                None => return std::mem::take(found),
+            }
+        }
+    }
+    Vec::new()
+}
+
 impl LabelIndex {
     /// Replaces the entries of a VM whose row has changed.
     pub(crate) fn update(&mut self, old: Option<&Vm>, new: Option<&Vm>) {
@@ -62,18 +76,20 @@ impl LabelIndex {
                 .take_while(move |(owner, it, _)| owner == project && *it == label)
                 .map(|entry| entry.2)
         };
-        // All labels advance together, so a common label is read only as far as the rarest one.
-        let mut lists: Vec<_> =
-            label_pairs(selector).map(|label| (vms_with(label), Vec::new())).collect();
-        while !lists.is_empty() {
-            for (rest, found) in &mut lists {
-                match rest.next() {
-                    Some(vm) => found.push(vm),
-                    None => return std::mem::take(found),
-                }
-            }
-        }
-        Vec::new()
+        shortest(label_pairs(selector).map(vms_with))
+    }
+
+    /// Like [`LabelIndex::candidates`], but without `vm` and at most `max`: first the older VMs, newest first, then the
+    /// newer ones.
+    pub(super) fn neighbours(&self, vm: &Vm, selector: &Labels, max: usize) -> Vec<VmId> {
+        let last_id = VmId::from_untyped_uuid(uuid::Uuid::max());
+        let vms_with = |label: Label| {
+            let key = |id| (vm.project.clone(), label.clone(), id);
+            let older = self.labels.range(key(first_id())..=key(vm.id)).rev();
+            let newer = self.labels.range(key(vm.id)..=key(last_id));
+            older.chain(newer).map(|entry| entry.2).filter(|id| *id != vm.id).take(max)
+        };
+        shortest(label_pairs(selector).map(vms_with))
     }
 
     /// The VMs of a project whose `apart_from` matches these labels.

@@ -123,7 +123,7 @@ mod tests {
     fn nics(networks: &[&str]) -> Vec<Nic> {
         let network = |name: &&str| match *name {
             "nat" => Network::Nat,
-            bridge => Network::Bridge(Name::new(bridge).unwrap()),
+            bridge => Network::Bridge(Name::new(bridge).unwrap().into()),
         };
         networks.iter().map(|name| Nic { network: network(name) }).collect()
     }

@@ -51,6 +51,7 @@ pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
     ("placement", TakesEffect::Live, |a, b| a.placement != b.placement),
     ("rent", TakesEffect::NextStart, |a, b| a.rent != b.rent),
     ("until_wall_ms", TakesEffect::Live, |a, b| a.until_wall_ms != b.until_wall_ms),
+    ("description", TakesEffect::Live, |a, b| a.description != b.description),
 ];
 
 /// When the parts of a change take effect.
@@ -87,6 +88,7 @@ pub(crate) fn check(
             (true, TakesEffect::Never) => {
                 let remedy = match *field {
                     "pool" => "move the VM's disks with `novacron vm move-disks`",
+                    "image" | "user_data" => "use `novacron vm rebuild`, or create a new VM",
                     _ => "create a new VM",
                 };
                 let message = format!("spec.{field} cannot be changed; {remedy}");

@@ -1,6 +1,6 @@
 //! References from a VM's spec to objects outside its project.
 
-use super::{Network, PlacementRules, VmSpec};
+use super::{BridgeName, Network, PlacementRules, VmSpec};
 use crate::{label::LabelKey, name::Name};
 
 /// An object that a spec names and that needs an access check.
@@ -11,7 +11,7 @@ pub(crate) enum Reference<'a> {
     /// The pool that holds its disks.
     Pool(&'a Name),
     /// A bridge that it is plugged into.
-    Bridge(&'a Name),
+    Bridge(&'a BridgeName),
     /// The host that it is pinned to.
     Host(&'a Name),
     /// A host label that constrains its placement, with the required value, if any.
@@ -51,6 +51,7 @@ impl VmSpec {
             tpm: _,
             disk_bus: _,
             until_wall_ms: _,
+            description: _,
         } = self;
         let PlacementRules {
             host_labels,
@@ -58,6 +59,7 @@ impl VmSpec {
             // Labels of VMs of the same project.
             near: _,
             apart_from: _,
+            prefer_apart_from: _,
             // It names nothing.
             scoring: _,
             // Every project may name these.

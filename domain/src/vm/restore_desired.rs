@@ -53,7 +53,7 @@ pub(crate) fn restore_desired(draft: &mut Draft, operation: &Operation) {
         }
         Kind::Failover => vm.desired = Desired::Stopped,
         // The host still applies the disk change.
-        Kind::Snapshot | Kind::Rollback | Kind::Attach | Kind::Detach => return,
+        Kind::Snapshot | Kind::Rollback | Kind::Rebuild | Kind::Attach | Kind::Detach => return,
         Kind::Migrate
         | Kind::Delete
         | Kind::Drain

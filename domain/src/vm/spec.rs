@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
-    PlacementRules, UserData,
+    BridgeName, PlacementRules, UserData,
     hardware::{DiskBus, Firmware, is_default},
 };
 use crate::{
@@ -65,21 +65,26 @@ pub const fn default_priority() -> u8 {
 }
 
 /// The network that a NIC is connected to.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Network {
     /// A private network of the host with address translation.
     Nat,
     /// A bridge that the host's administrator created.
-    Bridge(Name),
+    Bridge(BridgeName),
 }
 
 /// A network interface of a VM.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Nic {
     /// The network that it is connected to.
     pub network: Network,
+}
+
+/// Whether a NIC names a bridge that older protocols cannot read.
+pub(super) fn has_new_bridge_name(nics: &[Nic]) -> bool {
+    nics.iter().filter_map(Nic::bridge).any(BridgeName::needs_protocol_6)
 }
 
 /// An empty disk in addition to the root disk.
@@ -164,6 +169,9 @@ pub struct VmSpec {
     /// When the VM expires and is deleted, Unix milliseconds. Volumes are kept. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until_wall_ms: Option<u64>,
+    /// Notes for users. Drivers never get them. Since protocol 6.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub description: String,
 }
 
 impl VmSpec {
@@ -195,6 +203,7 @@ impl VmSpec {
             placement: PlacementRules::default(),
             rent: None,
             until_wall_ms: None,
+            description: String::new(),
         }
     }
 
@@ -202,7 +211,8 @@ impl VmSpec {
     pub(super) fn label_keys(&self) -> impl Iterator<Item = &LabelKey> {
         let rules = &self.placement;
         let labels = [&self.labels, &rules.host_labels, &rules.near, &rules.apart_from];
-        labels.into_iter().flat_map(Labels::keys).chain(&rules.domain)
+        let labels = labels.into_iter().chain([&rules.prefer_apart_from]);
+        labels.flat_map(Labels::keys).chain(&rules.domain)
     }
 
     /// The bytes in its variable-length fields.
@@ -210,10 +220,11 @@ impl VmSpec {
     pub fn text_bytes(&self) -> usize {
         let labels = self.labels.iter().map(|(label, value)| label.as_str().len() + value.len());
         let rules = [&self.placement.host_labels, &self.placement.near, &self.placement.apart_from];
-        let rules =
-            rules.into_iter().flatten().map(|(label, value)| label.as_str().len() + value.len());
+        let rules = rules.into_iter().chain([&self.placement.prefer_apart_from]).flatten();
+        let rules = rules.map(|(label, value)| label.as_str().len() + value.len());
         let seed = self.user_data.as_bytes().len() + self.network_config.len();
         seed + self.cmdline.len()
+            + self.description.len()
             + self.placement.demand_bytes()
             + labels.chain(rules).sum::<usize>()
     }
@@ -230,6 +241,9 @@ impl VmSpec {
             .needs_if(self.rent.is_some(), Feature::Renting)
             .needs_if(self.until_wall_ms.is_some(), Feature::Costs)
             .needs_if(self.placement.has_demands(), Feature::PlaceRules)
+            .needs_if(!self.description.is_empty(), Feature::Descriptions)
+            .needs_if(!self.placement.prefer_apart_from.is_empty(), Feature::PreferApart)
+            .needs_if(has_new_bridge_name(&self.nics), Feature::Bridges)
             .needs_if(self.user_data.as_text().is_none(), Feature::BinaryUserData)
             .needs(label::required_feature(self.label_keys()))
     }

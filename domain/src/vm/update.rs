@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use super::{
     Failover, SpecPatch, Vm, VmSpec,
+    bridge::bridge_refusal,
+    cpu::model_refusal,
     decide::{ensure_idle, ensure_no_disk_move, find_vm},
-    hardware_refusal, mac, mutability,
+    mac, mutability,
 };
 use crate::{
     Draft, Feature, Revision, State, admission, cost,
@@ -48,10 +50,7 @@ pub(super) fn update(
     if spec == *vm.spec {
         return Ok(());
     }
-    let hardware = |spec: &VmSpec| (spec.cpu.clone(), spec.firmware, spec.tpm);
-    if hardware(&spec) != hardware(&vm.spec) {
-        check_hardware(draft.state(), id, &spec)?;
-    }
+    check_hardware(draft.state(), &vm, &spec)?;
     if change.next_start {
         if draft.state().migration_of(id).is_some() {
             ensure_idle(&vm)?;
@@ -140,16 +139,19 @@ fn check_failover_mode(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Reje
     Err(Rejected::new(Reason::VmState, message))
 }
 
-/// Refuses a CPU, firmware or TPM that the host of the VM's instance cannot give it.
-fn check_hardware(state: &State, id: VmId, spec: &VmSpec) -> Result<(), Rejected> {
-    let host = state.instance_of(id).and_then(|instance| state.hosts.get(&instance.host));
-    match host.and_then(|host| Some((host, hardware_refusal(spec, None, host)?))) {
-        Some((host, missing)) => {
-            let message = format!("the VM is on host {}, which is {missing}", host.name);
-            Err(Rejected::new(Reason::HostUnfit, message))
-        }
-        None => Ok(()),
-    }
+/// Refuses a CPU, firmware, TPM or bridge that the VM's host cannot give it. Only what changes is checked.
+fn check_hardware(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
+    let Some(host) = state.host_of(vm) else { return Ok(()) };
+    let old = &vm.spec;
+    let is_new_model = (&spec.cpu, spec.firmware, spec.tpm) != (&old.cpu, old.firmware, old.tpm);
+    let new_nics = spec.nics.iter().filter(|nic| !old.nics.contains(nic));
+    let missing = model_refusal(spec, None, host)
+        .filter(|_| is_new_model)
+        .or_else(|| host.vcpu_refusal(spec.vcpus).filter(|_| spec.vcpus > old.vcpus))
+        .or_else(|| bridge_refusal(new_nics, host));
+    let Some(missing) = missing else { return Ok(()) };
+    let message = format!("the VM is on host {}, which is {missing}", host.name);
+    Err(Rejected::new(Reason::HostUnfit, message))
 }
 
 /// Refuses a change that does not fit on the instance's host, so that the next start cannot overcommit it.

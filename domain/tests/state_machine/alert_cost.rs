@@ -30,13 +30,21 @@ fn set_project_budget(world: &mut World, project: &str, budget_micros: Patch<u64
         etag: None,
         budget_micros,
         cost_label: Patch::Keep,
+        description: None,
     };
     world.apply_as_admin(Command::Project(update)).unwrap();
 }
 
 fn set_provider_budget(world: &mut World, budget_micros: Patch<u64>) {
     let (provider, credentials, limit, etag) = (id(1), None, None, None);
-    let update = ProviderCommand::Update { provider, credentials, limit, etag, budget_micros };
+    let update = ProviderCommand::Update {
+        provider,
+        credentials,
+        limit,
+        etag,
+        budget_micros,
+        options: None,
+    };
     world.apply_as_admin(Command::Provider(update)).unwrap();
 }
 

@@ -5,6 +5,7 @@
 
 mod boot_tests;
 mod formats;
+mod renames;
 mod restores;
 mod retention;
 mod schedule;
@@ -168,6 +169,7 @@ fn update_project(world: &mut World, quota: Option<Quota>, offers: Option<Offers
         etag: None,
         budget_micros: Default::default(),
         cost_label: Default::default(),
+        description: None,
     };
     send(world, Command::Project(update)).unwrap();
 }

@@ -227,6 +227,7 @@ fn update_project(
         etag: None,
         budget_micros,
         cost_label,
+        description: None,
     })
 }
 
@@ -252,6 +253,7 @@ pub fn budget(holder: &str, amount: &str) -> Command {
             limit: None,
             etag: None,
             budget_micros,
+            options: None,
         }),
     }
 }

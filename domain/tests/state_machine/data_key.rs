@@ -65,6 +65,7 @@ fn provider(world: &mut World, n: u128, credentials: Sealed) -> Result<Outcome, 
         credentials,
         limit: Spend::default(),
         zones: vec![zone],
+        options: Default::default(),
     };
     world.apply_as_admin(Command::Provider(create))
 }
@@ -146,6 +147,7 @@ fn rotation_must_reseal_every_secret() {
         limit: None,
         etag: None,
         budget_micros: Default::default(),
+        options: None,
     };
     let late = world.apply_as_admin(Command::Provider(update));
     assert_eq!(late.unwrap_err().reason, Reason::EtagMismatch);

@@ -285,7 +285,7 @@ fn a_vm_that_is_rebuilt_has_no_disks_left_to_move() {
     assert_eq!(world.state.operations[&moving].status, Status::RolledBack);
     assert_eq!(world.state.vms[&id(1)].operation, Some(failover));
     let failover = &world.state.operations[&failover];
-    assert!(!failover.status.is_final() && failover.message.contains("made anew"), "{failover:?}");
+    assert!(!failover.status.is_final() && failover.message.contains("recreated"), "{failover:?}");
     assert_eq!(*copies(&world, DISKS()), Copies::default());
 }
 

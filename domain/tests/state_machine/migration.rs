@@ -378,6 +378,7 @@ impl Model {
             preempted: None,
             machine: None,
             shortage: None,
+            unobserved: false,
         };
         self.world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
     }

@@ -254,6 +254,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
                 etag: None,
                 budget_micros: Default::default(),
                 cost_label: Default::default(),
+                description: None,
             })
         }
         Step::Tick { .. } => return None,

@@ -39,6 +39,7 @@ fn set_quota(quota: Quota) -> Command {
         etag,
         budget_micros: Default::default(),
         cost_label: Default::default(),
+        description: None,
     })
 }
 

@@ -33,6 +33,8 @@ mod costs;
 mod deleted_vms;
 #[path = "random_cluster/newer.rs"]
 mod newer;
+#[path = "random_cluster/vm_changes.rs"]
+mod vm_changes;
 
 /// A seeded random number generator.
 pub struct Rng(pub u64);

@@ -277,6 +277,7 @@ fn only_a_provider_update_accepts_changed_prices() {
                 limit: None,
                 etag: None,
                 budget_micros: Default::default(),
+                options: None,
             },
             true,
         ),
@@ -312,6 +313,7 @@ fn placements_in_one_entry_respect_the_spending_limits() {
             limit: Some(limit),
             etag: None,
             budget_micros: Default::default(),
+            options: None,
         };
         world.apply_as_admin(Command::Provider(update)).unwrap();
         for n in 1..=5 {

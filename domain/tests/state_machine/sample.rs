@@ -15,7 +15,7 @@ use novacron_domain::{
     canary::CanaryCommand,
     cluster::{ClusterCommand, HistoryHash, PROTOCOL_VERSION},
     cost::{CostCommand, Extra, HostPricePatch, StoppedBilling, Tariff},
-    credential::{CredentialCommand, Emergency, SignIn},
+    credential::{CredentialCommand, Emergency, NodeCredential, SignIn},
     data_key::{DataKeyCommand, Resealed},
     disk::{CopyReport, DiskFiles, DiskOwner},
     envelope::Command,
@@ -84,6 +84,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(costs());
     all.extend(places());
     all.extend(backups::commands());
+    all.extend(vm_changes());
     all
 }
 
@@ -119,7 +120,7 @@ fn token() -> [TokenCommand; 2] {
     ]
 }
 
-fn credential() -> [CredentialCommand; 5] {
+fn credential() -> [CredentialCommand; 6] {
     let create = CredentialCommand::Create {
         credential: id(6),
         name: name("ops"),
@@ -150,6 +151,7 @@ fn credential() -> [CredentialCommand; 5] {
         CredentialCommand::Emergency(Box::new(emergency)),
         CredentialCommand::SignIn(Box::new(sign_in)),
         CredentialCommand::SignOut { credential: id(7) },
+        CredentialCommand::ForNode(NodeCredential { credential: id(9), secret_sha256: secret() }),
     ]
 }
 
@@ -222,7 +224,7 @@ fn migration_policy() -> [MigrationPolicyCommand; 2] {
 
 fn project() -> [ProjectCommand; 3] {
     let quota = Some(Quota { vms: Some(9), ..Quota::default() });
-    let (bridges, pools) = ([name("br0")].into(), [name("ceph")].into());
+    let (bridges, pools) = ([name("br0").into()].into(), [name("ceph")].into());
     let offers = Some(Offers { bridges, pools, ..Offers::default() });
     let name = name("p");
     let (isolated, etag) = (Some(true), Some(fence()));
@@ -236,6 +238,7 @@ fn project() -> [ProjectCommand; 3] {
             etag,
             budget_micros: Default::default(),
             cost_label: Default::default(),
+            description: None,
         },
         ProjectCommand::Delete { name },
     ]
@@ -266,6 +269,7 @@ fn provider() -> [ProviderCommand; 11] {
             limit,
             etag: Some(fence()),
             budget_micros: Default::default(),
+            options: None,
         },
         ProviderCommand::MapImage {
             provider,
@@ -366,7 +370,8 @@ fn vm() -> [VmCommand; 14] {
     let (vm, operation) = (id(2), id(3));
     let mut full = spec();
     full.disks = vec![Disk { size_mib: 7 }];
-    full.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0")) }];
+    full.nics =
+        vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0").into()) }];
     full.labels = [(name("tier").into(), "gold".to_owned())].into();
     full.host = Some(name("h1"));
     let (project, full_spec) = (name("default"), Some(Box::new(spec())));
@@ -539,6 +544,7 @@ fn costs() -> [Command; 7] {
             etag: None,
             budget_micros: Patch::Set(9),
             cost_label: Patch::Set(name("tier").into()),
+            description: None,
         }),
         Command::Provider(ProviderCommand::Update {
             provider,
@@ -546,6 +552,7 @@ fn costs() -> [Command; 7] {
             limit: None,
             etag: None,
             budget_micros: Patch::Clear,
+            options: None,
         }),
         Command::Provider(ProviderCommand::Offers {
             provider,
@@ -590,5 +597,34 @@ fn places() -> [Command; 8] {
             round_trips,
         }),
         Command::Location(LocationCommand::Delete { name: name("office") }),
+    ]
+}
+
+/// The commands and fields of protocol 6 for descriptions, bridges, renames and rebuilds.
+fn vm_changes() -> [Command; 6] {
+    let (vm, operation, description) = (id(2), id(3), "notes".to_owned());
+    let mut full = spec();
+    full.description.clone_from(&description);
+    full.nics = vec![Nic { network: Network::Bridge("br_lan".parse().unwrap()) }];
+    full.placement.prefer_apart_from = [(name("app").into(), "web".to_owned())].into();
+    let patch = Box::new(SpecPatch { full_spec: Some(Box::new(full)), ..SpecPatch::default() });
+    let (image, user_data) = (Some(name("tiny")), Some("#cloud-config".to_owned().into()));
+    let bridges = Some(["vmbr0.100".parse().unwrap()].into());
+    [
+        Command::Vm(VmCommand::Update { vm, patch, etag: None }),
+        Command::Vm(VmCommand::Rename { vm, name: name("shop") }),
+        Command::Vm(VmCommand::Rebuild { vm, image, user_data, etag: Some(fence()), operation }),
+        Command::Host(HostCommand::Bridges { host: id(1), fence: fence(), bridges }),
+        Command::Host(HostCommand::Describe { host: id(1), description: description.clone() }),
+        Command::Project(ProjectCommand::Update {
+            name: name("p"),
+            quota: None,
+            offers: None,
+            isolated: None,
+            etag: None,
+            budget_micros: Patch::Keep,
+            cost_label: Patch::Keep,
+            description: Some(description),
+        }),
     ]
 }

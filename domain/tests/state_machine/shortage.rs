@@ -6,8 +6,9 @@
 use novacron_domain::{
     envelope::Command,
     host::{Shortage, Zone},
-    instance::{Failure, InstanceCommand, ObservedState, Report},
+    instance::{Failure, InstanceCommand, ObservedState, Phase, Report},
     provider::ProviderCommand,
+    vm::Vm,
 };
 
 use crate::{
@@ -61,6 +62,7 @@ fn an_update_of_the_provider_reopens_its_zones() {
             limit: None,
             etag: None,
             budget_micros: Default::default(),
+            options: None,
         };
         world.apply_as_admin(Command::Provider(update)).unwrap();
         assert_eq!(zone(&world).is_backing_off("m1", world.state.now_ms), protocol == 5);
@@ -94,4 +96,38 @@ fn a_failure_to_read_machine_types_is_kept_until_they_are_read() {
         let row = &world.state.regions[&key];
         assert_eq!((row.failure.as_deref(), &row.offers), (failure, &offers));
     }
+}
+
+#[test]
+fn providers_refusal_is_part_of_the_reason_why_a_vm_is_not_placed() {
+    for (protocol, end) in [(5, "type m1"), (6, "type m1: why")] {
+        let state = refused(protocol, None).state;
+        let mut vm = Vm::clone(&state.vms[&id(1)]);
+        let mut spec = rented_spec(90_000);
+        spec.rent.iter_mut().for_each(|rent| rent.machine_type = Some("m1".to_owned()));
+        vm.spec = spec.into();
+        let reason = state.rental(&vm, &state.hosts[&id(ZONE)]).unwrap_err();
+        assert!(reason.ends_with(end), "{reason}");
+    }
+}
+
+#[test]
+fn reason_for_a_retry_changes_only_the_message() {
+    let mut world = World::at_protocol(6);
+    world.add_provider();
+    grant_default_zone(&mut world);
+    create(&mut world, 1, rented_spec(90_000)).unwrap();
+    place(&mut world, 1, ZONE);
+    let row = world.state.instance_of(id(1)).unwrap().clone();
+    let mut report = |report| {
+        world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+        let row = world.state.instance_of(id(1)).unwrap();
+        (row.phase, row.failure.clone())
+    };
+    report(Report::new(row.id, row.fence, ObservedState::Running));
+    // As an observation, this would mean that the machine has ended.
+    let failure = Some(Failure { permanent: false, message: "why".to_owned(), refused: false });
+    let absent = Report::new(row.id, row.fence, ObservedState::Absent);
+    let after = report(Report { failure, unobserved: true, ..absent });
+    assert_eq!(after, (Phase::Running, Some("why".to_owned())));
 }

@@ -115,7 +115,7 @@ fn preempted_vm_is_rebuilt_or_fails_with_a_reason() {
     assert_eq!(machine(&world.state, 1), None, "the machine is no longer counted");
     let operation = &world.state.operations[&id(900)];
     let reason =
-        "provider cloud took its spot machine back; its disks are made anew from the image";
+        "provider cloud took its spot machine back; its disks are recreated from the image";
     assert_eq!((operation.kind, operation.message.as_str()), (Kind::Failover, reason));
     // After a preemption this machine type is not rented as spot for a while, but still on demand.
     place(&mut world, 1, ZONE);

@@ -84,6 +84,7 @@ fn update_project(project_name: &str, isolated: Option<bool>, offers: Option<Off
         etag,
         budget_micros: Default::default(),
         cost_label: Default::default(),
+        description: None,
     })
 }
 
@@ -323,11 +324,11 @@ fn project_credentials_require_an_isolated_project() {
 fn members_use_only_offered_bridges_and_pools() {
     let mut world = world();
     let nics_on = |bridges: &[&str]| {
-        let bridges = bridges.iter().map(|bridge| Network::Bridge(name(bridge)));
+        let bridges = bridges.iter().map(|bridge| Network::Bridge(name(bridge).into()));
         let networks = std::iter::once(Network::Nat).chain(bridges);
         networks.map(|network| Nic { network }).collect::<Vec<_>>()
     };
-    let (bridges, pools) = ([name("br1")].into(), [name("fast")].into());
+    let (bridges, pools) = ([name("br1").into()].into(), [name("fast")].into());
     let offers = Offers { bridges, pools, ..Offers::default() };
     world.apply_as_admin(update_project("red", None, Some(offers))).unwrap();
     // Bridges, a pool, and the field that is refused for a member.

@@ -351,6 +351,7 @@ fn undelete_is_admitted_like_a_new_vm() {
             etag: None,
             budget_micros: Default::default(),
             cost_label: Default::default(),
+            description: None,
         };
         world.apply_as_admin(Command::Project(update)).unwrap();
     });

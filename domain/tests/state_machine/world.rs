@@ -114,6 +114,7 @@ pub fn create_provider(n: u128, provider_name: &str, hosts: &[u128]) -> Provider
         credentials: Sealed { key: 1, bytes: vec![7; 40] },
         limit: Spend { vcpus: 16, price_micros_per_hour: 200_000 },
         zones: hosts.iter().map(zone).collect(),
+        options: Default::default(),
     }
 }
 
@@ -281,6 +282,7 @@ impl World {
             etag: None,
             budget_micros: Default::default(),
             cost_label: Default::default(),
+            description: None,
         }))
     }
 

@@ -3,16 +3,24 @@
 mod adoption;
 mod credentials;
 mod error;
+mod login;
+mod network;
+mod offers;
 mod prices;
 mod query;
+mod region;
 mod response;
+mod session;
 mod sign;
 #[cfg(test)]
 mod tests;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -20,24 +28,21 @@ use async_trait::async_trait;
 use base64::{Engine, prelude::BASE64_STANDARD};
 use domain::{cost::Tariff, host::Capability, region::Offer};
 use drivers::{DriverError, ErrorKind};
-use jiff::Timestamp;
-use reqwest::Url;
 use serde::de::DeserializeOwned;
-use tokio::{sync::Mutex, time::Instant};
+use tokio::{
+    sync::{Mutex, OnceCell},
+    time::Instant,
+};
 
 pub(crate) use self::credentials::read;
 use self::{
     query::Query,
-    response::{
-        Console, Credits, Identity, Image, Images, Reservation, Reservations, SpotPrices, Types,
-        Zones,
-    },
-    sign::Signer,
+    response::{Console, Credits, Identity, Image, Images, Reservation, Reservations, Zones},
+    session::Session,
 };
 use crate::{
-    Account, Adoption, Cloud, Credentials, Key, Kind, Machine, MachineRequest, State,
-    http::{Http, Request, Response},
-    price_list::parse_micros,
+    Account, Adoption, Cloud, Credentials, ImageFilter, Key, Machine, MachineRequest, Options,
+    State, http::Response,
 };
 
 /// Limit on the pages of one listing, against endless pagination.
@@ -48,11 +53,13 @@ const VERIFICATION_DELAY: Duration = Duration::from_secs(120);
 
 /// One region of an account.
 struct Aws {
-    credentials: Credentials,
+    session: Session,
     region: String,
-    /// Replaces AWS's own URLs for all services.
-    endpoint: Option<Url>,
-    http: Http,
+    options: Options,
+    /// The subnet for each zone, if the options choose a network. Fetched on first use.
+    subnets: OnceCell<BTreeMap<String, String>>,
+    /// Whether the last offers had their prices from the pricing API.
+    has_current_prices: AtomicBool,
     /// While AWS verifies the account: when the next launch may be tried, and the last refusal.
     verification_backoff: Mutex<Option<(Instant, DriverError)>>,
 }
@@ -62,54 +69,26 @@ pub(crate) fn open(
     credentials: &Credentials,
     endpoint: &str,
     region: &str,
+    options: &Options,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
-    let refused = |reason: &str| Err(DriverError::new(ErrorKind::Permanent, reason));
     let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     if region.is_empty() || !region.chars().all(is_name) {
-        return refused("region: AWS has no such region; use a name such as eu-central-1");
+        let reason = "region: AWS has no such region; use a name such as eu-central-1";
+        return Err(DriverError::new(ErrorKind::Permanent, reason));
     }
-    let endpoint = match endpoint {
-        "" => None,
-        text => match text.parse() {
-            Ok(url) => Some(url),
-            Err(_) => return refused("endpoint: not a URL; omit it to use AWS's default"),
-        },
-    };
-    let http = Http::new(Kind::Aws, region)?;
     Ok(Arc::new(Aws {
-        credentials: credentials.clone(),
+        session: Session::new(credentials, endpoint, region, options)?,
         region: region.to_owned(),
-        endpoint,
-        http,
+        options: options.clone(),
+        subnets: OnceCell::new(),
+        has_current_prices: AtomicBool::new(false),
         verification_backoff: Mutex::default(),
     }))
 }
 
 impl Aws {
     async fn send(&self, query: &Query) -> Result<Response, DriverError> {
-        let url = match &self.endpoint {
-            Some(url) => Ok(url.clone()),
-            None => format!("https://{}.{}.amazonaws.com/", query.service, self.region).parse(),
-        };
-        let invalid = |reason: &dyn std::fmt::Display| {
-            DriverError::new(ErrorKind::Permanent, format!("cannot build the request: {reason}"))
-        };
-        let url: Url = url.map_err(|error| invalid(&error))?;
-        let at = Timestamp::try_from(self.http.now()).map_err(|error| invalid(&error))?;
-        let (credentials, region) = (&self.credentials, self.region.as_str());
-        let body = query.body();
-        let headers =
-            Signer { credentials, region, service: query.service }.headers(&url, &body, at);
-        let request = Request {
-            call: query.action,
-            method: http::Method::POST,
-            url: url.into(),
-            headers,
-            body: body.into_bytes(),
-            mutates: query.mutates,
-        };
-        let response = self.http.send(request).await?;
-        if response.status == 200 { Ok(response) } else { Err(error::classify(query, &response)) }
+        self.session.send(query).await
     }
 
     async fn call<T: DeserializeOwned>(&self, query: &Query) -> Result<T, DriverError> {
@@ -151,24 +130,6 @@ impl Aws {
         Ok(machines)
     }
 
-    /// Returns each type's highest spot price across the zones.
-    async fn spot_prices(&self, names: &[&str]) -> Result<BTreeMap<String, u64>, DriverError> {
-        let now = Timestamp::try_from(self.http.now()).map_err(|error| {
-            DriverError::new(ErrorKind::Permanent, format!("the system time is invalid: {error}"))
-        })?;
-        let mut prices = BTreeMap::new();
-        let on_page = |page: SpotPrices| {
-            for item in page.spot_price_history_set.item {
-                let price = parse_micros(&item.spot_price).unwrap_or_default();
-                let highest = prices.entry(item.instance_type).or_default();
-                *highest = price.max(*highest);
-            }
-            page.next_token
-        };
-        self.for_each_page(&query::spot_prices(names, now), on_page).await?;
-        Ok(prices)
-    }
-
     async fn image(&self, id: &str) -> Result<Image, DriverError> {
         let images: Images = self.call(&query::image(id)).await?;
         images.images_set.item.into_iter().next().ok_or_else(|| {
@@ -181,43 +142,36 @@ impl Aws {
 #[async_trait]
 impl Cloud for Aws {
     async fn account(&self) -> Result<Account, DriverError> {
-        let identity: Identity = self.call(&query::identity()).await?;
-        let zones: Zones = self.call(&query::zones()).await?;
+        let with_hint = |error| region::with_opt_in_hint(&self.region, error);
+        let identity: Identity = self.call(&query::identity()).await.map_err(with_hint)?;
+        let zones: Zones = self.call(&query::zones()).await.map_err(with_hint)?;
         let zones = zones.availability_zone_info.item.into_iter();
-        let mut zones: Vec<String> = zones.map(|zone| zone.zone_name).collect();
+        let mut zones = self.usable_zones(zones.map(|zone| zone.zone_name).collect()).await?;
         zones.sort_unstable();
         Ok(Account { id: identity.get_caller_identity_result.account, zones })
     }
 
+    async fn check_options(&self) -> Result<(), DriverError> {
+        let zones: Zones = self.call(&query::zones()).await?;
+        let zones = zones.availability_zone_info.item.into_iter();
+        let zones: Vec<String> = zones.map(|zone| zone.zone_name).collect();
+        self.check_network(&zones).await
+    }
+
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
-        let Some(prices) = prices::for_region(&self.region) else { return Ok(Vec::new()) };
-        let prices = prices.micros_per_hour;
-        let names: Vec<&str> = prices.keys().copied().collect();
-        // On-demand machines do not need spot prices.
-        let spot = self.spot_prices(&names).await.unwrap_or_else(|error| {
-            tracing::warn!(region = self.region, %error, "cannot read spot prices; spot machines cannot be rented");
-            BTreeMap::new()
-        });
-        let mut offers = Vec::new();
-        let on_page = |page: Types| {
-            offers.extend(page.instance_type_set.item.into_iter().filter_map(|item| {
-                let price = *prices.get(item.instance_type.as_str())?;
-                let spot = spot.get(&item.instance_type).copied().unwrap_or_default();
-                Some(item.offer(price, spot))
-            }));
-            page.next_token
-        };
-        self.for_each_page(&query::instance_types(&names), on_page).await?;
-        offers.sort_unstable();
-        Ok(offers)
+        self.list_offers().await
     }
 
     async fn tariff(&self) -> Result<Tariff, DriverError> {
-        Ok(prices::TARIFF)
+        Ok(match self.options.public_address {
+            true => prices::TARIFF,
+            false => Tariff { address_micros_per_hour: 0, ..prices::TARIFF },
+        })
     }
 
     fn prices_date_ms(&self) -> Option<u64> {
-        prices::for_region(&self.region).map(|prices| prices.date_ms)
+        let built_in = prices::for_region(&self.region).map(|prices| prices.date_ms);
+        built_in.filter(|_| !self.has_current_prices.load(Ordering::Relaxed))
     }
 
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
@@ -231,6 +185,27 @@ impl Cloud for Aws {
         })
     }
 
+    /// Demands an owner, since any account can publish an image under any name.
+    async fn newest_image(&self, filter: &ImageFilter) -> Result<String, DriverError> {
+        let (Some(owner), Some(name), 2) =
+            (filter.terms.get("owner"), filter.terms.get("name"), filter.terms.len())
+        else {
+            return Err(filter.refusal("at AWS it has the keys owner and name, and no others"));
+        };
+        let is_account = owner.len() == 12 && owner.bytes().all(|byte| byte.is_ascii_digit());
+        if !is_account && !["self", "amazon"].contains(&owner.as_str()) {
+            return Err(filter.refusal("owner must be the id of an account, self or amazon"));
+        }
+        let mut newest: Option<(String, String)> = None;
+        let on_page = |page: Images| {
+            let images = page.images_set.item.into_iter();
+            newest = images.map(|it| (it.creation_date, it.image_id)).chain(newest.take()).max();
+            page.next_token
+        };
+        self.for_each_page(&query::images(owner, name), on_page).await?;
+        newest.map(|(_, id)| id).ok_or_else(|| filter.no_match())
+    }
+
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let verification_backoff = self.verification_backoff.lock().await.clone();
         if let Some((_, refusal)) =
@@ -238,9 +213,17 @@ impl Cloud for Aws {
         {
             return Err(refusal);
         }
-        let image = self.image(&wanted.image).await?;
+        let (image, nic) = tokio::try_join!(self.image(&wanted.image), self.nic(&wanted.zone))?;
         let launched: Result<Reservation, _> =
-            self.call(&query::run_instances(wanted, &image)).await;
+            self.call(&query::run_instances(wanted, &image, nic)).await;
+        // The first request had an older image, or other options. If its machine is not found, the outcome stays unknown.
+        if launched.as_ref().is_err_and(error::is_parameter_mismatch) {
+            let listed = self.list(&query::instances_with_key(&wanted.key)).await;
+            if let Some(first) = listed.into_iter().flatten().find(|it| it.key == Some(wanted.key))
+            {
+                return Ok(first);
+            }
+        }
         if let Some(refusal) = launched.as_ref().err().filter(|error| error::is_unverified(error)) {
             let until = Instant::now() + VERIFICATION_DELAY.mul_f64(1.0 + fastrand::f64() / 4.0);
             *self.verification_backoff.lock().await = Some((until, refusal.clone()));

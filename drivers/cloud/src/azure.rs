@@ -4,6 +4,7 @@
 //! left behind still has the key in its tags, so it is listed as a broken machine and deleted like one. Names derive
 //! from the key and Azure refuses a duplicate name, so creation is idempotent.
 
+mod account;
 mod adoption;
 mod attached;
 mod credentials;
@@ -50,11 +51,14 @@ use self::{
     attached::AttachedResources,
     delete::{api_version, is_machine},
     machine::{InstanceView, Resource, Vm},
+    network::UserNetwork,
     request::{Placement, request},
     session::{Call, Session},
     size::Sku,
 };
-use crate::{Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest, State};
+use crate::{
+    Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest, Options, State,
+};
 
 // API versions. `model.txt` has their descriptions.
 const COMPUTE_API: &str = "2025-04-01";
@@ -74,8 +78,8 @@ const DEFAULT_GROUP: &str = "novacron";
 /// One region of a subscription.
 struct Azure {
     session: Session,
-    credentials: Credentials,
     region: String,
+    network: UserNetwork,
     /// The subnet for new machines. Cached, since a create request must be sent before this node's lease on the zone
     /// expires.
     subnet: Mutex<Option<String>>,
@@ -90,15 +94,16 @@ pub(crate) fn open(
     credentials: &Credentials,
     endpoint: &str,
     region: &str,
+    options: &Options,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     if region.is_empty() || !region.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit()) {
         let reason = "region: Azure has no such region; use a name such as westeurope";
         return Err(DriverError::new(ErrorKind::Permanent, reason));
     }
     Ok(Arc::new(Azure {
-        session: Session::new(credentials, endpoint, region)?,
-        credentials: credentials.clone(),
+        session: Session::new(credentials, endpoint, region, options)?,
         region: region.to_owned(),
+        network: UserNetwork::new(credentials, options)?,
         subnet: Mutex::default(),
         known_zones: OnceCell::new(),
         conflict_since: Default::default(),
@@ -112,11 +117,6 @@ struct Console {
 }
 
 impl Azure {
-    /// Whether new machines get a public address. In a subnet of the user's they do not.
-    fn has_public_addresses(&self) -> bool {
-        self.credentials.field(credentials::SUBNET_FIELD).is_empty()
-    }
-
     /// The path of the subscription.
     async fn subscription(&self) -> Result<String, DriverError> {
         let token = self.session.token().await?;
@@ -125,7 +125,7 @@ impl Azure {
 
     /// The path of the resource group.
     async fn group(&self) -> Result<String, DriverError> {
-        let configured = self.credentials.field(credentials::GROUP_FIELD);
+        let configured = self.session.credentials.field(credentials::GROUP_FIELD);
         let group = if configured.is_empty() { DEFAULT_GROUP } else { configured };
         Ok(format!("{}/resourceGroups/{group}", self.subscription().await?))
     }
@@ -171,20 +171,6 @@ impl Azure {
         }
     }
 
-    async fn subnet(&self) -> Result<String, DriverError> {
-        let configured = self.credentials.field(credentials::SUBNET_FIELD);
-        if !configured.is_empty() {
-            return Ok(configured.to_owned());
-        }
-        let mut cached = self.subnet.lock().await;
-        if let Some(subnet) = &*cached {
-            return Ok(subnet.clone());
-        }
-        let subnet =
-            network::ensure_subnet(&self.session, &self.group().await?, &self.region).await?;
-        Ok(cached.insert(subnet).clone())
-    }
-
     /// Classifies a conflict when no machine has the name: either another operation is in progress, or Azure refuses
     /// permanently with a code that the driver does not know.
     fn classify_conflict(&self, key: Key, error: DriverError) -> DriverError {
@@ -212,9 +198,11 @@ impl Azure {
 #[async_trait]
 impl Cloud for Azure {
     async fn account(&self) -> Result<Account, DriverError> {
-        let (subscription, zones) = (self.subscription().await?, self.zones().await?);
-        let id = subscription.trim_start_matches("/subscriptions/").to_owned();
-        Ok(Account { id, zones })
+        self.check_account().await
+    }
+
+    async fn check_options(&self) -> Result<(), DriverError> {
+        self.check_network().await
     }
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
@@ -238,7 +226,7 @@ impl Cloud for Azure {
     }
 
     async fn tariff(&self) -> Result<Tariff, DriverError> {
-        Ok(prices::tariff(self.has_public_addresses()))
+        Ok(prices::tariff(self.network.has_public_address))
     }
 
     fn prices_date_ms(&self) -> Option<u64> {
@@ -291,9 +279,13 @@ impl Cloud for Azure {
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let begun = Instant::now();
         let subnet = self.subnet().await?;
-        let is_public = self.has_public_addresses();
-        let place = Placement { region: &self.region, subnet: &subnet, is_public };
-        let body = request(wanted, &place, self.credentials.field("clientSecret"))?;
+        let place = Placement {
+            region: &self.region,
+            subnet: &subnet,
+            security_group: self.network.security_group.as_deref(),
+            is_public: self.network.has_public_address,
+        };
+        let body = request(wanted, &place)?;
         let name = wanted.machine_name();
         let id =
             format!("{}/providers/Microsoft.Compute/virtualMachines/{name}", self.group().await?);

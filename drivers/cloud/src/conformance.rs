@@ -124,6 +124,7 @@ fn build_launch_spec(
             revision: Revision::ZERO,
         }),
         image_paths: Default::default(),
+        rebuild_from: None,
     }
 }
 

@@ -40,6 +40,21 @@ pub struct Credentials {
 }
 
 impl Credentials {
+    /// The field that names the way to log in. It exists only for the ways that nodes of protocol 5 lack.
+    pub const LOGIN: &str = "login";
+    /// The value of [`Credentials::LOGIN`] for the role of the node's own machine.
+    pub const NODE_ROLE: &str = "node-role";
+    /// The field with the `--profile` that was given with the node's role; may be empty.
+    pub const PROFILE: &str = "profile";
+    /// The field with the password of the provider's proxy.
+    pub const PROXY_PASSWORD: &str = "proxy_password";
+
+    /// Whether the node logs in with the role of its own machine.
+    #[must_use]
+    pub fn is_node_role(&self) -> bool {
+        self.field(Credentials::LOGIN) == Credentials::NODE_ROLE
+    }
+
     /// Serializes the fields, to be stored encrypted. Endpoint and region are stored separately, in clear text.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {

@@ -9,6 +9,8 @@
 mod adoption;
 mod credentials;
 mod error;
+mod login;
+mod network;
 mod prices;
 mod request;
 mod response;
@@ -16,44 +18,55 @@ mod session;
 mod spot;
 #[cfg(test)]
 mod tests;
-mod token;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
+    time::Duration,
 };
 
 use async_trait::async_trait;
 use domain::{cost::Tariff, host::Capability, region::Offer};
 use drivers::{DriverError, ErrorKind};
+use serde::de::IgnoredAny;
 use tokio::{sync::Mutex, time::Instant};
 
 pub(crate) use self::credentials::read;
 use self::{
-    request::Call,
+    network::Network,
+    request::{Call, SourceImage},
     response::{
         AggregatedPage, Console, Image, Instance, MachineType, Operation, Page, Scope, Zone,
     },
     session::Session,
 };
-use crate::{Account, Adoption, Cloud, Credentials, Key, Machine, MachineRequest};
+use crate::{Account, Adoption, Cloud, Credentials, Key, Machine, MachineRequest, Options};
+
+/// How long a family stays resolved to the same image.
+const IMAGE_TTL: Duration = Duration::from_secs(600);
 
 /// One region of a project.
 struct Google {
     session: Session,
     region: String,
-    /// The size of each image, GiB. Cached so that creation does not wait for it.
-    image_sizes_gib: Mutex<BTreeMap<String, u32>>,
+    network: Network,
+    /// By their mapping, with the time of the lookup. Cached so that creation does not wait for them.
+    images: Mutex<BTreeMap<String, (Instant, SourceImage)>>,
 }
 
-/// Opens a region of the service account's project.
+/// Opens a region of the credentials' project.
 pub(crate) fn open(
     credentials: &Credentials,
     endpoint: &str,
     region: &str,
+    options: &Options,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
-    let session = Session::new(credentials, endpoint, region)?;
-    Ok(Arc::new(Google { session, region: region.to_owned(), image_sizes_gib: Mutex::default() }))
+    Ok(Arc::new(Google {
+        session: Session::new(credentials, endpoint, region, options)?,
+        region: region.to_owned(),
+        network: Network::new(options, region)?,
+        images: Mutex::default(),
+    }))
 }
 
 impl Google {
@@ -89,23 +102,27 @@ impl Google {
         Ok(scopes)
     }
 
-    async fn image_gib(&self, id: &str, image: &Call) -> Result<u32, DriverError> {
-        let mut cache = self.image_sizes_gib.lock().await;
-        if let Some(gib) = cache.get(id) {
-            return Ok(*gib);
+    /// Resolves a family before the request for a machine: a newer image that appears in between could need a larger
+    /// disk.
+    async fn source_image(&self, id: &str) -> Result<SourceImage, DriverError> {
+        let mut cache = self.images.lock().await;
+        cache.retain(|_, (since, _)| since.elapsed() < IMAGE_TTL);
+        if let Some((_, image)) = cache.get(id) {
+            return Ok(image.clone());
         }
-        let found: Image = self.session.send(image).await?;
-        let gib = found.disk_size_gb.parse().unwrap_or_default();
-        cache.insert(id.to_owned(), gib);
-        Ok(gib)
+        let call = request::image(id)?;
+        let found: Image = self.session.send(&call).await?;
+        let image = SourceImage::new(&call, &found);
+        cache.insert(id.to_owned(), (Instant::now(), image.clone()));
+        Ok(image)
     }
 
     /// Requests a machine. A missing prerequisite, such as a network, is a permanent error that the user must fix.
     async fn insert(&self, image: &str, call: &Call) -> Result<Operation, DriverError> {
         match self.session.send(call).await {
             Err(error) if matches!(error.kind, ErrorKind::NotFound | ErrorKind::Permanent) => {
-                // Drop the cached size: an image family may have a larger image now.
-                self.image_sizes_gib.lock().await.remove(image);
+                // The cached image may have been deleted.
+                self.images.lock().await.remove(image);
                 Err(DriverError::new(ErrorKind::Permanent, error.message))
             }
             response => response,
@@ -124,7 +141,15 @@ impl Google {
 #[async_trait]
 impl Cloud for Google {
     async fn account(&self) -> Result<Account, DriverError> {
-        Ok(Account { id: self.session.project().to_owned(), zones: self.zones().await? })
+        let zones = self.zones().await?;
+        Ok(Account { id: self.session.project().await?, zones })
+    }
+
+    async fn check_options(&self) -> Result<(), DriverError> {
+        if let Some(lookup) = self.network.lookup() {
+            self.session.send::<IgnoredAny>(&lookup).await?;
+        }
+        Ok(())
     }
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
@@ -151,7 +176,11 @@ impl Cloud for Google {
 
     async fn tariff(&self) -> Result<Tariff, DriverError> {
         // A region that the list lacks has no offers either.
-        Ok(prices::tariff(&self.region).unwrap_or_default())
+        let tariff = prices::tariff(&self.region).unwrap_or_default();
+        Ok(match self.network.has_public_address {
+            true => tariff,
+            false => Tariff { address_micros_per_hour: 0, ..tariff },
+        })
     }
 
     fn prices_date_ms(&self) -> Option<u64> {
@@ -175,11 +204,8 @@ impl Cloud for Google {
 
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let begun = Instant::now();
-        let image = request::image(&wanted.image)?;
-        // A disk is at least as large as its image.
-        let disk_gib =
-            self.image_gib(&wanted.image, &image).await?.max(wanted.disk_mib.div_ceil(1024));
-        let mut call = request::insert(wanted, &image, disk_gib, begun);
+        let image = self.source_image(&wanted.image).await?;
+        let mut call = request::insert(wanted, &image, &self.network, begun);
         let mut operation = self.insert(&wanted.image, &call).await?;
         if operation.has_failed() {
             // Google is replaying the failure of an earlier request with this id, so retry without the id.
@@ -211,7 +237,10 @@ impl Cloud for Google {
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
-        self.session.send_and_wait(&request::start(id)).await
+        let change_started = Some(Instant::now());
+        let instance: Instance = self.session.send(&request::instance(id)).await?;
+        let call = Call { change_started, ..request::start(id, instance.is_suspended()) };
+        self.session.send_and_wait(&call).await
     }
 
     /// Does not wait for the operation: the guest may be slow, and the caller polls it.

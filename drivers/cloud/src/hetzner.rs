@@ -6,7 +6,9 @@
 mod adoption;
 mod api;
 mod credentials;
+mod lookup;
 mod offer;
+mod pace;
 mod project;
 mod response;
 mod server;
@@ -24,7 +26,7 @@ use domain::{cost::Tariff, host::Capability, region::Offer};
 use drivers::{DriverError, ErrorKind};
 use http::Method;
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 use self::{
     api::Api,
@@ -33,7 +35,8 @@ use self::{
     tariff::PriceList,
 };
 use crate::{
-    Account, Adoption, Cloud, Credentials, Key, Machine, MachineRequest, adoption::is_adopted,
+    Account, Adoption, Cloud, Credentials, ImageFilter, Key, Machine, MachineRequest, Options,
+    adoption::is_adopted,
 };
 
 pub(crate) use credentials::read;
@@ -46,15 +49,17 @@ pub(crate) fn open(
     credentials: &Credentials,
     endpoint: &str,
     region: &str,
+    options: &Options,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     let endpoint = if endpoint.is_empty() { ENDPOINT } else { endpoint };
-    let api = Api::new(credentials.field(credentials::TOKEN_FIELD), endpoint, region)?;
-    Ok(Arc::new(Hetzner { api, region: region.to_owned() }))
+    let api = Api::new(credentials.field(credentials::TOKEN_FIELD), endpoint, region, options)?;
+    Ok(Arc::new(Hetzner { api, region: region.to_owned(), options: options.clone() }))
 }
 
 struct Hetzner {
     api: Api,
     region: String,
+    options: Options,
 }
 
 #[derive(Deserialize)]
@@ -97,6 +102,22 @@ impl Hetzner {
     async fn server(&self, id: &str) -> Result<Server, DriverError> {
         let body: ServerResponse = self.api.get("get-server", &format!("/servers/{id}")).await?;
         Ok(body.server)
+    }
+
+    /// Sorts by id, so that a server created during pagination does not shift the pages.
+    async fn list_machines(&self) -> Result<Vec<Machine>, DriverError> {
+        let all: Vec<Server> = self.api.list("list-servers", "/servers", "&sort=id:asc").await?;
+        let here = all.into_iter().filter(|server| server.location.network_zone == self.region);
+        Ok(here.map(Server::machine).collect())
+    }
+
+    /// Lists even if few requests are left: they are reserved for work such as this.
+    async fn delete_by_key(&self, key: &Key) -> Result<(), DriverError> {
+        let machines = self.list_machines().await?.into_iter();
+        for machine in machines.filter(|machine| machine.key.as_ref() == Some(key)) {
+            self.delete_server(key, &machine.id).await?;
+        }
+        Ok(())
     }
 
     /// Refuses a disk larger than the machine type's, which is the only possible boot disk.
@@ -168,7 +189,7 @@ impl Hetzner {
 }
 
 /// The request for a server.
-fn request(wanted: &MachineRequest) -> Value {
+fn request(wanted: &MachineRequest, network_fields: Map<String, Value>) -> Value {
     let labels = wanted.labels.iter().filter(|(key, value)| server::is_valid_label(key, value));
     let labels = labels.map(|(key, value)| (key.clone(), value.clone()));
     let key_labels = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
@@ -181,6 +202,9 @@ fn request(wanted: &MachineRequest) -> Value {
         "labels": labels,
         "start_after_create": true,
     });
+    for (name, value) in network_fields {
+        server[name] = value;
+    }
     if !wanted.user_data.is_empty() {
         server["user_data"] = String::from_utf8_lossy(&wanted.user_data).into();
     }
@@ -192,6 +216,10 @@ impl Cloud for Hetzner {
     async fn account(&self) -> Result<Account, DriverError> {
         let zones = self.locations().await?;
         Ok(Account { id: project::id(&self.api).await?, zones })
+    }
+
+    async fn check_options(&self) -> Result<(), DriverError> {
+        self.network_fields().await.map(drop)
     }
 
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
@@ -206,23 +234,29 @@ impl Cloud for Hetzner {
 
     async fn tariff(&self) -> Result<Tariff, DriverError> {
         let response: PricingResponse<PriceList> = self.api.get("get-pricing", "/pricing").await?;
-        response.pricing.tariff(&self.locations().await?)
+        let mut tariff = response.pricing.tariff(&self.locations().await?)?;
+        if !self.options.public_address {
+            tariff.address_micros_per_hour = 0;
+        }
+        Ok(tariff)
     }
 
-    /// Sorts by id, so that a server created during pagination does not shift the pages.
     async fn machines(&self) -> Result<Vec<Machine>, DriverError> {
-        let all: Vec<Server> = self.api.list("list-servers", "/servers", "&sort=id:asc").await?;
-        let here = all.into_iter().filter(|server| server.location.network_zone == self.region);
-        Ok(here.map(Server::machine).collect())
+        self.api.pace.begin_listing()?;
+        self.list_machines().await
     }
 
     async fn machine(&self, id: &str) -> Result<Machine, DriverError> {
         self.server(id).await.map(Server::machine)
     }
 
+    async fn newest_image(&self, filter: &ImageFilter) -> Result<String, DriverError> {
+        self.find_newest(filter).await
+    }
+
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         self.check_disk_size(wanted).await?;
-        let body = request(wanted);
+        let body = request(wanted, self.network_fields().await?);
         match self.api.send("create-server", Method::POST, "/servers", Some(&body)).await {
             Ok(response) => {
                 Ok(response::parse::<ServerResponse>(&response, true)?.server.machine())
@@ -261,14 +295,13 @@ impl Cloud for Hetzner {
     }
 
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
-        if let Some(id) = id {
-            return self.delete_server(key, id).await;
-        }
-        let machines = self.machines().await?.into_iter();
-        for machine in machines.filter(|machine| machine.key.as_ref() == Some(key)) {
-            self.delete_server(key, &machine.id).await?;
-        }
-        Ok(())
+        let deleted = match id {
+            Some(id) => self.delete_server(key, id).await,
+            None => self.delete_by_key(key).await,
+        };
+        // The caller needs a new listing to finish the deletion.
+        self.api.pace.allow_listing();
+        deleted
     }
 
     /// Hetzner keeps no console log.

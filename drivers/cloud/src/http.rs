@@ -23,9 +23,10 @@ use drivers::{DriverError, ErrorKind};
 use http::{Method, header::CONTENT_LENGTH};
 
 use self::{breaker::Breaker, clock::Clock, limit::RateLimiter, record::CallRecorder};
-use crate::Kind;
+use crate::{Kind, Options};
 
 pub use endpoint::{Resolver, check_endpoint};
+pub(crate) use endpoint::{check_metadata_address, check_proxy};
 pub(crate) use login::{CHANGE_DELAY_MAX, TokenCache};
 pub use record::INVENTORY;
 pub(crate) use response::Response;
@@ -83,6 +84,8 @@ impl Request {
 /// The client for one region of a cloud, with its own rate limiter and circuit breaker.
 pub(crate) struct Http {
     client: reqwest::Client,
+    /// Checks the URL of each request.
+    check_url: fn(&str) -> Result<(), String>,
     kind: Kind,
     region: String,
     limiter: RateLimiter,
@@ -92,19 +95,29 @@ pub(crate) struct Http {
 
 impl Http {
     /// Creates a client without connecting.
-    pub(crate) fn new(kind: Kind, region: &str) -> Result<Http, DriverError> {
-        Http::with_tls(kind, region, None)
+    pub(crate) fn new(kind: Kind, region: &str, options: &Options) -> Result<Http, DriverError> {
+        Http::with_tls(kind, region, options, None)
+    }
+
+    /// Creates a client for the metadata service of the node's machine. It reaches nothing else, and uses no proxy.
+    pub(crate) fn for_metadata(kind: Kind, region: &str) -> Result<Http, DriverError> {
+        let http = Http::new(kind, region, &Options::default())?;
+        Ok(Http { check_url: check_metadata_address, ..http })
     }
 
     /// Creates a client without connecting. `tls` replaces the system's trusted certificates.
     pub(crate) fn with_tls(
         kind: Kind,
         region: &str,
+        options: &Options,
         tls: Option<rustls::ClientConfig>,
     ) -> Result<Http, DriverError> {
         let mut client = client_builder(TIMEOUT);
         if let Some(tls) = tls {
             client = client.tls_backend_preconfigured(tls);
+        }
+        if let Some(proxy) = &options.proxy {
+            client = client.proxy(endpoint::tunnel(proxy)?);
         }
         let client = client.build().map_err(|error| {
             let reason = response::error_chain(&error);
@@ -114,6 +127,7 @@ impl Http {
         })?;
         Ok(Http {
             client,
+            check_url: |url| check_endpoint(url).map_err(|problem| problem.0),
             kind,
             region: region.to_owned(),
             limiter: RateLimiter::new(),
@@ -170,9 +184,11 @@ impl Http {
             self.clock.update(&response.headers);
         }
         let retry_after = response.as_ref().ok().and_then(Response::retry_after);
+        let asks_to_wait =
+            response.as_ref().is_ok_and(|it| it.status == 503) && retry_after.is_some();
         let response = response.and_then(|response| response.check_common(mutates));
         let failure = response.as_ref().err().map(|error| error.kind);
-        self.limiter.record(failure == Some(ErrorKind::Throttled), retry_after);
+        self.limiter.record(asks_to_wait || failure == Some(ErrorKind::Throttled), retry_after);
         self.breaker
             .record_result(!matches!(failure, Some(ErrorKind::Transient | ErrorKind::Ambiguous)));
         let response = response?;
@@ -188,7 +204,7 @@ impl Http {
         file: Option<Upload>,
     ) -> Result<reqwest::Request, DriverError> {
         let refused = |reason| DriverError::new(ErrorKind::Permanent, reason);
-        check_endpoint(&request.url).map_err(|problem| refused(problem.0))?;
+        (self.check_url)(&request.url).map_err(refused)?;
         let is_post = request.method == Method::POST;
         let mut built = self.client.request(request.method, &request.url);
         for (name, value) in request.headers {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use drivers::DriverError;
 
 use crate::{
-    Cloud, Credentials, InputError, aws, azure, google, hetzner, novacron, openstack, proxmox,
-    simulated,
+    Cloud, Credentials, InputError, Options, Secret, aws, azure, google, hetzner, novacron,
+    openstack, proxmox, simulated,
 };
 
 /// A kind of cloud.
@@ -85,6 +85,20 @@ pub fn read(kind: Kind, file: &[u8], profile: &str) -> Result<Credentials, Input
     }
 }
 
+/// Returns credentials without a secret: each node logs in with the role of the machine that it runs on.
+///
+/// # Errors
+/// If machines of this kind of cloud have no roles.
+pub fn node_role(kind: Kind, profile: &str) -> Result<Credentials, InputError> {
+    if !matches!(kind, Kind::Aws | Kind::Azure | Kind::Google) {
+        let kind = kind.as_str();
+        return Err(InputError(format!("{kind} gives machines no role; use a credentials file")));
+    }
+    let fields = [(Credentials::LOGIN, Credentials::NODE_ROLE), (Credentials::PROFILE, profile)];
+    let fields = fields.map(|(name, value)| (name.to_owned(), Secret::new(value))).into();
+    Ok(Credentials { fields, ..Credentials::default() })
+}
+
 /// Creates the client for a region of the credentials' account. Sends nothing.
 ///
 /// # Errors
@@ -94,14 +108,15 @@ pub fn open(
     credentials: &Credentials,
     endpoint: &str,
     region: &str,
+    options: &Options,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
     match kind {
-        Kind::Aws => aws::open(credentials, endpoint, region),
-        Kind::Google => google::open(credentials, endpoint, region),
-        Kind::Azure => azure::open(credentials, endpoint, region),
-        Kind::OpenStack => openstack::open(credentials, endpoint, region),
-        Kind::Hetzner => hetzner::open(credentials, endpoint, region),
-        Kind::Proxmox => proxmox::open(credentials, endpoint, region),
+        Kind::Aws => aws::open(credentials, endpoint, region, options),
+        Kind::Google => google::open(credentials, endpoint, region, options),
+        Kind::Azure => azure::open(credentials, endpoint, region, options),
+        Kind::OpenStack => openstack::open(credentials, endpoint, region, options),
+        Kind::Hetzner => hetzner::open(credentials, endpoint, region, options),
+        Kind::Proxmox => proxmox::open(credentials, endpoint, region, options),
         Kind::NovaCron => novacron::open(credentials, endpoint, region),
         Kind::Simulator => simulated::open(credentials, endpoint, region),
     }

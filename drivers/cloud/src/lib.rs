@@ -17,10 +17,13 @@ mod credentials;
 mod google;
 mod hetzner;
 mod http;
+mod image_filter;
 mod kind;
+mod login;
 mod machine;
 mod novacron;
 mod openstack;
+mod options;
 mod part;
 mod price_list;
 mod proxmox;
@@ -35,9 +38,11 @@ pub mod geography;
 pub use self::http::{Content, INVENTORY, check_endpoint, client_builder, error_chain};
 pub use adoption::{Adoption, AdoptionInfo};
 pub use credentials::{Credentials, InputError, Secret};
-pub use kind::{Kind, open, read};
+pub use image_filter::ImageFilter;
+pub use kind::{Kind, node_role, open, read};
 pub use machine::{Cause, Key, Machine, MachineRequest, Reason, State};
 pub use novacron::check_other_cluster;
+pub use options::{Options, Proxy};
 pub use region::RentedRegion;
 pub use simulated::{Change, Fault, LogEntry, Simulated, SimulatedPrices};
 pub use zone::ZoneDriver;
@@ -70,6 +75,12 @@ pub trait Cloud: Send + Sync + 'static {
     /// Returns the credentials' account and its zones. Errors name a missing permission or clock skew.
     async fn account(&self) -> Result<Account, DriverError>;
 
+    /// Checks that what the options name exists, such as a network. Separate from [`Cloud::account`], so that a renamed
+    /// network does not look like a problem with the credentials.
+    async fn check_options(&self) -> Result<(), DriverError> {
+        Ok(())
+    }
+
     /// Lists the machine types that can be rented. Unknown prices are 0.
     async fn offers(&self) -> Result<Vec<Offer>, DriverError>;
 
@@ -90,6 +101,11 @@ pub trait Cloud: Send + Sync + 'static {
 
     /// Gets a machine by the cloud's id.
     async fn machine(&self, id: &str) -> Result<Machine, DriverError>;
+
+    /// Returns the cloud's id of the newest image for x86-64 that matches. Changes nothing.
+    async fn newest_image(&self, filter: &ImageFilter) -> Result<String, DriverError> {
+        Err(filter.refusal("this kind of cloud has no filters; map an image or a family"))
+    }
 
     /// Rents a machine. The API call depends only on the argument, so a retry is identical.
     async fn create(&self, request: &MachineRequest) -> Result<Machine, DriverError>;
@@ -126,6 +142,16 @@ pub trait Cloud: Send + Sync + 'static {
 
     /// Deletes a machine with its attached resources. If the key has no machine, still deletes any leftover resources.
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError>;
+
+    /// Deletes what can be deleted only after the machines of this key have ended.
+    async fn finish_delete(&self, _key: &Key) -> Result<(), DriverError> {
+        Ok(())
+    }
+
+    /// Deletes the ports and addresses that outlive a machine that was deleted at the cloud. Its disks stay.
+    async fn delete_addresses(&self, _key: &Key) -> Result<(), DriverError> {
+        Ok(())
+    }
 
     /// Returns as much of the guest's console output as the cloud keeps.
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError>;

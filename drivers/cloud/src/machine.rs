@@ -175,6 +175,16 @@ impl Machine {
         self.key.is_some_and(|key| is_adopted(key.vm) && !is_adopted_from(key.vm, &self.id))
     }
 
+    /// Makes a machine foreign if it has our tags and not our name, at clouds where users can copy the tags and change
+    /// the name. If it is only renamed, the key remains as its token, and the VM's record still leads to it.
+    pub(crate) fn without_copied_key(self) -> Machine {
+        let is_original = |key: &Key| self.name.ends_with(&key.suffix());
+        match self.key.filter(|key| key.unless_copied(is_original).is_none()) {
+            Some(key) => Machine { key: None, client_token: Some(key.to_string()), ..self },
+            None => self,
+        }
+    }
+
     /// Whether it was rented under this key. A rented machine that has lost its tags still has its token or its name.
     pub(crate) fn was_rented_under(&self, key: &Key) -> bool {
         let has_token = || {

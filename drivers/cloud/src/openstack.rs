@@ -6,11 +6,14 @@
 mod adoption;
 mod call;
 mod credentials;
+mod delete;
 mod flavor;
 mod image;
 mod login;
 mod network;
+mod newest;
 mod openrc;
+mod port;
 mod response;
 mod server;
 mod session;
@@ -34,10 +37,14 @@ use tokio::{sync::Mutex, time::Instant};
 use self::{
     call::{Call, Service},
     flavor::Flavor,
+    network::Attachment,
     server::Server,
     session::Session,
 };
-use crate::{Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest};
+use crate::{
+    Account, Adoption, Cloud, Credentials, ImageFilter, Images, Key, Machine, MachineRequest,
+    Options,
+};
 
 pub(crate) use credentials::read;
 
@@ -46,29 +53,42 @@ pub(crate) fn open(
     credentials: &Credentials,
     endpoint: &str,
     region: &str,
+    options: &Options,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
-    let network = credentials.field(credentials::NETWORK_FIELD).to_owned();
-    let session = Session::new(credentials, endpoint, region)?;
-    let (params, volume_sizes_gib) = (Mutex::default(), Mutex::default());
-    Ok(Arc::new(OpenStack { session, network, params, volume_sizes_gib }))
+    let mut options = options.clone();
+    let from_file = credentials.field(credentials::NETWORK_FIELD);
+    if options.network.is_none() && options.subnets.is_empty() && !from_file.is_empty() {
+        options.network = Some(from_file.to_owned());
+    }
+    Ok(Arc::new(OpenStack {
+        session: Session::new(credentials, endpoint, region, &options)?,
+        options,
+        params: Mutex::default(),
+        volume_sizes_gib: Mutex::default(),
+        ready_ports: Mutex::default(),
+        deleted_volumes: Mutex::default(),
+    }))
 }
 
 struct OpenStack {
     session: Session,
-    /// Name or id of the network for new machines; empty for the project's only one.
-    network: String,
+    options: Options,
     /// Launch parameters by machine type. Cached, since a create request must be sent before this node's lease on the
     /// zone expires.
     params: Mutex<BTreeMap<String, LaunchParams>>,
     /// The volume size that each image needs, GiB. Cached for the same reason.
     volume_sizes_gib: Mutex<BTreeMap<String, u32>>,
+    /// The id of each port that waits for its server. Cached for the same reason.
+    ready_ports: Mutex<BTreeMap<Key, String>>,
+    /// The ids of the volumes that nova is to delete with the server of a key, until cinder has confirmed that.
+    deleted_volumes: Mutex<BTreeSet<(Key, String)>>,
 }
 
 /// The lookups needed before creating a server.
 #[derive(Clone)]
 struct LaunchParams {
     flavor: Flavor,
-    networks: Value,
+    attachment: Attachment,
 }
 
 #[derive(Deserialize)]
@@ -124,8 +144,8 @@ impl OpenStack {
             let message = format!("the cloud no longer has flavor {machine_type}");
             DriverError::new(ErrorKind::Capacity, message)
         })?;
-        let networks = network::choose_network(&self.session, &self.network).await?;
-        let params = LaunchParams { flavor, networks };
+        let attachment = network::resolve(&self.session, &self.options).await?;
+        let params = LaunchParams { flavor, attachment };
         cache.insert(machine_type.to_owned(), params.clone());
         Ok(params)
     }
@@ -141,28 +161,41 @@ impl OpenStack {
         self.session.run_action(name, id, action, Some(Instant::now())).await.map(drop)
     }
 
-    async fn delete_server(&self, id: &str) -> Result<(), DriverError> {
-        let call = Call {
-            name: "delete-server",
-            service: Service::Compute,
-            method: Method::DELETE,
-            path: format!("/servers/{id}"),
-            body: None,
-            change_started: Some(Instant::now()),
+    async fn create_server(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
+        let begun = Instant::now();
+        let params = self.params(&wanted.machine_type).await?;
+        let volume_gib = match wanted.disk_mib.div_ceil(1024) {
+            // Only the cloud's operators may boot a diskless flavor directly from an image.
+            0 if params.flavor.disk == 0 => Some(self.volume_gib(&wanted.image).await?),
+            disk => (disk > params.flavor.disk).then_some(disk),
         };
-        match self.session.send(&call).await {
-            Err(error) if error.kind == ErrorKind::NotFound => Ok(()),
-            response => response.map(drop),
-        }
+        let port = self.port(&wanted.key, &params.attachment).await?;
+        let call = Call {
+            name: "create-server",
+            service: Service::Compute,
+            method: Method::POST,
+            path: "/servers".to_owned(),
+            body: Some(request(wanted, params, port.as_deref(), volume_gib)),
+            change_started: Some(begun),
+        };
+        let response = self.session.send(&call).await?;
+        let created: ServerResponse<Created> = response::parse(&response, true)?;
+        Ok(Machine::requested(wanted, created.server.id))
     }
 }
 
 /// Builds the request for a server. It boots from a volume of `volume_gib`, or else from the flavor's disk.
 fn request(
     wanted: &MachineRequest,
-    LaunchParams { flavor, networks }: LaunchParams,
+    LaunchParams { flavor, attachment }: LaunchParams,
+    port: Option<&str>,
     volume_gib: Option<u32>,
 ) -> Value {
+    let networks = match (port, &attachment.network) {
+        (Some(port), _) => json!([{ "port": port }]),
+        (None, Some(network)) => json!([{ "uuid": network }]),
+        (None, None) => json!("auto"),
+    };
     // Keys in nova's metadata have no slash, and at most 255 characters.
     let labels = wanted.labels.iter().filter(|(key, _)| key.len() <= 255);
     let labels = labels.map(|(key, value)| (key.replace('/', ":"), value.clone()));
@@ -175,6 +208,11 @@ fn request(
         "networks": networks,
         "metadata": metadata,
     });
+    // nova applies groups only to the ports that it creates. It accepts an id as the name.
+    if port.is_none() && !attachment.security_groups.is_empty() {
+        let groups = attachment.security_groups.iter().map(|id| json!({ "name": id }));
+        server["security_groups"] = groups.collect();
+    }
     if !wanted.user_data.is_empty() {
         server["user_data"] = STANDARD.encode(&wanted.user_data).into();
     }
@@ -204,6 +242,10 @@ impl Cloud for OpenStack {
         Ok(Account { id, zones: zones.map(|zone| zone.name).collect() })
     }
 
+    async fn check_options(&self) -> Result<(), DriverError> {
+        network::resolve(&self.session, &self.options).await.map(drop)
+    }
+
     async fn offers(&self) -> Result<Vec<Offer>, DriverError> {
         Ok(self.flavors().await?.iter().filter_map(Flavor::offer).collect())
     }
@@ -224,30 +266,25 @@ impl Cloud for OpenStack {
         self.server(id).await?.machine()
     }
 
+    async fn newest_image(&self, filter: &ImageFilter) -> Result<String, DriverError> {
+        self.find_newest(filter).await
+    }
+
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
-        let begun = Instant::now();
-        let params = self.params(&wanted.machine_type).await?;
-        let volume_gib = match wanted.disk_mib.div_ceil(1024) {
-            // Only the cloud's operators may boot a diskless flavor directly from an image.
-            0 if params.flavor.disk == 0 => Some(self.volume_gib(&wanted.image).await?),
-            disk => (disk > params.flavor.disk).then_some(disk),
-        };
-        let call = Call {
-            name: "create-server",
-            service: Service::Compute,
-            method: Method::POST,
-            path: "/servers".to_owned(),
-            body: Some(request(wanted, params, volume_gib)),
-            change_started: Some(begun),
-        };
-        let response = self.session.send(&call).await;
-        if response.as_ref().is_err_and(|error| error.kind == ErrorKind::Permanent) {
+        let created = self.create_server(wanted).await;
+        let failure = created.as_ref().err().map(|error| error.kind);
+        if failure == Some(ErrorKind::Permanent) {
             // Drop the cached ids: an operator may have recreated the flavor or the network.
             self.params.lock().await.remove(&wanted.machine_type);
         }
-        let response = response.map_err(network::add_remedy)?;
-        let created: ServerResponse<Created> = response::parse(&response, true)?;
-        Ok(Machine::requested(wanted, created.server.id))
+        if !matches!(failure, Some(ErrorKind::Transient | ErrorKind::Throttled)) {
+            self.ready_ports.lock().await.remove(&wanted.key);
+        }
+        if matches!(failure, Some(ErrorKind::Permanent | ErrorKind::Capacity | ErrorKind::Quota)) {
+            // This key is not used again, so nothing would find its port later.
+            self.delete_ports(&wanted.key, None).await?;
+        }
+        created.map_err(network::add_remedy)
     }
 
     fn is_idempotent(&self) -> bool {
@@ -255,7 +292,12 @@ impl Cloud for OpenStack {
     }
 
     async fn start(&self, id: &str) -> Result<(), DriverError> {
-        self.change("start-server", id, json!({ "os-start": null })).await
+        let refusal = match self.change("start-server", id, json!({ "os-start": null })).await {
+            Err(error) if error.kind == ErrorKind::Conflict => error,
+            started => return started,
+        };
+        let action = self.server(id).await?.wake_action().ok_or(refusal)?;
+        self.change("start-server", id, json!({ action: null })).await
     }
 
     /// nova signals the guest first, and cuts its power after a timeout that the operator sets. It has no forced stop.
@@ -295,13 +337,22 @@ impl Cloud for OpenStack {
     /// nova deletes the ports and volumes that it created for a server, and keeps those that were attached later.
     async fn delete(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
         if let Some(id) = id {
-            return self.delete_server(id).await;
+            return self.delete_server(key, id).await;
         }
         let machines = self.machines().await?.into_iter();
         for machine in machines.filter(|machine| machine.key.as_ref() == Some(key)) {
-            self.delete_server(&machine.id).await?;
+            self.delete_server(key, &machine.id).await?;
         }
-        Ok(())
+        self.delete_ports(key, None).await?;
+        self.delete_volumes(key).await
+    }
+
+    async fn finish_delete(&self, key: &Key) -> Result<(), DriverError> {
+        self.delete_volumes(key).await
+    }
+
+    async fn delete_addresses(&self, key: &Key) -> Result<(), DriverError> {
+        self.delete_ports(key, None).await
     }
 
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {

@@ -9,6 +9,7 @@ mod delete;
 mod disk;
 mod guest;
 mod index;
+mod network;
 mod response;
 mod seed;
 mod session;
@@ -42,7 +43,7 @@ use self::{
     untagged::UntaggedVms,
 };
 use crate::{
-    Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest, State,
+    Account, Adoption, Cloud, Credentials, Images, Key, Machine, MachineRequest, Options, State,
     size::offers,
 };
 
@@ -73,15 +74,18 @@ pub(crate) fn open(
     credentials: &Credentials,
     endpoint: &str,
     region: &str,
+    options: &Options,
 ) -> Result<Arc<dyn Cloud>, DriverError> {
-    let session = Session::new(credentials, endpoint, region)?;
+    network::check_bridge(options)?;
+    let session = Session::new(credentials, endpoint, region, options)?;
     let (region, untagged) = (region.to_owned(), UntaggedVms::default());
-    Ok(Arc::new(Proxmox { session, region, untagged }))
+    Ok(Arc::new(Proxmox { session, region, options: options.clone(), untagged }))
 }
 
 struct Proxmox {
     session: Session,
     region: String,
+    options: Options,
     untagged: UntaggedVms,
 }
 
@@ -196,6 +200,9 @@ impl Cloud for Proxmox {
     /// The id includes the fingerprint of the cluster's CA, since clusters may share a name.
     async fn account(&self) -> Result<Account, DriverError> {
         self.check_privileges("/vms", &REQUIRED_PRIVILEGES).await?;
+        if network::first_nic(&self.options, "").is_some() {
+            self.check_privileges("/vms", &["VM.Config.Network"]).await?;
+        }
         let members: Vec<ClusterMember> =
             self.session.get("get-cluster", "/cluster/status").await?;
         let nodes = || members.iter().filter(|member| member.kind == "node");

@@ -104,7 +104,7 @@ async fn open(region: &str) -> Option<Arc<dyn Cloud>> {
     };
     let url = ec2::start_proxy(moto).await;
     let credentials = cloud::read(Kind::Aws, CREDENTIALS_FILE, "").unwrap();
-    Some(cloud::open(Kind::Aws, &credentials, &url, region).unwrap())
+    Some(cloud::open(Kind::Aws, &credentials, &url, region, &cloud::Options::default()).unwrap())
 }
 
 #[tokio::test]
@@ -151,7 +151,7 @@ async fn machine_is_rented_once_and_deleted() {
     assert_eq!(created.key, Some(wanted.key));
     assert_eq!(cloud.create(&wanted).await.unwrap().id, created.id);
     let changed = MachineRequest { labels: BTreeMap::new(), ..wanted.clone() };
-    assert_eq!(cloud.create(&changed).await.unwrap_err().kind, ErrorKind::Ambiguous);
+    assert_eq!(cloud.create(&changed).await.unwrap().id, created.id);
     let found = machines_with_key(&*cloud, &wanted.key).await;
     assert_eq!(found.iter().map(|of| &of.id).collect::<Vec<_>>(), [&created.id]);
     assert_eq!((found[0].state, found[0].zone.as_str()), (State::Running, "eu-central-1b"));

@@ -45,7 +45,7 @@ fn open(url: &str, region: &str, password: &str) -> Arc<dyn Cloud> {
         r#"{{"appId": "a", "displayName": "novacron", "password": "{password}", "tenant": "t", "activeDirectoryEndpointUrl": "{url}"}}"#
     );
     let credentials = cloud::read(Kind::Azure, file.as_bytes(), "").unwrap();
-    cloud::open(Kind::Azure, &credentials, url, region).unwrap()
+    cloud::open(Kind::Azure, &credentials, url, region, &cloud::Options::default()).unwrap()
 }
 
 /// Waits until a machine is in a state, or with `None` until it is deleted.

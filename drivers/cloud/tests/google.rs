@@ -62,7 +62,7 @@ fn open(region: &str) -> Option<Arc<dyn Cloud>> {
     };
     let key = std::fs::read(std::env::var("CLOUDS_GOOGLE_KEY").unwrap()).unwrap();
     let credentials = cloud::read(Kind::Google, &key, "").unwrap();
-    Some(cloud::open(Kind::Google, &credentials, &url, region).unwrap())
+    Some(cloud::open(Kind::Google, &credentials, &url, region, &cloud::Options::default()).unwrap())
 }
 
 async fn wait_for(cloud: &dyn Cloud, id: &str, state: State) -> Machine {

@@ -62,7 +62,9 @@ async fn start() -> Option<Fixture> {
     let guard = SERIAL.lock().await;
     let project = ProjectProxy::start_proxy(&cloudalone).await;
     let credentials = cloud::read(Kind::Hetzner, b"any", "").unwrap();
-    let cloud = cloud::open(Kind::Hetzner, &credentials, &project.url, REGION).unwrap();
+    let cloud =
+        cloud::open(Kind::Hetzner, &credentials, &project.url, REGION, &cloud::Options::default())
+            .unwrap();
     Some(Fixture { _serial_guard: guard, project, cloud })
 }
 

@@ -125,7 +125,7 @@ async fn rent(cloud: &dyn Cloud, wanted: &MachineRequest) -> Result<Machine, Dri
 fn open(directory: &Path, edit: impl Fn(String) -> String, region: &str) -> Arc<dyn Cloud> {
     let file = edit(std::fs::read_to_string(directory.join("clouds.yaml")).unwrap());
     let credentials = cloud::read(Kind::OpenStack, file.as_bytes(), "").unwrap();
-    cloud::open(Kind::OpenStack, &credentials, "", region).unwrap()
+    cloud::open(Kind::OpenStack, &credentials, "", region, &cloud::Options::default()).unwrap()
 }
 
 fn assert_refused<T: std::fmt::Debug>(
@@ -339,7 +339,7 @@ async fn project_with_several_networks_needs_a_default_one() {
     assert_refused(
         rent(&*account.cloud, &wanted).await,
         ErrorKind::Permanent,
-        "default_interface: true",
+        "--option network=NAME",
     );
 
     let mark = r#""networks": [{"name": "one"}, {"name": "two", "default_interface": true}], "region_name""#;
@@ -351,6 +351,54 @@ async fn project_with_several_networks_needs_a_default_one() {
     marked.delete(&wanted.key, Some(&created.id)).await.unwrap();
     account.wait_until_deleted(wanted.key).await;
     account.eval_with_client("cloud.delete_network('two')");
+}
+
+#[tokio::test]
+async fn machine_gets_the_users_subnet_and_group_and_a_floating_ip() {
+    let Some(account) = account().await else { return };
+    for step in [
+        "create_network(name='back')",
+        "create_subnet('back', '10.9.0.0/24')",
+        "create_subnet('back', '10.9.1.0/24', subnet_name='second')",
+        "create_network(name='outside', external=True)",
+        "create_subnet('outside', '192.0.2.0/24')",
+        "create_security_group('web', '')",
+        "create_router('gate', ext_gateway_net_id=cloud.get_network('outside').id)",
+        "add_router_interface(cloud.get_router('gate'), cloud.get_subnet('second').id)",
+    ] {
+        account.eval_with_client(&format!("bool(cloud.{step})"));
+    }
+    let options = cloud::Options {
+        subnets: vec!["second".to_owned()],
+        security_groups: vec!["web".to_owned()],
+        floating_network: Some("outside".to_owned()),
+        ..cloud::Options::default()
+    };
+    let file = std::fs::read(account.directory.join("clouds.yaml")).unwrap();
+    let credentials = cloud::read(Kind::OpenStack, &file, "").unwrap();
+    let cloud = cloud::open(Kind::OpenStack, &credentials, "", "RegionOne", &options).unwrap();
+    let filter = cloud::ImageFilter::parse("newest:name=emp*").unwrap().unwrap();
+    assert_eq!(cloud.newest_image(&filter).await.unwrap(), account.image);
+
+    let wanted = account.wanted(1, "small");
+    let created = rent(&*cloud, &wanted).await.unwrap();
+    let addresses = format!("{:?}", account.wait_for(&created.id, State::Running).await.addresses);
+    assert!(addresses.starts_with("[192.0.2.") && addresses.contains(" 10.9.1."), "{addresses}");
+    let groups = format!("cloud.compute.get_server('{}').security_groups", created.id);
+    assert_eq!(account.eval_with_client(&groups), json!([{ "name": "web" }]));
+    cloud.delete(&wanted.key, Some(&created.id)).await.unwrap();
+    account.wait_until_deleted(wanted.key).await;
+    assert_eq!(account.eval_with_client("len(list(cloud.network.ips()))"), 0);
+    // neutron refuses to delete a network or a group that still has a port.
+    for step in [
+        "remove_router_interface(cloud.get_router('gate'), cloud.get_subnet('second').id)",
+        "delete_router('gate')",
+        "delete_security_group('web')",
+        "delete_network('back')",
+        "delete_network('outside')",
+    ] {
+        account.eval_with_client(&format!("bool(cloud.{step})"));
+    }
 }
 
 #[tokio::test]

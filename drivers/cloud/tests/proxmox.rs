@@ -61,7 +61,7 @@ fn certificate() -> Vec<u8> {
 
 fn open(url: &str, file: &str) -> Arc<dyn Cloud> {
     let credentials = cloud::read(Kind::Proxmox, file.as_bytes(), "").unwrap();
-    cloud::open(Kind::Proxmox, &credentials, url, REGION).unwrap()
+    cloud::open(Kind::Proxmox, &credentials, url, REGION, &cloud::Options::default()).unwrap()
 }
 
 /// Returns fakepve's URL, if it is running.

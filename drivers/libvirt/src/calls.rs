@@ -29,6 +29,8 @@ pub(crate) enum CallKind {
     Change,
     /// Queries QEMU or the guest.
     Query,
+    /// Sends a user's request to a guest's agent.
+    Agent,
     /// Migrates a guest or copies disks, with no time limit.
     Transfer,
 }
@@ -40,6 +42,7 @@ impl CallKind {
             CallKind::Read => 8,
             CallKind::Change => 16,
             CallKind::Query => 3,
+            CallKind::Agent => 3,
             CallKind::Transfer => 32,
         }
     }
@@ -49,6 +52,7 @@ impl CallKind {
 pub(crate) const THREADS: usize = CallKind::Read.limit()
     + CallKind::Change.limit()
     + CallKind::Query.limit()
+    + CallKind::Agent.limit()
     + CallKind::Transfer.limit();
 
 /// A semaphore for each kind of call.
@@ -56,6 +60,7 @@ pub(crate) struct CallLimits {
     read: Arc<Semaphore>,
     change: Arc<Semaphore>,
     query: Arc<Semaphore>,
+    agent: Arc<Semaphore>,
     transfer: Arc<Semaphore>,
 }
 
@@ -66,6 +71,7 @@ impl CallLimits {
             read: limit(CallKind::Read),
             change: limit(CallKind::Change),
             query: limit(CallKind::Query),
+            agent: limit(CallKind::Agent),
             transfer: limit(CallKind::Transfer),
         }
     }
@@ -75,6 +81,7 @@ impl CallLimits {
             CallKind::Read => &self.read,
             CallKind::Change => &self.change,
             CallKind::Query => &self.query,
+            CallKind::Agent => &self.agent,
             CallKind::Transfer => &self.transfer,
         };
         limit.clone()

@@ -17,6 +17,7 @@ mod merge;
 pub(crate) mod mirror;
 pub(crate) mod pool;
 pub(crate) mod qcow2;
+mod rebuild;
 pub(crate) mod reconcile;
 mod relocate;
 pub(crate) mod removals;

@@ -1,5 +1,6 @@
 //! A guest's definition, devices and process.
 
+mod access;
 mod agent;
 mod boot;
 mod console;

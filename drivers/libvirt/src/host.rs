@@ -15,12 +15,12 @@ use domain::{
     host::{Capability, DiskUsage},
     id::{PoolId, VmId},
     name::Name,
-    vm::Cpus,
+    vm::{BridgeName, Cpus},
 };
 use drivers::{
     Adoptable, Backup, Console, Driver, DriverError, ErrorKind, ForeignVm, HaltReason,
     HostObservation, Inventory, LaunchSpec, Migration, Observation, Orphan, Owner, Pause,
-    Reconfigure, ReleaseRequest, Screen, Undelete, Usage,
+    Reconfigure, ReleaseRequest, Screen, Undelete, Usage, guest_access::GuestAccess,
 };
 use tokio::sync::broadcast;
 
@@ -42,6 +42,7 @@ use crate::{
         event::{self, EventHandler, Listener},
     },
     migration::MigrationJob,
+    network::bridges,
     record::{IdleRecords, Records},
 };
 
@@ -72,6 +73,8 @@ pub(crate) struct Host {
     pub(crate) locks: InstanceLocks,
     /// Serialises the queries to each QEMU.
     pub(crate) query_locks: InstanceLocks,
+    /// Serialises users' requests to each guest's agent.
+    pub(crate) agent_locks: InstanceLocks,
     /// The user that QEMU runs as, cached on first use.
     pub(crate) qemu_user_cache: OnceLock<Option<QemuUser>>,
     /// Held while a network is created or removed.
@@ -119,6 +122,7 @@ impl LibvirtHost {
             limits: CallLimits::new(),
             locks: InstanceLocks::default(),
             query_locks: InstanceLocks::default(),
+            agent_locks: InstanceLocks::default(),
             qemu_user_cache: OnceLock::new(),
             network_lock: Mutex::default(),
             migrations: Mutex::default(),
@@ -265,6 +269,10 @@ impl Driver for LibvirtHost {
         self.run_read_only(|ctx| ctx.pools.mounted_ids()).await
     }
 
+    async fn bridges(&self) -> Result<Option<BTreeSet<BridgeName>>, DriverError> {
+        self.run_read_only(|_| Ok(bridges::list())).await
+    }
+
     async fn space(&self) -> Result<DiskUsage, DriverError> {
         self.run_read_only(CallContext::disk_usage).await
     }
@@ -356,6 +364,10 @@ impl Driver for LibvirtHost {
         Ok(self)
     }
 
+    fn guest_access(&self) -> Result<&dyn GuestAccess, DriverError> {
+        Ok(self)
+    }
+
     fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
         Ok(self)
     }
@@ -365,23 +377,5 @@ impl Driver for LibvirtHost {
 impl Pause for LibvirtHost {
     async fn pause(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         self.with_lock(vm, move |ctx| ctx.pause(vm, fence)).await
-    }
-}
-
-#[async_trait]
-impl Console for LibvirtHost {
-    async fn console_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        self.run_read_only(move |ctx| ctx.console_socket(vm)).await
-    }
-}
-
-#[async_trait]
-impl Screen for LibvirtHost {
-    async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        self.run_read_only(move |ctx| ctx.screen_socket(vm)).await
-    }
-
-    async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
-        self.query_qemu(vm, move |ctx| ctx.screenshot(vm)).await
     }
 }

@@ -89,7 +89,7 @@ impl CallContext {
             volumes,
             qemu_owns_disks: launch.spec.pool.is_some() && self.qemu_user()?.is_some(),
             nvram: self.nvram(launch, &directory)?,
-            seed: seed::ensure(launch, &directory, boots_disk)?,
+            seed: seed::ensure(launch, &directory, boots_disk, offline)?,
             directory,
         })
     }

@@ -163,6 +163,7 @@ impl CallContext {
         }
         if !outgoing.offline {
             self.repair_layers(vm, &mut record, &domain)?;
+            crate::network::address::store_leases(&domain);
         }
         self.cancel_merges_for_migration(vm, &domain)?;
         record.sending = true;

@@ -1,7 +1,8 @@
 //! Creates and removes the `nat` networks. Each is created when a VM first needs it. A project's own network is removed
 //! with its last VM on the host.
 
-mod address;
+pub(crate) mod address;
+pub(crate) mod bridges;
 mod nat;
 pub(crate) mod nics;
 mod subnet;
@@ -82,11 +83,20 @@ impl CallContext {
     fn lookup_or_define_network(&self, name: &str) -> Result<Network, DriverError> {
         let _guard = lock(&self.network_lock);
         let connect = self.connect()?;
-        if let Ok(network) = connect.lookup_network_by_name(name) {
-            return Ok(network);
+        let failed = |error| self.failed(&error);
+        let network = match connect.lookup_network_by_name(name) {
+            Ok(network) => network,
+            Err(_) => {
+                let definition = nat::definition(name, &self.taken_subnets()?)?;
+                connect.define_network_xml(&definition).map_err(failed)?
+            }
+        };
+        // This also covers the networks of older releases, from their next start.
+        let stored = network.xml_desc(virt::sys::VIR_NETWORK_XML_INACTIVE).map_err(failed)?;
+        match nat::ignoring_client_ids(&stored) {
+            Some(changed) => connect.define_network_xml(&changed).map_err(failed),
+            None => Ok(network),
         }
-        let definition = nat::definition(name, &self.taken_subnets()?)?;
-        connect.define_network_xml(&definition).map_err(|error| self.failed(&error))
     }
 
     /// The subnets of the host's routes and of all libvirt networks, including inactive ones.

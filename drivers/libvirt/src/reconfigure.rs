@@ -2,6 +2,8 @@
 //!
 //! Each step checks the current state and does only what is missing, so an interrupted call can be repeated.
 
+use std::fs::File;
+
 use async_trait::async_trait;
 use domain::{
     disk::{CopyTask, DiskFiles, DiskOwner},
@@ -14,13 +16,14 @@ use virt::{domain::Domain, sys};
 use crate::{
     calls::CallKind,
     disk::{
-        self, layer,
+        self, layer, qcow2,
         reconcile::DesiredDisk,
         snapshot::top_and_target,
         volume::{self, DiskDevice, serial},
     },
     host::{CallContext, LibvirtHost},
-    libvirt::{block_job, live},
+    libvirt::{block_job, error::io, live},
+    network::nics,
     record::Record,
 };
 
@@ -52,6 +55,9 @@ impl CallContext {
                     seen == ObservedState::Running,
                 )?;
             }
+            // QEMU opens the disks for writing only when the guest is resumed, so nothing can be changed before. But
+            // the changes that the source has made came with the guest.
+            ObservedState::Arrived if self.is_up_to_date(launch, &domain)? => {}
             ObservedState::Incoming | ObservedState::Arrived => {
                 return conflict("the guest has only just arrived; resume it first");
             }
@@ -72,6 +78,24 @@ impl CallContext {
         }
         self.record_changes(launch, &mut record)?;
         self.records.write(launch.vm, &record)
+    }
+
+    /// Whether the guest's disks and NICs need no change.
+    fn is_up_to_date(&self, launch: &LaunchSpec, domain: &Domain) -> Result<bool, DriverError> {
+        let (attached, desired) = (live::disks(domain)?, self.desired_disks(launch)?);
+        for DesiredDisk { disk, size_mib } in &desired {
+            let Some((top, _)) = top_and_target(&attached, disk) else { return Ok(false) };
+            let mut layers = launch.disks.kept_layers.iter();
+            let bytes = File::open(disk.file(top)).and_then(|file| qcow2::size_bytes(&file));
+            if layers.any(|layer| *layer > top && disk.is_in_snapshot(*layer))
+                || bytes.map_err(io("the VM's disk"))? < u64::from(*size_mib) << 20
+            {
+                return Ok(false);
+            }
+        }
+        Ok(launch.disks.rollback.is_none()
+            && matches_desired_disks(&attached, &desired)
+            && nics::are_as_desired(launch, domain)?)
     }
 
     /// Redefines a stopped guest whose disks have changed. The next start would do that too, but a migration may come
@@ -213,6 +237,10 @@ fn matches_desired_disks(attached: &[live::AttachedDisk], desired: &[DesiredDisk
 
 #[async_trait]
 impl Reconfigure for LibvirtHost {
+    fn rebuilds(&self) -> bool {
+        true
+    }
+
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let launch = launch.clone();
         self.with_lock(launch.vm, move |ctx| ctx.reconfigure(&launch)).await

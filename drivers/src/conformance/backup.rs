@@ -59,7 +59,7 @@ pub(super) async fn snapshots_are_readable(fixture: &dyn Fixture) -> Result<(), 
     expect_error(backup.snapshot_files(&stale, second, None).await, ErrorKind::Fenced)?;
 
     ok(driver.kill(scenario.launch.vm, scenario.launch.fence).await)?;
-    let rollback = Some(Rollback { layer: third.next(), to: first });
+    let rollback = Some(Rollback { layer: third.next(), to: first, image: None });
     scenario.launch.disks.kept_layers.push(third);
     scenario.change("roll back", |launch| launch.disks.rollback = rollback).await?;
     scenario.launch.disks.rollback = None;

@@ -189,7 +189,7 @@ pub(super) async fn disks_change_live(fixture: &dyn Fixture) -> Result<(), Strin
 
     let mut rolled_back = scenario.launch.clone();
     rolled_back.disks.kept_layers.push(second);
-    rolled_back.disks.rollback = Some(Rollback { layer: second.next(), to: first });
+    rolled_back.disks.rollback = Some(Rollback { layer: second.next(), to: first, image: None });
     expect_error(scenario.reconfigure(&rolled_back).await, ErrorKind::Conflict)?;
     let stale = LaunchSpec { fence: fence(1), ..rolled_back.clone() };
     expect_error(scenario.reconfigure(&stale).await, ErrorKind::Fenced)?;

@@ -49,5 +49,6 @@ pub fn launch_spec(n: u64, fence: Fence) -> LaunchSpec {
             revision: Revision::ZERO,
         }),
         image_paths: Default::default(),
+        rebuild_from: None,
     }
 }

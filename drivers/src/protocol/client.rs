@@ -14,7 +14,7 @@ use domain::{
     id::{PoolId, VmId},
     limit::ADDRESSES_MAX,
     name::Name,
-    vm::Cpus,
+    vm::{BridgeName, Cpus},
 };
 use proto::driver::{self as pb, driver_client::DriverClient};
 use tokio::{net::UnixStream, sync::broadcast};
@@ -24,7 +24,7 @@ use super::{
     PROTOCOL,
     foreign::read_adoptable,
     from_status,
-    host::{read_inventory, read_lacks, read_usage},
+    host::{read_bridges, read_inventory, read_lacks, read_usage},
     parse_kind, parse_vm, protocol_error, read_observation,
     storage::{read_orphan, read_space, write_owner},
     write_launch,
@@ -33,6 +33,7 @@ use crate::{
     Adoptable, Backup, Console, Driver, DriverError, ErrorKind, FOREIGN_MAX, ForeignVm,
     HostObservation, Inventory, LaunchSpec, Migration, ORPHANS_MAX, Observation, Orphan, Owner,
     Pause, Reconfigure, ReleaseRequest, SCREENSHOT_BYTES_MAX, Screen, Undelete, Usage,
+    guest_access::GuestAccess,
 };
 
 /// A driver in another process. Connects on first use, and reconnects after the driver restarts.
@@ -198,6 +199,14 @@ impl Driver for RemoteDriver {
         pools.into_iter().map(read).collect()
     }
 
+    async fn bridges(&self) -> Result<Option<BTreeSet<BridgeName>>, DriverError> {
+        match self.client.clone().get_bridges(pb::BridgesRequest {}).await {
+            Ok(bridges) => Ok(read_bridges(bridges.get_ref())),
+            Err(status) if status.code() == tonic::Code::Unimplemented => Ok(None),
+            Err(status) => Err(from_status(&status)),
+        }
+    }
+
     async fn space(&self) -> Result<DiskUsage, DriverError> {
         read_space(call!(self.get_space(pb::SpaceRequest {}))?)
     }
@@ -284,6 +293,10 @@ impl Driver for RemoteDriver {
     }
 
     fn backup(&self) -> Result<&dyn Backup, DriverError> {
+        Ok(self)
+    }
+
+    fn guest_access(&self) -> Result<&dyn GuestAccess, DriverError> {
         Ok(self)
     }
 

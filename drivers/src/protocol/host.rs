@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use domain::{
     host::{Capability, Capacity},
     name::Name,
+    vm::BridgeName,
 };
 use proto::driver as pb;
 
@@ -65,6 +66,17 @@ pub(super) fn read_lacks(inventory: &pb::Inventory) -> BTreeSet<Capability> {
     Capability::ALL.into_iter().filter(lacks).collect()
 }
 
+pub(super) fn write_bridges(bridges: Option<BTreeSet<BridgeName>>) -> pb::Bridges {
+    let names = bridges.iter().flatten().map(ToString::to_string).collect();
+    pb::Bridges { known: bridges.is_some(), names }
+}
+
+/// Skips invalid names, which no VM can use.
+pub(super) fn read_bridges(bridges: &pb::Bridges) -> Option<BTreeSet<BridgeName>> {
+    let names = bridges.names.iter().filter_map(|name| BridgeName::new(name).ok());
+    bridges.known.then(|| names.collect())
+}
+
 pub(super) const fn write_usage(usage: &Usage) -> pb::Usage {
     pb::Usage {
         cpu_ns: usage.cpu_ns,
@@ -89,7 +101,7 @@ pub(super) const fn read_usage(usage: &pb::Usage) -> Usage {
 
 #[cfg(test)]
 mod tests {
-    use Capability::{Backup, MigrateLayers, Pause, Undelete};
+    use Capability::{Backup, GuestAccess, MigrateLayers, Pause, Rebuild, Undelete};
 
     use super::*;
 
@@ -102,13 +114,14 @@ mod tests {
                 pb::Inventory { lacks: names(lacks), has: names(has), ..Default::default() };
             assert_eq!(Vec::from_iter(read_lacks(&inventory)), expected);
         }
-        check(&[], &[], &[Backup, Undelete, MigrateLayers]);
-        check(&["pause"], &["backup"], &[Pause, Undelete, MigrateLayers]);
-        check(&["unknown"], &["backup", "undelete", "migrate_layers", "unknown"], &[]);
+        check(&[], &[], &[Backup, Undelete, MigrateLayers, Rebuild, GuestAccess]);
+        check(&["pause"], &["backup"], &[Pause, Undelete, MigrateLayers, Rebuild, GuestAccess]);
+        let all = ["backup", "undelete", "migrate_layers", "rebuild", "guest_access", "unknown"];
+        check(&["unknown"], &all, &[]);
         check(
             &["pause", "backup"],
             &["pause", "backup", "undelete"],
-            &[Pause, Backup, MigrateLayers],
+            &[Pause, Backup, MigrateLayers, Rebuild, GuestAccess],
         );
     }
 }

@@ -36,6 +36,7 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
         placement: _,
         rent: _,
         until_wall_ms: _,
+        description: _,
     } = &*launch.spec;
     let root_disk = file(launch, &[FileKind::Raw, FileKind::Qcow2]).map(|(image, part)| {
         let format = part.as_str().to_owned();
@@ -118,6 +119,7 @@ mod tests {
             macs: vec!["52:54:00:00:00:01".parse().unwrap()],
             always_seed: true,
             image_paths: files.iter().map(path).collect(),
+            rebuild_from: None,
             image: Arc::new(Image {
                 id: TypedUuid::from_untyped_uuid(uuid::Uuid::nil()),
                 name: name("debian"),
@@ -137,7 +139,7 @@ mod tests {
         let spec = VmSpec {
             root_disk_mib: 2048,
             disks: vec![Disk { size_mib: 64 }],
-            nics: vec![Nic { network: Network::Bridge(name("br0")) }],
+            nics: vec![Nic { network: Network::Bridge(name("br0").into()) }],
             cmdline: "quiet".to_owned(),
             user_data: "#cloud-config".to_owned().into(),
             labels: [(LabelKey::new("tier").unwrap(), "front".to_owned())].into(),

@@ -16,7 +16,8 @@ use super::{
     PROTOCOL,
     backup::{parse_disk, write_restore_files, write_snapshot_files},
     foreign::write_adoptable,
-    host::{write_inventory, write_usage},
+    guest_access::write_ssh_socket,
+    host::{write_bridges, write_inventory, write_usage},
     parse_vm, path_text, protocol_error, read_launch, read_outgoing,
     storage::{read_copy_task, read_files, read_owner, write_orphan, write_progress, write_space},
     write_observation,
@@ -41,7 +42,9 @@ pub async fn serve(driver: Arc<dyn Driver>, socket: &Path) -> std::io::Result<()
 
 struct DriverService(Arc<dyn Driver>);
 
-fn done(result: Result<(), DriverError>) -> Result<Response<pb::Done>, Status> {
+type Reply<T> = Result<Response<T>, Status>;
+
+fn done(result: Result<(), DriverError>) -> Reply<pb::Done> {
     result?;
     Ok(Response::new(pb::Done {}))
 }
@@ -55,7 +58,7 @@ impl Service for DriverService {
     async fn handshake(
         &self,
         request: Request<pb::HandshakeRequest>,
-    ) -> Result<Response<pb::HandshakeResponse>, Status> {
+    ) -> Reply<pb::HandshakeResponse> {
         let version = request.into_inner().protocol;
         if version != PROTOCOL {
             let message = format!("the node speaks driver protocol {version}, not {PROTOCOL}");
@@ -64,19 +67,13 @@ impl Service for DriverService {
         Ok(Response::new(pb::HandshakeResponse { protocol: PROTOCOL }))
     }
 
-    async fn get_inventory(
-        &self,
-        _: Request<pb::InventoryRequest>,
-    ) -> Result<Response<pb::Inventory>, Status> {
+    async fn get_inventory(&self, _: Request<pb::InventoryRequest>) -> Reply<pb::Inventory> {
         let inventory = self.0.inventory().await?;
         let lacks = self.0.lacks().await?;
         Ok(Response::new(write_inventory(inventory, &lacks)))
     }
 
-    async fn observe(
-        &self,
-        request: Request<pb::ObserveRequest>,
-    ) -> Result<Response<pb::Observation>, Status> {
+    async fn observe(&self, request: Request<pb::ObserveRequest>) -> Reply<pb::Observation> {
         let id = parse_vm(&request.into_inner().vm)?;
         let seen = self.0.observe(id).await?;
         Ok(Response::new(write_observation(&seen)))
@@ -85,7 +82,7 @@ impl Service for DriverService {
     async fn observe_all(
         &self,
         request: Request<pb::ObserveAllRequest>,
-    ) -> Result<Response<pb::Observations>, Status> {
+    ) -> Reply<pb::Observations> {
         let seen = self.0.observe_all().await?;
         // An older node would treat an unlisted instance as absent.
         if let Some(error) = seen.errors.values().next()
@@ -101,95 +98,86 @@ impl Service for DriverService {
         Ok(Response::new(pb::Observations { bodies, unseen: unseen.collect() }))
     }
 
-    async fn prepare(&self, request: Request<pb::Order>) -> Result<Response<pb::Done>, Status> {
+    async fn prepare(&self, request: Request<pb::Order>) -> Reply<pb::Done> {
         let launch = read_launch(request.get_ref())?;
         done(self.0.prepare(&launch).await)
     }
 
-    async fn start(&self, request: Request<pb::Order>) -> Result<Response<pb::Done>, Status> {
+    async fn start(&self, request: Request<pb::Order>) -> Reply<pb::Done> {
         let launch = read_launch(request.get_ref())?;
         done(self.0.start(&launch).await)
     }
 
-    async fn receive(&self, request: Request<pb::Order>) -> Result<Response<pb::Landing>, Status> {
+    async fn receive(&self, request: Request<pb::Order>) -> Reply<pb::Landing> {
         let launch = read_launch(request.get_ref())?;
         let endpoint = self.0.migration()?.receive(&launch).await?;
         let (address, definition) = (endpoint.address, endpoint.definition);
         Ok(Response::new(pb::Landing { address, definition }))
     }
 
-    async fn send(&self, request: Request<pb::Departure>) -> Result<Response<pb::Done>, Status> {
+    async fn send(&self, request: Request<pb::Departure>) -> Reply<pb::Done> {
         let outgoing = read_outgoing(request.into_inner())?;
         done(self.0.migration()?.send(&outgoing).await)
     }
 
-    async fn abort(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
+    async fn abort(&self, request: Request<pb::Call>) -> Reply<pb::Done> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.migration()?.abort(id, fence).await)
     }
 
-    async fn get_progress(
-        &self,
-        request: Request<pb::ProgressRequest>,
-    ) -> Result<Response<pb::Progress>, Status> {
+    async fn get_progress(&self, request: Request<pb::ProgressRequest>) -> Reply<pb::Progress> {
         let id = parse_vm(&request.get_ref().vm)?;
         let seen = self.0.migration()?.progress(id).await?;
         Ok(Response::new(write_progress(seen)))
     }
 
-    async fn get_answer(
-        &self,
-        request: Request<pb::AnswerRequest>,
-    ) -> Result<Response<pb::Answer>, Status> {
+    async fn get_answer(&self, request: Request<pb::AnswerRequest>) -> Reply<pb::Answer> {
         let id = parse_vm(&request.get_ref().vm)?;
         let ping = self.0.migration()?.ping_agent(id).await?;
         let (has_agent, answers) = (ping.is_some(), ping.unwrap_or_default());
         Ok(Response::new(pb::Answer { has_agent, answers }))
     }
 
-    async fn shutdown(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
+    async fn shutdown(&self, request: Request<pb::Call>) -> Reply<pb::Done> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.shutdown(id, fence).await)
     }
 
-    async fn kill(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
+    async fn kill(&self, request: Request<pb::Call>) -> Reply<pb::Done> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.kill(id, fence).await)
     }
 
-    async fn reboot(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
+    async fn reboot(&self, request: Request<pb::Call>) -> Reply<pb::Done> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.reboot(id, fence).await)
     }
 
-    async fn pause(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
+    async fn pause(&self, request: Request<pb::Call>) -> Reply<pb::Done> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
         let pausing = self.0.pausing()?;
         done(pausing.pause(id, fence).await)
     }
 
-    async fn resume(&self, request: Request<pb::Resumption>) -> Result<Response<pb::Done>, Status> {
+    async fn resume(&self, request: Request<pb::Resumption>) -> Reply<pb::Done> {
         let pb::Resumption { vm, fence, lease } = request.into_inner();
         let (id, fence) = vm_and_fence(&pb::Call { vm, fence })?;
         done(self.0.resume(id, fence, Fence::from_u64(lease)).await)
     }
 
-    async fn release(&self, request: Request<pb::Call>) -> Result<Response<pb::Done>, Status> {
+    async fn release(&self, request: Request<pb::Call>) -> Reply<pb::Done> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.release(id, fence).await)
     }
 
-    async fn set_aside(&self, request: Request<pb::Aside>) -> Result<Response<pb::Done>, Status> {
+    async fn set_aside(&self, request: Request<pb::Aside>) -> Reply<pb::Done> {
         let pb::Aside { vm: id, fence, project, name, why: reason } = request.into_inner();
         let vm = parse_vm(&id)?;
         let release = ReleaseRequest { vm, project, name, reason };
         done(self.0.release_keep_disks(&release, Fence::from_u64(fence)).await)
     }
 
-    async fn list_orphans(
-        &self,
-        request: Request<pb::OrphansRequest>,
-    ) -> Result<Response<pb::Orphans>, Status> {
+    async fn list_orphans(&self, request: Request<pb::OrphansRequest>) -> Reply<pb::Orphans> {
         let placed =
             request.get_ref().placed.iter().map(|id| parse_vm(id)).collect::<Result<_, _>>()?;
         let orphans = self.0.orphans(&placed).await?;
@@ -197,33 +185,27 @@ impl Service for DriverService {
         Ok(Response::new(pb::Orphans { orphans }))
     }
 
-    async fn delete_orphan(
-        &self,
-        request: Request<pb::DeleteOrphanRequest>,
-    ) -> Result<Response<pb::Done>, Status> {
+    async fn delete_orphan(&self, request: Request<pb::DeleteOrphanRequest>) -> Reply<pb::Done> {
         done(self.0.delete_orphan(&request.get_ref().id).await)
     }
 
-    async fn own(&self, request: Request<pb::Owner>) -> Result<Response<pb::Done>, Status> {
+    async fn own(&self, request: Request<pb::Owner>) -> Reply<pb::Done> {
         let owner = read_owner(request.get_ref())?;
         done(self.0.set_owner(&owner).await)
     }
 
-    async fn get_pools(&self, _: Request<pb::PoolsRequest>) -> Result<Response<pb::Pools>, Status> {
+    async fn get_pools(&self, _: Request<pb::PoolsRequest>) -> Reply<pb::Pools> {
         let pools = self.0.pools().await?;
         let pools = pools.iter().map(|(name, id)| (name.to_string(), id.to_string())).collect();
         Ok(Response::new(pb::Pools { pools }))
     }
 
-    async fn get_space(&self, _: Request<pb::SpaceRequest>) -> Result<Response<pb::Space>, Status> {
+    async fn get_space(&self, _: Request<pb::SpaceRequest>) -> Reply<pb::Space> {
         let space = self.0.space().await?;
         Ok(Response::new(write_space(&space)))
     }
 
-    async fn discard(
-        &self,
-        request: Request<pb::DiscardRequest>,
-    ) -> Result<Response<pb::Done>, Status> {
+    async fn discard(&self, request: Request<pb::DiscardRequest>) -> Reply<pb::Done> {
         let request = request.into_inner();
         let id = parse_vm(&request.vm)?;
         let pool = domain::name::Name::new(&request.pool).map_err(protocol_error)?;
@@ -231,25 +213,19 @@ impl Service for DriverService {
         done(self.0.discard(id, Fence::from_u64(request.fence), &pool, identity).await)
     }
 
-    async fn reconfigure(&self, request: Request<pb::Order>) -> Result<Response<pb::Done>, Status> {
+    async fn reconfigure(&self, request: Request<pb::Order>) -> Reply<pb::Done> {
         let launch = read_launch(request.get_ref())?;
         let driver = self.0.reconfiguring()?;
         done(driver.reconfigure(&launch).await)
     }
 
-    async fn remove_volume(
-        &self,
-        request: Request<pb::VolumeFiles>,
-    ) -> Result<Response<pb::Done>, Status> {
+    async fn remove_volume(&self, request: Request<pb::VolumeFiles>) -> Reply<pb::Done> {
         let files = read_files(request.get_ref())?;
         let driver = self.0.reconfiguring()?;
         done(driver.remove_volume(&files).await)
     }
 
-    async fn copy_volume(
-        &self,
-        request: Request<pb::CopyVolumeRequest>,
-    ) -> Result<Response<pb::Progress>, Status> {
+    async fn copy_volume(&self, request: Request<pb::CopyVolumeRequest>) -> Reply<pb::Progress> {
         let task = read_copy_task(request.get_ref())?;
         let launch = request.get_ref().order.as_ref().map(read_launch).transpose()?;
         let driver = self.0.reconfiguring()?;
@@ -259,10 +235,7 @@ impl Service for DriverService {
 
     type ChangesStream = Pin<Box<dyn Stream<Item = Result<pb::Change, Status>> + Send>>;
 
-    async fn changes(
-        &self,
-        _: Request<pb::ChangesRequest>,
-    ) -> Result<Response<Self::ChangesStream>, Status> {
+    async fn changes(&self, _: Request<pb::ChangesRequest>) -> Reply<Self::ChangesStream> {
         // A subscriber that lags misses changes, but observes all instances anyway.
         let changes = BroadcastStream::new(self.0.changes()).filter_map(|change| async move {
             change.ok().map(|vm| Ok(pb::Change { vm: vm.to_string() }))
@@ -273,7 +246,7 @@ impl Service for DriverService {
     async fn get_console_log(
         &self,
         request: Request<pb::ConsoleLogRequest>,
-    ) -> Result<Response<pb::ConsoleLog>, Status> {
+    ) -> Reply<pb::ConsoleLog> {
         let request = request.into_inner();
         let id = parse_vm(&request.vm)?;
         let bytes_max = usize::try_from(request.bytes_max).unwrap_or(usize::MAX);
@@ -285,7 +258,7 @@ impl Service for DriverService {
     async fn get_console_socket(
         &self,
         request: Request<pb::ConsoleSocketRequest>,
-    ) -> Result<Response<pb::ConsoleSocket>, Status> {
+    ) -> Reply<pb::ConsoleSocket> {
         let id = parse_vm(&request.get_ref().vm)?;
         let console = self.0.console()?;
         let path = console.console_socket(id).await?;
@@ -295,51 +268,39 @@ impl Service for DriverService {
     async fn get_screen_socket(
         &self,
         request: Request<pb::ScreenSocketRequest>,
-    ) -> Result<Response<pb::ScreenSocket>, Status> {
+    ) -> Reply<pb::ScreenSocket> {
         let id = parse_vm(&request.get_ref().vm)?;
         let screen = self.0.screen()?;
         let path = screen.screen_socket(id).await?;
         Ok(Response::new(pb::ScreenSocket { path: path_text(&path) }))
     }
 
-    async fn get_picture(
-        &self,
-        request: Request<pb::PictureRequest>,
-    ) -> Result<Response<pb::Picture>, Status> {
+    async fn get_picture(&self, request: Request<pb::PictureRequest>) -> Reply<pb::Picture> {
         let id = parse_vm(&request.get_ref().vm)?;
         let screen = self.0.screen()?;
         let png = screen.screenshot(id).await?;
         Ok(Response::new(pb::Picture { png: png.into() }))
     }
 
-    async fn get_usage(
-        &self,
-        request: Request<pb::UsageRequest>,
-    ) -> Result<Response<pb::Usage>, Status> {
+    async fn get_usage(&self, request: Request<pb::UsageRequest>) -> Reply<pb::Usage> {
         let id = parse_vm(&request.get_ref().vm)?;
         let usage = self.0.usage(id).await?;
         Ok(Response::new(write_usage(&usage)))
     }
 
-    async fn get_cpus(&self, _: Request<pb::CpusRequest>) -> Result<Response<pb::Cpus>, Status> {
+    async fn get_cpus(&self, _: Request<pb::CpusRequest>) -> Reply<pb::Cpus> {
         let cpus = self.0.cpus().await?;
         Ok(Response::new(pb::Cpus { own: cpus.own, models: cpus.models.into_iter().collect() }))
     }
 
-    async fn get_addresses(
-        &self,
-        request: Request<pb::AddressesRequest>,
-    ) -> Result<Response<pb::Addresses>, Status> {
+    async fn get_addresses(&self, request: Request<pb::AddressesRequest>) -> Reply<pb::Addresses> {
         let id = parse_vm(&request.get_ref().vm)?;
         let found = self.0.addresses(id).await?;
         let addresses = found.iter().map(ToString::to_string).collect();
         Ok(Response::new(pb::Addresses { addresses }))
     }
 
-    async fn list_foreign(
-        &self,
-        _: Request<pb::ForeignRequest>,
-    ) -> Result<Response<pb::Foreigners>, Status> {
+    async fn list_foreign(&self, _: Request<pb::ForeignRequest>) -> Reply<pb::Foreigners> {
         let domains = self.0.foreign().await?.into_iter();
         let domains = domains.map(|ForeignVm { name, uuid, running, .. }| pb::Foreign {
             name,
@@ -349,10 +310,7 @@ impl Service for DriverService {
         Ok(Response::new(pb::Foreigners { domains: domains.collect() }))
     }
 
-    async fn get_adoptable(
-        &self,
-        request: Request<pb::AdoptableRequest>,
-    ) -> Result<Response<pb::Adoptable>, Status> {
+    async fn get_adoptable(&self, request: Request<pb::AdoptableRequest>) -> Reply<pb::Adoptable> {
         let found = self.0.adoptable(&request.get_ref().domain).await;
         Ok(Response::new(write_adoptable(found?)))
     }
@@ -360,7 +318,7 @@ impl Service for DriverService {
     async fn get_snapshot_files(
         &self,
         request: Request<pb::SnapshotFilesRequest>,
-    ) -> Result<Response<pb::SnapshotFiles>, Status> {
+    ) -> Reply<pb::SnapshotFiles> {
         let pb::SnapshotFilesRequest { order, snapshot, since } = request.into_inner();
         let launch = read_launch(&order.unwrap_or_default())?;
         let (snapshot, since) = (Layer::from_u64(snapshot), since.map(Layer::from_u64));
@@ -371,7 +329,7 @@ impl Service for DriverService {
     async fn get_restore_files(
         &self,
         request: Request<pb::RestoreFilesRequest>,
-    ) -> Result<Response<pb::RestoreFiles>, Status> {
+    ) -> Reply<pb::RestoreFiles> {
         let pb::RestoreFilesRequest { order, disks } = request.into_inner();
         let launch = read_launch(&order.unwrap_or_default())?;
         let disks = disks.iter().map(|disk| parse_disk(disk)).collect::<Result<Vec<_>, _>>()?;
@@ -379,11 +337,25 @@ impl Service for DriverService {
         Ok(Response::new(write_restore_files(&files)))
     }
 
-    async fn release_retaining(
-        &self,
-        request: Request<pb::Call>,
-    ) -> Result<Response<pb::Done>, Status> {
+    async fn release_retaining(&self, request: Request<pb::Call>) -> Reply<pb::Done> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
         done(self.0.undelete()?.release_retaining(id, fence).await)
+    }
+
+    async fn get_bridges(&self, _: Request<pb::BridgesRequest>) -> Reply<pb::Bridges> {
+        Ok(Response::new(write_bridges(self.0.bridges().await?)))
+    }
+
+    async fn get_ssh_socket(&self, request: Request<pb::SshSocketRequest>) -> Reply<pb::SshSocket> {
+        let id = parse_vm(&request.get_ref().vm)?;
+        Ok(Response::new(write_ssh_socket(self.0.guest_access()?.ssh_socket(id).await?)))
+    }
+
+    async fn call_agent(&self, request: Request<pb::AgentRequest>) -> Reply<pb::AgentResponse> {
+        let pb::AgentRequest { vm, action } = request.into_inner();
+        let id = parse_vm(&vm)?;
+        let action = action.ok_or_else(|| protocol_error("the request has no known action"))?;
+        let result = self.0.guest_access()?.call_agent(id, action).await?;
+        Ok(Response::new(pb::AgentResponse { result: Some(result) }))
     }
 }

@@ -23,7 +23,7 @@ use super::{Call, Simulator, conflict, lock, world::Domain};
 use crate::{
     Adoptable, Backup, Driver, DriverError, ForeignVm, HaltReason, HostObservation, Inventory,
     LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest,
-    Undelete, Usage,
+    Undelete, Usage, guest_access::GuestAccess,
 };
 
 #[async_trait]
@@ -309,6 +309,10 @@ impl Driver for Simulator {
     }
 
     fn backup(&self) -> Result<&dyn Backup, DriverError> {
+        Ok(self)
+    }
+
+    fn guest_access(&self) -> Result<&dyn GuestAccess, DriverError> {
         Ok(self)
     }
 

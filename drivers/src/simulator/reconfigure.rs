@@ -12,6 +12,10 @@ use crate::{DriverError, ErrorKind, LaunchSpec, Reconfigure};
 /// Simulated disks have no content, so changes are only recorded.
 #[async_trait]
 impl Reconfigure for Simulator {
+    fn rebuilds(&self) -> bool {
+        true
+    }
+
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let launch = launch.clone();
         self.call(Call::Reconfigure, launch.vm, launch.fence, move |state| {

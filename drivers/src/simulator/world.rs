@@ -142,6 +142,8 @@ pub(super) struct HostState {
     pub(super) hidden_disks: BTreeSet<VmId>,
     /// The foreign guest, if any.
     pub(super) foreign_vm: Option<VmId>,
+    /// The inside of the guests that users have accessed.
+    pub(super) guests: BTreeMap<VmId, super::guest_access::Guest>,
     pub(super) migrations: BTreeMap<VmId, Arc<MigrationJob>>,
     /// The lease and deadline of the guard, which kills guests when the lease expires. `None` without a guard.
     pub(super) guard_lease: Option<GuardLease>,

@@ -187,7 +187,7 @@ fn print_next_steps(cluster: &Cluster, programs: &Path) {
     println!("  export NOVACRON_ACCESS={}", cluster.access_file().display());
     println!("  export PATH={}:$PATH", programs.display());
     println!("  novacron cluster status");
-    println!("  novacron vm create mine --image tiny --memory 96");
+    println!("  novacron vm create mine --image tiny --memory 96 --nic none");
     println!("  novacron vm logs mine -f");
     println!("  novacron event list -f");
     println!("Ctrl-C ends everything and leaves nothing behind.");

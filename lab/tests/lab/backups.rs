@@ -3,6 +3,9 @@
 //! The VM `db` writes consecutive numbers to its first disk, and prints each once it is flushed (`g.numbers=1`). At each
 //! boot it prints how many the disk has. The stores are directories outside the lab, so they outlive a cluster.
 
+mod day;
+mod firmware;
+
 use std::{
     fmt::Debug,
     path::{Path, PathBuf},
@@ -11,11 +14,11 @@ use std::{
 };
 
 use client::{Client, v1, v1::vm_backups_client::VmBackupsClient};
-use novacron_lab::{Cluster, Hosts};
+use novacron_lab::{Cluster, ClusterOptions, Hosts};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
-    harness::{await_phase, cluster_of, console_log, get, guest, programs},
+    harness::{await_phase, console_log, get, guest, options, programs, start},
     real::type_at_console,
     ticking_guest::{TIMEOUT, can_run},
 };
@@ -78,9 +81,13 @@ struct Lab {
 
 impl Lab {
     async fn start(nodes: usize) -> Lab {
+        Lab::start_with(ClusterOptions { nodes, ..options(Hosts::Real) }).await
+    }
+
+    async fn start_with(options: ClusterOptions) -> Lab {
         let program = programs().join("novacron-backup");
         assert!(program.exists(), "{} is not built: `scripts/cargo-all build`", program.display());
-        let cluster = cluster_of(nodes, Hosts::Real).await;
+        let (nodes, cluster) = (options.nodes, start(options).await);
         cluster.await_voters(nodes).await.unwrap();
         let lab = Lab { client: cluster.client().unwrap(), cluster, terminal: 0 };
         lab.run("secret init");
@@ -100,7 +107,9 @@ impl Lab {
     fn create_writer(&self, options: &[&str]) {
         guest().import(&self.cluster, "tiny").unwrap();
         let create = ["vm", "create", "db", "--image", "tiny", "--memory", "128", "--stopped"];
-        self.cluster.novacron(0, &[&create[..], &["--cmdline", WRITER], options].concat()).unwrap();
+        let nic: &[&str] = if options.contains(&"--nic") { &[] } else { &["--nic", "none"] };
+        let line = [&create[..], &["--cmdline", WRITER], nic, options].concat();
+        self.cluster.novacron(0, &line).unwrap();
     }
 
     /// Starts `db` with a volume as its only disk.
@@ -122,10 +131,11 @@ impl Lab {
     async fn await_writes(&self) -> u32 {
         let look = async || {
             let written = self.numbers("db", "numbers written ").await;
-            (written.len(), written.last().copied().unwrap_or(0))
+            written.last().copied().unwrap_or(0)
         };
-        let (before, _) = look().await;
-        until("writes", look, |(count, _)| *count > before + 10).await.1
+        // Compare numbers, since the log keeps only its end. After a restore they begin lower.
+        let before = look().await;
+        until("writes", look, |last| last.abs_diff(before) > 10).await
     }
 
     /// Waits for a boot that finds another count than the boot before, and returns the count.
@@ -238,7 +248,7 @@ async fn restore_in_place_can_be_rolled_back_and_a_backup_is_attached_read_only(
     let rolled_back = lab.await_found("db", restored).await;
     assert!(rolled_back >= newest, "the snapshot kept {rolled_back} of {newest} numbers");
 
-    lab.run("vm create reader --image tiny --memory 128");
+    lab.run("vm create reader --image tiny --memory 128 --nic none");
     lab.run("backup restore db --attach-to reader");
     let count = "echo read-only=$(cat /sys/block/vda/ro) numbers=$(tr -d '\\0' </dev/vda | wc -l).";
     lab.shell("reader", count, &format!("read-only=1 numbers={restored}.")).await;
@@ -252,7 +262,7 @@ async fn boot_test_fails_once_the_boot_sector_is_overwritten() {
     }
     let (lab, store) = (Lab::start(1).await, Store::new());
     lab.run(&format!("image create disk --raw {}", guest().disk.display()));
-    lab.run("vm create db --image disk --memory 128");
+    lab.run("vm create db --image disk --memory 128 --nic none");
     lab.run(&format!("store create nas {}", store.arguments()));
     lab.run("backup create db");
     lab.run(TEST);

@@ -292,7 +292,7 @@ async fn libvirt_rollbacks_and_clones_have_the_snapshots_data() {
     driver.kill(vm, fence).await.unwrap();
     // Snapshot 5 holds count 1, and snapshot 6 count 2. After a rollback to 5, the guest counts 2 a second time.
     launch.disks.kept_layers.push(layer(6));
-    launch.disks.rollback = Some(Rollback { layer: layer(6).next(), to: layer(5) });
+    launch.disks.rollback = Some(Rollback { layer: layer(6).next(), to: layer(5), image: None });
     driver.start(&launch).await.unwrap();
     libvirt.await_console(vm, "disk-count 2", 2).await;
     launch.disks.rollback = None;

@@ -9,6 +9,7 @@ mod debian;
 mod diagnosis;
 mod driver;
 mod failover;
+mod guest_access;
 mod hardware;
 mod harness;
 mod injected_bugs;

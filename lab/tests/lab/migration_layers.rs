@@ -82,7 +82,7 @@ impl Lab {
 
     /// Creates a stopped VM with the snapshot `base`, in which its data disk has `mib` MiB of the byte 7.
     async fn create_with_snapshot(&self, vm: &str, image: &str, mib: u32) {
-        self.run(&format!("vm create {vm} --image {image} --memory 128 --disk 128"));
+        self.run(&format!("vm create {vm} --image {image} --memory 128 --disk 128 --nic none"));
         self.run(&format!("vm stop {vm} --force"));
         qemu_io(&["-c", &format!("write -P 7 1M {mib}M")], &self.data_disk(vm).await);
         self.run(&format!("snapshot create {vm} base"));
@@ -221,6 +221,23 @@ async fn migrate_there_and_back(lab: &Lab) -> Option<()> {
     assert_eq!(count_jumps_back(&lab.await_writes(db, 2).await?), jumps);
     assert_eq!(lab.list(0, "incoming"), [""; 0].map(PathBuf::from));
     Some(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn paused_vm_with_earlier_changes_migrates_without_a_failure() {
+    if !can_run("a migration of a paused VM with a snapshot") {
+        return;
+    }
+    let lab = Lab::start().await;
+    lab.create_with_snapshot("db", "tiny", 1).await;
+    lab.run("volume create data --size 8M; vm attach db data; vm start db; vm pause db");
+    lab.run("host uncordon h2");
+    // The migration ends only after the target has reported the changes, or a failure.
+    lab.migrate("db", "h2").await;
+    let vm = get(&lab.client, "db").await.unwrap();
+    assert_eq!((vm.phase.as_str(), vm.message.as_str()), ("paused", ""));
+    lab.run("vm resume db; snapshot create db later");
+    lab.assert_has_snapshot_data("db", 1).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -111,8 +111,8 @@ async fn vms_that_were_migrated_after_the_backup_survive_a_restore() {
     for line in [
         "host cordon h2",
         "host cordon h3",
-        "vm create web --image tiny --memory 96 --disk 8",
-        "vm create db --image tiny --memory 96 --disk 8",
+        "vm create web --image tiny --memory 96 --disk 8 --nic none",
+        "vm create db --image tiny --memory 96 --disk 8 --nic none",
         "host uncordon h2",
         "cluster backup --out night.backup",
         "host drain h1",

@@ -167,9 +167,29 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     assert_eq!(console_log(&client, "panics-once").await.matches("GUEST-UP").count(), 1);
 
     // A failed start reports libvirt's error, and does not count as a guest that has ended.
+    let change_links = |change: &[&str]| {
+        for node in 0..3 {
+            assert!(
+                cluster
+                    .host_command(node, "ip")
+                    .arg("link")
+                    .args(change)
+                    .status()
+                    .unwrap()
+                    .success()
+            );
+        }
+    };
+    change_links(&["add", "nowhere", "up", "type", "bridge"]);
+    let run = |line: &str| cluster.novacron(0, &line.split(' ').collect::<Vec<_>>()).unwrap();
     let nics = vec![v1::Nic { network: "bridge:nowhere".to_owned() }];
     let unplugged = v1::VmSpec { nics, run_policy: "manual".to_owned(), ..spec_of("") };
+    // It is placed once a host has reported the bridge, and then stays there with its disks.
     create(&client, "unplugged", unplugged).await.unwrap();
+    await_phase(&client, "unplugged", "running", TIMEOUT).await;
+    run("vm stop unplugged --force");
+    change_links(&["delete", "nowhere"]);
+    run("vm start unplugged --async");
     await_message(&client, "unplugged", "nowhere").await;
 
     // Deleting leaves no process, definition or file.

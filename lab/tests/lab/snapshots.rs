@@ -40,7 +40,7 @@ async fn rollback_restores_a_vm_that_was_broken_from_inside() {
     let client = cluster.client().unwrap();
     let run = |words: &[&str]| cluster.novacron(0, words).unwrap();
     run(&["image", "create", "disk", "--raw", guest().disk.to_str().unwrap()]);
-    run(&["vm", "create", "db", "--image", "disk", "--memory", "128"]);
+    run(&["vm", "create", "db", "--image", "disk", "--memory", "128", "--nic", "none"]);
     let boots = async |count: usize| {
         let begun = Instant::now();
         while console_log(&client, "db").await.matches("GUEST-UP").count() < count {
@@ -96,7 +96,7 @@ async fn a_rollback_restores_a_volume_that_was_attached_again() {
         shell(&command, &format!("{text}-42"));
     };
     guest().import(&cluster, "tiny").unwrap();
-    run("vm create db --image tiny --memory 128");
+    run("vm create db --image tiny --memory 128 --nic none");
     run("volume create data --size 8M");
     run("vm attach db data");
     write("ONE");

@@ -177,7 +177,7 @@ async fn creation_and_migration_each_give_one_trace() {
     for host in &elsewhere {
         cluster.novacron(0, &["host", "cordon", host]).unwrap();
     }
-    cluster.novacron(0, &["vm", "create", "web", "--image", "none"]).unwrap();
+    cluster.novacron(0, &["vm", "create", "web", "--image", "none", "--memory", "256"]).unwrap();
     await_phase(&client, "web", "running", TIMEOUT).await;
     for host in &elsewhere {
         cluster.novacron(0, &["host", "uncordon", host]).unwrap();

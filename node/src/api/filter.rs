@@ -8,6 +8,7 @@ use proto::convert::invalid;
 use serde::Serialize;
 use serde_json::Value;
 
+mod hint;
 mod pick;
 
 use pick::text_at;
@@ -22,6 +23,8 @@ pub(super) struct Filter(Vec<Term>);
 #[derive(Debug)]
 struct Term {
     path: Vec<String>,
+    /// The field's schema in the OpenAPI document.
+    schema: &'static Value,
     comparison: Comparison,
     value: String,
 }
@@ -34,9 +37,14 @@ enum Comparison {
 }
 
 impl Filter {
-    /// Reads a filter for rows of `message`.
+    /// Reads a page's filter for rows of `message`.
     pub(super) fn parse(text: &str, message: &str) -> Result<Filter, Rejected> {
-        let error = |problem: String| Err(invalid("page.filter", problem));
+        Filter::parse_field("page.filter", text, message)
+    }
+
+    /// Like [`Filter::parse`], for the request's field `source`.
+    pub(super) fn parse_field(source: &str, text: &str, message: &str) -> Result<Filter, Rejected> {
+        let error = |problem: String| Err(invalid(source, problem));
         if text.len() > BYTES_MAX {
             return error(format!("is longer than {BYTES_MAX} bytes"));
         }
@@ -52,20 +60,28 @@ impl Filter {
                 [b':', ..] => (Comparison::Contains, &rest[1..]),
                 _ => return error(format!("{term:?} has no =, != or :")),
             };
-            let path =
-                path(field.trim(), message).map_err(|problem| invalid("page.filter", problem))?;
+            let (path, schema) =
+                path(field.trim(), message).map_err(|problem| invalid(source, problem))?;
             if has_second_comparison(value.trim()) {
                 return error(format!(
                     "{term:?} has a second comparison; join them with AND, or quote the value"
                 ));
             }
             let value = value.trim().trim_matches('"').to_owned();
-            terms.push(Term { path, comparison, value });
+            terms.push(Term { path, schema, comparison, value });
         }
         if terms.len() > TERMS_MAX {
             return error(format!("has more than {TERMS_MAX} terms"));
         }
         Ok(Filter(terms))
+    }
+
+    /// Refuses a comparison with a value that its field never has.
+    pub(super) fn check_values(&self) -> Result<(), Rejected> {
+        let mut exact = self.0.iter().filter(|term| term.comparison != Comparison::Contains);
+        let problem =
+            exact.find_map(|term| hint::for_value(term.path.last()?, term.schema, &term.value));
+        problem.map_or(Ok(()), |problem| Err(invalid("page.filter", problem)))
     }
 
     /// Whether every row passes.
@@ -104,7 +120,8 @@ impl Order {
             Some(field) => (field.trim(), true),
             None => (text, false),
         };
-        let path = path(field, message).map_err(|problem| invalid("page.order_by", problem))?;
+        let (path, _) =
+            path(field, message).map_err(|problem| invalid("page.order_by", problem))?;
         Ok(Some(Order { path, descending }))
     }
 
@@ -142,20 +159,8 @@ fn has_second_comparison(value: &str) -> bool {
     !value.starts_with('"') && rest.into_iter().any(|(_, rest)| rest.contains(['=', '!', ':']))
 }
 
-/// Suggests a field of the spec, or a label, for a field that `message` lacks.
-fn hint(field: &str, message: &str) -> String {
-    let in_spec = format!("spec.{field}");
-    if !field.contains('.') && path(&in_spec, message).is_ok() {
-        return format!("; did you mean {in_spec:?}?");
-    }
-    match path("labels.x", message) {
-        Ok(_) => format!("; did you mean the label \"labels.{field}\"?"),
-        Err(_) => String::new(),
-    }
-}
-
-/// Resolves a field to its path in the JSON of `message`, checked against the OpenAPI document.
-fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
+/// Resolves a field to its path in the JSON of `message`, and to its schema in the OpenAPI document.
+fn path(field: &str, message: &str) -> Result<(Vec<String>, &'static Value), String> {
     let mut schema = &OPENAPI["components"]["schemas"][message];
     // Hosts have labels of their own, VMs have them in their spec.
     let is_shorthand = field.starts_with("labels.") && schema["properties"]["labels"].is_null();
@@ -178,7 +183,7 @@ fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
         rest = after;
         let step = camel_case(step);
         let Some(next) = schema["properties"].get(&step) else {
-            let hint = if path.is_empty() { hint(field, message) } else { String::new() };
+            let hint = hint::for_field(field, message);
             return Err(format!("there is no field {field:?} to filter or order by{hint}"));
         };
         path.push(step);
@@ -187,7 +192,7 @@ fn path(field: &str, message: &str) -> Result<Vec<String>, String> {
     if schema["type"] == "array" {
         return Err(format!("{field:?} is a list; filter or order by another field"));
     }
-    Ok(path)
+    Ok((path, schema))
 }
 
 /// A field's name in JSON.
@@ -284,6 +289,22 @@ mod tests {
     }
 
     #[test]
+    fn strict_filter_refuses_values_that_never_occur() {
+        for (filter, expected) in [
+            ("phase=running AND phase!=paused AND phase:run AND name=x AND spec.firmware=", ""),
+            ("phase=runing", "did you mean \"running\"?"),
+            ("phase!=Running", "did you mean \"running\"?"),
+            ("spec.failover=off", "use stay, rebuild, restart"),
+            ("phase=running,phase=stopped", "join comparisons with AND"),
+        ] {
+            let checked = Filter::parse(filter, "novacron.v1.Vm").unwrap().check_values();
+            let message = checked.err().map(|refused| refused.message).unwrap_or_default();
+            assert!(message.contains(expected), "{filter}: {message}");
+            assert_eq!(message.is_empty(), expected.is_empty(), "{filter}: {message}");
+        }
+    }
+
+    #[test]
     fn field_without_its_prefix_gets_a_hint() {
         let check = |filter: &str, message: &str, hint: Option<&str>| {
             let refused = Filter::parse(filter, message).unwrap_err().message;
@@ -295,5 +316,10 @@ mod tests {
         check("vcpus=2", "novacron.v1.Vm", Some("\"spec.vcpus\"?"));
         check("tier=gold", "novacron.v1.Operation", None);
         check("spec.tier=gold", "novacron.v1.Vm", None);
+        check("phse=running", "novacron.v1.Vm", Some("\"phase\"?"));
+        check("state=running", "novacron.v1.Vm", Some("\"phase\"?"));
+        check("phase=stuck", "novacron.v1.Operation", Some("\"status\"?"));
+        check("spec.memory_mb=1", "novacron.v1.Vm", Some("\"spec.memory_mib\"?"));
+        check("app=web", "novacron.v1.Vm", Some("the label \"labels.app\"?"));
     }
 }

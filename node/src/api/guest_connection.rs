@@ -1,4 +1,4 @@
-//! Connections to guests' serial consoles and screens.
+//! Connections to guests' serial consoles, screens and SSH servers.
 //!
 //! The node that drives the guest's host connects to the guest. Any other node forwards to that one, so a connection
 //! may pass through two nodes.
@@ -12,7 +12,8 @@ use std::{
 };
 
 use actors::LocalHost;
-use domain::{host::Capability, id::VmId, instance::Instance};
+use domain::{host::Capability, id::VmId, instance::Instance, limit::truncate_to};
+use drivers::guest_access::SshSocket;
 use futures_util::{Stream, StreamExt, future::BoxFuture, stream};
 use proto::{v1, v1::consoles_client::ConsolesClient};
 use tokio::{
@@ -33,6 +34,8 @@ use super::{
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// Most open connections through one node.
 const CONNECTIONS_MAX: usize = 256;
+/// From this many, SSH and agents are refused, so that consoles and screens stay possible.
+const ACCESS_CONNECTIONS_MAX: usize = CONNECTIONS_MAX / 4 * 3;
 /// Chunks buffered in each direction. A full buffer blocks the sender.
 const BUFFERED_CHUNKS: usize = 16;
 
@@ -41,9 +44,11 @@ const BUFFERED_CHUNKS: usize = 16;
 pub(super) enum GuestPort {
     Console,
     Screen,
+    Ssh,
 }
 
 impl GuestPort {
+    /// The ports for which browsers get tickets.
     pub(super) const ALL: [GuestPort; 2] = [GuestPort::Console, GuestPort::Screen];
 
     /// The name in the API.
@@ -51,6 +56,7 @@ impl GuestPort {
         match self {
             GuestPort::Console => "console",
             GuestPort::Screen => "screen",
+            GuestPort::Ssh => "SSH server",
         }
     }
 
@@ -58,55 +64,94 @@ impl GuestPort {
         match self {
             GuestPort::Console => Capability::Console,
             GuestPort::Screen => Capability::Screen,
-        }
-    }
-
-    /// Most connections to this port of one guest. A serial console would mix the input of several users.
-    const fn connections_max(self) -> usize {
-        match self {
-            GuestPort::Console => 1,
-            GuestPort::Screen => 8,
+            GuestPort::Ssh => Capability::GuestAccess,
         }
     }
 
     async fn socket(self, host: Arc<LocalHost>, vm: VmId) -> Result<PathBuf, Status> {
-        call_driver(async {
-            match self {
-                GuestPort::Console => host.driver.console()?.console_socket(vm).await,
-                GuestPort::Screen => host.driver.screen()?.screen_socket(vm).await,
+        let driver = &host.driver;
+        match self {
+            GuestPort::Console => {
+                call_driver(async { driver.console()?.console_socket(vm).await }).await
             }
-        })
-        .await
+            GuestPort::Screen => {
+                call_driver(async { driver.screen()?.screen_socket(vm).await }).await
+            }
+            GuestPort::Ssh => {
+                match call_driver(async { driver.guest_access()?.ssh_socket(vm).await }).await? {
+                    SshSocket::Open(path) => Ok(path),
+                    SshSocket::Unavailable(reason) => {
+                        let reason = from_guest(&reason);
+                        Err(errors::status(Code::FailedPrecondition, &reason, "NO_GUEST_SSH"))
+                    }
+                }
+            }
+        }
     }
 }
 
-/// Open connections through this node, by VM and port.
+/// Makes text that may come from a guest short and safe to print.
+pub(super) fn from_guest(text: &str) -> String {
+    const BYTES_MAX: usize = 512;
+    truncate_to(text, BYTES_MAX).replace(char::is_control, "\u{fffd}")
+}
+
+/// A way into a guest, with its own limit of users.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum GuestChannel {
+    Port(GuestPort),
+    Agent,
+}
+
+impl GuestChannel {
+    /// The number of open connections through a node from which this channel is refused.
+    const fn node_limit(self) -> usize {
+        match self {
+            GuestChannel::Port(GuestPort::Console | GuestPort::Screen) => CONNECTIONS_MAX,
+            GuestChannel::Port(GuestPort::Ssh) | GuestChannel::Agent => ACCESS_CONNECTIONS_MAX,
+        }
+    }
+
+    /// Most users at a time for one guest, and the error for one more.
+    const fn limit(self) -> (usize, &'static str) {
+        match self {
+            // A serial console would mix the input of several users.
+            GuestChannel::Port(GuestPort::Console) => {
+                (1, "another client is attached to the console")
+            }
+            GuestChannel::Port(GuestPort::Screen) => {
+                (8, "too many clients are connected to the screen")
+            }
+            GuestChannel::Port(GuestPort::Ssh) => (32, "the VM has too many SSH connections"),
+            GuestChannel::Agent => (8, "too many commands and copies are running in the guest"),
+        }
+    }
+}
+
+/// Open connections through this node, by VM and channel.
 #[derive(Clone, Default)]
-pub(crate) struct GuestConnections(Arc<Mutex<BTreeMap<(VmId, GuestPort), usize>>>);
+pub(crate) struct GuestConnections(Arc<Mutex<BTreeMap<(VmId, GuestChannel), usize>>>);
 
 /// A permit for one connection; released when dropped.
-struct Permit {
+pub(super) struct Permit {
     connections: GuestConnections,
-    target: (VmId, GuestPort),
+    target: (VmId, GuestChannel),
 }
 
 impl GuestConnections {
-    fn acquire(&self, vm: VmId, port: GuestPort) -> Result<Permit, Status> {
+    pub(super) fn acquire(&self, vm: VmId, channel: GuestChannel) -> Result<Permit, Status> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let (total, on_port) = (all.values().sum::<usize>(), all.get(&(vm, port)).copied());
-        let on_port = on_port.unwrap_or_default();
-        if on_port >= port.connections_max() {
-            return Err(Status::failed_precondition(match port {
-                GuestPort::Console => "another client is attached to the console",
-                GuestPort::Screen => "too many clients are connected to the screen",
-            }));
+        let (total, in_use) = (all.values().sum::<usize>(), all.get(&(vm, channel)).copied());
+        let (in_use, (limit, refusal)) = (in_use.unwrap_or_default(), channel.limit());
+        if in_use >= limit {
+            return Err(Status::failed_precondition(refusal));
         }
-        if total >= CONNECTIONS_MAX {
-            let message = "this node has too many console and screen connections; try another node";
+        if total >= channel.node_limit() {
+            let message = "this node has too many connections to guests; try another node";
             return Err(Status::resource_exhausted(message));
         }
-        all.insert((vm, port), on_port + 1);
-        Ok(Permit { connections: self.clone(), target: (vm, port) })
+        all.insert((vm, channel), in_use + 1);
+        Ok(Permit { connections: self.clone(), target: (vm, channel) })
     }
 }
 
@@ -127,6 +172,10 @@ pub(super) type GuestOutput =
     Pin<Box<dyn Stream<Item = Result<v1::AttachConsoleResponse, Status>> + Send>>;
 type OutputSender = mpsc::Sender<Result<v1::AttachConsoleResponse, Status>>;
 
+pub(super) fn not_running() -> Status {
+    errors::status(Code::FailedPrecondition, "the VM is not running", "NOT_RUNNING")
+}
+
 /// Returns a VM's instance, if its host's driver has this capability.
 pub(super) fn find_instance<'a>(
     view: &'a CallerView,
@@ -134,8 +183,6 @@ pub(super) fn find_instance<'a>(
     vm: &str,
     capability: Capability,
 ) -> Result<&'a Instance, Status> {
-    let not_running =
-        || errors::status(Code::FailedPrecondition, "the VM is not running", "NOT_RUNNING");
     let instance = view.instance(view.vm(project, vm)?).ok_or_else(not_running)?;
     view.ensure_capability(instance, capability)?;
     Ok(instance)
@@ -155,13 +202,16 @@ impl Api {
             let view = self.view(None).await?;
             let instance = find_instance(&view, &first.project, &first.vm, port.capability())?;
             let location = self.locate_host(&view, instance.host, metadata)?;
-            let permit = self.guest_connections.acquire(instance.vm, port)?;
+            let permit = self.guest_connections.acquire(instance.vm, GuestChannel::Port(port))?;
             let host = match location {
                 HostLocation::Local(host) => host,
                 HostLocation::Remote(node) => {
                     return forward(node, port, first, input, permit).await;
                 }
             };
+            if port == GuestPort::Ssh {
+                view.log_guest_access(instance.vm, "SSH", None);
+            }
             let socket = port.socket(host, instance.vm).await?;
             let guest = UnixStream::connect(socket).await.map_err(|error| {
                 let what = port.as_str();
@@ -219,6 +269,7 @@ async fn forward(
         match port {
             GuestPort::Console => client.attach_console(request).await,
             GuestPort::Screen => client.attach_screen(request).await,
+            GuestPort::Ssh => client.attach_ssh(request).await,
         }
     };
     let timed_out = |_| Status::deadline_exceeded("the node that drives the host does not respond");

@@ -39,6 +39,9 @@ pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>(
 ) -> Result<(Vec<T>, String), Status> {
     let page = page.unwrap_or_default();
     let filter = Filter::parse(&page.filter, message).map_err(errors::rejected)?;
+    if page.strict {
+        filter.check_values().map_err(errors::rejected)?;
+    }
     let order = Order::parse(&page.order_by, message).map_err(errors::rejected)?;
     let list_digest = Digest::of(&[
         message.as_bytes(),

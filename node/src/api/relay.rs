@@ -177,11 +177,19 @@ pub(super) fn mark<Q>(request: &mut Request<Q>) {
 pub(super) async fn call_driver<T>(
     call: impl Future<Output = Result<T, DriverError>>,
 ) -> Result<T, Status> {
+    call_driver_within(HOST_TIMEOUT, call).await
+}
+
+/// Like `call_driver`, with another timeout.
+pub(super) async fn call_driver_within<T>(
+    timeout: Duration,
+    call: impl Future<Output = Result<T, DriverError>>,
+) -> Result<T, Status> {
     let timed_out = || {
-        let message = format!("the host did not respond within {HOST_TIMEOUT:?}");
+        let message = format!("the host did not respond within {timeout:?}");
         errors::status(Code::DeadlineExceeded, &message, "HOST_SILENT")
     };
-    let result = tokio::time::timeout(HOST_TIMEOUT, call).await.map_err(|_| timed_out())?;
+    let result = tokio::time::timeout(timeout, call).await.map_err(|_| timed_out())?;
     result.map_err(|error| match error.kind {
         // The instance is in the state, but was not created yet or has just been removed.
         ErrorKind::NotFound | ErrorKind::Conflict => {

@@ -7,6 +7,7 @@ mod costs;
 mod credentials;
 mod disks;
 mod events;
+mod guests;
 mod images;
 mod nodes;
 mod operations;
@@ -37,6 +38,7 @@ use raft_store::View;
 
 use super::{
     auth::{Caller, needs_cluster_role},
+    change::not_found,
     errors::Refused,
 };
 
@@ -121,6 +123,31 @@ impl CallerView {
             return Ok(project);
         }
         Err(Rejected::not_found("project", project).into())
+    }
+
+    /// Like [`CallerView::project`], but the project must exist.
+    pub(super) fn existing_project(&self, text: &str) -> Result<Name, Refused> {
+        let project = self.project(text)?;
+        if self.state().projects.contains_key(&project) {
+            return Ok(project);
+        }
+        Err(Rejected::not_found("project", project).into())
+    }
+
+    /// Refuses a strict list of a project that does not exist.
+    pub(super) fn check_list(&self, project: &str, page: Option<&v1::Page>) -> Result<(), Refused> {
+        if project != "-" && page.is_some_and(|page| page.strict) {
+            self.existing_project(project)?;
+        }
+        Ok(())
+    }
+
+    /// The error for an object that a project lacks. The usual cause is the wrong project, so it is named.
+    pub(super) fn not_found_in(&self, project: &Name, noun: &str, text: &str) -> Refused {
+        self.existing_project(project.as_str()).err().unwrap_or_else(|| {
+            let message = format!("{} in project {project}", not_found(noun, text).message);
+            Rejected::new(Reason::NotFound, message).into()
+        })
     }
 
     /// Resolves the owner of an object that may belong to a project or to the cluster. Returns `None` for the cluster,

@@ -28,7 +28,7 @@ pub(super) struct Dashboard {
     /// Only print the address, and open no browser.
     #[arg(long)]
     print: bool,
-    /// The port on 127.0.0.1. Default: any free one.
+    /// The port on 127.0.0.1. Default: 7480, or any free one if that is in use.
     #[arg(long, default_value_t = 0, hide_default_value = true)]
     port: u16,
 }
@@ -41,6 +41,17 @@ struct Proxy {
     allowed_hosts: [String; 2],
 }
 
+/// Listens on loopback. Without a port it prefers a fixed one, because browsers keep a page's saved views by origin.
+async fn listen(port: u16) -> std::io::Result<TcpListener> {
+    const PREFERRED_PORT: u16 = 7480;
+    if port == 0
+        && let Ok(listener) = TcpListener::bind((Ipv4Addr::LOCALHOST, PREFERRED_PORT)).await
+    {
+        return Ok(listener);
+    }
+    TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await
+}
+
 pub(super) async fn run(options: Dashboard, common: &cli::GlobalOptions) -> Result<()> {
     let client = common.client()?;
     client.discover(CONNECT_TIMEOUT).await?;
@@ -48,7 +59,7 @@ pub(super) async fn run(options: Dashboard, common: &cli::GlobalOptions) -> Resu
         SessionsClient::new(channel).create_session_code(request).await
     });
     let code = call.await?.code;
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, options.port)).await;
+    let listener = listen(options.port).await;
     let listener = listener.with_context(|| format!("cannot listen on port {}", options.port))?;
     let port = listener.local_addr()?.port();
     let allowed_hosts = ["127.0.0.1", "localhost"].map(|name| format!("{name}:{port}"));

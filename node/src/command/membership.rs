@@ -7,12 +7,14 @@ use clap::Args;
 use domain::name::Name;
 use novacron::{
     config::Config,
-    files::IdentityFiles,
+    files::{self, IdentityFiles},
+    hosts,
+    managed_tls::{self, ManagedTls},
     node_setup::{self, InitResult, NodeSetup},
 };
 
 use super::{
-    ConfigFile,
+    ConfigFile, access_file,
     run::stop_signal,
     service,
     setup::{
@@ -51,6 +53,10 @@ pub(super) struct Join {
     token: String,
     #[command(flatten)]
     config: ConfigFile,
+    /// Where to write an access file with this machine's own admin credential. Default: /etc/novacron/access.json, if
+    /// the configuration is /etc/novacron/cluster.toml. A file whose credential the cluster accepts is kept.
+    #[arg(long, value_name = "FILE")]
+    access_out: Option<PathBuf>,
     #[command(flatten)]
     machine: MachineOptions,
 }
@@ -106,12 +112,7 @@ pub(super) async fn init(options: Init) -> Result<()> {
         println!("`novacron token create` prints a join command for each further machine.");
         println!();
     }
-    if access_out != Path::new(cli::Access::SYSTEM) {
-        println!("Manage the cluster:      export NOVACRON_ACCESS={}", access_out.display());
-        println!("                         novacron cluster status");
-    } else {
-        println!("Manage the cluster:      novacron cluster status");
-    }
+    access_file::print_usage(&access_out);
     // The user has all secrets now, so delete the saved result. Otherwise a later `init` would take a cluster that is
     // in use for an interrupted setup.
     node_setup::finish(&data)?;
@@ -128,12 +129,15 @@ async fn create_cluster(
     let config = &machine_setup.config;
     let data = &config.node.data_directory;
     let saved = InitResult::load(data)?;
-    let existing = cli::read_text(access_out).ok();
-    let existing = existing.and_then(|text| serde_json::from_str::<cli::Access>(&text).ok());
+    let existing = access_file::read(access_out);
     let is_ours =
         |saved: &InitResult| existing.as_ref().is_some_and(|it| it.bearer == saved.bearer);
     let is_written = saved.as_ref().is_some_and(is_ours);
-    if access_out.exists() && !is_written {
+    // A machine that was reset still has the access file of its former cluster.
+    let is_left_over = machine_setup.is_system()
+        && access_out == Path::new(cli::Access::SYSTEM)
+        && (saved.is_some() || !files::is_set_up(data));
+    if access_out.exists() && !is_written && !is_left_over {
         bail!(
             "{} exists already; move it away, or give another --access-out",
             access_out.display()
@@ -155,7 +159,7 @@ async fn create_cluster(
             bearer: result.bearer.clone(),
             project: None,
         };
-        write_secret(access_out, &serde_json::to_string_pretty(&access)?)?;
+        access_file::write(access_out, &access)?;
     }
     Ok(result)
 }
@@ -184,8 +188,36 @@ async fn create_or_restore(
     }
 }
 
+/// Sets up TLS for migration, and prints what keeps a host from running or receiving VMs. Neither fails the setup.
+async fn prepare_hosts(machine_setup: &MachineSetup) -> Result<()> {
+    let config = &machine_setup.config;
+    let data = &config.node.data_directory;
+    let files = IdentityFiles::load(data)?;
+    let has_libvirt = config.host.iter().any(|host| host.driver.get_ref() == "libvirt");
+    let prepared = match ManagedTls::of(config, &files)? {
+        Some(tls) => tls.prepare().await,
+        None if has_libvirt && machine_setup.is_service => managed_tls::check_machine().await,
+        None => Ok(()),
+    };
+    if let Err(error) = prepared {
+        println!("The node has not set up TLS for migration: {error:#}.");
+        println!("`novacron doctor` says what to do.");
+    }
+    for host in &config.host {
+        if hosts::belongs_to_other_cluster(data, host, files.node.cluster) {
+            let name = host.name.get_ref();
+            println!("Host {name} runs no VMs yet, because its disks belong to another cluster.");
+            println!("Stop the node, run one of these, and start the node again:");
+            println!("  novacron node adopt-host {name}    # keeps them");
+            println!("  novacron node empty-host {name}    # deletes them");
+        }
+    }
+    Ok(())
+}
+
 /// Starts the systemd service, or prints how to start the node by hand.
 async fn start_node(machine_setup: &MachineSetup) -> Result<()> {
+    prepare_hosts(machine_setup).await?;
     if !machine_setup.is_service {
         println!("Start this node:         {}", machine_setup.run_command());
         return Ok(());
@@ -209,7 +241,7 @@ pub(super) fn write_secret(path: &Path, text: &str) -> Result<()> {
 }
 
 pub(super) async fn join(options: Join) -> Result<()> {
-    let Join { token, config, machine } = options;
+    let Join { token, config, access_out, machine } = options;
     let machine_setup =
         MachineSetup::prepare(&config, &machine, None, AddressSource::RouteToCluster(&token))
             .await?;
@@ -217,31 +249,31 @@ pub(super) async fn join(options: Join) -> Result<()> {
         .await
         .inspect_err(|_| machine_setup.roll_back())?;
     let data = machine_setup.config.node.data_directory.clone();
-    if !machine_setup.config.is_drafted {
-        println!("This machine belongs to cluster {cluster} now. Start it: novacron run");
-        explain_access();
-        return node_setup::finish(&data);
-    }
     println!("This machine belongs to cluster {cluster} now.");
     machine_setup.set_cluster_name(&cluster)?;
+    let access_out =
+        access_out.or_else(|| machine_setup.is_system().then(|| cli::Access::SYSTEM.into()));
+    if let Some(path) = &access_out {
+        access_file::grant(&machine_setup.config, &token, path).await?;
+    }
     machine_setup.print_summary();
     println!();
     start_node(&machine_setup).await?;
-    println!("On the first machine:    novacron cluster status");
-    explain_access();
+    match &access_out {
+        Some(path) => {
+            if machine_setup.is_service && !access_file::await_registration(&data).await {
+                println!(
+                    "This machine's credential does not work yet: it needs a quorum, and this version on all nodes."
+                );
+            }
+            access_file::print_usage(path);
+        }
+        None => println!(
+            "To manage the cluster from here, copy an access file. Without one, root gets access for an hour:\n  \
+             novacron node emergency-access --reason TEXT"
+        ),
+    }
     node_setup::finish(&data)
-}
-
-/// Prints how to get admin access on this machine. A join token gives no admin credential, so the cluster could
-/// otherwise be managed only while the first machine is up.
-fn explain_access() {
-    let file = cli::Access::SYSTEM;
-    println!(
-        "To manage the cluster from here too, copy the first machine's access file to {file}."
-    );
-    println!(
-        "Without it, root gets access for an hour: novacron node emergency-access --reason TEXT"
-    );
 }
 
 /// Joins the token's cluster. Ctrl-C cancels the wait.
@@ -259,8 +291,6 @@ async fn join_cluster(config: &Config, token: &str) -> Result<Name> {
 
 #[cfg(test)]
 mod tests {
-    use novacron::files::is_set_up;
-
     use super::*;
 
     #[tokio::test(flavor = "multi_thread")]
@@ -290,7 +320,7 @@ mod tests {
         std::fs::remove_file(data.join("identity/node.json")).unwrap();
         std::fs::remove_file(&access).unwrap();
         let second = attempt(&access).await.unwrap();
-        assert!(second != first && is_set_up(&data));
+        assert!(second != first && files::is_set_up(&data));
 
         node_setup::finish(&data).unwrap();
         assert!(attempt(&access).await.unwrap_err().contains("give another --access-out"));

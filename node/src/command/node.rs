@@ -5,7 +5,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, bail};
 use clap::Subcommand;
 use domain::name::Name;
-use novacron::{adoption::HostInventory, config::Config, emergency, node_setup};
+use novacron::{
+    adoption::HostInventory,
+    config::{Config, location},
+    emergency, managed_tls, node_setup,
+};
 
 use super::{
     ConfigFile,
@@ -17,7 +21,12 @@ pub(super) enum Node {
     /// The same as `cluster status`, which lists the nodes.
     #[command(hide = true, alias = "ls")]
     List,
+    /// Close the migration port that a node has opened. The package runs this when it is removed.
+    #[command(hide = true)]
+    CloseMigrationPort,
     /// Delete this node's data, so that the machine can join a cluster again.
+    ///
+    /// It also closes the migration port, if the node has opened it. Guests keep running.
     Reset {
         #[command(flatten)]
         config: ConfigFile,
@@ -94,7 +103,8 @@ pub(super) enum Node {
 pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
     match verb {
         Node::List => cli::run(cli::Command::Status, common).await,
-        Node::Reset { config, yes } => reset(&config, yes),
+        Node::Reset { config, yes } => reset(&config, yes).await,
+        Node::CloseMigrationPort => close_migration_port().await,
         Node::MakePool { directory } => make_pool(&directory),
         Node::AdoptHost { name, config, id } => {
             let inventory = HostInventory::read(&Config::read(&config.find()?)?, &name).await?;
@@ -181,8 +191,16 @@ async fn recover(file: &ConfigFile, lost: &[String], yes: bool) -> Result<()> {
     Ok(())
 }
 
-fn reset(file: &ConfigFile, yes: bool) -> Result<()> {
-    let config = Config::read(&file.find()?)?;
+async fn close_migration_port() -> Result<()> {
+    if managed_tls::close().await.context("cannot close libvirt's TLS port")? {
+        println!("libvirt's TLS port is closed, and its certificates are deleted.");
+    }
+    Ok(())
+}
+
+async fn reset(file: &ConfigFile, yes: bool) -> Result<()> {
+    let file = file.find()?;
+    let config = Config::read(&file)?;
     let data = &config.node.data_directory;
     if !yes {
         bail!(
@@ -192,9 +210,13 @@ fn reset(file: &ConfigFile, yes: bool) -> Result<()> {
         );
     }
     node_setup::reset(data)?;
-    println!(
-        "The data in {} is deleted. Add this machine to a cluster: novacron join TOKEN",
-        data.display()
-    );
+    println!("The data in {} is deleted.", data.display());
+    if file == Path::new(location::SYSTEM) || config.host.iter().any(|host| host.managed_tls) {
+        close_migration_port().await?;
+    }
+    println!("The machine's name and address are still in {}.", file.display());
+    println!("To change them, edit or delete that file first.");
+    println!("Add this machine to a cluster:  novacron join TOKEN");
+    println!("Or create a new cluster:        novacron init");
     Ok(())
 }

@@ -1,24 +1,27 @@
 //! `novacron run`: runs a node in the foreground until it gets a signal.
 
-use std::{process::Stdio, sync::Arc, time::Duration};
+use std::{path::Path, process::Stdio, sync::Arc, time::Duration};
 
 use actors::StopReason;
 use anyhow::Result;
 use novacron::{
-    config::Config,
+    config::{Config, location},
     daemon::{Daemon, DaemonOptions},
     files::IdentityFiles,
     hosts,
     links::PeerLinks,
     logs,
+    managed_tls::{self, ManagedTls},
+    node_setup,
 };
 use raft_store::WalOptions;
-use tokio::process::Command;
+use tokio::{process::Command, task::JoinSet};
 
 use super::{ConfigFile, notify};
 
 pub(super) async fn run(file: &ConfigFile) -> Result<()> {
-    let config = Config::read(&file.find()?)?;
+    let file = file.find()?;
+    let config = Config::read(&file)?;
     logs::start(&config.log);
     let data = config.node.data_directory.clone();
     let files = IdentityFiles::load(&data)?;
@@ -29,6 +32,7 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
             .and_then(telemetry::trace::start)
             .map_err(|error| anyhow::anyhow!("cannot send traces: {error}"))?;
     }
+    let tls = ManagedTls::of(&config, &files)?;
     let links = Arc::<PeerLinks>::default();
     let options = DaemonOptions {
         peer_listen: config.peer_listen(),
@@ -43,10 +47,18 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
         fencing_agents: config.fencing_agents(),
         receivers: config.receivers().map_err(anyhow::Error::msg)?,
         api: config.api,
-        directory: data,
+        directory: data.clone(),
     };
     actors::injected_panic::watch();
     let daemon = Daemon::start(options, files).await?;
+    let mut tasks = JoinSet::new();
+    tasks.spawn(node_setup::register_credential(daemon.store.clone(), data));
+    if let Some(tls) = tls {
+        tasks.spawn(tls.maintain(daemon.store.clone()));
+    } else if file == Path::new(location::SYSTEM) {
+        // A node with another file leaves the port alone: it may belong to the machine's own node.
+        tasks.spawn(close_migration_port());
+    }
     let node = daemon.store.node();
     tracing::info!(node_id = node, "the node is running");
     notify::send_state(notify::READY);
@@ -58,6 +70,7 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
         )),
         error = daemon.store.stopped() => Err(anyhow::Error::new(error).context("the store has stopped")),
     };
+    tasks.abort_all();
     notify::send_state(notify::STOPPING);
     match &end {
         Ok(()) if is_shutting_down(Command::new("systemctl")).await => {
@@ -69,6 +82,14 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
     // Flush pending spans.
     let _ = tokio::task::spawn_blocking(telemetry::trace::stop).await;
     end
+}
+
+/// Closes the port after `managed_tls` was turned off. It would otherwise keep admitting nodes that are removed later.
+async fn close_migration_port() {
+    if let Err(error) = managed_tls::close().await {
+        let error = format!("{error:#}");
+        tracing::error!(%error, "cannot close libvirt's TLS port");
+    }
 }
 
 /// Returns the options of the write-ahead log.

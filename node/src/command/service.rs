@@ -1,10 +1,14 @@
 //! The node's systemd service.
 
-use std::{path::Path, process::Stdio, time::Duration};
+use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
-use novacron::{config::Config, doctor};
-use tokio::{process::Command, time::Instant};
+use anyhow::{Result, bail};
+use novacron::{
+    config::Config,
+    doctor,
+    systemd::{self, systemctl},
+};
+use tokio::time::Instant;
 
 const NODE_UNIT: &str = "novacron.service";
 
@@ -20,7 +24,7 @@ pub(super) async fn is_guard_installed() -> bool {
 }
 
 async fn has_unit(unit: &str) -> bool {
-    Path::new("/run/systemd/system").is_dir() && systemctl(&["cat", unit]).await.is_ok()
+    systemd::is_running() && systemctl(&["cat", unit]).await.is_ok()
 }
 
 /// Enables and starts the configured guards and then the node, and waits until the node responds.
@@ -38,20 +42,5 @@ pub(super) async fn start(config: &Config) -> Result<()> {
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-    Ok(())
-}
-
-async fn systemctl(arguments: &[&str]) -> Result<()> {
-    // systemd itself gives a service 90 s to start, unless its unit says otherwise.
-    const TIMEOUT: Duration = Duration::from_secs(100);
-    let command_line = format!("systemctl {}", arguments.join(" "));
-    let mut command = Command::new("systemctl");
-    command.arg("--no-ask-password").args(arguments).stdin(Stdio::null()).kill_on_drop(true);
-    let done = tokio::time::timeout(TIMEOUT, command.output()).await;
-    let output = done
-        .with_context(|| format!("`{command_line}` did not finish within {TIMEOUT:?}"))?
-        .with_context(|| format!("cannot run `{command_line}`"))?;
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "`{command_line}` failed: {}", stderr.trim());
     Ok(())
 }

@@ -16,7 +16,7 @@ use novacron::{
         draft::{Draft, Hypervisor},
         location,
     },
-    data_directory, doctor, files,
+    data_directory, doctor, files, managed_tls,
 };
 
 use super::{ConfigFile, service};
@@ -127,11 +127,15 @@ impl MachineSetup {
 
     /// Returns the command that starts the node by hand.
     pub(super) fn run_command(&self) -> String {
-        // The node would not find the file at another path.
-        if self.config.is_drafted && self.file != Path::new(location::SYSTEM) {
-            return format!("novacron run --config {}", self.file.display());
+        if location::find().is_ok_and(|found| found == self.file) {
+            return "novacron run".to_owned();
         }
-        "novacron run".to_owned()
+        format!("novacron run --config {}", self.file.display())
+    }
+
+    /// Whether the configuration is the machine's own, so that its node owns the machine's access file too.
+    pub(super) fn is_system(&self) -> bool {
+        self.file == Path::new(location::SYSTEM)
     }
 
     /// Prints a summary of the configuration, if it was generated.
@@ -248,8 +252,11 @@ impl MachineOptions {
             Some(Driver::None) => Hypervisor::None,
             None => detect::hypervisor().unwrap_or(Hypervisor::None),
         };
-        if let Hypervisor::Libvirt { guard, .. } = &mut hypervisor {
-            *guard = is_service_config(file).await && service::is_guard_installed().await;
+        if let Hypervisor::Libvirt { guard, managed_tls, .. } = &mut hypervisor
+            && is_service_config(file).await
+        {
+            *guard = service::is_guard_installed().await;
+            *managed_tls = managed_tls::check_machine().await.is_ok();
         }
         let cluster = cluster.cloned().map_or_else(|| Name::new("novacron"), Ok)?;
         let port = self.port.unwrap_or(7400);

@@ -40,6 +40,14 @@ impl Config {
         address.get_ref().parse().expect("checked when the file was read")
     }
 
+    /// Gives hosts with `managed_tls` and no `migration_uri` one at the node's own address.
+    pub(super) fn set_default_migration_uris(&mut self) {
+        let Some((machine, _)) = self.node.peer_address.get_ref().rsplit_once(':') else { return };
+        for host in self.host.iter_mut().filter(|host| host.managed_tls) {
+            host.migration_uri.get_or_insert_with(|| format!("qemu+tls://{machine}/system"));
+        }
+    }
+
     /// Returns the configured fencing agents.
     ///
     /// # Panics
@@ -75,6 +83,7 @@ impl Config {
                 bearer_token: bearer.map(|bearer| bearer.trim().to_owned()),
                 ca_pem: section.authority.as_ref().map(read).transpose()?,
                 min_severity: section.least,
+                failure: Arc::default(),
             })
         });
         receivers.collect()

@@ -102,9 +102,10 @@ pub fn libvirt_host() -> Hypervisor {
     libvirt(find_driver().flatten())
 }
 
-/// Builds the settings, without a guard. `program` is the driver's path; `None`: beside this program.
+/// Builds the settings, without a guard and TLS. `program` is the driver's path; `None`: beside this program.
 fn libvirt(program: Option<PathBuf>) -> Hypervisor {
-    Hypervisor::Libvirt { program, kvm: Path::new("/dev/kvm").exists(), guard: false }
+    let kvm = Path::new("/dev/kvm").exists();
+    Hypervisor::Libvirt { program, kvm, guard: false, managed_tls: false }
 }
 
 /// Finds the libvirt driver's program. Returns:

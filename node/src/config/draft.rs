@@ -54,6 +54,8 @@ pub enum Hypervisor {
         kvm: bool,
         /// Whether a guard runs as a service.
         guard: bool,
+        /// Whether the node sets up TLS for migration.
+        managed_tls: bool,
     },
 }
 
@@ -82,14 +84,14 @@ impl Draft {
                     "# No VMs run on this machine. To run some, install libvirt and novacron-driver-libvirt, uncomment the lines\n\
                      # below and restart the node.\n",
                 );
-                for line in format!("{host}\"libvirt\"\n{reserve}").lines() {
+                for line in format!("{host}\"libvirt\"\n{reserve}\nmanaged_tls = true").lines() {
                     let _ = writeln!(text, "# {line}");
                 }
             }
             Hypervisor::Simulator => {
                 let _ = writeln!(text, "# VMs on this host are simulated.\n{host}\"simulator\"");
             }
-            Hypervisor::Libvirt { program, kvm, guard } => {
+            Hypervisor::Libvirt { program, kvm, guard, managed_tls } => {
                 if node.as_str().len() > LIBVIRT_NAME_MAX {
                     return Err(format!(
                         "{node} is too long as the name of a libvirt host; choose one of at most \
@@ -105,6 +107,12 @@ impl Draft {
                     text.push_str(
                         "# /dev/kvm was missing, so guests are emulated, which is slow. Remove this line once it exists.\n\
                          virt_type = \"qemu\"\n",
+                    );
+                }
+                if *managed_tls {
+                    text.push_str(
+                        "# For migration, the node keeps libvirt's certificates in /etc/pki and opens its TLS port.\n\
+                         managed_tls = true\n",
                     );
                 }
                 if *guard {
@@ -139,7 +147,8 @@ mod tests {
             );
             Ok::<_, String>(Config::parse(&text).unwrap_or_else(|error| panic!("{error}\n{text}")))
         };
-        let libvirt = |kvm, guard| Hypervisor::Libvirt { program: None, kvm, guard };
+        let libvirt =
+            |kvm, guard| Hypervisor::Libvirt { program: None, kvm, guard, managed_tls: guard };
 
         let config = check("n1", "127.0.0.1", Hypervisor::None).unwrap();
         assert!(config.host.is_empty());
@@ -154,9 +163,15 @@ mod tests {
         let host = &config.host[0];
         assert_eq!((host.name.get_ref().as_str(), host.virt_type), ("web-1", VirtType::Kvm));
         assert_eq!(host.guard, Some("/run/novacron/web-1.sock".into()));
+        assert_eq!(host.migration_uri.as_deref(), Some("qemu+tls://127.0.0.1/system"));
 
         let program = Some(PathBuf::from("/opt/a \"b\"/driver"));
-        let slow = Hypervisor::Libvirt { program: program.clone(), kvm: false, guard: false };
+        let slow = Hypervisor::Libvirt {
+            program: program.clone(),
+            kvm: false,
+            guard: false,
+            managed_tls: false,
+        };
         let config = check("n1", "127.0.0.1", slow).unwrap();
         let host = &config.host[0];
         assert_eq!((&host.program, host.virt_type, &host.guard), (&program, VirtType::Qemu, &None));

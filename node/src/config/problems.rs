@@ -11,13 +11,26 @@ use domain::{limit::HOST_POOLS_MAX, name::Name};
 use toml::Spanned;
 
 use super::{Config, ConfigError, HostSection};
+use crate::{doctor::SYSTEM_LIBVIRT, managed_tls};
 
 /// Formats a TOML error with its line number. The line is not quoted: it may contain secrets, and the message goes into
 /// logs and debug bundles.
 pub(crate) fn toml_error(error: &toml::de::Error, text: &str) -> String {
     let upto = error.span().map_or(0, |at| at.start).min(text.len());
     let line = text.as_bytes()[..upto].iter().filter(|byte| **byte == b'\n').count() + 1;
-    format!("  line {line}: {}", error.message())
+    // Text copied from a web page has spaces that TOML does not know.
+    let is_unusual = |c: &char| !c.is_ascii() && (c.is_whitespace() || *c == '\u{200b}');
+    let code = text.lines().nth(line - 1).and_then(|line| line.split('#').next());
+    let outside_quotes = code.unwrap_or_default().split(['"', '\'']).step_by(2);
+    let problem = match outside_quotes.flat_map(str::chars).find(is_unusual) {
+        Some('\u{a0}') => "there is a no-break space; type an ordinary space instead".to_owned(),
+        Some(space) => format!(
+            "there is the unusual space U+{:04X}; type an ordinary space instead",
+            u32::from(space)
+        ),
+        None => error.message().to_owned(),
+    };
+    format!("  line {line}: {problem}")
 }
 
 /// Validates a parsed configuration. `text` is its source, for line numbers.
@@ -105,6 +118,9 @@ fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
                 problems.add("host.driver", &host.driver, problem);
             }
         }
+        if host.managed_tls {
+            check_managed_tls(problems, host, hosts);
+        }
         if host.pools.len() > HOST_POOLS_MAX {
             let problem = format!("has more than {HOST_POOLS_MAX} pools; remove some");
             problems.add("host.name", &host.name, &problem);
@@ -116,6 +132,19 @@ fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
             }
         }
     }
+}
+
+fn check_managed_tls(problems: &mut Problems, host: &HostSection, hosts: &[HostSection]) {
+    let problem = if host.driver.get_ref() != "libvirt" || host.uri != SYSTEM_LIBVIRT {
+        "has managed_tls, which needs the driver libvirt with its default uri; remove it"
+    } else if hosts.iter().filter(|other| other.managed_tls).count() > 1 {
+        "has managed_tls, which only one host of a node can have; remove it"
+    } else if host.migration_uri.as_ref().is_some_and(|uri| managed_tls::host_of(uri).is_none()) {
+        "has a migration_uri that names no machine; use qemu+tls://HOST/system"
+    } else {
+        return;
+    };
+    problems.add("host.name", &host.name, problem);
 }
 
 /// Checks that other machines can connect to the node's addresses, and that the node can listen on this machine.
@@ -269,6 +298,38 @@ driver = "simulator"
         check("[::]:7401", all, "cannot be reached from other machines");
         check("fd00::10:7401", all, "use \"[fd00::10]:7401\"");
         check("[::1]:7401", all, "");
+    }
+
+    #[test]
+    fn managed_tls_implies_a_migration_uri() {
+        let libvirt = GOOD.replace("simulator", "libvirt");
+        let managed = format!("{libvirt}managed_tls = true\n");
+        let second = "[[host]]\nname = \"h2\"\ndriver = \"libvirt\"\nmanaged_tls = true";
+        // The file, and a part of the first host's URI or of the error.
+        for (text, expected) in [
+            (libvirt, "None"),
+            (managed.clone(), "qemu+tls://10.0.0.1/system"),
+            (managed.replace("10.0.0.1", "[fd00::1]"), "qemu+tls://[fd00::1]/system"),
+            (format!("{managed}migration_uri = \"qemu+tcp://h1/system\""), "qemu+tcp://h1/system"),
+            (format!("{managed}migration_uri = \"h1\""), "names no machine"),
+            (format!("{managed}{second}"), "only one host"),
+            (format!("{GOOD}managed_tls = true"), "needs the driver libvirt"),
+        ] {
+            let uri = Config::parse(&text).map(|config| config.host[0].migration_uri.clone());
+            assert!(format!("{uri:?}").contains(expected), "{expected}: {uri:?}");
+        }
+    }
+
+    #[test]
+    fn unusual_space_is_named() {
+        for (typed, expected) in [
+            ("name\u{a0}= \"prod\"", "line 3: there is a no-break space"),
+            ("name =\u{2009}\"prod\"", "line 3: there is the unusual space U+2009"),
+            ("nmae = \"a\u{a0}b\" #\u{a0}c", "line 3: unknown field"),
+        ] {
+            let error = Config::parse(&GOOD.replace("name = \"prod\"", typed)).unwrap_err();
+            assert!(error.to_string().contains(expected), "{error}");
+        }
     }
 
     #[test]

@@ -1,13 +1,15 @@
-//! Checks the cluster through the API: backups, quorum, hosts, nodes, versions, operations, providers, secrets and
-//! clock skew.
+//! Checks the cluster through the API: backups, quorum, hosts, nodes, versions, receivers, operations, providers,
+//! secrets and clock skew.
 
 use std::time::Duration;
 
 use cli::{CheckStatus, Finding};
 use client::{Client, v1};
+use domain::vm::CPU_DEFAULT;
 use v1::{
-    clusters_client::ClustersClient, operations_client::OperationsClient,
-    providers_client::ProvidersClient, secrets_client::SecretsClient,
+    clusters_client::ClustersClient, hosts_client::HostsClient,
+    operations_client::OperationsClient, providers_client::ProvidersClient,
+    secrets_client::SecretsClient,
 };
 
 use super::backups::{self, Programs};
@@ -16,6 +18,7 @@ pub(super) async fn check(client: &Client, programs: Programs) -> Vec<Finding> {
     const TIMEOUT: Duration = Duration::from_secs(5);
     if let Err(error) = client.discover(TIMEOUT).await {
         let remedy = "start its nodes, or use an access file (--access FILE) with the address of a running one";
+        let remedy = error.certificate_remedy().unwrap_or(remedy);
         return vec![Finding::bad("cluster", error.to_string(), remedy)];
     }
     let call = client.call(v1::GetClusterRequest::default(), async |channel, request| {
@@ -42,6 +45,8 @@ pub(super) async fn check(client: &Client, programs: Programs) -> Vec<Finding> {
         findings.extend(check_undriven_hosts(node));
     }
     findings.extend(check_versions(&cluster));
+    findings.extend(check_receivers(&cluster));
+    findings.extend(check_cpus(client).await);
     findings.extend(check_stuck_operations(client).await);
     findings.extend(check_providers(client).await);
     findings.extend(check_secrets(client).await);
@@ -142,6 +147,39 @@ fn check_versions(cluster: &v1::Cluster) -> Option<Finding> {
     })
 }
 
+fn check_receivers(cluster: &v1::Cluster) -> impl Iterator<Item = Finding> {
+    cluster.receiver_failures.iter().map(|(name, reason)| {
+        let found = format!("it did not accept its last notification: {reason}");
+        let remedy = format!(
+            "correct the receiver, or its [[receiver]] on every node; then run `novacron alert test {name}`"
+        );
+        Finding::bad(&format!("receiver.{name}"), found, remedy)
+    })
+}
+
+/// An error is ignored: a project's credential may not list hosts.
+async fn check_cpus(client: &Client) -> Vec<Finding> {
+    let page = Some(v1::Page { page_size: 1_000, ..Default::default() });
+    let request = v1::ListHostsRequest { page, freshness: None };
+    let call = client.call(request, async |channel, request| {
+        let mut hosts =
+            HostsClient::new(channel).max_decoding_message_size(client::MESSAGE_BYTES_MAX);
+        hosts.list_hosts(request).await
+    });
+    let Ok(response) = call.await else { return Vec::new() };
+    response.hosts.iter().filter_map(check_default_cpu).collect()
+}
+
+/// Reports a host that cannot run a VM with default options. Placement accepts one that reports no CPUs at all.
+fn check_default_cpu(host: &v1::Host) -> Option<Finding> {
+    let is_known = !host.cpu.is_empty() || !host.cpu_models.is_empty();
+    (is_known && !host.cpu_models.iter().any(|model| model == CPU_DEFAULT)).then(|| {
+        let found = format!("it lacks the CPU model {CPU_DEFAULT}, which VMs get by default");
+        let remedy = "create VMs for it with `--cpu host`; if the machine is a VM itself, give it its host's CPU; or set virt_type = \"qemu\" in its [[host]], which is slow";
+        Finding::warning(&format!("host.{}.cpu", host.name), found, remedy)
+    })
+}
+
 async fn check_stuck_operations(client: &Client) -> Option<Finding> {
     let request = v1::ListOperationsRequest {
         page: Some(v1::Page {
@@ -213,4 +251,23 @@ async fn check_clock(client: &Client) -> Option<Finding> {
         CheckStatus::Warning => Finding::warning(CHECK, found, remedy),
         CheckStatus::Bad => Finding::bad(CHECK, found, remedy),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn host_without_the_default_cpu_is_reported() {
+        for (cpu, models, is_reported) in [
+            ("", vec![], false),
+            ("a1", vec!["x86-64-v2", "x86-64-v3"], false),
+            ("a1", vec!["qemu64"], true),
+            ("a1", vec![], true),
+        ] {
+            let cpu_models = models.into_iter().map(str::to_owned).collect();
+            let host = v1::Host { cpu: cpu.to_owned(), cpu_models, ..Default::default() };
+            assert_eq!(check_default_cpu(&host).is_some(), is_reported, "{host:?}");
+        }
+    }
 }

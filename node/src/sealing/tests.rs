@@ -59,6 +59,7 @@ fn provider(state: &mut State, id: ProviderId, credentials: Sealed) {
         refusal: None,
         updated: Revision::ZERO,
         budget_micros: None,
+        options: Default::default(),
         revision: Revision::ZERO,
     };
     state.providers.insert(id, row.into());

@@ -115,6 +115,7 @@ fn receiver(name: &str, kind: ReceiverKind, url: String) -> AlertReceiver {
         bearer_token: None,
         ca_pem: None,
         min_severity: Severity::Info,
+        failure: Arc::default(),
     }
 }
 
@@ -277,7 +278,7 @@ async fn default_rules_are_documented() {
         AlertsClient::new(channel).list_alert_rules(request).await
     });
     let rules = call.await.unwrap().alert_rules;
-    assert_eq!(rules.len(), 27);
+    assert_eq!(rules.len(), 28);
     for rule in rules {
         assert!(
             page.contains(&format!("| `{}` |", rule.name)),

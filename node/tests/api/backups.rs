@@ -93,6 +93,7 @@ impl Machine {
         command
             .env("NOVACRON_ACCESS", "novacron-access.json")
             .env("NOVACRON_CONFIG", "cluster.toml");
+        command.env("HOME", self.directory.path()).env_remove("SSH_AUTH_SOCK");
         command.env_remove("NOVACRON_PROJECT");
         command
     }

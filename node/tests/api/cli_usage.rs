@@ -84,15 +84,15 @@ async fn commands_print_json_and_readable_output() {
         &["credential,alice,created,admin\n", "alice,revoked,admin\n"],
     );
     check("event list --limit 1", &["TIME", "KIND", "NAME", "EVENT", "BY", "DETAILS"]);
-    check("vm list -l tier=gold", &["did you mean the label \"labels.tier\"?"]);
+    check("vm list -l tier!=gold", &["did you mean the label \"labels.tier\"?"]);
     check("status", &["voters", "n1"]);
     check("node list", &["voters", "n1"]);
     check("vm ssh db", &["novacron vm start db"]);
 
     // An update marks the VM as needing a reboot, and undoing the update clears the mark.
     assert_eq!(shell.run("vm start db").code, Some(0));
-    // The new memory in MiB, and the column `reboot`. The guest was started with the default, 256.
-    for (memory, mark) in [("512", "needed"), ("256", "-")] {
+    // The new memory in MiB, and the column `reboot`. The guest was started with the default, 1024.
+    for (memory, mark) in [("512", "needed"), ("1024", "-")] {
         assert_eq!(shell.run(&format!("vm update db --memory {memory}")).code, Some(0));
         let shown = shell.run("vm list --no-headers --columns name,reboot -o csv").out;
         assert_eq!(shown, format!("db,{mark}\n"));

@@ -19,12 +19,12 @@ const REGION: &str = "sim-1";
 const ENDPOINT: &str = "cloud-of-clouds-rs";
 
 /// Runs the CLI in a temporary directory.
-struct Shell {
+pub struct Shell {
     directory: TempDir,
 }
 
 impl Shell {
-    fn of(lab: &Lab) -> Shell {
+    pub fn of(lab: &Lab) -> Shell {
         let directory = tempfile::tempdir().unwrap();
         let write = |name: &str, bytes: &[u8]| {
             std::fs::write(directory.path().join(name), bytes).unwrap();
@@ -36,16 +36,18 @@ impl Shell {
         Shell { directory }
     }
 
-    fn file(&self, name: &str) -> PathBuf {
+    pub fn file(&self, name: &str) -> PathBuf {
         self.directory.path().join(name)
     }
 
     /// Runs `novacron` with the arguments in `line`. Returns the exit code, and stdout followed by stderr.
-    async fn run(&self, line: &str) -> (i32, String) {
+    pub async fn run(&self, line: &str) -> (i32, String) {
         let output = Command::new(env!("CARGO_BIN_EXE_novacron"))
             .args(line.split_whitespace())
             .current_dir(self.directory.path())
             .env("NOVACRON_ACCESS", self.file("access.json"))
+            .env("HOME", self.directory.path())
+            .env_remove("SSH_AUTH_SOCK")
             .stdin(Stdio::null())
             .output()
             .await
@@ -55,7 +57,7 @@ impl Shell {
     }
 
     /// Runs a command, and checks its exit code and that its output contains `expected`.
-    async fn check(&self, line: &str, code: i32, expected: &str) {
+    pub async fn check(&self, line: &str, code: i32, expected: &str) {
         let (exit_code, text) = self.run(line).await;
         assert!(
             exit_code == code && text.contains(expected),

@@ -148,7 +148,9 @@ async fn trace_continues_in_a_peer_cluster() {
     // Uses the cluster as the cloud of another one, and force-stops the VM within the trace.
     let access = serde_json::to_vec(&lab.cluster.access).unwrap();
     let credentials = cloud::read(Kind::NovaCron, &access, "").unwrap();
-    let cloud = cloud::open(Kind::NovaCron, &credentials, "", "default").unwrap();
+    let cloud =
+        cloud::open(Kind::NovaCron, &credentials, "", "default", &cloud::Options::default())
+            .unwrap();
     let parent = Trace::parse(&traceparent(0)).unwrap();
     telemetry::trace::within(parent, cloud.stop(&created.object, true)).await.unwrap();
     let operations = client.call(v1::ListOperationsRequest::default(), async |channel, request| {

@@ -90,6 +90,8 @@ async fn shell_examples_in_the_docs_work() {
             .current_dir(directory.path())
             .env("PATH", path())
             .env("XDG_CONFIG_HOME", directory.path())
+            .env("HOME", directory.path())
+            .env_remove("SSH_AUTH_SOCK")
             .env("NOVACRON_ACCESS", &access);
         let output = tokio::task::spawn_blocking(move || script.output()).await.unwrap().unwrap();
         assert_success(&page.display().to_string(), &output);

@@ -215,7 +215,7 @@ async fn queued_operation_explains_why_it_waits() {
     let mut message = v1::Operation::default();
     let (started, timeout) = (Instant::now(), Duration::from_secs(30));
     // At first the message may be that there is no host yet.
-    while message.message != "no host of 2 can run it: 2 without enough cpu" {
+    while message.message != "no host of 2 can run it: 2 too small for 512 vCPUs in one VM" {
         let waited = client.wait(&outcome.operation, Duration::from_millis(500), |seen| {
             message = seen.clone();
         });

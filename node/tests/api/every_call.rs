@@ -88,11 +88,27 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("ListVms", json!({"project": "both"}), 200),
         ("ListVms", json!({"project": "-", "query": "WEB", "counts": true}), 200),
         ("Search", json!({"q": "We"}), 200),
+        ("Search", json!({"q": "EB", "anywhere": true}), 200),
         ("Search", json!({}), 400),
+        ("GetVmDefaults", json!({"project": "both"}), 200),
+        ("GetVmDefaults", json!({"project": "none"}), 404),
+        ("RenameVm", json!({"project": "both", "name": "web", "newName": "www"}), 200),
+        ("RenameVm", json!({"project": "both", "name": "www", "newName": "W W"}), 400),
+        ("RenameVm", json!({"project": "both", "name": "www", "newName": "web"}), 200),
+        ("ListVms", json!({"project": "none", "page": {"strict": true}}), 404),
         ("PlanVms", json!({"vms": [{"project": "both", "name": "db", "spec": spec(64)}]}), 200),
         ("ListVms", json!({"project": "both", "page": {"orderBy": "colour"}}), 400),
         ("GetVmUsage", vm(), 200),
         ("GetConsoleLog", vm(), 200),
+        ("CheckGuestAccess", vm(), 200),
+        ("RunGuestCommand", json!({"project": "both", "vm": "web", "command": ["true"]}), 200),
+        ("RunGuestCommand", json!({"project": "both", "vm": "none", "command": ["true"]}), 404),
+        ("ReadGuestFile", json!({"project": "both", "vm": "web", "path": "/etc/hostname"}), 200),
+        (
+            "WriteGuestFile",
+            json!({"project": "both", "vm": "web", "path": "/x", "name": "x", "step": "commit"}),
+            200,
+        ),
         // Simulated guests have no screen.
         ("GetPicture", vm(), 400),
         ("CreateTicket", json!({"project": "both", "vm": "web", "to": "moon"}), 400),
@@ -127,9 +143,12 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("CreateSnapshot", json!({"project": "both", "vm": "web", "name": "one"}), 409),
         ("GetSnapshot", snapshot(), 200),
         ("ListSnapshots", json!({"project": "both", "vm": "-"}), 200),
+        ("ListSnapshots", json!({"project": "-", "vm": "-"}), 200),
         ("RollBackVm", snapshot(), 200),
         ("DeleteSnapshot", snapshot(), 200),
         ("GetSnapshot", snapshot(), 404),
+        ("RebuildVm", json!({"project": "both", "name": "web", "image": "none"}), 404),
+        ("RebuildVm", json!({"project": "both", "name": "web", "userData": ""}), 200),
         ("DetachVolume", volume(), 200),
         ("DetachVolume", volume(), 400),
         ("MoveVolume", json!({"project": "both", "volume": "data", "pool": "shared"}), 200),
@@ -212,6 +231,8 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("SetSilence", silence(json!({"rule": "mine", "until": "2099-01-01T00:00:00Z"})), 400),
         ("SetSilence", silence(json!({"until": "soon", "reason": "new disks"})), 400),
         ("ListSilences", json!({}), 200),
+        // This cluster has no receivers. `receivers.rs` tests with some.
+        ("TestReceivers", json!({}), 404),
         ("DeleteSilence", json!({"silence": "none"}), 404),
         ("DeleteAlertRule", json!({"alertRule": "mine"}), 200),
         ("DeleteAlertRule", json!({"alertRule": "mine"}), 404),
@@ -310,6 +331,12 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("GetHostMetrics", json!({"host": "none"}), 404),
         ("GetVmMetrics", json!({"project": "default", "vm": "none"}), 404),
         ("ListVmUse", json!({"project": "../both"}), 400),
+        ("ListVmUse", json!({"orderBy": "colour"}), 400),
+        ("GetUsageHistory", json!({"from": "1000", "until": "2000"}), 200),
+        ("GetUsageHistory", json!({"from": "2000", "until": "1000"}), 400),
+        ("GetUsageHistory", json!({"groupBy": "colour"}), 400),
+        ("UpdateHost", json!({"host": "host-0001", "description": "under the stairs"}), 200),
+        ("UpdateHost", json!({"host": "none", "description": ""}), 404),
         ("ListHosts", json!({"page": {"filter": "status=ready"}}), 200),
         ("ListForeignVms", json!({"host": "host-0001"}), 200),
         ("GetAdoptableVm", json!({"host": "host-0001", "domain": "legacy"}), 200),
@@ -366,6 +393,13 @@ const OPERATOR_CALLS: &[&str] = &[
     "CreateVm",
     "AdoptVm",
     "UpdateVm",
+    "RenameVm",
+    "RebuildVm",
+    "CheckGuestAccess",
+    "RunGuestCommand",
+    "ReadGuestFile",
+    "WriteGuestFile",
+    "TestReceivers",
     "DeleteVm",
     "PlanVms",
     "ActOnVms",
@@ -456,6 +490,7 @@ const ADMIN_CALLS: &[&str] = &[
     "RunStoreJob",
     "DeleteStore",
     "LabelHost",
+    "UpdateHost",
     "CordonHost",
     "DrainHost",
     "UncordonHost",
@@ -542,10 +577,11 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
                 continue;
             }
             assert_eq!(status.as_u16(), expected, "{name} {message}: {by_rest:?}");
+            // Check the schema afterwards: it is slow, and the data must not change between the two requests.
+            let by_grpc = call.over_grpc(&client, &message).await;
             if let Reply::Done(response) = &by_rest {
                 openapi::check(call.output.name(), response);
             }
-            let by_grpc = call.over_grpc(&client, &message).await;
             let original = by_rest.clone();
             let (by_rest, by_grpc) = (by_rest.comparable(), by_grpc.comparable());
             if by_rest == by_grpc {

@@ -125,7 +125,7 @@ async fn vms_of_a_lost_host_follow_their_failover_policy() {
     assert_ne!(web.host, lost);
     let failover = failover_of(&client, "web").await.unwrap();
     assert_eq!(failover.status, "done");
-    assert!(failover.message.contains("its disks are made anew"), "{}", failover.message);
+    assert!(failover.message.contains("its disks are recreated"), "{}", failover.message);
     // Neither the VM that stays nor the stopped one fails over.
     for (name, phase) in [("db", "unknown"), ("off", "unknown")] {
         let vm = get_vm(&client, name).await.unwrap();

@@ -68,7 +68,7 @@ impl Lab {
             receivers: receivers.into(),
             fencing_agents: agents.into(),
         };
-        let cluster = DevCluster::start(options).await.unwrap();
+        let cluster = Box::pin(DevCluster::start(options)).await.unwrap();
         Lab { cluster, directory }
     }
 

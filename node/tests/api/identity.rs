@@ -73,6 +73,7 @@ impl MockIssuer {
             .route("/keys", get(keys))
             .route("/device", post(device))
             .route("/token", post(token))
+            .route("/userinfo", get(async || StatusCode::SERVICE_UNAVAILABLE))
             .with_state(inner.clone());
         let server = tokio::spawn(async { axum::serve(listener, router).await.unwrap() });
         MockIssuer { url, inner, server }
@@ -129,6 +130,7 @@ async fn configuration(State(inner): Shared) -> Json<Value> {
         "authorization_endpoint": format!("{url}/authorize"),
         "token_endpoint": format!("{url}/token"),
         "jwks_uri": format!("{url}/keys"),
+        "userinfo_endpoint": format!("{url}/userinfo"),
         "device_authorization_endpoint": format!("{url}/device"),
     }))
 }
@@ -142,9 +144,11 @@ async fn keys(State(inner): Shared) -> Json<Value> {
     Json(json!({"keys": [{"kty": "moon", "kid": 7}, key]}))
 }
 
-async fn device(headers: HeaderMap) -> (StatusCode, Json<Value>) {
-    if !is_client(&headers) {
-        return refusal("invalid_client");
+/// Like Entra ID and Dex, it reads the client only from the form. Like Okta, it refuses credentials in two places.
+async fn device(headers: HeaderMap, body: String) -> (StatusCode, Json<Value>) {
+    let has_client = body.contains(&format!("client_id=novacron&client_secret={SECRET}"));
+    if !has_client || headers.contains_key("authorization") {
+        return refusal("invalid_request");
     }
     let response = json!({
         "device_code": DEVICE, "user_code": "ABCD-EFGH", "verification_uri": "https://id.example/device",
@@ -183,7 +187,10 @@ async fn token(
         _ => None,
     };
     let Some(claims) = claims else { return refusal("invalid_grant") };
-    (StatusCode::OK, Json(json!({"id_token": inner.sign(claims), "token_type": "Bearer"})))
+    // With an access token, the client may call the userinfo endpoint, which always fails.
+    let access_token = claims["access_token"].as_str().unwrap_or_default().to_owned();
+    let tokens = json!({"id_token": inner.sign(claims), "access_token": access_token, "token_type": "Bearer"});
+    (StatusCode::OK, Json(tokens))
 }
 
 fn refusal(error: &str) -> (StatusCode, Json<Value>) {

@@ -256,7 +256,10 @@ async fn requests_reach_their_objects(
     let mut reached = BTreeSet::new();
     for method in methods {
         // These have no dry run.
-        if ["TransferLeader", "BackUp", "AttachConsole", "AttachScreen"].contains(&method.name()) {
+        let name = method.name();
+        if ["TransferLeader", "BackUp", "AttachConsole", "AttachScreen", "AttachSsh"]
+            .contains(&name)
+        {
             continue;
         }
         let found = admin.responses(lab, method, existing).await;
@@ -269,6 +272,13 @@ async fn requests_reach_their_objects(
     for name in [
         "GetVm",
         "UpdateVm",
+        "RenameVm",
+        "RebuildVm",
+        "GetVmDefaults",
+        "CheckGuestAccess",
+        "RunGuestCommand",
+        "ReadGuestFile",
+        "WriteGuestFile",
         "StopVm",
         "DeleteVm",
         "UndeleteVm",

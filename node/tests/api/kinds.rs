@@ -58,6 +58,7 @@ const CASES: &[Case] = &[
     Case { pool: true, ..case(Kind::Delete, RUNNING, DELETED) },
     case(Kind::Snapshot, RUNNING, RUNNING),
     case(Kind::Rollback, RUNNING, RUNNING),
+    case(Kind::Rebuild, RUNNING, RUNNING),
     case(Kind::Attach, STOPPED, STOPPED),
     case(Kind::Detach, RUNNING, RUNNING),
 ];
@@ -138,6 +139,10 @@ pub async fn request_vm_action(
         }
         Kind::Snapshot => disks::snapshot(client, &vm).await,
         Kind::Rollback => disks::roll_back(client, &vm).await,
+        Kind::Rebuild => {
+            let (mutation, name) = (client.new_mutation().await?, vm.clone());
+            call!(rebuild_vm, v1::RebuildVmRequest { mutation, name, ..Default::default() })
+        }
         Kind::Attach => disks::attach(client, &vm).await,
         Kind::Detach => disks::detach(client, &vm).await,
         Kind::Failover
@@ -272,11 +277,12 @@ fn is_undoable(kind: Kind) -> bool {
 #[tokio::test(flavor = "multi_thread")]
 async fn every_operation_completes_or_rolls_back_under_faults() {
     let tally = Arc::new(FaultTally::default());
+    // Together these futures would overflow the stack of a debug build.
     tokio::join!(
-        inject_vm_faults(&tally),
-        drains::inject_faults(&tally),
-        probes::inject_faults(&tally),
-        alerts::inject_faults(&tally)
+        Box::pin(inject_vm_faults(&tally)),
+        Box::pin(drains::inject_faults(&tally)),
+        Box::pin(probes::inject_faults(&tally)),
+        Box::pin(alerts::inject_faults(&tally))
     );
     println!("{}", tally.table());
     let injected_kinds = tally.kinds();

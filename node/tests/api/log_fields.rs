@@ -20,7 +20,7 @@ const FIELDS: &[(&str, &str, &str)] = &[
     (
         "node",
         "credential duration_ms ended error file host name node_id orphan phase reason secret_of signal state to vm_id",
-        "provider vm",
+        "provider vm why",
     ),
     ("raft-store", "address directory error file heard offset voters", ""),
     ("telemetry", "error", ""),

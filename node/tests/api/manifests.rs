@@ -14,6 +14,8 @@ fn run_cli(directory: &Path, arguments: &str) -> (i32, String) {
         .args(arguments.split(' '))
         .current_dir(directory)
         .env("NOVACRON_ACCESS", "access.json")
+        .env("HOME", directory)
+        .env_remove("SSH_AUTH_SOCK")
         .output()
         .unwrap();
     let text = [output.stdout, output.stderr].concat();

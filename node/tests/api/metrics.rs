@@ -169,6 +169,7 @@ async fn set_price_and_budget(lab: &Lab) {
         etag: None,
         budget_micros: Patch::Set(100_000_000),
         cost_label: Patch::Keep,
+        description: None,
     };
     propose_as_admin(lab, envelope::Command::Project(update)).await;
 }

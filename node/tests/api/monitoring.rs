@@ -8,11 +8,13 @@ use std::time::{Duration, Instant};
 
 use client::{Client, v1};
 use domain::operation::Kind;
+use http::Method;
 use v1::monitoring_client::MonitoringClient;
 
 use crate::{
     harness::{Lab, client, create_vm, get_vm, spec, wait_done},
     kinds::request_vm_action,
+    transports::rest_at,
 };
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -108,6 +110,13 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
         assert_samples(&series.samples);
     }
 
+    // These are measured during the next steps.
+    for number in 1..=6 {
+        let labels = [("tier".to_owned(), "db".to_owned())].into();
+        let spec = v1::VmSpec { memory_mib: 128 * number, labels, ..spec() };
+        create_vm(&any_node, &format!("db-{number}"), spec).await.unwrap();
+    }
+
     // After a migration the series still has the earlier samples.
     let last_sample_at = complete_series(&any_node, "web").await.samples.last().unwrap().at;
     let to = (1..=3).map(|number| format!("host-{number:04}")).find(|host| *host != first);
@@ -116,7 +125,8 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
     assert_eq!(wait_done(&any_node, &moved).await.status, "done");
     until("a sample from the target", async || {
         let uses = vm_usage(&any_node).await.uses;
-        uses.iter().any(|row| Some(&row.host) == to.as_ref() && row.sample.is_some())
+        let mut of_web = uses.iter().filter(|row| row.name == "web");
+        of_web.any(|row| Some(&row.host) == to.as_ref() && row.sample.is_some())
     })
     .await;
     let both = complete_series(&any_node, "web").await;
@@ -131,6 +141,18 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
     );
     assert!(both.samples.last().unwrap().at > last_sample_at);
 
+    // A period has only its own samples, from whichever node.
+    let period = format!("from={last_sample_at}&until={last_sample_at}");
+    for node in 0..3 {
+        let path = format!("/v1/projects/default/vms/web/metrics?{period}");
+        until("the samples of a period", async || {
+            let (_, found) = rest_at(&lab, node, Method::GET, &path, None).await;
+            found["samples"].as_array().is_some_and(|samples| samples.len() == 1)
+        })
+        .await;
+    }
+    many_vms(&lab, &any_node).await;
+
     // The response names an unreachable node.
     let number = |host: &str| host.rsplit('-').next().unwrap().parse::<usize>().unwrap() - 1;
     let lost = number(&first) % 3;
@@ -143,4 +165,41 @@ async fn every_node_serves_the_usage_of_vms_and_hosts() {
     })
     .await;
     lab.cluster.stop().await;
+}
+
+/// Checks the sum and the ranking of `db-1` to `db-6`, which have 128 to 768 MiB.
+async fn many_vms(lab: &Lab, client: &Client) {
+    const MIB: f32 = 1_048_576.0;
+    let history = async |group_by: &str| {
+        let (filter, group_by) = ("labels.tier=db".to_owned(), group_by.to_owned());
+        let request = v1::GetUsageHistoryRequest { filter, group_by, ..Default::default() };
+        let call = client.call(request, async |channel, request| {
+            MonitoringClient::new(channel).get_usage_history(request).await
+        });
+        call.await.unwrap()
+    };
+    let has_all = |samples: &[v1::Sample]| {
+        samples.iter().any(|sample| (sample.memory_bytes / MIB - 2_688.0).abs() < 1.0)
+    };
+    until("the sum of all six", async || {
+        let found = history("vm").await;
+        let has_largest = found.parts.iter().any(|part| {
+            let memory_mib = part.samples.last().map_or(0.0, |last| last.memory_bytes / MIB);
+            part.name == "default/db-6" && (memory_mib - 768.0).abs() < 1.0
+        });
+        found.part_count == 6 && has_largest && has_all(&found.total.unwrap().samples)
+    })
+    .await;
+    until("the sum by project", async || {
+        let parts = history("project").await.parts;
+        matches!(&parts[..], [only] if only.name == "default" && has_all(&only.samples))
+    })
+    .await;
+    until("the largest VMs", async || {
+        let path = "/v1/use/vms?orderBy=memory&limit=2&filter=name!%3Ddb-5";
+        let (_, found) = rest_at(lab, 0, Method::GET, path, None).await;
+        let uses = found["uses"].as_array().into_iter().flatten();
+        uses.map(|row| row["name"].as_str()).eq([Some("db-6"), Some("db-4")])
+    })
+    .await;
 }

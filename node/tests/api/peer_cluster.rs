@@ -41,7 +41,7 @@ fn open_as_cloud(lab: &Lab, bearer: &str, region: &str) -> Arc<dyn Cloud> {
     });
     let credentials = cloud::read(Kind::NovaCron, file.to_string().as_bytes(), "").unwrap();
     assert_eq!(credentials.region.as_deref(), Some(region));
-    cloud::open(Kind::NovaCron, &credentials, "", region).unwrap()
+    cloud::open(Kind::NovaCron, &credentials, "", region, &cloud::Options::default()).unwrap()
 }
 
 /// A request for the VM with this number, from a fictitious renting cluster with the id 1. The revision is arbitrary.

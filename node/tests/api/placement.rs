@@ -74,8 +74,7 @@ async fn plan_predicts_placements_and_updates() {
     };
     let wanted = || vec![("db1", db.clone()), ("db2", db.clone()), ("db3", db.clone())];
     let planned = plan(&client, wanted()).await.unwrap();
-    let unplaceable = "no host of 3 can run it: 2 excluded by anti-affinity to VM db1, which is in rack a, 1 excluded \
-                   by anti-affinity to VM db2, which is in rack b";
+    let unplaceable = "no host of 3 can run it: 3 excluded by anti-affinity to VMs with app=db";
     let expected =
         ["db1 create host-0001", "db2 create host-0003", &format!("db3 create {unplaceable}")];
     assert_eq!(planned, expected);
@@ -110,7 +109,7 @@ async fn plan_predicts_placements_and_updates() {
         [
             "db1 unchanged host-0001",
             "db2 update memory_mib,labels next_start host-0003",
-            "db1 refused image spec.image cannot be changed; create a new VM",
+            "db1 refused image spec.image cannot be changed; use `novacron vm rebuild`, or create a new VM",
             "new refused spec.placement.scoring: use spread or pack",
         ]
     );

@@ -82,7 +82,8 @@ async fn restart_applies_the_name_and_size_of_a_host() {
         let host = await_host(&client, name, |host| host.fencing == "guard").await;
         assert_eq!(
             (host.cpu_millicores, host.memory_mib, host.disk_mib),
-            (7_000, memory_mib, 5_000)
+            // A new cluster counts four vCPUs for each CPU.
+            (4 * 7_000, memory_mib, 5_000)
         );
     }
     lab.cluster.stop().await;

@@ -351,6 +351,10 @@ impl Driver for Scripted {
 
 #[tonic::async_trait]
 impl Reconfigure for Scripted {
+    fn rebuilds(&self) -> bool {
+        true
+    }
+
     async fn reconfigure(&self, spec: &LaunchSpec) -> Result<(), DriverError> {
         call!(self, spec.vm, Call::Reconfigure, self.inner.reconfiguring()?.reconfigure(spec))
     }

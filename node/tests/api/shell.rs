@@ -38,6 +38,8 @@ impl Shell {
             .current_dir(self.directory.path())
             .env("NOVACRON_ACCESS", &self.access)
             .env("XDG_CONFIG_HOME", self.directory.path())
+            .env("HOME", self.directory.path())
+            .env_remove("SSH_AUTH_SOCK")
             .env_remove("NOVACRON_PROJECT")
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
@@ -56,9 +58,21 @@ impl Shell {
         captured
     }
 
-    /// Writes a file into the working directory.
+    /// Runs commands in order. Each row has the exit code, and a part of standard output followed by standard error.
+    pub fn check(&self, table: &[(&str, i32, &str)]) {
+        for (line, code, part) in table {
+            let output = self.run(line);
+            let text = output.out + &output.err;
+            let is_expected = output.code == Some(*code) && text.contains(part);
+            assert!(is_expected, "{line}: {:?}, not {code} {part:?}\n{text}", output.code);
+        }
+    }
+
+    /// Writes a file into the working directory, which is also `HOME`.
     pub fn write(&self, name: &str, text: &str) {
-        std::fs::write(self.directory.path().join(name), text).unwrap();
+        let path = self.directory.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, text).unwrap();
     }
 
     /// Runs a command on a terminal, which `script` of util-linux provides, and types `input`. All output is in `out`.
@@ -75,6 +89,8 @@ impl Shell {
             .env("NOVACRON", env!("CARGO_BIN_EXE_novacron"))
             .env("NOVACRON_ACCESS", &self.access)
             .env("XDG_CONFIG_HOME", self.directory.path())
+            .env("HOME", self.directory.path())
+            .env_remove("SSH_AUTH_SOCK")
             .env("SHELL", "/bin/sh")
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

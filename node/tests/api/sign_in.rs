@@ -73,6 +73,13 @@ async fn a_browser_signs_in_and_has_the_role_of_a_member() {
         (json!({"sub": "7", "groups": ["red-team"]}), "", 400, "choose one of default, red"),
         (json!({"sub": "7", "groups": ["red-team"]}), "red", 200, r#""role":"admin""#),
         (json!({"sub": "8"}), "", 403, "novacron member add --issuer corp --user 8"),
+        (json!({"sub": "8", "group": ["ops"]}), "", 403, "corp sent no claim `groups`, only "),
+        (json!({"sub": "8", "groups": ["/ops", "x"]}), "", 403, "the groups /ops, x, and none"),
+        (json!({"sub": "8", "groups": [{"name": "ops"}]}), "", 403, "no names of groups"),
+        (json!({"sub": "8", "_claim_names": {"groups": "src1"}}), "", 403, "there are too many"),
+        // The userinfo endpoint fails.
+        (json!({"sub": "8", "access_token": "a"}), "", 403, "/userinfo returned 503"),
+        (json!({"sub": "7", "access_token": "a"}), "", 200, r#""role":"viewer""#),
         (json!({"sub": "7", "nonce": "n"}), "", 401, "another sign-in"),
         (json!({"sub": "7", "aud": "other"}), "", 401, "another client"),
         (json!({"sub": "7", "iss": "https://id.example"}), "", 401, "another issuer"),

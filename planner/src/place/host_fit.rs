@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use domain::{State, id::HostId, rental::Rental, vm::Vm};
+use domain::{State, id::HostId, rental::Rental, setting::Key, vm::Vm};
 
 use super::{Candidate, PlacementRequest, filter, score};
 
@@ -46,7 +46,9 @@ pub fn host_fits(state: &State, vm: &Vm) -> Vec<HostFit> {
             let fit = HostFit {
                 host: host.id,
                 is_current: is_current.is_some(),
-                refusals: filter::refusals(&candidate, &request).collect(),
+                refusals: filter::refusals(&candidate, &request)
+                    .map(|refusal| with_detail(refusal, &candidate))
+                    .collect(),
                 free_ppm: score::free(&candidate),
                 rental: match is_current {
                     Some(instance) => instance.rental.as_deref().cloned(),
@@ -57,10 +59,21 @@ pub fn host_fits(state: &State, vm: &Vm) -> Vec<HostFit> {
                     None => state.planned_micros_per_hour(vm, host),
                 },
             };
-            let rank = (fit.refusals.len(), Reverse(score::score(&candidate, &request)), index);
+            let rank = (fit.refusals.len(), Reverse(score::rank(&candidate, &request)), index);
             (rank, fit)
         })
         .collect();
     host_fits.sort_by_key(|(rank, _)| *rank);
     host_fits.into_iter().map(|(_, fit)| fit).collect()
+}
+
+/// Adds what differs from host to host, and is therefore not in a summary of many hosts.
+fn with_detail(refusal: String, candidate: &Candidate) -> String {
+    if refusal != "without enough cpu" {
+        return refusal;
+    }
+    let total = candidate.host.allocatable();
+    let [free, total] = [total.minus(candidate.used), total].map(|it| it.cpu_millicores / 1_000);
+    let setting = Key::CpuOvercommitPercent.definition().name;
+    format!("{refusal} ({free} of {total} vCPUs are free; see the setting {setting})")
 }

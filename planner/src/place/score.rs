@@ -16,8 +16,17 @@ pub(super) enum Score {
     FreeShare(u64),
 }
 
-/// Scores a host for a VM.
-pub(super) fn score(candidate: &Candidate, request: &PlacementRequest) -> Score {
+/// Ranks a host for a VM; the highest is chosen. Machines come before zones, so `prefer_apart_from` never causes a machine
+/// to be rented. Then come the hosts with the fewest VMs that this rule names, and then the score decides.
+pub(super) fn rank(
+    candidate: &Candidate,
+    request: &PlacementRequest,
+) -> (bool, Reverse<usize>, Score) {
+    let host = candidate.host;
+    (host.machine().is_some(), Reverse(request.crowding.at(host)), score(candidate, request))
+}
+
+fn score(candidate: &Candidate, request: &PlacementRequest) -> Score {
     match (request.vm.spec.placement.scoring, spread_score(candidate)) {
         (_, Score::Price(_)) => {
             let price = request.state.planned_micros_per_hour(request.vm, candidate.host);

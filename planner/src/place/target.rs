@@ -140,7 +140,7 @@ pub(super) fn best(
             host.host.zone().is_some() == rented && filter::refusal(host, request).is_none()
         });
         fits.filter(|(_, host)| extra_filter(host))
-            .max_by_key(|(index, host)| (score::score(host, request), std::cmp::Reverse(*index)))
+            .max_by_key(|(index, host)| (score::rank(host, request), std::cmp::Reverse(*index)))
             .map(|(index, _)| index)
     };
     // Consider cloud providers' zones only if none of the cluster's own machines fits.

@@ -26,10 +26,12 @@ pub fn backup(state: &State, row: &Backup) -> v1::Backup {
         store: store.to_string(),
         state: copy.as_str().to_owned(),
     });
+    // The VM may have been renamed since.
+    let vm = state.vms.get(&manifest.vm).filter(|vm| vm.project == manifest.project);
     v1::Backup {
         id: manifest.id.to_string(),
         project: manifest.project.to_string(),
-        vm: manifest.name.to_string(),
+        vm: vm.map_or(&manifest.name, |vm| &vm.name).to_string(),
         vm_id: manifest.vm.to_string(),
         vm_exists: state.vms.contains_key(&manifest.vm),
         state: summary(row).to_owned(),

@@ -46,5 +46,8 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
         labels: host.labels.iter().map(|(k, v)| (k.to_string(), v.clone())).collect(),
         free_disk_mib: host.space().and_then(|space| space.disk).map(|disk| disk.free_mib),
         away_ms: state.absence_left_ms(host.id).unwrap_or_default(),
+        description: host.description.clone(),
+        bridges: host.bridges().into_iter().flatten().map(ToString::to_string).collect(),
+        bridges_known: host.bridges().is_some(),
     }
 }

@@ -9,9 +9,10 @@ use domain::{
     project::{Offers, Project, Quota, Usage},
     rejected::Rejected,
     rental::Allowance,
+    vm::BridgeName,
 };
 
-use super::{cost, label_key, name, read_patch};
+use super::{cost, invalid, label_key, name, read_patch};
 use crate::v1;
 
 /// A project as the API shows it.
@@ -32,6 +33,7 @@ pub fn project(state: &State, project: &Project) -> v1::Project {
         isolated: project.isolated,
         budget: cost::budget(state, &Payer::Project(project.name.clone())),
         cost_label: project.cost_label.as_ref().map(ToString::to_string).unwrap_or_default(),
+        description: project.description.clone(),
     }
 }
 
@@ -68,6 +70,9 @@ pub fn read_offers(offers: &v1::Offers) -> Result<Offers, Rejected> {
     let names = |field: &str, names: &[String]| {
         names.iter().map(|text| name(field, text)).collect::<Result<_, _>>()
     };
+    let bridges = offers.bridges.iter().map(|text| {
+        BridgeName::new(text).map_err(|error| invalid("offers.bridges", error.to_string()))
+    });
     let host_labels = offers.host_labels.iter().map(|text| label_key("offers.host_labels", text));
     let providers = offers.providers.iter().map(|offer| {
         let allowance = Allowance {
@@ -78,7 +83,7 @@ pub fn read_offers(offers: &v1::Offers) -> Result<Offers, Rejected> {
     });
     Ok(Offers {
         providers: providers.collect::<Result<_, _>>()?,
-        bridges: names("offers.bridges", &offers.bridges)?,
+        bridges: bridges.collect::<Result<_, _>>()?,
         pools: names("offers.pools", &offers.pools)?,
         host_labels: host_labels.collect::<Result<_, _>>()?,
     })

@@ -43,6 +43,7 @@ pub fn provider(state: &State, provider: &Provider) -> v1::Provider {
         currency: state.currency().code.clone(),
         budget: cost::budget(state, &Payer::Provider(provider.name.clone())),
         tariffs: tariffs(state, provider),
+        options: provider.options.clone().into_iter().collect(),
     }
 }
 

@@ -2,18 +2,19 @@
 
 mod read;
 
-pub use read::read_spec;
+pub use read::{read_rebuild, read_spec};
 
 use domain::{
     State,
     instance::Instance,
     limit::{DOWNTIME_MS_MAX, PRIORITY_MAX},
+    name::Name,
     operation::{CopyOverrides, Status},
     rejected::Rejected,
     rental::{Rental, RentalPolicy},
     restore::Mode,
     vm::{
-        FIELDS, Network, Nic, PlacementRules, RunPolicy, TakesEffect, Vm, VmSpec,
+        FIELDS, Network, Nic, PlacementRules, RunPolicy, TakesEffect, Vm, VmDefaults, VmSpec,
         is_down_with_host, why_unknown,
     },
 };
@@ -155,6 +156,18 @@ pub fn spec(spec: &VmSpec) -> v1::VmSpec {
         placement: (!spec.placement.is_default()).then(|| rules(&spec.placement)),
         rent: spec.rent.as_ref().map(rent),
         until: spec.until_wall_ms.map(format_time).unwrap_or_default(),
+        description: spec.description.clone(),
+    }
+}
+
+/// The defaults for new VMs as the API shows them.
+#[must_use]
+pub fn defaults(defaults: &VmDefaults) -> v1::VmDefaults {
+    let sized = VmSpec::new(Name::default_project(), defaults.vcpus, defaults.memory_mib);
+    let nics = defaults.nics.iter().map(nic).collect();
+    v1::VmDefaults {
+        spec: Some(v1::VmSpec { image: String::new(), nics, ..spec(&sized) }),
+        failover_in_pool: defaults.failover_in_pool.as_str().to_owned(),
     }
 }
 
@@ -163,6 +176,7 @@ fn rules(rules: &PlacementRules) -> v1::PlacementRules {
         host_labels: label_map(&rules.host_labels),
         near: label_map(&rules.near),
         apart_from: label_map(&rules.apart_from),
+        prefer_apart_from: label_map(&rules.prefer_apart_from),
         domain: rules.domain.as_ref().map(ToString::to_string).unwrap_or_default(),
         scoring: rules.scoring.as_str().to_owned(),
         countries: rules.countries.iter().cloned().collect(),

@@ -1,12 +1,14 @@
 // Actions on alerts: acknowledge and silence.
-import { change } from "../api/call";
-import type { Alert } from "../api/schema";
+import { change, post } from "../api/call";
+import type { Alert, TestReceiversResponse } from "../api/schema";
 import { urlPath } from "../nav/route";
 import { showNotice } from "../shell/notice";
-import { text } from "../text";
+import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
+import { errorMessage } from "../ui/errors";
+import { Task } from "./task";
 
 const t = text.alerts;
 
@@ -15,6 +17,19 @@ export const acknowledge = (alert: Alert) =>
     () => showNotice(t.acknowledged(alert.rule ?? "", alert.name ?? "")),
     (error: Error) => showNotice(error.message),
   );
+
+/** Sends a test alert to all receivers, and shows which of them accepted it. */
+export function testReceivers(): void {
+  const task = new Task(t.testReceivers);
+  task.progress();
+  post<TestReceiversResponse>("/v1/receivers:test", {}).then(
+    ({ accepted = [], failures = {} }) => {
+      const reasons = Object.entries(failures).map((pair) => pair.join(": "));
+      reasons.length ? task.fail(reasons.join("; ")) : task.succeed(t.tested(accepted));
+    },
+    (error: unknown) => task.fail(errorMessage(error)),
+  );
+}
 
 /** Opens the dialog for a new silence, prefilled from the alert if one is given. */
 export function silence(alert: Partial<Alert> = {}): void {

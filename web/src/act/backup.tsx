@@ -10,15 +10,16 @@ import { openDialog } from "../ui/dialog";
 import { errorMessage } from "../ui/errors";
 import type { FieldSpec } from "../ui/field";
 import { exactTime } from "../ui/time";
+import { follow } from "./task";
 
 const t = text.backupActions;
 const EXEMPT_LABEL = "no-backup";
 
 export const backupPath = ({ project, id }: Pick<Backup, "project" | "id">) => urlPath`/v1/projects/${project}/backups/${id}`;
 
-/** Sends a change that begins an operation, and links to that in the footer. */
+/** Sends a change that begins an operation, and follows that in the footer. */
 export async function begin(verb: string, name: string | undefined, path: string, body: object): Promise<void> {
-  showNotice(text.vmActions.asked(verb, name ?? ""), (await change<Outcome>("POST", path, body)).operation);
+  follow(`${verb} ${name}`, await change<Outcome>("POST", path, body));
 }
 
 /** Shows the error of an action that has no dialog. */

@@ -2,7 +2,6 @@
 import { change, get } from "../api/call";
 import type { Outcome, Snapshot, Vm, Volume } from "../api/schema";
 import { urlPath } from "../nav/route";
-import { showNotice } from "../shell/notice";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { inProject, novacron } from "../ui/command";
@@ -10,10 +9,11 @@ import { openDialog } from "../ui/dialog";
 import type { FieldSpec } from "../ui/field";
 import { saveWithMerge } from "../ui/merge";
 import { mib, toMib, sizeInput } from "../ui/units";
+import { follow } from "./task";
 
 const t = text.volumes;
 const s = text.snapshots;
-const accepted = (kind: string, name = "") => text.vmActions.asked(text.kinds[kind] ?? kind, name);
+const label = (kind: string, name = "") => `${text.kinds[kind] ?? kind} ${name}`;
 const path = ({ project, name }: Volume) => urlPath`/v1/projects/${project}/volumes/${name}`;
 const snapshots = ({ project, name }: Pick<Vm, "project" | "name">) => urlPath`/v1/projects/${project}/vms/${name}/snapshots`;
 
@@ -50,7 +50,7 @@ export function attach(volumes: Volume[], vms: Pick<Vm, "name">[]): void {
         { name: "vm", label: "VM", kind: "select", options: vms.map(({ name = "" }) => [name, name]), value: vm },
       ]}
       command={({ vm, volume }) => novacron("vm attach", [vm, volume], { project: inProject(project) })}
-      run={async ({ vm, volume }) => showNotice(accepted("attach", volume), (await change<Outcome>("POST", urlPath`/v1/projects/${project}/volumes/${volume}` + ":attach", { vm })).operation)}
+      run={async ({ vm, volume }) => follow(label("attach", volume), await change<Outcome>("POST", urlPath`/v1/projects/${project}/volumes/${volume}` + ":attach", { vm }))}
     >
       <p>{t.attachEffect}</p>
     </ActionDialog>,
@@ -64,7 +64,7 @@ export function detach(volume: Volume): void {
       title={t.detachTitle(name)}
       verb={t.detach}
       command={() => novacron("vm detach", [vm, name], { project: inProject(project) })}
-      run={async () => showNotice(accepted("detach", name), (await change<Outcome>("POST", `${path(volume)}:detach`)).operation)}
+      run={async () => follow(label("detach", name), await change<Outcome>("POST", `${path(volume)}:detach`))}
     >
       <p>{t.detachEffect}</p>
     </ActionDialog>,
@@ -101,17 +101,19 @@ export function deleteVolume(volume: Volume): void {
 /** The default snapshot name, which sorts by time. */
 const defaultName = () => new Date().toISOString().slice(0, 16).replace(/[T:]/g, "-");
 
+export const snapshotFields = (): FieldSpec[] => [
+  { name: "name", label: text.columns.name, required: true, value: defaultName() },
+  { name: "mustFreeze", label: s.mustFreeze, hint: s.mustFreezeHint, kind: "check" },
+];
+
 export function takeSnapshot(vm: Vm): void {
   openDialog(
     <ActionDialog
       title={s.takeTitle(vm.name)}
       verb={s.take}
-      fields={[
-        { name: "name", label: text.columns.name, required: true, value: defaultName() },
-        { name: "mustFreeze", label: s.mustFreeze, hint: s.mustFreezeHint, kind: "check" },
-      ]}
+      fields={snapshotFields()}
       command={({ name, mustFreeze }) => novacron("snapshot create", [vm.name, name], { project: inProject(vm.project), "must-freeze": mustFreeze === "true" })}
-      run={async ({ name, mustFreeze }) => showNotice(accepted("snapshot", vm.name), (await change<Outcome>("POST", snapshots(vm), { name, mustFreeze: mustFreeze === "true" })).operation)}
+      run={async ({ name, mustFreeze }) => follow(s.named(name, vm.name), await change<Outcome>("POST", snapshots(vm), { name, mustFreeze: mustFreeze === "true" }))}
     >
       <p>{s.takeEffect}</p>
     </ActionDialog>,
@@ -127,7 +129,7 @@ export function rollBack({ vm = "", name = "", project = "", skippedVolumes = []
       danger
       confirm={vm}
       command={() => novacron("vm rollback", [vm, name], { project: inProject(project) })}
-      run={async () => showNotice(accepted("rollback", vm), (await change<Outcome>("POST", `${snapshots({ project, name: vm })}${urlPath`/${name}`}:rollBack`)).operation)}
+      run={async () => follow(label("rollback", vm), await change<Outcome>("POST", `${snapshots({ project, name: vm })}${urlPath`/${name}`}:rollBack`))}
     >
       <p>{s.rollBackEffect}</p>
       {skippedVolumes.map((volume) => (

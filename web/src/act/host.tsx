@@ -4,34 +4,42 @@ import type { Host, Outcome, PreviewDrainResponse } from "../api/schema";
 import { navigate, urlPath } from "../nav/route";
 import { fromLines, toLines } from "../pages/create/pairs";
 import { showNotice } from "../shell/notice";
-import { text } from "../text";
+import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { useFetch } from "../ui/fetch";
-import { novacron } from "../ui/command";
+import { COMMANDS_MAX, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
+import { forEach } from "./each";
+import { completion, follow } from "./task";
+import { Names } from "./vm";
 
 const t = text.hosts;
 const path = (host: Host) => urlPath`/v1/hosts/${host.name}`;
 
-async function send(action: string, host: Host): Promise<void> {
-  const { operation } = await change<Outcome>("POST", `${path(host)}:${action}`);
-  showNotice(t.asked(text.hostVerbs[action] ?? action, host.name ?? ""), operation);
+/** Acts on hosts, and follows the result in the footer. */
+async function send(action: string, hosts: Host[]): Promise<void> {
+  const label = `${text.hostVerbs[action] ?? action} ${text.verbs.hosts(hosts)}`;
+  const request = (host: Host) => change<Outcome>("POST", `${path(host)}:${action}`);
+  if (hosts.length === 1 && hosts[0]) follow(label, await request(hosts[0]));
+  else forEach(label, hosts, async (host) => completion(await request(host)));
 }
 
-/** Uncordons or restores a host. Both are harmless, so there is no confirmation. */
-export const reopen = (action: "uncordon" | "restore", host: Host) => void send(action, host).catch((error: Error) => showNotice(error.message));
+/** Uncordons or restores hosts. Both are harmless, so there is no confirmation. */
+export const reopen = (action: "uncordon" | "restore", hosts: Host[]) => void send(action, hosts).catch((error: Error) => showNotice(error.message));
 
-/** Starts an operation that checks whether the host's driver responds. */
-export const probe = (host: Host) =>
-  void change<Outcome>("POST", "/v1/operations:probe", { hosts: [host.name] }).then(
+/** Starts an operation that checks whether the hosts' drivers respond. */
+export const probe = (hosts: Host[]) =>
+  void change<Outcome>("POST", "/v1/operations:probe", { hosts: hosts.map(({ name }) => name) }).then(
     ({ operation }) => navigate(urlPath`/operations/${operation}`),
     (error: Error) => showNotice(error.message),
   );
 
-export function cordon(host: Host): void {
+export function cordon(hosts: Host[]): void {
+  const command = () => hosts.map(({ name }) => novacron("host cordon", [name])).join("\n");
   openDialog(
-    <ActionDialog title={t.cordonTitle(host.name ?? "")} verb={t.cordon} command={() => novacron("host cordon", [host.name])} run={() => send("cordon", host)}>
+    <ActionDialog title={t.cordonTitle(text.verbs.hosts(hosts))} verb={t.cordon} command={hosts.length > COMMANDS_MAX ? undefined : command} run={() => send("cordon", hosts)}>
       <p>{t.cordonEffect}</p>
+      {hosts.length > 1 && <Names rows={hosts} />}
     </ActionDialog>,
   );
 }
@@ -44,7 +52,7 @@ function Drain({ host }: { host: Host }) {
   const vms = value?.vms ?? [];
   const stay = vms.filter(({ fate }) => fate === "stays");
   return (
-    <ActionDialog title={t.drainTitle(host.name ?? "")} verb={t.drain} command={() => novacron("host drain", [host.name])} run={() => send("drain", host)}>
+    <ActionDialog title={t.drainTitle(host.name ?? "")} verb={t.drain} command={() => novacron("host drain", [host.name])} run={() => send("drain", [host])}>
       <p>{value ? t.drainEffect(vms.length - stay.length, stay.length) : text.footer.connecting}</p>
       {vms.length > 0 && (
         <div class="scrolled" tabIndex={0} role="region" aria-label={t.preview}>
@@ -74,7 +82,7 @@ function Drain({ host }: { host: Host }) {
 export function confirmDead(host: Host): void {
   const name = host.name ?? "";
   openDialog(
-    <ActionDialog title={t.confirmTitle(name)} verb={t.confirm} danger confirm={name} command={() => novacron("host confirm-dead", [name])} run={() => send("confirmDead", host)}>
+    <ActionDialog title={t.confirmTitle(name)} verb={t.confirm} danger confirm={name} command={() => novacron("host confirm-dead", [name])} run={() => send("confirmDead", [host])}>
       <p>{t.confirmEffect}</p>
     </ActionDialog>,
   );

@@ -1,19 +1,22 @@
 // Actions on one VM or many.
 import { change } from "../api/call";
 import { session } from "../api/session";
-import type { ExplainVmResponse, Outcome, Vm } from "../api/schema";
-import { hostNamed } from "../live/cluster";
+import type { ExplainVmResponse, Operation, Outcome, Vm } from "../api/schema";
+import { hostNamed, vms as cache } from "../live/cluster";
 import { groupBy } from "../live/group";
 import { showNotice } from "../shell/notice";
-import { navigate, urlPath } from "../nav/route";
-import { text } from "../text";
+import { navigate, route, urlPath } from "../nav/route";
+import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { useFetch } from "../ui/fetch";
-import { inProject, novacron } from "../ui/command";
+import { COMMANDS_MAX, inProject, novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
 import type { Values } from "../ui/draft";
+import { errorMessage } from "../ui/errors";
 import type { FieldSpec } from "../ui/field";
 import { percent } from "../ui/units";
+import { forEach } from "./each";
+import { Task, completion, follow, followBatches, retried } from "./task";
 
 export const VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "migrate", "delete"] as const;
 export type VmAction = (typeof VM_ACTIONS)[number];
@@ -40,22 +43,38 @@ export function supports(vm: Vm, capability: string): boolean {
   return host ? (host.capabilities ?? []).includes(capability) : !vm.rental;
 }
 
-/** Whether the VM's phase and its host's capabilities allow the action. */
-export function isAvailable(action: VmAction, vm: Vm): boolean {
+/** Returns why the VM's phase or its host's capabilities do not allow the action. */
+export function obstacle(action: VmAction, vm: Vm): string | undefined {
   const needed = REQUIRED_CAPABILITY[action];
-  return ALLOWED_PHASES[action].includes(vm.phase) && (!needed || supports(vm, needed));
+  if (!ALLOWED_PHASES[action].includes(vm.phase)) return text.obstacles.state(vm.phase);
+  return needed && !supports(vm, needed) ? text.obstacles.unsupported(Boolean(vm.rental)) : undefined;
 }
 
-const path = (vm: Vm) => urlPath`/v1/projects/${vm.project}/vms/${vm.name}`;
+export const isAvailable = (action: VmAction, vm: Vm) => !obstacle(action, vm);
+
+/** The VM's path in the API. The id is used, because names can change. */
+export const vmPath = (vm: Vm) => urlPath`/v1/projects/${vm.project}/vms/${vm.id}`;
 const force: FieldSpec = { name: "force", label: t.force, hint: t.forceHint, kind: "check" };
 const now: FieldSpec = { name: "now", label: t.now, hint: t.nowHint, kind: "check" };
 
 /** Whether a deletion keeps the VM's disks for a day. A host that is lost may be off, and then cannot. */
 const isRetained = (vm: Vm) => Boolean(vm.host) && vm.phase !== "unknown" && supports(vm, "undelete");
 
-async function send(action: VmAction, vm: Vm, body: { force?: boolean; now?: boolean; host?: string } = {}): Promise<void> {
-  const request = action === "delete" ? change<Outcome>("DELETE", `${path(vm)}?etag=${vm.etag ?? 0}${body.now ? "&now=true" : ""}`) : change<Outcome>("POST", `${path(vm)}:${action}`, body);
-  showNotice(t.asked(t.verbs[action], vm.name ?? ""), (await request).operation);
+interface Options {
+  force?: boolean;
+  now?: boolean;
+  host?: string;
+}
+
+const request = (action: VmAction, vm: Vm, body: Options) =>
+  action === "delete" ? change<Outcome>("DELETE", `${vmPath(vm)}?etag=${vm.etag ?? 0}${body.now ? "&now=true" : ""}`) : change<Outcome>("POST", `${vmPath(vm)}:${action}`, body);
+
+async function send(action: VmAction, vm: Vm, body: Options = {}): Promise<void> {
+  const moved = () => {
+    const host = cache.get(vm.id)?.host;
+    return action === "migrate" && host !== vm.host ? text.history.arrow(vm.host, host) : undefined;
+  };
+  follow(`${t.verbs[action]} ${vm.name}`, await request(action, vm, body), moved);
 }
 
 /** VMs that were just asked to start or resume, so that a second click is ignored. */
@@ -96,7 +115,7 @@ export function actOn(action: VmAction, vm: Vm): void {
       command={(values) => novacron(`vm ${action}`, [name], { project: inProject(vm.project), ...flags(values) })}
       run={async (values) => {
         await send(action, vm, flags(values));
-        if (action === "delete") navigate("/vms");
+        if (action === "delete" && `${route.get().path}/`.startsWith(urlPath`/vms/${vm.project}/${name}/`)) navigate("/vms");
       }}
     >
       <p>{retained ? t.retained : t.effects[action]}</p>
@@ -107,7 +126,7 @@ export function actOn(action: VmAction, vm: Vm): void {
 /** Offers the hosts that can take the VM now. */
 function Migrate({ vm }: { vm: Vm }) {
   const clusterWide = !session.get()?.project;
-  const { value } = useFetch<ExplainVmResponse>(clusterWide ? `${path(vm)}:explain` : undefined);
+  const { value } = useFetch<ExplainVmResponse>(clusterWide ? `${vmPath(vm)}:explain` : undefined);
   const hosts = value?.hosts?.filter(({ fits, here }) => fits && !here) ?? [];
   const options = hosts.map(({ host = "", freePpm = 0 }): [string, string] => [host, t.load(host, percent(1e6 - freePpm, 1e6))]);
   const fields: FieldSpec[] = clusterWide ? [{ name: "host", label: t.target, kind: "select", options: [["", t.best], ...options] }] : [];
@@ -126,38 +145,76 @@ function Migrate({ vm }: { vm: Vm }) {
 }
 
 const NAMES_SHOWN = 12;
-/** Above this many VMs, the user must type their number to confirm, and the CLI command is not shown. */
+/** Above this many VMs, the user must type their number to confirm, and the CLI command does not name them. */
 const TYPED_CONFIRM_ABOVE = 50;
 /** The API's limit of VMs in one request. */
 const BATCH_MAX = 1024;
 
-/** Confirms once for all VMs, then starts a parent operation with a child for each VM. */
-export function actOnMany(action: VmAction, chosen: Vm[], done: () => void): void {
+/** The text that confirms an action on these objects; none for a few. */
+export const confirmationFor = (rows: unknown[]) => (rows.length > TYPED_CONFIRM_ABOVE ? String(rows.length) : undefined);
+
+/** The first names of the objects that a dialog acts on. */
+export const Names = ({ rows }: { rows: { name: string }[] }) => <p class="names">{t.names(rows.slice(0, NAMES_SHOWN).map(({ name }) => name), rows.length - NAMES_SHOWN)}</p>;
+
+/** The API's actions for "Power off at once". */
+const FORCED: Partial<Record<VmAction, string>> = { stop: "kill", reboot: "reset" };
+
+/** The commands for these VMs, one for each project. Many VMs need a `selector` that matches exactly them. */
+function commands(action: VmAction, vms: Vm[], selector?: string): ((values: Values) => string) | undefined {
+  const byName = vms.length <= TYPED_CONFIRM_ABOVE;
+  const projects = [...groupBy(vms, ({ project }) => project)];
+  if (!byName && (!selector || projects.length > COMMANDS_MAX)) return undefined;
+  const options = (project: string, { force, now }: Values) => ({ project: inProject(project), selector: byName ? undefined : selector, force: force === "true", now: now === "true" });
+  return (values) => projects.map(([project, own]) => novacron(`vm ${action}`, byName ? own.map(({ name }) => name) : [], options(project, values))).join("\n");
+}
+
+async function sendBatches(action: VmAction, vms: Vm[], { force, now }: Values): Promise<void> {
+  const outcomes: Outcome[] = [];
+  let sent = 0;
+  try {
+    while (sent < vms.length) {
+      const part = vms.slice(sent, sent + BATCH_MAX).map(({ id }) => id);
+      outcomes.push(await change<Outcome>("POST", "/v1/projects/-/vms:act", { action: force === "true" ? FORCED[action] : action, vms: part, now: now === "true" || undefined }));
+      sent += part.length;
+    }
+  } catch (error) {
+    // The dialog stays open only if nothing was sent: confirming it again would repeat the accepted batches.
+    if (!sent) throw error;
+    new Task(`${t.verbs[action]} ${text.verbs.vms(vms.slice(sent))}`).fail(errorMessage(error));
+  }
+  const options = { force: force === "true" || undefined, now: now === "true" || undefined };
+  followBatches(`${t.verbs[action]} ${text.verbs.vms(vms.slice(0, sent))}`, outcomes, sent, (parts, task) => repeat(action, vms, options, parts, task));
+}
+
+/** Retries a batch's stuck parts, and requests the action again for the VMs whose parts were refused or undone. */
+function repeat(action: VmAction, vms: Vm[], options: Options, parts: Operation[], task: Task): void {
+  const byName = new Map(parts.map((part) => [`${part.project}/${part.vm}`, part]));
+  const partOf = ({ project, name }: Vm) => byName.get(`${project}/${name}`);
+  const act = async (vm: Vm) => {
+    const part = partOf(vm);
+    await completion(await (part?.status === "stuck" ? retried(part) : request(action, cache.get(vm.id) ?? vm, options)));
+  };
+  forEach(task.label, vms.filter(partOf), act, task);
+}
+
+/** Confirms once for all VMs, then starts a parent operation with a child for each VM. `selector` matches exactly `chosen`. */
+export function actOnMany(action: VmAction, chosen: Vm[], selector?: string): void {
   const vms = chosen.filter((vm) => isAvailable(action, vm));
   const skipped = chosen.length - vms.length;
-  const many = t.many(vms.length);
   const retained = action === "delete" ? vms.filter(isRetained).length : 0;
   openDialog(
     <ActionDialog
-      title={t.title(t.verbs[action], vms.length === 1 ? (vms[0]?.name ?? "") : many)}
+      title={t.title(t.verbs[action], text.verbs.vms(vms))}
       verb={t.verbs[action]}
       danger={action === "delete"}
-      confirm={action === "delete" ? many : vms.length > TYPED_CONFIRM_ABOVE ? String(vms.length) : undefined}
-      fields={retained ? [now] : []}
-      command={vms.length > TYPED_CONFIRM_ABOVE ? undefined : (values) => [...groupBy(vms, ({ project = "" }) => project)].map(([project, own]) => novacron(`vm ${action}`, own.map(({ name }) => name), { project: inProject(project), now: values.now === "true" })).join("\n")}
-      run={async (values) => {
-        for (let from = 0; from < vms.length; from += BATCH_MAX) {
-          const part = vms.slice(from, from + BATCH_MAX).map(({ id }) => id);
-          const { operation } = await change<Outcome>("POST", "/v1/projects/-/vms:act", { action, vms: part, now: values.now === "true" || undefined });
-          // The operation's page shows the result for each VM.
-          showNotice(t.asked(t.verbs[action], many), operation);
-        }
-        done();
-      }}
+      confirm={action === "delete" ? t.many(vms.length) : confirmationFor(vms)}
+      fields={FORCED[action] ? [force] : retained ? [now] : []}
+      command={commands(action, vms, skipped ? undefined : selector)}
+      run={(values) => sendBatches(action, vms, values)}
     >
       <p>{retained ? t.retained : t.effects[action]}</p>
       {retained > 0 && retained < vms.length && <p>{t.notRetained(vms.length - retained)}</p>}
-      <p class="names">{t.names(vms.slice(0, NAMES_SHOWN).map(({ name }) => name ?? ""), vms.length - NAMES_SHOWN)}</p>
+      <Names rows={vms} />
       {skipped > 0 && <p class="hint">{t.left(skipped)}</p>}
     </ActionDialog>,
   );

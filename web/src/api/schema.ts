@@ -134,10 +134,10 @@ export interface components {
             /** @description The operation that is notifying the receivers. */
             notice?: string;
             /**
-             * @description cluster, node, host, vm, queue, provider, pool, project or store: what it is about.
+             * @description cluster, node, host, vm, queue, provider, pool, project, store or credential: what it is about.
              * @enum {string}
              */
-            of: "cluster" | "node" | "host" | "vm" | "queue" | "provider" | "pool" | "project" | "store";
+            of: "cluster" | "node" | "host" | "vm" | "queue" | "provider" | "pool" | "project" | "store" | "credential";
             /** @description The project, if it is about a VM. */
             project?: string;
             /** @description RFC 3339: when the condition ended; empty if it has not. */
@@ -469,6 +469,8 @@ export interface components {
             /** @description Whether it was removed; then the object itself is not given. */
             deleted?: boolean;
             host?: components["schemas"]["Host"];
+            /** @description The host before this change, likewise. */
+            hostBefore?: components["schemas"]["Host"];
             image?: components["schemas"]["Image"];
             /** @description Equals `key` in the outcome of the request. The same as `object`, except that a snapshot, lock or member has only its own name here, and an alert that of its rule. */
             key?: string;
@@ -489,7 +491,10 @@ export interface components {
             verb: string;
             /** @description Also absent if the VM has been removed since. A watch of one project does not get such a change. */
             vm?: components["schemas"]["Vm"];
+            /** @description The VM before this change, also if the change deleted it. Only with `before` in ListEventsRequest, and while the VM's previous event is kept. */
+            vmBefore?: components["schemas"]["Vm"];
         };
+        CheckGuestAccessResponse: Record<string, never>;
         Cluster: {
             /** @description The node that responded. */
             answeredBy: string;
@@ -523,6 +528,10 @@ export interface components {
             openOperations?: number;
             /** Format: uint32 */
             protocolVersion?: number;
+            /** @description The receivers of alerts that did not accept this leader's last notification, each with the reason. Valid only with from_leader. */
+            receiverFailures?: {
+                [key: string]: string;
+            };
             /**
              * Format: uint64
              * @description The revision of this response.
@@ -746,6 +755,12 @@ export interface components {
             kind?: string;
             mutation?: components["schemas"]["Mutation"];
             name?: string;
+            /** @description Whether nodes log in with the role of the machine that they run on, instead of `credentials`. */
+            nodeRole?: boolean;
+            /** @description Options by `NAME`, or by `REGION/NAME` for one region: `network`, `subnet`, `security-groups`, `public-address`, `floating-network`, `vlan`, `proxy`, `metadata-address` and `endpoint.SERVICE`. One that the kind lacks is refused. */
+            options?: {
+                [key: string]: string;
+            };
             /**
              * Format: uint64
              * @description The most that all rented machines may cost together, millionths of the cluster's currency per hour.
@@ -753,6 +768,11 @@ export interface components {
             priceMaxMicrosPerHour?: string;
             /** @description The profile or cloud to use, if the file has several. */
             profile?: string;
+            /**
+             * Format: byte
+             * @description The password of the user in the option `proxy`. It is stored encrypted and never returned.
+             */
+            proxyPassword?: string;
             /** @description The regions to use; empty for the one in the credentials. */
             regions?: string[];
             /**
@@ -1055,7 +1075,11 @@ export interface components {
              * @description Its node was stopped cleanly, and for this many milliseconds the host does not count as lost; 0 if it is not away.
              */
             awayMs?: string;
-            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete or migrate_layers. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host. */
+            /** @description Names of its network bridges, if bridges_known. */
+            bridges?: string[];
+            /** @description Whether its driver reports its bridges. If not, placement assumes that it has every bridge. */
+            bridgesKnown?: boolean;
+            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild or guest_access. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests. */
             capabilities?: string[];
             /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
             cpu?: string;
@@ -1066,6 +1090,8 @@ export interface components {
             cpuMillicores?: string;
             /** @description CPU levels and models that its guests can use. */
             cpuModels?: string[];
+            /** @description Notes for people. */
+            description?: string;
             /**
              * Format: uint64
              * @description Disk space that VMs can use, MiB.
@@ -1395,6 +1421,8 @@ export interface components {
         ListEventsResponse: {
             /** @description Oldest first. */
             events?: components["schemas"]["Event"][];
+            /** @description The time of the oldest event that is kept, RFC 3339; empty if none was dropped yet. */
+            keptSince?: string;
             /** Format: uint64 */
             revision?: string;
         };
@@ -1535,7 +1563,7 @@ export interface components {
         ListUseResponse: {
             /** @description Nodes that did not respond; their hosts and VMs are missing. */
             silent?: string[];
-            /** @description Sorted by project and name. */
+            /** @description Sorted as the request says. */
             uses?: components["schemas"]["Use"][];
         };
         ListVmsResponse: {
@@ -1599,7 +1627,7 @@ export interface components {
             waiters?: string[];
         };
         MapImageRequest: {
-            /** @description Its name or id there; empty to remove the mapping. */
+            /** @description Its name or id there, or a filter as in `newest:name=debian-13-*`; empty to remove the mapping. */
             called?: string;
             /** @description Name or id. */
             image?: string;
@@ -1845,10 +1873,10 @@ export interface components {
             host?: string;
             id: string;
             /**
-             * @description create, start, stop, kill, reboot, pause, resume, delete, migrate, failover, drain, probe, restore, notify, snapshot, rollback, attach, detach, batch, move, backup, restore_backup or store_job.
+             * @description create, start, stop, kill, reboot, pause, resume, delete, migrate, failover, drain, probe, restore, notify, snapshot, rollback, attach, detach, batch, move, backup, restore_backup, store_job or rebuild.
              * @enum {string}
              */
-            kind: "create" | "start" | "stop" | "kill" | "reboot" | "pause" | "resume" | "delete" | "migrate" | "failover" | "drain" | "probe" | "restore" | "notify" | "snapshot" | "rollback" | "attach" | "detach" | "batch" | "move" | "backup" | "restore_backup" | "store_job";
+            kind: "create" | "start" | "stop" | "kill" | "reboot" | "pause" | "resume" | "delete" | "migrate" | "failover" | "drain" | "probe" | "restore" | "notify" | "snapshot" | "rollback" | "attach" | "detach" | "batch" | "move" | "backup" | "restore_backup" | "store_job" | "rebuild";
             /** @description How it ended, or what it is waiting for. */
             message?: string;
             /** @description The migration policy that applies; empty if none does. */
@@ -1944,7 +1972,7 @@ export interface components {
             attested?: string[];
             /** @description The countries that the VM and its disks may be in: codes by ISO 3166-1, such as DE, or names of territories, such as eu. The host's label `country` must be one of them. Empty for anywhere. */
             countries?: string[];
-            /** @description The host label that names a failure domain, such as rack: near then means the same domain, apart_from another one. If empty, each host is its own domain. */
+            /** @description The host label that names a failure domain, such as rack: near then means the same domain, apart_from and prefer_apart_from another one. If empty, each host is its own domain. */
             domain?: string;
             /** @description Labels that the host must have. */
             hostLabels?: {
@@ -1956,6 +1984,10 @@ export interface components {
             };
             /** @description Affinity: the VM is placed with VMs of its project that have these labels, if there are any. */
             near?: {
+                [key: string]: string;
+            };
+            /** @description Soft anti-affinity: of the suitable hosts, those with the fewest VMs of its project that have these labels come first. It excludes no host. */
+            preferApartFrom?: {
                 [key: string]: string;
             };
             /**
@@ -2060,6 +2092,8 @@ export interface components {
             budget?: components["schemas"]["Budget"];
             /** @description The label of VMs by which its bills are split; empty for none. */
             costLabel?: string;
+            /** @description Notes for people. */
+            description?: string;
             /** Format: uint64 */
             etag: string;
             /** @description Whether its VMs on `nat` are cut off from those of other projects on the same host. */
@@ -2116,6 +2150,10 @@ export interface components {
             /** @description Why it is not ready, and what to do. */
             message?: string;
             name: string;
+            /** @description Its options, by `NAME` or `REGION/NAME`; see CreateProviderRequest. */
+            options?: {
+                [key: string]: string;
+            };
             /**
              * Format: uint64
              * @description The most that all rented machines may cost together, millionths of the cluster's currency per hour.
@@ -2252,6 +2290,34 @@ export interface components {
             /** Format: uint32 */
             vcpus?: number;
         };
+        ReadGuestFileRequest: {
+            /**
+             * Format: uint64
+             * @description A multiple of 512 KiB.
+             */
+            offset?: string;
+            /** @description The absolute path of a regular file. */
+            path?: string;
+            /** @description Empty for `default` or, with the credential of a project, for that one. */
+            project?: string;
+            /** @description Name or id. */
+            vm?: string;
+        };
+        /** @description A chunk of a file. */
+        ReadGuestFileResponse: {
+            /**
+             * Format: byte
+             * @description 512 KiB; less only at the end of the file.
+             */
+            data?: string;
+            /**
+             * Format: uint64
+             * @description The size of the whole file.
+             */
+            sizeBytes?: string;
+            /** @description If it differs between two chunks, the file has changed in between. */
+            version?: string;
+        };
         RebootVmRequest: {
             /** @description Reset the guest at once, without a shutdown. Data that it has not written to disk is lost. */
             force?: boolean;
@@ -2260,6 +2326,26 @@ export interface components {
             /** @description Name or id. */
             vm?: string;
         };
+        RebuildVmRequest: {
+            /**
+             * Format: uint64
+             * @description The rebuild is refused if the VM has another etag; 0 to skip the check.
+             */
+            etag?: string;
+            /** @description The image for the new root disk; empty for the image in the VM's spec. */
+            image?: string;
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The VM's name or id. */
+            name?: string;
+            project?: string;
+            /** @description New cloud-init user data; absent to keep the VM's, empty for none. */
+            userData?: string;
+            /**
+             * Format: byte
+             * @description New user data that is not text, such as a gzip file; instead of user_data.
+             */
+            userDataBytes?: string;
+        };
         RemoveMemberRequest: {
             group?: string;
             issuer?: string;
@@ -2267,6 +2353,14 @@ export interface components {
             /** @description As in AddMember. */
             project?: string;
             user?: string;
+        };
+        RenameVmRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The VM's present name, or its id. */
+            name?: string;
+            /** @description The name that it gets; no other VM of the project may have it. */
+            newName?: string;
+            project?: string;
         };
         /** @description Limits on the machine that may be rented for a VM. */
         Rent: {
@@ -2400,6 +2494,46 @@ export interface components {
              */
             source: "measured" | "estimated" | "set";
         };
+        RunGuestCommandRequest: {
+            /** @description The program and its arguments, which no shell interprets; at most 16 KiB in all. */
+            command?: string[];
+            /** @description Empty for `default` or, with the credential of a project, for that one. */
+            project?: string;
+            /**
+             * Format: byte
+             * @description Its standard input, at most 96 KiB.
+             */
+            stdin?: string;
+            /**
+             * Format: uint32
+             * @description The command is killed after this time, at most a day. 0 means 300.
+             */
+            timeoutSeconds?: number;
+            /** @description Name or id. */
+            vm?: string;
+        };
+        /** @description The result of a command that has ended. */
+        RunGuestCommandResponse: {
+            /**
+             * Format: uint32
+             * @description 0 to 255. After a signal, 128 plus its number.
+             */
+            exitCode?: number;
+            /**
+             * Format: byte
+             * @description The first 1 MiB of its standard error.
+             */
+            stderr?: string;
+            /**
+             * Format: byte
+             * @description The first 1 MiB of its standard output.
+             */
+            stdout?: string;
+            /** @description Whether the timeout expired before it ended. */
+            timedOut?: boolean;
+            /** @description Whether it wrote more than that. */
+            truncated?: boolean;
+        };
         RunStoreJobRequest: {
             /**
              * @description scan, check, prune or cluster_backup.
@@ -2449,6 +2583,11 @@ export interface components {
         };
         /** @description An object that was found. */
         SearchHit: {
+            /**
+             * @description address, mac, label or description: the field that has the text; empty if the name or id has it.
+             * @enum {string}
+             */
+            field?: "address" | "mac" | "label" | "description";
             /** @description As in Change. */
             kind: string;
             /** @description Empty if it has none. */
@@ -2459,6 +2598,10 @@ export interface components {
             project?: string;
             /** @description The phase of a VM, the status of a host or an operation; empty for others. */
             state?: string;
+            /** @description That field's value; of a description, the line that has the text, shortened. */
+            value?: string;
+            /** @description The name of a snapshot's VM. */
+            vm?: string;
         };
         SearchResponse: {
             hits?: components["schemas"]["SearchHit"][];
@@ -2476,7 +2619,7 @@ export interface components {
             stepSeconds?: number;
             /**
              * Format: uint64
-             * @description The time of the request, Unix seconds.
+             * @description The end of the period, Unix seconds.
              */
             until?: string;
         };
@@ -2691,8 +2834,11 @@ export interface components {
             skippedVolumes?: components["schemas"]["SkippedVolume"][];
             /** @description The VM's configuration at that moment. */
             spec?: components["schemas"]["VmSpec"];
-            /** @description taking or ready. */
-            state?: string;
+            /**
+             * @description taking or ready.
+             * @enum {string}
+             */
+            state?: "taking" | "ready";
             /** @description The id of the backup for which the cluster took it. The next backup reads only what has changed since. */
             takenForBackup?: string;
             /** @description The backup policy that took it, and deletes it in time. */
@@ -2857,6 +3003,20 @@ export interface components {
              */
             timeoutSeconds?: number;
         };
+        TestReceiversRequest: {
+            /** @description The name of a receiver in the leader's `cluster.toml`; empty for all. */
+            receiver?: string;
+        };
+        TestReceiversResponse: {
+            /** @description The receivers that accepted it. */
+            accepted?: string[];
+            /** @description The receivers that did not, each with the reason. */
+            failures?: {
+                [key: string]: string;
+            };
+            /** @description The node that sent the alert: the leader. */
+            node: string;
+        };
         /** @description Opens one websocket to a guest's serial console or screen: `wss://ADDRESS/v1/relay?ticket=TICKET`. */
         Ticket: {
             /** @description The API address of the node that accepts it, `host:port`. */
@@ -2901,6 +3061,14 @@ export interface components {
             recoveryKey?: string;
         };
         /** @description Absent fields keep their values. */
+        UpdateHostRequest: {
+            /** @description Notes for people, at most 4 KiB; empty for none. */
+            description?: string;
+            /** @description Name or id. */
+            host?: string;
+            mutation?: components["schemas"]["Mutation"];
+        };
+        /** @description Absent fields keep their values. */
         UpdateIssuerRequest: {
             clientId?: string;
             /** @description Empty to remove it. */
@@ -2921,6 +3089,8 @@ export interface components {
             budget?: components["schemas"]["BudgetChange"];
             /** @description The label of VMs by which its bills are split from now on; empty for none, absent to keep it. */
             costLabel?: string;
+            /** @description Notes for people, at most 4 KiB; empty for none, absent to keep them. */
+            description?: string;
             /**
              * Format: uint64
              * @description The update is refused if the project has another etag; 0 to skip the check.
@@ -2948,12 +3118,23 @@ export interface components {
              */
             etag?: string;
             mutation?: components["schemas"]["Mutation"];
+            /** @description Whether to replace the credentials with the role of the machine that each node runs on. */
+            nodeRole?: boolean;
+            /** @description The options to change; an empty value removes one. Machines that exist keep their network. A change of `metadata-address` or of an endpoint needs `credentials` or `node_role` too. */
+            options?: {
+                [key: string]: string;
+            };
             /** Format: uint64 */
             priceMaxMicrosPerHour?: string;
             /** @description The profile or cloud to use, if the file has several. */
             profile?: string;
             /** @description Name or id. */
             provider?: string;
+            /**
+             * Format: byte
+             * @description The password of the user in the option `proxy`. Empty keeps the old one, unless that option changes.
+             */
+            proxyPassword?: string;
             /** Format: uint32 */
             vcpusMax?: number;
         };
@@ -2982,7 +3163,7 @@ export interface components {
              * @description The update is refused if the VM has another etag; 0 to skip the check.
              */
             etag?: string;
-            /** @description Whether an empty `until`, `placement.countries`, `placement.attested` or `placement.latency_ms` removes the VM's. Otherwise it keeps its value, because older clients drop these fields from a spec that they read and write back. */
+            /** @description Whether an empty `until`, `description`, `placement.countries`, `placement.attested`, `placement.latency_ms` or `placement.prefer_apart_from` removes the VM's. Otherwise it keeps its value, because older clients drop these fields from a spec that they read and write back. */
             exact?: boolean;
             mutation?: components["schemas"]["Mutation"];
             project?: string;
@@ -3064,6 +3245,27 @@ export interface components {
             vcpus?: string;
             /** Format: uint64 */
             vms?: string;
+        };
+        /** @description The usage of many VMs over time. */
+        UsageHistory: {
+            /**
+             * Format: uint32
+             * @description How many VMs or projects have measurements in the period.
+             */
+            partCount?: number;
+            /** @description The five parts with the highest mean of each resource: CPUs, memory, disk (read and written) and network (received and sent). Sorted by name. For a resource, the rest is the total less its five parts. */
+            parts?: components["schemas"]["UsagePart"][];
+            /** @description The sum over all VMs, in at most 361 samples. */
+            total?: components["schemas"]["Series"];
+        };
+        /** @description The usage of one VM or project. */
+        UsagePart: {
+            /** @description The average over the whole period. Time without measurements counts as no usage. */
+            mean?: components["schemas"]["Sample"];
+            /** @description `PROJECT/VM`, or `PROJECT`. */
+            name: string;
+            /** @description Oldest first. Periods without measurements are omitted. */
+            samples?: components["schemas"]["Sample"][];
         };
         /** @description Current usage. */
         Use: {
@@ -3159,6 +3361,16 @@ export interface components {
             /** Format: uint32 */
             total?: number;
         };
+        /** @description The values that the command line and the dashboard propose for a new VM. CreateVm does not apply them. */
+        VmDefaults: {
+            /**
+             * @description stay or restart: the failover for a VM whose disks are in a pool, unless it is pinned to a host or has a TPM.
+             * @enum {string}
+             */
+            failoverInPool: "stay" | "restart";
+            /** @description A spec without an image. */
+            spec: components["schemas"]["VmSpec"];
+        };
         /** @description The configuration of a VM. */
         VmSpec: {
             /** @description Appended to the kernel command line; only for images that are a kernel. Hidden from viewers. */
@@ -3167,6 +3379,8 @@ export interface components {
             cpu?: string;
             /** @description The VM cannot be deleted while this is set. */
             deletionProtection?: boolean;
+            /** @description Notes for people, at most 4 KiB. They can change at any time, and neither the guest nor a provider gets them. */
+            description?: string;
             /** @description virtio or sata: how the guest sees its disks. virtio, the default. sata: for a guest that has no virtio drivers yet, such as the installer of Windows. Takes effect at the next start. */
             diskBus?: string;
             /** @description Additional, empty disks. */
@@ -3279,8 +3493,11 @@ export interface components {
              * @description Size, MiB. It can only grow.
              */
             sizeMib?: number;
-            /** @description available, restoring, attaching, attached, detaching, moving or deleting. restoring: it is being filled from a backup. detaching: the guest has not released it yet. moving: its files are being copied to another place. */
-            state?: string;
+            /**
+             * @description available, restoring, attaching, attached, detaching, moving or deleting. restoring: it is being filled from a backup. detaching: the guest has not released it yet. moving: its files are being copied to another place.
+             * @enum {string}
+             */
+            state?: "available" | "restoring" | "attaching" | "attached" | "detaching" | "moving" | "deleting";
             /** @description The name of the VM that has it. */
             vm?: string;
         };
@@ -3305,13 +3522,47 @@ export interface components {
             /** @description An event, or a bookmark: everything up to its revision was sent. */
             event?: components["schemas"]["Event"];
         };
+        /** @description One step of an upload. The steps append to a temporary file, and the last one renames it. */
+        WriteGuestFileRequest: {
+            /**
+             * Format: byte
+             * @description At most 512 KiB.
+             */
+            data?: string;
+            /**
+             * Format: uint32
+             * @description The permission bits of a new file. A file that is replaced keeps its owner and permissions.
+             */
+            mode?: number;
+            /** @description The file's name if `path` is a directory. */
+            name?: string;
+            /**
+             * Format: uint64
+             * @description The number of bytes in the earlier steps.
+             */
+            offset?: string;
+            /** @description The absolute path of the file, or of a directory. */
+            path?: string;
+            /** @description Empty for `default` or, with the credential of a project, for that one. */
+            project?: string;
+            /** @description `append` if more follows, `commit` for the last data, `discard` to remove the temporary file. */
+            step?: string;
+            /**
+             * Format: uint64
+             * @description A random number, the same in all steps.
+             */
+            upload?: string;
+            /** @description Name or id. */
+            vm?: string;
+        };
+        WriteGuestFileResponse: Record<string, never>;
         /** @description A zone of a provider. */
         Zone: {
             /** @description Machine types that the provider has run out of. */
             closed?: string[];
             /** @description The name of the host that represents it. */
             host?: string;
-            /** @description The capabilities that its driver lacks: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers. */
+            /** @description The capabilities that its driver lacks: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access. */
             lacks?: string[];
             /**
              * Format: uint32
@@ -3368,6 +3619,7 @@ export type Budget = components['schemas']['Budget'];
 export type BudgetChange = components['schemas']['BudgetChange'];
 export type CancelOperationRequest = components['schemas']['CancelOperationRequest'];
 export type Change = components['schemas']['Change'];
+export type CheckGuestAccessResponse = components['schemas']['CheckGuestAccessResponse'];
 export type Cluster = components['schemas']['Cluster'];
 export type ComparePricesResponse = components['schemas']['ComparePricesResponse'];
 export type ConfirmHostDeadRequest = components['schemas']['ConfirmHostDeadRequest'];
@@ -3493,8 +3745,12 @@ export type Provider = components['schemas']['Provider'];
 export type Queue = components['schemas']['Queue'];
 export type Quota = components['schemas']['Quota'];
 export type Quote = components['schemas']['Quote'];
+export type ReadGuestFileRequest = components['schemas']['ReadGuestFileRequest'];
+export type ReadGuestFileResponse = components['schemas']['ReadGuestFileResponse'];
 export type RebootVmRequest = components['schemas']['RebootVmRequest'];
+export type RebuildVmRequest = components['schemas']['RebuildVmRequest'];
 export type RemoveMemberRequest = components['schemas']['RemoveMemberRequest'];
+export type RenameVmRequest = components['schemas']['RenameVmRequest'];
 export type Rent = components['schemas']['Rent'];
 export type RentOffer = components['schemas']['RentOffer'];
 export type Rental = components['schemas']['Rental'];
@@ -3506,6 +3762,8 @@ export type Retention = components['schemas']['Retention'];
 export type RetryOperationRequest = components['schemas']['RetryOperationRequest'];
 export type RevokeCredentialRequest = components['schemas']['RevokeCredentialRequest'];
 export type RoundTrip = components['schemas']['RoundTrip'];
+export type RunGuestCommandRequest = components['schemas']['RunGuestCommandRequest'];
+export type RunGuestCommandResponse = components['schemas']['RunGuestCommandResponse'];
 export type RunStoreJobRequest = components['schemas']['RunStoreJobRequest'];
 export type Sample = components['schemas']['Sample'];
 export type ScheduleHostRequest = components['schemas']['ScheduleHostRequest'];
@@ -3539,12 +3797,15 @@ export type StoreSecret = components['schemas']['StoreSecret'];
 export type Tariff = components['schemas']['Tariff'];
 export type Territory = components['schemas']['Territory'];
 export type TestBackupRequest = components['schemas']['TestBackupRequest'];
+export type TestReceiversRequest = components['schemas']['TestReceiversRequest'];
+export type TestReceiversResponse = components['schemas']['TestReceiversResponse'];
 export type Ticket = components['schemas']['Ticket'];
 export type Token = components['schemas']['Token'];
 export type TransferLeaderRequest = components['schemas']['TransferLeaderRequest'];
 export type TransferLeaderResponse = components['schemas']['TransferLeaderResponse'];
 export type UndeleteVmRequest = components['schemas']['UndeleteVmRequest'];
 export type UnlockSecretsRequest = components['schemas']['UnlockSecretsRequest'];
+export type UpdateHostRequest = components['schemas']['UpdateHostRequest'];
 export type UpdateIssuerRequest = components['schemas']['UpdateIssuerRequest'];
 export type UpdateProjectRequest = components['schemas']['UpdateProjectRequest'];
 export type UpdateProviderRequest = components['schemas']['UpdateProviderRequest'];
@@ -3555,17 +3816,22 @@ export type UploadImagePieceRequest = components['schemas']['UploadImagePieceReq
 export type UploadImagePieceResponse = components['schemas']['UploadImagePieceResponse'];
 export type UploadImageRequest = components['schemas']['UploadImageRequest'];
 export type Usage = components['schemas']['Usage'];
+export type UsageHistory = components['schemas']['UsageHistory'];
+export type UsagePart = components['schemas']['UsagePart'];
 export type Use = components['schemas']['Use'];
 export type Version = components['schemas']['Version'];
 export type Vm = components['schemas']['Vm'];
 export type VmActionRequest = components['schemas']['VmActionRequest'];
 export type VmCounts = components['schemas']['VmCounts'];
+export type VmDefaults = components['schemas']['VmDefaults'];
 export type VmSpec = components['schemas']['VmSpec'];
 export type VmUsage = components['schemas']['VmUsage'];
 export type Volume = components['schemas']['Volume'];
 export type WaitOperationRequest = components['schemas']['WaitOperationRequest'];
 export type WantedVm = components['schemas']['WantedVm'];
 export type WatchResponse = components['schemas']['WatchResponse'];
+export type WriteGuestFileRequest = components['schemas']['WriteGuestFileRequest'];
+export type WriteGuestFileResponse = components['schemas']['WriteGuestFileResponse'];
 export type Zone = components['schemas']['Zone'];
 export type $defs = Record<string, never>;
 export type operations = Record<string, never>;

@@ -33,6 +33,9 @@ export function hostNamed(name = ""): Host | undefined {
   return named.byName.get(name);
 }
 
+/** Finds a cached VM by name. */
+export const vmNamed = (project?: string, name?: string) => vms.list().find((vm) => vm.name === name && vm.project === project);
+
 /** A change counter for each kind of object. Pages refetch when it changes. */
 const changes = new Map<string, Cell<number>>();
 /** Returns the counter that rises with each change to an object of this kind. */

@@ -28,6 +28,12 @@ export function navigate(address: string): void {
   if (route.get().path !== before) restoreView(0);
 }
 
+/** Replaces the current page's path, after its object was renamed. */
+export function replacePath(path: string): void {
+  history.replaceState(history.state, "", path + location.search);
+  route.set(read());
+}
+
 /** Restores the scroll position, and focuses the heading for screen readers. */
 function restoreView(top: number): void {
   requestAnimationFrame(() =>

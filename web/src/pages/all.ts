@@ -1,25 +1,20 @@
-// All pages by path. The first match is shown. Rarely used pages are loaded on demand.
+// All pages by path. The first match is shown. All except the overview are in the second bundle.
 import type { Page } from "../nav/pages";
-import { HostPage } from "./hosts/detail";
-import { Hosts } from "./hosts/page";
 import { lazy } from "./lazy";
-import { OperationPage } from "./operations/detail";
-import { Operations } from "./operations/page";
 import { Overview } from "./overview/page";
-import { VmPage } from "./vm/page";
-import { Vms } from "./vms/page";
 
 export const PAGES: Page[] = [
   { path: "/", page: Overview },
-  { path: "/vms", page: Vms },
+  { path: "/vms", page: lazy("Vms") },
   { path: "/vms/new", page: lazy("CreateVm") },
   { path: "/vms/deleted", page: lazy("DeletedVmsPage") },
-  { path: "/vms/*/*", page: VmPage },
-  { path: "/vms/*/*/*", page: VmPage },
-  { path: "/hosts", page: Hosts },
-  { path: "/hosts/*", page: HostPage },
-  { path: "/operations", page: Operations },
-  { path: "/operations/*", page: OperationPage },
+  { path: "/vms/usage", page: lazy("UsagePage") },
+  { path: "/vms/*/*", page: lazy("VmPage") },
+  { path: "/vms/*/*/*", page: lazy("VmPage") },
+  { path: "/hosts", page: lazy("Hosts") },
+  { path: "/hosts/*", page: lazy("HostPage") },
+  { path: "/operations", page: lazy("Operations") },
+  { path: "/operations/*", page: lazy("OperationPage") },
   { path: "/alerts", page: lazy("Alerts") },
   { path: "/events", page: lazy("EventsPage") },
   { path: "/cost", page: lazy("CostPage") },

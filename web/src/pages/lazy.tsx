@@ -1,5 +1,4 @@
-// Loads pages, tabs and large dialogs on demand.
-import type { Vm } from "../api/schema";
+// Loads everything except the overview and the layout, as one bundle.
 import { Cell, useCell } from "../live/cell";
 import type { PageProps } from "../nav/pages";
 import { showNotice } from "../shell/notice";
@@ -7,28 +6,28 @@ import { text } from "../text";
 import { Heading } from "../ui/heading";
 
 type More = typeof import("./more");
-type LazyTab = "Disks" | "VmBackups";
-type LazyPage = Exclude<keyof More, LazyTab | "changeVm">;
 
 const loaded = new Cell<More | undefined>(undefined);
 const failed = new Cell(false);
-let requested = false;
+let request: Promise<void> | undefined;
 
-function load(): void {
-  if (requested) return;
-  requested = true;
-  import("./more").then(
+/** Starts loading the bundle of `more.ts`, once. */
+export const loadMore = () =>
+  (request ??= import("./more").then(
     (more) => loaded.set(more),
     () => failed.set(true),
-  );
-}
+  ));
 
-/** Opens the dialog to change a VM, which is in the same bundle as the form for a new one. */
-export const changeVm = (vm: Vm) =>
-  import("./more").then(
-    (more) => more.changeVm(vm),
-    () => showNotice(`${text.lazy.failed}. ${text.lazy.why}`),
-  );
+/** Returns the bundle if it is loaded, and rerenders the component when it is. */
+export const useMore = () => useCell(loaded);
+
+/** Runs an action from the bundle. If that is loaded, it runs at once, so that the next key press goes to its dialog. */
+export function withMore(act: (more: More) => void): void {
+  const more = loaded.get();
+  if (more) act(more);
+  else if (failed.get()) showNotice(`${text.lazy.failed}. ${text.lazy.why}`);
+  else void loadMore().then(() => withMore(act));
+}
 
 /** Offers a reload. Loading may fail after an upgrade, when the open page's bundle no longer exists. */
 const Failed = () => (
@@ -44,22 +43,12 @@ const Failed = () => (
   </Heading>
 );
 
-/** Returns a component that loads the bundle of `more.ts` when first shown, and then renders the named page. */
-export const lazy = (name: LazyPage) =>
+/** Returns a component that loads the bundle when first shown, and then renders the named page. */
+export const lazy = (name: keyof More["pages"]) =>
   function Later(props: PageProps) {
-    const Page = useCell(loaded)?.[name];
+    const Page = useMore()?.pages[name];
     const broken = useCell(failed);
     if (Page) return <Page {...props} />;
-    load();
+    void loadMore();
     return broken ? <Failed /> : <Heading title={text.footer.connecting} />;
-  };
-
-/** Like `lazy`, for a tab of a VM. */
-export const lazyTab = (name: LazyTab) =>
-  function Later({ vm }: { vm: Vm }) {
-    const Tab = useCell(loaded)?.[name];
-    const broken = useCell(failed);
-    if (Tab) return <Tab vm={vm} />;
-    load();
-    return <p class="hint">{broken ? `${text.lazy.failed}. ${text.lazy.why}` : text.vms.loading}</p>;
   };

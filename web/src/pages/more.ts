@@ -1,20 +1,62 @@
-// The pages and tabs of a VM that are loaded together when the first of them is opened.
-export { Access } from "./access/page";
-export { Alerts } from "./alerts/page";
-export { DeletedVmsPage } from "./backups/deleted";
-export { BackupsPage } from "./backups/page";
-export { CostPage } from "./cost/page";
-export { CreateVm } from "./create/page";
-export { EventsPage } from "./events/page";
-export { Images } from "./images/page";
-export { Policies } from "./policies/page";
-export { Pools } from "./pools/page";
-export { ProjectPage } from "./projects/detail";
-export { Projects } from "./projects/page";
-export { ProviderPage } from "./providers/detail";
-export { Providers } from "./providers/page";
-export { Settings } from "./settings/page";
-export { Volumes } from "./volumes/page";
-export { VmBackups } from "./vm/backups";
-export { Disks } from "./vm/disks";
-export { changeVm } from "./vm/change";
+// The second bundle: all pages except the overview, and all actions.
+import { listenForMenus } from "../act/menus";
+import { recordVisits } from "../nav/recent";
+import { Access } from "./access/page";
+import { Alerts } from "./alerts/page";
+import { DeletedVmsPage } from "./backups/deleted";
+import { BackupsPage } from "./backups/page";
+import { CostPage } from "./cost/page";
+import { CreateVm } from "./create/page";
+import { EventsPage } from "./events/page";
+import { HostPage } from "./hosts/detail";
+import { Hosts } from "./hosts/page";
+import { Images } from "./images/page";
+import { OperationPage } from "./operations/detail";
+import { Operations } from "./operations/page";
+import { Policies } from "./policies/page";
+import { Pools } from "./pools/page";
+import { ProjectPage } from "./projects/detail";
+import { Projects } from "./projects/page";
+import { ProviderPage } from "./providers/detail";
+import { Providers } from "./providers/page";
+import { Settings } from "./settings/page";
+import { VmPage } from "./vm/page";
+import { Vms } from "./vms/page";
+import { UsagePage } from "./vms/usage";
+import { Volumes } from "./volumes/page";
+
+export { acknowledge } from "../act/alert";
+export { confirmDead } from "../act/host";
+export { retry } from "../act/operation";
+export { Help } from "../nav/help";
+export { Search } from "../nav/search";
+export { ViewLinks } from "./vms/views";
+
+export const pages = {
+  Access,
+  Alerts,
+  BackupsPage,
+  CostPage,
+  CreateVm,
+  DeletedVmsPage,
+  EventsPage,
+  HostPage,
+  Hosts,
+  Images,
+  OperationPage,
+  Operations,
+  Policies,
+  Pools,
+  ProjectPage,
+  Projects,
+  ProviderPage,
+  Providers,
+  Settings,
+  UsagePage,
+  VmPage,
+  Vms,
+  Volumes,
+};
+
+listenForMenus();
+recordVisits();

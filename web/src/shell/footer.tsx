@@ -3,17 +3,16 @@ import { useState } from "preact/hooks";
 import { useCell, useSources } from "../live/cell";
 import { operations } from "../live/cluster";
 import { cluster, freshness } from "../live/freshness";
-import { urlPath } from "../nav/route";
 import { OperationLine } from "../pages/operations/line";
 import { text } from "../text";
 import { StateIcon } from "../ui/state";
-import { notice } from "./notice";
+import { type Notice, notices } from "./notice";
 
 const SHOWN = 8;
 
 export function Footer() {
   const [open, setOpen] = useState(false);
-  const message = useCell(notice);
+  const messages = useCell(notices);
   useSources(operations);
   const all = operations.list().filter(({ parent }) => !parent);
   const running = all.filter(({ done }) => !done);
@@ -29,17 +28,37 @@ export function Footer() {
           <a href="/operations">{text.footer.all}</a>
         </section>
       )}
+      <div class="results" role="status" aria-atomic="false">
+        {[...messages].map(([id, notice]) => (
+          <NoticeLine key={id} notice={notice} />
+        ))}
+      </div>
       <div class="strip">
         <Connection />
         <button type="button" class="quiet small" aria-expanded={open} onClick={() => setOpen(!open)}>
           {operations.complete ? text.footer.running(running.length) : text.pages.operations}
         </button>
         <span class="latest">{latest && <OperationLine operation={latest} />}</span>
-        <span role="status">{message?.operation ? <a href={urlPath`/operations/${message.operation}`}>{message.what}</a> : message?.what}</span>
       </div>
     </footer>
   );
 }
+
+const NoticeLine = ({ notice: { what, state, progress, address, buttons = [] } }: { notice: Notice }) => (
+  <div>
+    {state && <StateIcon state={state} />}
+    <span>
+      {what}
+      {progress && <span aria-live="off">: {progress}</span>}
+    </span>
+    {address && <a href={address}>{text.problems.show}</a>}
+    {buttons.map(([label, act]) => (
+      <button key={label} type="button" class="small" onClick={act}>
+        {label}
+      </button>
+    ))}
+  </div>
+);
 
 const newestFirst = (a: { createdAt?: string }, b: { createdAt?: string }) => ((a.createdAt ?? "") < (b.createdAt ?? "") ? 1 : -1);
 

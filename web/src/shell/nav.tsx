@@ -7,6 +7,7 @@ import { Palette } from "../nav/palette";
 import { navEntries } from "../nav/pages";
 import { route } from "../nav/route";
 import { text } from "../text";
+import { useMore } from "../pages/lazy";
 import { useProblems } from "../pages/overview/use-problems";
 import { openDialog } from "../ui/dialog";
 import { problemCount } from "../ui/heading";
@@ -14,6 +15,7 @@ import { problemCount } from "../ui/heading";
 export function Nav() {
   const { path } = useCell(route);
   const [open, setOpen] = useState(false);
+  const ViewLinks = useMore()?.ViewLinks;
   const here = (navEntry: string) => (navEntry === "/" ? path === "/" : path === navEntry || path.startsWith(`${navEntry}/`));
   return (
     <nav class={open ? "open" : ""} aria-label={text.nav.label}>
@@ -39,6 +41,7 @@ export function Nav() {
                   {text.pages[navEntry.id]}
                   {navEntry.id === "overview" && <ProblemBadge />}
                 </a>
+                {navEntry.id === "vms" && ViewLinks && <ViewLinks />}
               </li>
             ))}
           </ul>

@@ -1,4 +1,4 @@
-// A short-lived message in the footer about the last action. Screen readers announce it.
+// Messages in the footer about the user's actions. Screen readers announce them.
 import { Cell } from "../live/cell";
 import { text } from "../text";
 
@@ -6,16 +6,30 @@ const SHOWN_MS = 12_000;
 
 export interface Notice {
   what: string;
-  /** The id of the action's operation. */
-  operation?: string;
+  /** Notices that are underway or have failed stay. The others are removed after a while, or by the next one. */
+  state?: "underway" | "done" | "failed";
+  /** It changes often, so screen readers do not announce it. */
+  progress?: string;
+  /** The page with details. */
+  address?: string;
+  buttons?: [label: string, act: () => void][];
 }
 
-export const notice = new Cell<Notice | undefined>(undefined);
-let timer: ReturnType<typeof setTimeout> | undefined;
+/** The notices by their ids, oldest first. */
+export const notices = new Cell<ReadonlyMap<number, Notice>>(new Map());
+let lastId = 0;
 
-/** Shows a notice. An empty message means that no node responded. */
-export function showNotice(what: string, operation?: string): void {
-  notice.set({ what: what || text.footer.noResponse, operation });
-  clearTimeout(timer);
-  timer = setTimeout(() => notice.set(undefined), SHOWN_MS);
+export const newNoticeId = () => ++lastId;
+const stays = ({ state }: Notice) => state === "underway" || state === "failed";
+
+export const removeNotice = (id: number) => notices.set(new Map([...notices.get()].filter(([other]) => other !== id)));
+
+/** Shows a notice, or replaces the one with this id. */
+export function setNotice(id: number, notice: Notice): void {
+  const isNew = !notices.get().has(id);
+  notices.set(new Map([...notices.get()].filter(([, other]) => !isNew || stays(other))).set(id, notice));
+  if (!stays(notice)) setTimeout(() => notices.get().get(id) === notice && removeNotice(id), SHOWN_MS);
 }
+
+/** Shows a short message. An empty one means that no node responded. */
+export const showNotice = (what: string) => setNotice(newNoticeId(), { what: what || text.footer.noResponse });

@@ -14,14 +14,13 @@ const effects: Record<VmAction, string> = {
   delete: "The guest ends, and all its disks are deleted. This cannot be undone.",
 };
 
-const hostVerbs: Record<string, string> = { cordon: "Cordon", drain: "Drain", uncordon: "Open", restore: "Restore", confirmDead: "Confirmation" };
+const hostVerbs: Record<string, string> = { cordon: "Cordon", drain: "Drain", uncordon: "Open", restore: "Restore", confirmDead: "Confirm the end of" };
 
 export const actions = {
   vmActions: {
     verbs,
     effects,
     title: (verb: string, name: string) => `${verb} ${name}?`,
-    asked: (verb: string, name: string) => `${verb} ${name}: accepted`,
     many: vms,
     names: (names: string[], more: number) => names.join(", ") + (more > 0 ? ` and ${n(more)} more` : ""),
     left: (count: number) => `${n(count)} of the selected VMs are skipped: their state does not allow it.`,
@@ -67,7 +66,6 @@ export const actions = {
       drained: "No VM is left on it: it can be switched off.",
       unattended: "No node drives it. Its VMs keep running.",
     } as Record<string, string>,
-    asked: (verb: string, name: string) => `${verb} ${name}: accepted`,
     cordon: "Cordon",
     cordonTitle: (name: string) => `Cordon ${name}?`,
     cordonEffect: "It gets no new VMs. Those on it stay and keep running.",
@@ -110,6 +108,7 @@ export const actions = {
     nowOn: "VM is on",
     actions: "Actions",
     copied: (share: string) => `${share} copied`,
+    batch: (kind: string) => `${kind} several VMs`,
     retry: "Retry",
     resume: "Resume step",
     retried: "The operation continues.",
@@ -159,6 +158,8 @@ export const actions = {
     until: "Ends",
     endSilence: "End",
     silenceEnded: (name: string) => `Silence ${name} has ended`,
+    testReceivers: "Send a test alert",
+    tested: (accepted: string[]) => (accepted.length ? `accepted by ${accepted.join(", ")}` : "no receivers are configured in cluster.toml"),
     silences: "Silences",
     rules: "Rules",
     newRule: "New rule",

@@ -34,6 +34,7 @@ export const disks = {
     title: "Snapshots",
     none: "No snapshots yet.",
     take: "Take snapshot",
+    named: (name = "", vm: string) => `Snapshot ${name} of ${vm}`,
     takeTitle: (vm: string) => `Take a snapshot of ${vm}`,
     takeEffect: "All disks are kept as they are now. The guest keeps running.",
     mustFreeze: "Fail if the guest cannot freeze its file systems",

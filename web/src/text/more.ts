@@ -1,9 +1,12 @@
-// Texts of the pages that are loaded when the first of them is opened.
+// Texts of the second bundle.
 import { text as first } from "../text";
 import { backupTexts } from "./backups";
 import { costTexts } from "./cost";
 import { n } from "./count";
 import { disks } from "./disks";
+import { findTexts } from "./find";
+import { historyTexts } from "./history";
+import { verbTexts } from "./verbs";
 
 type Options = [value: string, label: string][];
 
@@ -192,6 +195,8 @@ const own = {
     filter: "Filter settings",
     parts: { settings: "Settings", nodes: "Nodes", secrets: "Secrets", places: "Places" },
     value: "Value",
+    noPercent: "must be a percentage such as 150%",
+    usual: (value: string) => `${value} by default.`,
     meaning: "Meaning",
     bounds: (min: string, max: string, usual: string) => `${min} to ${max}; ${usual} by default, also when empty.`,
   },
@@ -228,4 +233,4 @@ const own = {
   },
 };
 
-export const text = { ...first, ...own, ...costTexts, ...disks, ...backupTexts };
+export const text = { ...first, ...own, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...historyTexts, ...verbTexts };

@@ -77,6 +77,7 @@ export const overview = {
     unsafeAdvice: (names: string[], count: number) => `A disk failure would lose data of ${names.join(", ")}${count > names.length ? ` and ${n(count - names.length)} more` : ""}.`,
     stuck: (kind: string, name: string) => `${kind} ${name} is stuck`,
     provider: (name: string, state: string) => `Provider ${name} is ${state}`,
+    receiver: (name: string) => `Alerts do not reach the receiver ${name}`,
     alert: (summary: string, names: string[]) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,
     alertAdvice: (rule: string) => `Alert ${rule}`,
   },

@@ -1,4 +1,4 @@
-// Texts of VMs and events.
+// Texts of VMs.
 import { n } from "./count";
 
 type Options = [value: string, label: string][];
@@ -89,9 +89,9 @@ export const vmTexts = {
       rootDisk: "Root disk",
       rootDiskHint: "as the image",
       sshKeys: "SSH keys",
-      sshKeysHint: "Public keys, one a line. They log in as the image's user.",
+      sshKeysHint: "Public keys, one a line. They log in as the image's user. This browser remembers them.",
       network: "Networks",
-      networkHint: "nat, or bridge:NAME for a bridge on the hosts. Several with spaces.",
+      networkHint: "nat, or bridge:NAME for a bridge on the hosts. Several with spaces; empty for none.",
       disks: "More disks",
       disksHint: "The size of each, with spaces between them.",
       pool: "Storage pool",
@@ -110,6 +110,7 @@ export const vmTexts = {
       hostLabels: "Only on hosts labelled",
       near: "Near VMs labelled",
       apartFrom: "Apart from VMs labelled",
+      preferApartFrom: "If possible, apart from VMs labelled",
       until: "Delete it after",
       untilHint: "Such as 8h or 7d; 28d at most. Budgets count it only until then.",
       countries: "Only in countries",
@@ -134,5 +135,4 @@ export const vmTexts = {
     buses: [["virtio", "virtio: the fastest"], ["sata", "SATA: needs no drivers"]] as Options,
     tpm: "TPM 2.0",
   },
-  events: { none: "No events match.", more: (count: number) => ` and ${n(count)} more`, name: "Name of a VM, host…", by: "Requested by", kind: "Kind" },
 };

@@ -25,6 +25,8 @@ interface Props {
   fields?: FieldSpec[];
   /** Further fields, in groups that can be opened. */
   groups?: Group[];
+  /** Values that the form opens with as if the user had typed them. */
+  preset?: Values;
   command?: (values: Values) => string;
   /**
    * Performs the action, given all values and the edited ones. If it returns a dialog, such as one with a secret, that is
@@ -34,9 +36,9 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups = [], command, run, children }: Props) {
+export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups = [], preset, command, run, children }: Props) {
   const fields = [...first, ...groups.flatMap((group) => group.fields)];
-  const { typed, set, discard } = useDraft(title);
+  const { typed, set, discard } = useDraft(title, preset);
   const values = filled(fields, typed);
   const [confirmation, setConfirmation] = useState("");
   const [busy, setBusy] = useState(false);

@@ -28,6 +28,8 @@ export function useCandidates(all: HostVerdict[], rents: boolean): HostVerdict[]
 /** Replaces a "not enough" reason by the host's free and total capacity. */
 function explainReason(reason: string, host?: Host): string {
   const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
+  const free = /^without enough cpu \(([^;)]+)/.exec(reason)?.[1];
+  if (free) return free;
   if (reason === "without enough cpu" && cpus) return t.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1000), decimal(cpus / 1000));
   if (reason === "without enough memory" && all) return t.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
   return reason;

@@ -1,7 +1,10 @@
 // The `novacron` command that does the same as the page, to be copied.
-import { useState } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
 import { session } from "../api/session";
 import { text } from "../text";
+
+/** A dialog that would need more commands than this, one for each object, shows none. */
+export const COMMANDS_MAX = 5;
 
 /** `null` is written as an empty argument, which clears a value. */
 type Option = string | number | boolean | string[] | null | undefined;
@@ -33,6 +36,7 @@ export const allProjects = (list: string) => (session.get()?.project ? list : `$
 /** Shows a CLI command with a copy button. `plain` is for a line that is not a command. */
 export function Command({ line, plain }: { line: string; plain?: boolean }) {
   const [copied, setCopied] = useState(false);
+  const id = useId();
   const copy = async () => {
     await navigator.clipboard.writeText(line);
     setCopied(true);
@@ -40,10 +44,10 @@ export function Command({ line, plain }: { line: string; plain?: boolean }) {
   };
   return (
     <div class={`command ${plain ? "plain" : ""}`}>
-      <code tabIndex={0} aria-label={plain ? undefined : text.command.label}>
+      <code id={id} tabIndex={0} aria-label={plain ? undefined : text.command.label}>
         {line}
       </code>
-      <button type="button" class="quiet small" onClick={copy}>
+      <button type="button" class="quiet small" aria-describedby={plain ? undefined : id} onClick={copy}>
         {copied ? text.command.copied : text.command.copy}
       </button>
     </div>

@@ -16,11 +16,11 @@ const stored = (key: string): Values => JSON.parse(sessionStorage.getItem(key) ?
 /** The current values of all fields: the edited value, or else the initial one. */
 export const filled = (fields: FieldSpec[], typed: Values): Values => ({ ...Object.fromEntries(fields.map(({ name, value = "" }) => [name, value])), ...typed });
 
-/** Keeps a form's edits in the tab's storage. Secrets and files stay in memory only. */
-export function useDraft(form: string): Draft {
+/** Keeps a form's edits in the tab's storage. Secrets and files stay in memory only. `preset` replaces the stored edits. */
+export function useDraft(form: string, preset?: Values): Draft {
   // Forms of different objects may have the same title, so the key includes the URL.
   const [key] = useState(() => `draft:${location.pathname}${location.search} ${form}`);
-  const [typed, setTyped] = useState(() => stored(key));
+  const [typed, setTyped] = useState(() => preset ?? stored(key));
   const set: Draft["set"] = ({ name, kind, value: first = "" }, value) => {
     const put = ({ [name]: _, ...others }: Values) => (value === first ? others : { ...others, [name]: value });
     setTyped(put);

@@ -7,11 +7,13 @@ export interface FieldSpec {
   name: string;
   label: string;
   hint?: string;
-  kind?: "text" | "number" | "price" | "duration" | "size" | "select" | "check" | "area" | "keys" | "secret" | "file";
+  kind?: "text" | "number" | "price" | "duration" | "size" | "select" | "check" | "area" | "prose" | "keys" | "secret" | "file";
   options?: [value: string, label: string][];
   /** The initial value. */
   value?: string;
   placeholder?: string;
+  /** Values that a text field proposes. */
+  suggestions?: string[];
   required?: boolean;
   /** The pattern that a value must match, and the message if it does not. */
   format?: [pattern: RegExp, message: string];
@@ -34,7 +36,7 @@ type Typed = { currentTarget: { value: string } };
 /** Choices beyond this length need the whole width. */
 const LONG = 28;
 
-export function Field({ name, label, hint, kind = "text", options = [], value, placeholder, required, current, error, autofocus, onChange }: Props) {
+export function Field({ name, label, hint, kind = "text", options = [], suggestions, value, placeholder, required, current, error, autofocus, onChange }: Props) {
   const id = useId();
   const about = [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || undefined;
   const shared = { id, name, required, autofocus, "aria-describedby": about, "aria-invalid": error ? true : undefined };
@@ -75,15 +77,15 @@ export function Field({ name, label, hint, kind = "text", options = [], value, p
             </option>
           ))}
         </select>
-      ) : kind === "area" || kind === "keys" || kind === "file" ? (
+      ) : kind === "area" || kind === "prose" || kind === "keys" || kind === "file" ? (
         <>
-          <textarea {...shared} rows={3} spellcheck={false} placeholder={placeholder} value={current} onInput={onInput} />
+          <textarea {...shared} rows={kind === "prose" ? 6 : 3} spellcheck={kind === "prose"} placeholder={placeholder} value={current} onInput={onInput} />
           {kind === "file" && <input type="file" aria-label={text.form.file(label)} onChange={(event) => void event.currentTarget.files?.[0]?.text().then(onChange)} />}
         </>
       ) : (
         <input
           {...shared}
-          {...(kind === "secret" ? SECRET : PLAIN)}
+          {...(kind === "secret" ? SECRET : { ...PLAIN, list: suggestions && `${id}-list` })}
           inputMode={{ number: "numeric", price: "decimal" }[kind as "number"] as "numeric" | undefined}
           autoComplete="off"
           spellcheck={false}
@@ -91,6 +93,13 @@ export function Field({ name, label, hint, kind = "text", options = [], value, p
           value={current}
           onInput={onInput}
         />
+      )}
+      {suggestions && (
+        <datalist id={`${id}-list`}>
+          {suggestions.map((value) => (
+            <option key={value} value={value} />
+          ))}
+        </datalist>
       )}
       {notes}
     </div>

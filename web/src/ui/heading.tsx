@@ -7,6 +7,8 @@ import { ActionGroup, Outdated } from "./outdated";
 
 /** The number of problems, shown in the tab's title. */
 export const problemCount = new Cell(0);
+/** The progress or result of the latest action while the tab is hidden, shown in its title. */
+export const backgroundStatus = new Cell("");
 
 interface Props {
   title: string;
@@ -21,9 +23,10 @@ interface Props {
 export function Heading({ title, within, actions, showsAge, children }: Props) {
   const count = useCell(problemCount);
   const name = useCell(cluster)?.name;
+  const status = useCell(backgroundStatus);
   useEffect(() => {
-    document.title = `${count ? `(${count}) ` : ""}${title} · ${name ?? "NovaCron"}`;
-  }, [title, count, name]);
+    document.title = `${count ? `(${count}) ` : ""}${status || title} · ${name ?? "NovaCron"}`;
+  }, [title, status, count, name]);
   return (
     <>
       <header class="heading">

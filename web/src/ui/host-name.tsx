@@ -1,5 +1,16 @@
 // A host's name. It links to the host only for cluster-wide credentials.
 import { session } from "../api/session";
+import { hostNamed } from "../live/cluster";
 import { urlPath } from "../nav/route";
 
-export const HostName = ({ name }: { name?: string }) => (session.get()?.project ? <>{name}</> : <a href={urlPath`/hosts/${name}`}>{name}</a>);
+/** The first line of an object's notes, for the tooltip of its name. */
+export const firstLine = (notes?: string) => notes?.split("\n", 1)[0];
+
+export const HostName = ({ name }: { name?: string }) =>
+  session.get()?.project ? (
+    <>{name}</>
+  ) : (
+    <a href={urlPath`/hosts/${name}`} title={firstLine(hostNamed(name)?.description)}>
+      {name}
+    </a>
+  );

@@ -13,7 +13,8 @@ interface Props<T> {
   send: (row: T, values: Values) => Promise<unknown>;
 }
 
-const displayValue = ({ options, kind, value = "" }: FieldSpec, typed = value) =>
+/** A field's value as the form shows it. */
+export const displayValue = ({ options, kind, value = "" }: FieldSpec, typed = value) =>
   kind === "check" ? (typed === "true" ? text.merge.on : text.merge.off) : (options?.find(([option]) => option === typed)?.[1] ?? (typed || text.merge.nothing));
 
 /** Returns a dialog's `run` function. It fails if another change touched an edited field; running it again overwrites that. */

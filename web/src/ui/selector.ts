@@ -7,9 +7,9 @@ export type Names = Record<string, string | ((value: string) => string)>;
 type Row = Record<string, unknown>;
 
 /** Translates one part, if possible. Selectors have neither OR nor `*`, and search for words only in names. */
-function term({ not, field, label, values }: Term, names: Names): string | undefined {
+function term({ not, field, label, values, compare }: Term, names: Names): string | undefined {
   const [value = ""] = values;
-  if (values.length !== 1 || value.includes("*")) return undefined;
+  if (compare || values.length !== 1 || value.includes("*")) return undefined;
   if (label) return `labels.${label}${not ? "!=" : "="}${value}`;
   if (!field) return not ? undefined : `name:${value}`;
   const name = names[field];

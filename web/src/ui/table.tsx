@@ -2,10 +2,12 @@
 import type { ComponentChildren, RefObject } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { setQuery, useQuery } from "../nav/route";
-import { text } from "../text";
+import { text } from "../text/more";
+import type { Point } from "./dialog";
+import { MenuButton, menuPoint } from "./menu";
 import { ActionGroup } from "./outdated";
 import { useRowGuard } from "./row-guard";
-import { type ControlPosition, controlAt, positionOf } from "./control-position";
+import { type ControlPosition, controlAt, positionOf, rowId } from "./control-position";
 import { useWindow } from "./window";
 
 export interface Column<T> {
@@ -14,6 +16,8 @@ export interface Column<T> {
   cell: (row: T) => ComponentChildren;
   /** The sort key. Without it, the column cannot be sorted. */
   sortKey?: (row: T) => string | number;
+  /** Whether the first click on its heading sorts it in descending order. */
+  descending?: boolean;
   /** Aligns the column to the right. */
   number?: boolean;
   /** Left out on narrow screens. */
@@ -44,6 +48,10 @@ interface Props<T> {
   tall?: boolean;
   /** For a secondary table of a page: its order is not stored in the URL. */
   secondary?: boolean;
+  /** Opens the menu of a row, or of all selected rows if the row is one of them. */
+  menu?: (rows: T[], at: Point) => void;
+  /** A control at the end of the header row. */
+  corner?: ComponentChildren;
 }
 
 /** Pads numbers in names for natural order: `web-9` comes before `web-10`. */
@@ -60,13 +68,13 @@ function sorted<T>(rows: T[], columns: Column<T>[], order: string): T[] {
   return keys.map(({ row }) => row);
 }
 
-export function Table<T>({ name, columns, rows, id, selection, order = "", empty, tall, secondary, rowLabel = (row) => String(columns[0]?.sortKey?.(row) ?? "") }: Props<T>) {
+export function Table<T>({ name, columns, rows, id, selection, order = "", empty, tall, secondary, menu, corner, rowLabel = (row) => String(columns[0]?.sortKey?.(row) ?? "") }: Props<T>) {
   const [own, setOwn] = useState("");
   const urlOrder = useQuery("order");
   const requested = secondary ? own : urlOrder;
   const sort = (order: string) => (secondary ? setOwn(order) : setQuery({ order }));
   const current = columns.some((column) => column.id === requested.replace("-", "")) ? requested : order;
-  const ordered = useMemo(() => sorted(rows, columns, current), [rows, current]);
+  const ordered = useMemo(() => sorted(rows, columns, current), [rows, columns, current]);
   const table = useRef<HTMLTableElement>(null);
   const [first, end, poolSize, rowPx] = useWindow(table, ordered.length);
   const shown = ordered.slice(first, end);
@@ -87,6 +95,14 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
     selection.choose(chosen);
   };
 
+  const openMenu = (row: T, at: Point) => menu?.(selection?.chosen.has(id(row)) ? ordered.filter((other) => selection.chosen.has(id(other))) : [row], at);
+  const onMenuEvent = (event: MouseEvent | KeyboardEvent) => {
+    const [row, at] = [shown.find((row) => id(row) === rowId(event.target)), menuPoint(event)];
+    if (!menu || !row || !at || isOtherLink(event.target as Element)) return;
+    event.preventDefault();
+    openMenu(row, at);
+  };
+
   if (!rows.length && empty) return <div class="nothing">{empty}</div>;
   const all = rows.length > 0 && rows.every((row) => selection?.chosen.has(id(row)));
   // Narrow screens have fewer columns, and the actions column needs a larger share.
@@ -101,6 +117,7 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
         {columns.map((column) => (
           <col key={column.id} class={column.wide ? "wide" : ""} style={{ "--width": width(column), "--narrow": width(column, true) }} />
         ))}
+        {(menu || corner) && <col class="pick" />}
       </colgroup>
       <thead>
         <tr>
@@ -117,9 +134,10 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
           {columns.map((column) => (
             <Heading key={column.id} column={column} order={current} sort={sort} />
           ))}
+          {(menu || corner) && <th class="corner">{corner ?? <span class="unseen">{text.operations.actions}</span>}</th>}
         </tr>
       </thead>
-      <tbody {...guard}>
+      <tbody {...guard} onContextMenu={onMenuEvent} onKeyDown={onMenuEvent}>
         {space(first)}
         {shown.map((row, index) => {
           const key = id(row);
@@ -137,6 +155,7 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
                   {column.id === "actions" ? <ActionGroup class="of-row" label={rowLabel(row)}>{column.cell(row)}</ActionGroup> : column.cell(row)}
                 </td>
               ))}
+              {(menu || corner) && <td class="corner">{menu && <MenuButton name={rowLabel(row)} open={(at) => openMenu(row, at)} />}</td>}
             </tr>
           );
         })}
@@ -155,6 +174,12 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
       )}
     </table>
   );
+}
+
+/** Whether the element is in a link to another object than the row's, which has its own menu. */
+function isOtherLink(element: Element): boolean {
+  const link = element.closest("a");
+  return link !== null && link !== element.closest("tr")?.querySelector("a");
 }
 
 /** Keeps the focus on the row that has it. While it is out of view, the table itself has the focus. */
@@ -185,7 +210,7 @@ function Heading<T>({ column, order, sort }: { column: Column<T>; order: string;
   if (!column.sortKey) return <th class={style}>{column.name}</th>;
   return (
     <th class={style} aria-sort={on ? (down ? "descending" : "ascending") : undefined}>
-      <button type="button" onClick={() => sort(on && !down ? `-${column.id}` : column.id)}>
+      <button type="button" onClick={() => sort((on ? !down : column.descending) ? `-${column.id}` : column.id)}>
         {column.name}
         {on && (
           <span class="order" aria-hidden="true">

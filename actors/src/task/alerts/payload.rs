@@ -1,9 +1,11 @@
 //! The payloads of notifications, for Alertmanager and webhooks.
 
 use domain::{
-    State,
-    alert::{Alert, AlertState, Subject},
+    Revision, State,
+    alert::{Alert, AlertState, NotifiedState, Severity, Subject},
     id::{Digest, OperationId},
+    limit::truncate_to,
+    name::Name,
 };
 use serde_json::{Value, json};
 
@@ -21,6 +23,13 @@ impl Payload {
         let alerts =
             alerts.iter().map(|alert| (alert.clone(), state.alert_summary(alert))).collect();
         Payload { cluster: cluster.unwrap_or_default(), alerts }
+    }
+
+    /// Returns a payload with one firing alert of the rule `test`.
+    pub(super) fn test(state: &State, now_ms: u64) -> Payload {
+        let cluster = Payload::of(state, &[]).cluster;
+        let alert = test_alert(&cluster, now_ms);
+        Payload { cluster, alerts: vec![(alert, "this is a test; nothing is wrong".to_owned())] }
     }
 
     /// Returns a copy without the alerts that match the predicate.
@@ -101,7 +110,59 @@ impl Payload {
                 "acknowledged": alert.acknowledged.is_some(),
             })
         });
-        json!({ "version": 1, "cluster": self.cluster, "alerts": alerts.collect::<Vec<_>>() })
+        let text = self.for_chats();
+        json!({
+            "version": 1,
+            "cluster": self.cluster,
+            "alerts": alerts.collect::<Vec<_>>(),
+            // Slack, Mattermost and Rocket.Chat show `text`, and Discord `content`.
+            "text": text,
+            "content": text,
+        })
+    }
+
+    /// Returns a line for each alert, as far as Discord's limit of 2,000 characters allows.
+    fn for_chats(&self) -> String {
+        const LINES_MAX: usize = 6;
+        const LINE_BYTES_MAX: usize = 300;
+        let lines = self.alerts.iter().take(LINES_MAX).map(|(alert, summary)| {
+            let (state, severity) = (alert.state.as_str(), alert.severity.as_str());
+            let (cluster, rule, kind) = (&self.cluster, &alert.rule, alert.subject.kind());
+            // The alerts about a project have it as their name too.
+            let project =
+                alert.project.as_ref().filter(|_| matches!(alert.subject, Subject::Vm(_)));
+            let project = project.map(|project| format!("{project}/")).unwrap_or_default();
+            let subject = format!("{kind} {project}{}", alert.name);
+            let line =
+                format!("{cluster}: {rule} is {state} ({severity}) for {subject}: {summary}");
+            // A summary must not mention a whole channel, as `@everyone` or `<!here>` do.
+            let line = line.replace('@', "@\u{200b}").replace('<', "<\u{200b}");
+            truncate_to(line.trim_end_matches([':', ' ']), LINE_BYTES_MAX)
+        });
+        let more = self.alerts.len().saturating_sub(LINES_MAX);
+        let more = (more > 0).then(|| format!("and {more} more; see `novacron alert list`"));
+        lines.chain(more).collect::<Vec<_>>().join("\n")
+    }
+}
+
+fn test_alert(cluster: &str, now_ms: u64) -> Alert {
+    Alert {
+        rule: Name::new("test").expect("a valid name"),
+        subject: Subject::Cluster,
+        project: None,
+        name: cluster.to_owned(),
+        state: AlertState::Firing,
+        severity: Severity::Info,
+        value: None,
+        since_ms: 0,
+        began_wall_ms: now_ms,
+        fired_wall_ms: now_ms,
+        resolved_wall_ms: 0,
+        acknowledged: None,
+        notified: NotifiedState::default(),
+        notification: None,
+        notify_not_before_ms: 0,
+        revision: Revision::ZERO,
     }
 }
 
@@ -120,13 +181,16 @@ fn rfc3339(wall_ms: u64) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use domain::{
-        Revision,
-        alert::{NotifiedState, Severity, Subject},
-        name::Name,
-    };
-
     use super::*;
+
+    #[test]
+    fn text_for_chats_is_short_and_has_no_mentions() {
+        let summary = format!("@everyone <!here> {}", "x".repeat(1_000));
+        let alerts = vec![(test_alert("dev", 1), summary); 100];
+        let text = Payload { cluster: "dev".to_owned(), alerts }.for_chats();
+        assert!(text.len() <= 2_000 && text.contains("and 94 more"), "{text}");
+        assert!(!text.contains("@everyone") && !text.contains("<!"), "{text}");
+    }
 
     #[test]
     fn no_alert_ends_before_it_began() {

@@ -143,6 +143,7 @@ fn create_provider() -> Result<Command> {
         credentials: Sealed { key: 1, bytes: vec![0; 40] },
         limit: Spend { vcpus: 1_000_000, price_micros_per_hour: 1_000_000 * PRICE },
         zones: vec![NewZone { host, name, region: REGION.to_owned(), zone: ZONE.to_owned() }],
+        options: Default::default(),
     }))
 }
 
@@ -158,6 +159,7 @@ fn allow_provider() -> Result<Command> {
         etag: None,
         budget_micros: Default::default(),
         cost_label: Default::default(),
+        description: None,
     }))
 }
 

@@ -13,6 +13,7 @@ use crate::{
     output::{Column, at, column, labels, list, number, wide, yes_no},
     protocol,
     spec::read_labels,
+    unit::parse_bandwidth,
     when,
 };
 
@@ -82,8 +83,8 @@ pub struct Policy {
     /// Leave out this disk: `root`, `disk-0`, or the name of a volume; repeat for more.
     #[arg(long = "skip-disk", value_name = "NAME")]
     skip_disks: Vec<String>,
-    /// The bandwidth limit of each backup in MiB/s. Default: none.
-    #[arg(long, value_name = "MIB")]
+    /// The bandwidth limit of each backup per second: MiB, or with a unit as in 1G. Default: none.
+    #[arg(long, value_name = "MIB", value_parser = parse_bandwidth)]
     bandwidth: Option<u32>,
     /// Fail if the guest agent cannot freeze the file systems.
     #[arg(long)]

@@ -7,15 +7,14 @@ use serde_json::Value;
 use crate::{
     Session, all_pages,
     output::{Column, Format, at, column, plain},
-    when,
 };
 
 const COLUMNS: &[Column] = &[
     column("VM", |row| at(row, "vm")),
     column("PROJECT", |row| at(row, "project")),
     column("STATE", |row| at(row, "state").replace('_', " ")),
-    column("NEWEST", |row| when::local(&at(row, "newestAt"))),
-    column("TESTED", |row| when::local(&at(row, "testedAt"))),
+    column("NEWEST", |row| at(row, "newestAt")),
+    column("TESTED", |row| at(row, "testedAt")),
     column("POLICY", |row| at(row, "policy")),
     column("DAYS", marks),
     column("REASON", |row| at(row, "message")),

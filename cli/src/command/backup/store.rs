@@ -17,7 +17,6 @@ use crate::{
     protocol,
     spec::read_labels,
     store_secret::SecretOptions,
-    when,
 };
 
 /// Subcommands for stores.
@@ -158,7 +157,7 @@ const COLUMNS: &[Column] = &[
 
 const RESULT_COLUMNS: &[Column] = &[
     column("JOB", |row| at(row, "job").replace('_', " ")),
-    column("ENDED", |row| when::local(&at(row, "endedAt"))),
+    column("ENDED", |row| at(row, "endedAt")),
     column("FAILURE", |row| at(row, "failure")),
 ];
 

@@ -105,6 +105,7 @@ fn past_tense(kind: &str) -> &str {
         "stop" => "stopped",
         "kill" => "powered off",
         "reboot" => "rebooted",
+        "rebuild" => "rebuilt",
         "pause" => "paused",
         "resume" => "resumed",
         "delete" => "deleted",

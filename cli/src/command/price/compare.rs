@@ -11,6 +11,7 @@ use crate::{
     output::{Column, at, column, list, mib, plain, wide},
     price,
     spec::{parse_mib, place::PlaceFlags},
+    unit::parse_gib,
 };
 
 /// The options of `price compare`.
@@ -25,8 +26,8 @@ pub struct CompareFlags {
     /// The size of the disk: MiB, or with a unit as in 20G. Default: what is usual at each provider.
     #[arg(long, visible_alias = "root-disk", value_name = "MIB", value_parser = parse_mib)]
     disk: Option<u32>,
-    /// Add the price of this much traffic to the internet in a month, in GiB.
-    #[arg(long, value_name = "GIB", default_value_t = 0)]
+    /// Add the price of this much traffic to the internet in a month: GiB, or with a unit as in 2T.
+    #[arg(long, value_name = "GIB", default_value_t = 0, value_parser = parse_gib)]
     egress: u32,
     #[command(flatten)]
     place: PlaceFlags,

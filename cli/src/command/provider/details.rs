@@ -6,8 +6,8 @@ use domain::rental::{format_micros, format_per_hour};
 
 use crate::{
     Session, budget,
-    output::{Column, at, column, list, number, plain},
-    price, when,
+    output::{Column, always_local_time, at, column, list, number, plain},
+    price,
 };
 
 const ZONE_COLUMNS: &[Column] = &[
@@ -33,7 +33,10 @@ pub(super) fn show(session: &Session, provider: &v1::Provider) -> Result<()> {
         provider.kind,
         plain(&provider.account)
     );
-    println!("access     credentials entered {}", when::local(&provider.credentials_at));
+    println!("access     credentials entered {}", always_local_time(&provider.credentials_at));
+    for (key, value) in &provider.options {
+        println!("option     {}={}", plain(key), plain(value));
+    }
     println!("status     {}", provider.status);
     if !provider.message.is_empty() {
         println!("           {}", plain(&provider.message));

@@ -1,11 +1,11 @@
 //! One command for many VMs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Result, bail};
 use client::v1::{self, vms_client::VmsClient};
 
-use super::{MigrateFlags, Selection, get, list};
+use super::{MigrateFlags, Selection, filter::from_selector, get, list};
 use crate::{Session, call, exit::Exit, progress::still_running_text, report};
 
 /// The action to apply to each VM.
@@ -34,12 +34,18 @@ impl Action<'_> {
     }
 }
 
+/// Returns each name once, in the given order.
+fn unique(names: &[String]) -> impl Iterator<Item = &String> {
+    let mut seen = BTreeSet::new();
+    names.iter().filter(move |name| seen.insert(*name))
+}
+
 /// Fetches the selected VMs.
 pub(super) async fn selected_vms(session: &Session, selection: &Selection) -> Result<Vec<v1::Vm>> {
     let project = &selection.project.resolve(session);
     let Some(filter) = &selection.selector else {
         let mut vms = Vec::new();
-        for name in &selection.names {
+        for name in unique(&selection.names) {
             vms.push(get(session, project, name).await?);
         }
         return Ok(vms);
@@ -49,7 +55,7 @@ pub(super) async fn selected_vms(session: &Session, selection: &Selection) -> Re
         let message = "the filter is empty; `-l name:` selects all VMs";
         return Err(Exit::Usage(message.to_owned()).into());
     }
-    let page = v1::Page { filter: filter.clone(), page_size: 1000, ..Default::default() };
+    let page = v1::Page { filter: from_selector(filter), page_size: 1000, ..Default::default() };
     let (vms, _) = list(session, project, page).await?;
     if vms.is_empty() {
         return Err(Exit::NotFound("no VM matches the filter".to_owned()).into());
@@ -71,8 +77,8 @@ pub(super) async fn apply_to_each(
     action: Action<'_>,
 ) -> Result<()> {
     ensure_not_empty(&selection)?;
-    let names = match &selection.selector {
-        None => selection.names,
+    let names: Vec<String> = match &selection.selector {
+        None => unique(&selection.names).cloned().collect(),
         Some(_) => selected_vms(session, &selection).await?.into_iter().map(|vm| vm.name).collect(),
     };
     let print_error = |error: &anyhow::Error| {

@@ -9,7 +9,7 @@ use crate::{
     Session, all_pages, call,
     confirm::Confirm,
     output::{Column, at, column, mib, number, wide},
-    protocol, when,
+    protocol,
 };
 
 /// The options of `vm undelete`.
@@ -41,7 +41,7 @@ pub struct Purge {
 const COLUMNS: &[Column] = &[
     column("NAME", |row| at(row, "name")),
     wide("PROJECT", |row| at(row, "project")),
-    column("DELETED", |row| when::local(&at(row, "deletedAt"))),
+    column("DELETED", |row| at(row, "deletedAt")),
     column("EXPIRES IN", |row| match number(row, "expiresInSeconds").parse::<u64>() {
         _ if row["onHold"] == true => "on hold".to_owned(),
         Ok(seconds @ 3_600..) => format!("{} h", seconds / 3_600),

@@ -13,12 +13,13 @@ use std::{
 
 use anyhow::{Context, Result};
 use clap::Args;
+use client::v1::{self, projects_client::ProjectsClient, vms_client::VmsClient};
 
 use super::Project;
 use crate::{
-    Session,
+    Session, call,
     command::{image, vm},
-    exit::{Exit, exit_code},
+    exit::Exit,
     output::{Column, Output, at, column, plain},
     source::{Source, foreign},
     spec::SpecFlags,
@@ -95,6 +96,9 @@ impl ImportPlan {
             );
             return Err(Exit::Usage(text).into());
         }
+        let original = machine.spec.clone();
+        import.spec.clone().apply_to(&mut machine.spec)?;
+        machine.record_overrides(&original);
         let image = format!("image {}, from which the VM boots", machine.name);
         for (number, disk) in machine.disks.clone().iter().enumerate() {
             match number {
@@ -212,9 +216,9 @@ pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
     plan.ensure_no_disk_skipped(&import)?;
     let project = import.project.resolve(session);
     let ImportedVm { name, mut spec, .. } = plan.machine;
-    import.spec.apply_to(&mut spec)?;
-    ensure_name_free(session, &project, &name).await?;
+    vm::ensure_name_free(session, &project, &name, " with --name").await?;
     if spec.image.is_empty() {
+        ensure_admitted(session, &project, &name, &spec).await?;
         add_image(session, &project, &name, plan.boot_disk?).await?;
         name.clone_into(&mut spec.image);
     }
@@ -228,16 +232,44 @@ pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
     })
 }
 
-/// Refuses a name that another VM has, before a long upload.
-async fn ensure_name_free(session: &Session, project: &str, name: &str) -> Result<()> {
-    match vm::get(session, project, name).await {
-        Ok(_) => {
-            let text = format!("VM {name} exists already; choose another name with --name");
-            Err(Exit::Usage(text).into())
+/// Refuses what the cluster would refuse after the upload. The plan stops at the missing image, so it checks no quota.
+async fn ensure_admitted(
+    session: &Session,
+    project: &str,
+    name: &str,
+    spec: &v1::VmSpec,
+) -> Result<()> {
+    session.ensure_spec_options(&[spec]).await?;
+    let (project, name) = (project.to_owned(), name.to_owned());
+    let spec = v1::VmSpec { image: name.clone(), ..spec.clone() };
+    let needed = [1, spec.vcpus, spec.memory_mib].map(u64::from);
+    let vms = vec![v1::WantedVm { project: project.clone(), name, spec: Some(spec) }];
+    let request = v1::PlanVmsRequest { vms, freshness: None, exact: true };
+    let planned = call!(session, VmsClient<_>, plan_vms, request).await?.vms;
+    let violations = planned.iter().flat_map(|row| &row.violations);
+    let violations = violations.filter(|it| it.field != "spec.image");
+    let mut problems: Vec<String> =
+        violations.map(|it| plain(&format!("{}: {}", it.field, it.description))).collect();
+    let request = v1::GetProjectRequest { project, freshness: None };
+    let found = call!(session, ProjectsClient<_>, get_project, request).await?;
+    let (quota, used) = (found.quota.unwrap_or_default(), found.usage.unwrap_or_default());
+    let limits = [
+        ("VMs", quota.vms, used.vms),
+        ("vCPUs", quota.vcpus, used.vcpus),
+        ("memory", quota.memory_mib, used.memory_mib),
+    ];
+    for ((what, limit, used), needed) in limits.into_iter().zip(needed) {
+        if limit.is_some_and(|limit| used.saturating_add(needed) > limit) {
+            let name = &found.name;
+            problems.push(format!(
+                "the VM exceeds the quota of {what}; see `novacron project get {name}`"
+            ));
         }
-        Err(error) if exit_code(&error) == 4 => Ok(()),
-        Err(error) => Err(error),
     }
+    if problems.is_empty() {
+        return Ok(());
+    }
+    Err(Exit::Usage(format!("nothing was uploaded: {}", problems.join("\n       "))).into())
 }
 
 /// Creates an image from a disk. Only the VM's project may use it, since it has all the VM's data.

@@ -6,8 +6,11 @@ use anyhow::Result;
 use clap::Args;
 use client::v1;
 
-use super::{COLUMNS, Project, deleted, list, show_manifest};
-use crate::Session;
+use super::{COLUMNS, Project, deleted, filter::from_selector, list, show_manifest};
+use crate::{
+    Session,
+    output::{Format, showing},
+};
 
 /// The options of `vm list`.
 #[derive(Args, Clone, Debug)]
@@ -34,12 +37,19 @@ pub struct List {
 pub(super) async fn run(session: &Session, options: List) -> Result<()> {
     let List { project, all_projects, selector, sort, watch, deleted } = options;
     let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
-    let page = v1::Page { filter: selector, order_by: sort, page_size: 1000, ..Default::default() };
+    let filter = if deleted { selector } else { from_selector(&selector) };
+    let page = v1::Page { filter, order_by: sort, page_size: 1000, ..Default::default() };
     if deleted {
         return deleted::show(session, project, page).await;
     }
     let (vms, revision) = list(session, &project, page.clone()).await?;
-    show_manifest(session, &vms).unwrap_or_else(|| session.output.rows(&vms, COLUMNS))?;
+    let mut columns = showing(COLUMNS, "PROJECT", all_projects);
+    if session.output.format == Format::Table && vms.iter().any(|vm| !vm.message.is_empty()) {
+        columns = showing(&columns, "MESSAGE", true);
+        // Last, so that the other columns keep their positions.
+        columns.sort_by_key(|column| column.header == "MESSAGE");
+    }
+    show_manifest(session, &vms).unwrap_or_else(|| session.output.rows(&vms, &columns))?;
     if watch { follow(session, &project, page, &vms, revision).await } else { Ok(()) }
 }
 

@@ -17,6 +17,10 @@ const COLUMNS: &[Column] = &[
     column("VM IS", |row| if row["here"] == true { "here" } else { "" }.to_owned()),
     column("FITS", |row| if row["fits"] == true { "yes" } else { "no" }.to_owned()),
     column("FREE", |row| {
+        // A provider's zone has no capacity to take a share of.
+        if row["rental"].is_object() {
+            return "-".to_owned();
+        }
         let ppm = number(row, "freePpm").parse::<u64>().unwrap_or(0);
         format!("{}.{} %", ppm / 10_000, ppm / 1_000 % 10)
     }),

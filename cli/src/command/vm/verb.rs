@@ -4,10 +4,13 @@ use clap::{Args, Subcommand};
 
 use super::{
     Adopt,
+    clone::CloneVm,
+    create::Create,
     delete::Delete,
     deleted::{Purge, Undelete},
     import::Import,
     listing::List,
+    rebuild::Rebuild,
     screen::Screen,
     ssh::Ssh,
 };
@@ -16,6 +19,8 @@ use crate::{
     command::{snapshot, volume::Destination},
     metrics,
     spec::SpecFlags,
+    unit::parse_bandwidth,
+    when,
 };
 
 /// The `--project` option.
@@ -29,7 +34,9 @@ pub struct Project {
 impl Project {
     /// Returns the given project, or the session's default.
     pub(crate) fn resolve(&self, session: &Session) -> String {
-        self.project.as_deref().unwrap_or(session.project()).to_owned()
+        let project = self.project.as_deref().unwrap_or(session.project());
+        session.chosen_project.get_or_init(|| project.to_owned());
+        project.to_owned()
     }
 }
 
@@ -52,12 +59,13 @@ pub struct MigrateFlags {
     /// The target host. Default: the cluster chooses one for each VM.
     #[arg(long, value_name = "HOST", default_value = "")]
     pub(super) to: String,
-    /// The bandwidth limit in MiB/s. 0 takes the limit of the VM's migration policy, if it has one.
-    #[arg(long, value_name = "MIB", default_value_t = 0)]
+    /// The bandwidth limit per second: MiB, or with a unit as in 1G. 0 takes the limit of the VM's migration policy, if
+    /// it has one.
+    #[arg(long, value_name = "MIB", default_value_t = 0, value_parser = parse_bandwidth)]
     pub(super) bandwidth: u32,
-    /// How long the guest may be paused for the switch, in milliseconds. 0 takes the limit of the VM's migration
-    /// policy, or 300 without one.
-    #[arg(long, value_name = "MS", default_value_t = 0)]
+    /// How long the guest may be paused for the switch: milliseconds, or with a unit as in 2s. 0 takes the limit of the
+    /// VM's migration policy, or 300ms without one.
+    #[arg(long, value_name = "MS", default_value_t = 0, value_parser = when::milliseconds)]
     pub(super) downtime: u32,
     /// Do not throttle the guest's CPUs when it writes memory faster than it can be copied.
     #[arg(long)]
@@ -71,26 +79,34 @@ pub struct MigrateFlags {
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
     /// Create a VM and start it.
+    ///
+    /// Without further options it has 1 vCPU, 1 GiB of memory, a NIC on `nat`, a disk of the image's size, and your SSH
+    /// public keys. It has no password. If its host is lost it waits for it, unless the setting failover-by-default is 1
+    /// and its disks are in a pool.
     #[command(
-        after_help = "Examples:\n  novacron vm create web --image tiny --vcpus 2 --memory 1G --label tier=gold\n  novacron vm create web --image debian-12 --rent 0.10/h --dry-run\n  novacron vm create job --image debian-12 --rent 0.10/h --until 8h\n  novacron vm create db --image debian-12 --where eu --attested hipaa --latency frankfurt=30\n  novacron vm create web-copy --from web/before-upgrade"
+        after_help = "Examples:\n  novacron vm create web --image debian-13\n  novacron vm create web --image tiny --vcpus 2 --memory 2G --label tier=gold\n  novacron vm create web --image debian-12 --rent 0.10/h --dry-run\n  novacron vm create job --image debian-12 --rent 0.10/h --until 8h\n  novacron vm create db --image debian-12 --where eu --attested hipaa --latency frankfurt=30\n  novacron vm create web-copy --from web/before-upgrade"
     )]
-    Create {
-        /// The name of the VM.
+    Create(Create),
+    /// Copy a VM with its disks, even while its guest runs. Volumes are not copied.
+    ///
+    /// It takes a snapshot, creates the clone from it, and deletes the snapshot. Unset options come from the VM, except
+    /// for fixed addresses: without --network-config, the clone of such a VM uses DHCP.
+    #[command(after_help = "Example:\n  novacron vm clone web web2 --memory 2G")]
+    Clone(CloneVm),
+    /// Replace the root disk of a VM with an image. On a terminal it asks first.
+    ///
+    /// A running guest is powered off and started again. The VM keeps its MAC addresses, other disks, volumes and
+    /// rules. The disks' previous contents are kept as a snapshot for a day.
+    #[command(after_help = "Example:\n  novacron vm rebuild web --image debian-13")]
+    Rebuild(Rebuild),
+    /// Give a VM another name. Its guest keeps running, and keeps its host name.
+    Rename {
+        /// The name or id of the VM.
         name: String,
+        /// The new name.
+        new_name: String,
         #[command(flatten)]
         project: Project,
-        #[command(flatten)]
-        spec: Box<SpecFlags>,
-        /// Start with the disks of a snapshot instead of an image. Unset options come from the snapshot, except
-        /// for fixed addresses: without --network-config, the clone of such a VM uses DHCP.
-        #[arg(long, value_name = "VM/SNAPSHOT", value_parser = snapshot_of, conflicts_with = "image")]
-        from: Option<(String, String)>,
-        /// Do not start the VM.
-        #[arg(long)]
-        stopped: bool,
-        /// Only show where the VM would run, on what machine and for what price, and why not elsewhere.
-        #[arg(long)]
-        dry_run: bool,
     },
     /// Import a VM from Proxmox VE, VMware or VirtualBox, from its configuration and its boot disk.
     ///
@@ -174,6 +190,16 @@ pub enum Verb {
         after_help = "Examples:\n  novacron vm ssh web -l debian\n  novacron vm ssh web -l debian -- uptime -p"
     )]
     Ssh(Ssh),
+    /// Run a command in a VM, through its guest agent or else over SSH.
+    #[command(
+        after_help = "Examples:\n  novacron vm exec web -- systemctl status nginx\n  novacron vm exec web --stdin -- sh <setup.sh"
+    )]
+    Exec(super::exec::Exec),
+    /// Copy a file to or from a VM, through its guest agent or else over SSH.
+    #[command(
+        after_help = "Examples:\n  novacron vm cp index.html web:/var/www/html/\n  novacron vm cp web:/etc/hosts ."
+    )]
+    Cp(super::cp::Cp),
     /// Show the CPU time, memory and I/O of a running VM.
     Usage {
         /// The name or id of the VM.
@@ -322,12 +348,4 @@ impl Verb {
                 | Verb::Delete(Delete { dry_run: false, .. })
         )
     }
-}
-
-/// Parses `VM/SNAPSHOT`, such as `web/before-upgrade`.
-fn snapshot_of(text: &str) -> Result<(String, String), String> {
-    let parts =
-        text.split_once('/').filter(|(vm, snapshot)| !vm.is_empty() && !snapshot.is_empty());
-    let parts = parts.map(|(vm, snapshot)| (vm.to_owned(), snapshot.to_owned()));
-    parts.ok_or_else(|| "use VM/SNAPSHOT, such as web/before-upgrade".to_owned())
 }

@@ -115,6 +115,17 @@ async fn downloads_are_verified_with_the_published_checksum() {
     }
 }
 
+#[tokio::test]
+async fn unreachable_mirror_is_named() {
+    // Bound but not listening, so connections are refused and no other test gets the port.
+    let socket = tokio::net::TcpSocket::new_v4().unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let address = socket.local_addr().unwrap();
+    let image = find("debian:13", &mirrors(&[&format!("http://{address}")])).unwrap();
+    let error = image.fetch(None).await.map(drop).unwrap_err().to_string();
+    assert!(error.starts_with(&format!("cannot reach {address};")), "{error}");
+}
+
 #[test]
 fn names_are_found_in_common_spellings() {
     let table = [

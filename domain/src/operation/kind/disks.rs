@@ -1,12 +1,12 @@
-//! The kinds that change a VM's disks: `snapshot`, `rollback`, `attach` and `detach`.
+//! The kinds that change a VM's disks: `snapshot`, `rollback`, `rebuild`, `attach` and `detach`.
 //!
 //! | step | goal | undo | done when |
 //! |---|---|---|---|
 //! | reconfigure | the VM's next disk change is applied | none: the guest may have written since | the instance's change count has caught up |
 //!
-//! A rollback stops the guest first, and starts it again if it was running. A volume that the guest does not release
-//! stays attached: the operation becomes stuck, and the detach completes when the guest stops. A snapshot that was not
-//! taken by the end of its operation is abandoned, and the operation is rolled back.
+//! A rollback or rebuild stops the guest first, and starts it again if it was running.
+//! A volume that the guest does not release stays attached: the operation becomes stuck, and the detach completes when
+//! the guest stops. A snapshot that was not taken by the end of its operation is abandoned, and the operation is rolled back.
 
 use super::{DEFAULTS, KindDefinition, StepName, matches_desired};
 
@@ -20,6 +20,7 @@ pub(super) const ROLLBACK: KindDefinition = KindDefinition {
     },
     ..CHANGE
 };
+pub(super) const REBUILD: KindDefinition = KindDefinition { name: "rebuild", ..ROLLBACK };
 
 const CHANGE: KindDefinition = KindDefinition {
     steps: &[StepName::Reconfigure],

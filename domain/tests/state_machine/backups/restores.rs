@@ -231,7 +231,7 @@ fn restore_is_admitted_like_a_new_vm() {
         change(&mut spec);
         new_vm("default", spec)
     };
-    let bridged = || spec(|it| it.nics[0].network = Network::Bridge(name("br0")));
+    let bridged = || spec(|it| it.nics[0].network = Network::Bridge(name("br0").into()));
     let (none, disk) = (Quota::default, || Quota { disk_mib: Some(30), ..Quota::default() });
     let unknown_disk = RestoreTarget::Attach { vm: id(1), disks: vec![DiskId::Data(3)] };
     // The member's project, the target, the quota, and the refusal. VM 1 and its volume use 17 MiB.

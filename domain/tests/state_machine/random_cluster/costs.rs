@@ -54,8 +54,14 @@ impl RandomCluster {
         let budget_micros = self.rng.choose(budgets).unwrap();
         if self.rng.one_in(3) {
             let (provider, credentials, limit, etag) = (id(1), None, None, None);
-            let update =
-                ProviderCommand::Update { provider, credentials, limit, etag, budget_micros };
+            let update = ProviderCommand::Update {
+                provider,
+                credentials,
+                limit,
+                etag,
+                budget_micros,
+                options: None,
+            };
             return ("provider budget", Some(Command::Provider(update)));
         }
         let update = ProjectCommand::Update {
@@ -66,6 +72,7 @@ impl RandomCluster {
             etag: None,
             budget_micros,
             cost_label: self.rng.choose([Patch::Clear, Patch::Set(name("tier").into())]).unwrap(),
+            description: None,
         };
         ("project budget", Some(Command::Project(update)))
     }

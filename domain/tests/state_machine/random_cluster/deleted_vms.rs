@@ -12,12 +12,12 @@ use super::{LabelledCommand, RandomCluster, TICK};
 use crate::world::name;
 
 impl RandomCluster {
-    /// A host's report that it has both capabilities, or neither.
-    pub(super) fn opt_ins(&self, host: HostId, has_both: bool) -> LabelledCommand {
+    /// A host's report that it has all these capabilities, or none.
+    pub(super) fn opt_ins(&self, host: HostId, has_all: bool) -> LabelledCommand {
         let row = self.state().hosts.get(&host).filter(|row| row.zone().is_none());
         let Some(fence) = row.map(|row| row.fence) else { return TICK };
-        let has = [Capability::Undelete, Capability::MigrateLayers];
-        let has = has.into_iter().filter(|_| has_both).collect();
+        let has = [Capability::Undelete, Capability::MigrateLayers, Capability::Rebuild];
+        let has = has.into_iter().filter(|_| has_all).collect();
         ("opt-ins", Some(Command::Host(HostCommand::OptIns { host, fence, has })))
     }
 
@@ -38,8 +38,8 @@ impl RandomCluster {
                 return ("delete", Some(Command::Vm(delete)));
             }
             _ => {
-                let (host, has_both) = (self.random_host(), !self.rng.one_in(6));
-                return self.opt_ins(host, has_both);
+                let (host, has_all) = (self.random_host(), !self.rng.one_in(6));
+                return self.opt_ins(host, has_all);
             }
         };
         (label, Some(Command::DeletedVm(command)))

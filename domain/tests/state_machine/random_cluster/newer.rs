@@ -74,6 +74,9 @@ impl RandomCluster {
         if self.protocol >= 6 && self.rng.one_in(8) {
             return self.deleted_vm_command();
         }
+        if self.protocol >= 6 && self.rng.one_in(8) {
+            return self.vm_change();
+        }
         match self.rng.below(24) {
             0..=6 => self.volume(),
             7..=11 => self.snapshot(),
@@ -104,6 +107,9 @@ impl RandomCluster {
         }
         if self.protocol >= 6 {
             self.add_end_and_demands(spec);
+            if self.state().image_named(&name("empty0")).is_some() && self.rng.one_in(2) {
+                spec.image = name("empty0");
+            }
         }
         spec.deletion_protection = self.rng.one_in(30);
     }

@@ -35,7 +35,8 @@ pub fn commands() -> Vec<Command> {
 pub fn manifest() -> Manifest {
     let mut spec = spec();
     spec.disks = vec![Disk { size_mib: 7 }, Disk { size_mib: 8 }];
-    spec.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0")) }];
+    spec.nics =
+        vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0").into()) }];
     spec.labels = [(name("tier").into(), "gold".to_owned())].into();
     let files = vec![File { kind: FileKind::Qcow2, sha256: secret(), size_bytes: 5 }];
     let volume = VolumeManifest {

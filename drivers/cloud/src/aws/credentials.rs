@@ -1,48 +1,113 @@
-//! Parses AWS credentials: a credentials file, an access key's CSV file, or `export` lines.
+//! Parses AWS credentials: a credentials or config file, an access key's CSV file, or `export` lines.
 
 use std::collections::BTreeMap;
 
-use crate::{Credentials, InputError, Secret};
+use super::login::{Login, Role, Source};
+use crate::{Credentials, InputError, Secret, login};
 
 pub(super) const ACCESS_KEY_FIELD: &str = "aws_access_key_id";
 pub(super) const SECRET_KEY_FIELD: &str = "aws_secret_access_key";
 pub(super) const SESSION_TOKEN_FIELD: &str = "aws_session_token";
+/// Followed by a service's name in the field with its endpoint.
+pub(super) const ENDPOINT_PREFIX: &str = "aws_endpoint_url_";
 
-/// Fields with which AWS's tools assume a role or fetch other keys. Ignoring them could rent in the wrong account.
-const UNSUPPORTED_FIELDS: [&str; 7] = [
-    "role_arn",
-    "aws_role_arn",
-    "sso_session",
-    "sso_start_url",
-    "credential_process",
-    "web_identity_token_file",
-    "aws_web_identity_token_file",
-];
+/// Fields with which AWS's tools ask a user or run a program. Ignoring them could rent in the wrong account.
+const UNSUPPORTED_FIELDS: [&str; 4] =
+    ["sso_session", "sso_start_url", "login_session", "credential_process"];
+/// Limit on roles that are assumed one after the other. It also ends a loop of `source_profile`.
+const ROLES_MAX: usize = 4;
 
 type Fields = BTreeMap<String, String>;
 
 /// Reads a file; `profile` chooses the section of a credentials file.
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
+    let profiles = profiles(text);
     let found = match parse_csv(text) {
         Some(fields) => fields,
-        None => select_profile(profiles(text), profile)?,
+        None => select_profile(profiles.clone(), profile)?,
     };
-    let first = |names: &[&str]| {
-        let mut values = names.iter().filter_map(|name| found.get(*name));
-        values.find(|value| !value.is_empty()).cloned()
+    let mut fields: BTreeMap<String, Secret> = match resolve(&profiles, &found)? {
+        Login { source: Source::Keys(keys), roles } if roles.is_empty() => {
+            keys.into_iter().map(|(name, value)| (name, Secret::new(value))).collect()
+        }
+        with_role => [login::to_field(&with_role)].into(),
     };
-    if let Some(name) = UNSUPPORTED_FIELDS.into_iter().find(|name| first(&[name]).is_some()) {
-        let reason = "is not supported: use a profile with only the access key of an IAM user in the account that is to pay";
-        return Err(problem(name, reason));
+    let endpoints = found.iter().filter(|(name, _)| name.starts_with(ENDPOINT_PREFIX));
+    fields.extend(endpoints.map(|(name, url)| (name.clone(), Secret::new(url))));
+    let region = value(&found, "region").or_else(|| value(&found, "default_region"));
+    Ok(Credentials { endpoint: value(&found, "endpoint_url"), region, fields })
+}
+
+/// Returns a field of a profile, or its shell variable, which begins with `AWS_`.
+fn value(fields: &Fields, name: &str) -> Option<String> {
+    let values = [fields.get(name), fields.get(&format!("aws_{name}"))];
+    values.into_iter().flatten().find(|value| !value.is_empty()).cloned()
+}
+
+/// Follows `source_profile` until a profile has credentials of its own.
+fn resolve(profiles: &BTreeMap<String, Fields>, chosen: &Fields) -> Result<Login, InputError> {
+    let (mut fields, mut roles) = (chosen, Vec::new());
+    while roles.len() <= ROLES_MAX {
+        let get = |name: &str| value(fields, name);
+        if let Some(name) = UNSUPPORTED_FIELDS.into_iter().find(|name| get(name).is_some()) {
+            let reason = "is not supported: nodes log in unattended; use an access key, a role or --node-role";
+            return Err(problem(name, reason));
+        }
+        // As in AWS's tools, the keys of a source profile come before its role. So a profile can name itself.
+        let uses_keys = !roles.is_empty() && get(ACCESS_KEY_FIELD).is_some();
+        let token_file = get("web_identity_token_file").filter(|_| !uses_keys);
+        let Some(arn) = get("role_arn").filter(|_| !uses_keys) else {
+            if token_file.is_some() {
+                return Err(problem("web_identity_token_file", "needs role_arn beside it"));
+            }
+            return Ok(Login { source: Source::Keys(keys(fields)?), roles });
+        };
+        if get("mfa_serial").is_some() {
+            return Err(problem("mfa_serial", "is not supported: nodes renew the role unattended"));
+        }
+        let role =
+            Role { arn, external_id: get("external_id"), session_name: get("role_session_name") };
+        if let Some(file) = token_file {
+            let file = login::check_token_path("web_identity_token_file", &file)?;
+            return Ok(Login { source: Source::WebIdentity { file, role }, roles });
+        }
+        roles.insert(0, role);
+        fields = match (get("source_profile"), get("credential_source").as_deref()) {
+            (Some(name), None) => profiles.get(&name).ok_or_else(|| {
+                let remedy = "put the config file and the credentials file into one";
+                problem(
+                    "source_profile",
+                    &format!("names a profile that is not in the file: {remedy}"),
+                )
+            })?,
+            (None, Some("Ec2InstanceMetadata")) => {
+                return Ok(Login { source: Source::Node, roles });
+            }
+            (None, Some(_)) => {
+                let reason =
+                    "is not supported with Environment or EcsContainer: use Ec2InstanceMetadata";
+                return Err(problem("credential_source", reason));
+            }
+            (None, None) | (Some(_), Some(_)) => {
+                let reason =
+                    "needs one of source_profile, credential_source and web_identity_token_file";
+                return Err(problem("role_arn", reason));
+            }
+        };
     }
-    let temporary = first(&[ACCESS_KEY_FIELD]).is_some_and(|key| key.starts_with("ASIA"));
-    let mut fields = BTreeMap::new();
+    Err(problem("source_profile", &format!("leads to no access key within {ROLES_MAX} roles")))
+}
+
+/// Returns the fields of a profile's access key.
+fn keys(found: &Fields) -> Result<Fields, InputError> {
+    let temporary = value(found, ACCESS_KEY_FIELD).is_some_and(|key| key.starts_with("ASIA"));
+    let mut fields = Fields::new();
     for (name, needed) in
         [(ACCESS_KEY_FIELD, true), (SECRET_KEY_FIELD, true), (SESSION_TOKEN_FIELD, temporary)]
     {
-        match first(&[name]) {
+        match value(found, name) {
             Some(value) if value.chars().all(|c| c.is_ascii_graphic()) => {
-                fields.insert(name.to_owned(), Secret::new(value));
+                fields.insert(name.to_owned(), value);
             }
             Some(_) => return Err(problem(name, "has invalid characters: copy it again")),
             None if needed && name == SESSION_TOKEN_FIELD => {
@@ -54,8 +119,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
             None => {}
         }
     }
-    let region = first(&["region", "aws_region", "aws_default_region"]);
-    Ok(Credentials { endpoint: first(&["endpoint_url", "aws_endpoint_url"]), region, fields })
+    Ok(fields)
 }
 
 fn problem(field: &str, reason: &str) -> InputError {
@@ -176,5 +240,41 @@ mod tests {
         }
         let cut = "Access key ID,Secret access key\n";
         check(cut, "", "aws_access_key_id is missing: create an access key for an IAM user");
+    }
+
+    #[test]
+    fn roles_are_resolved_or_refused_by_field() {
+        let keys = "aws_access_key_id=A\naws_secret_access_key=hidden";
+        let own_source = format!("role_arn=r1\nsource_profile=default\n{keys}");
+        let chain = format!(
+            "role_arn=r2\nsource_profile=b\n[b]\nrole_arn=r1\nsource_profile=c\n[c]\n{keys}"
+        );
+        for (profile, expected) in [
+            (own_source.as_str(), "r1"),
+            (chain.as_str(), "r1 r2"),
+            ("role_arn=r1\ncredential_source=Ec2InstanceMetadata", "r1"),
+            ("role_arn=r\nmfa_serial=hidden", "mfa_serial is not supported"),
+            ("role_arn=hidden", "role_arn needs one of"),
+            ("role_arn=r\nsource_profile=hidden", "source_profile names a profile that is not"),
+            ("role_arn=r\nsource_profile=default", "source_profile leads to no access key"),
+            (
+                "role_arn=r\nsource_profile=b\n[b]\nsso_session=hidden",
+                "sso_session is not supported",
+            ),
+            ("role_arn=r\ncredential_source=EcsContainer", "credential_source is not supported"),
+            ("role_arn=r\nweb_identity_token_file=hidden", "web_identity_token_file must be"),
+            ("web_identity_token_file=/hidden", "web_identity_token_file needs role_arn"),
+        ] {
+            let actual = match read(&format!("[default]\n{profile}"), "") {
+                Ok(read) => {
+                    // A node of an older release would use the key without the role.
+                    assert_eq!(read.field(ACCESS_KEY_FIELD), "");
+                    let login: Login = login::from_field(&read).unwrap().unwrap();
+                    login.roles.into_iter().map(|role| role.arn).collect::<Vec<_>>().join(" ")
+                }
+                Err(problem) => problem.0,
+            };
+            assert!(actual.starts_with(expected) && !actual.contains("hidden"), "{actual}");
+        }
     }
 }

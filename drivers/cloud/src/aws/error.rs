@@ -2,15 +2,16 @@
 
 use drivers::{DriverError, ErrorKind};
 
-use super::{query::Query, response::ErrorResponse};
+use super::{network::NO_SUBNET, query::Query, response::ErrorResponse};
 use crate::http::Response;
 
 const PENDING_VERIFICATION: &str = "PendingVerification";
 const SUBNET_FULL: &str = "InsufficientFreeAddressesInSubnet";
+const PARAMETER_MISMATCH: &str = "IdempotentParameterMismatch";
 const NO_SPOT_ROLE: &str = "AuthFailure.ServiceLinkedRoleCreationNotPermitted";
 
 /// Codes whose HTTP status would be misleading. The HTTP layer handles throttling codes.
-const ERROR_KINDS: [(&str, ErrorKind); 34] = [
+const ERROR_KINDS: [(&str, ErrorKind); 35] = [
     ("AuthFailure", ErrorKind::Auth),
     ("Blocked", ErrorKind::Auth),
     ("ExpiredToken", ErrorKind::Auth),
@@ -42,10 +43,11 @@ const ERROR_KINDS: [(&str, ErrorKind); 34] = [
     ("IncorrectInstanceState", ErrorKind::Conflict),
     ("IncorrectState", ErrorKind::Conflict),
     // A request with other parameters created a machine under this key. A lookup will find it.
-    ("IdempotentParameterMismatch", ErrorKind::Ambiguous),
+    (PARAMETER_MISMATCH, ErrorKind::Ambiguous),
     // The key's machine was terminated. `Capacity` makes the cluster place the VM again, under a new key.
     ("IdempotentInstanceTerminated", ErrorKind::Capacity),
     ("InvalidInstanceID.NotFound", ErrorKind::NotFound),
+    ("IDPCommunicationError", ErrorKind::Transient),
     ("OptInRequired", ErrorKind::Permanent),
     // The first launches of an account in a region wait for a check by AWS, usually for minutes.
     (PENDING_VERIFICATION, ErrorKind::Transient),
@@ -89,14 +91,33 @@ pub(super) fn is_unverified(error: &DriverError) -> bool {
     error.message.contains(PENDING_VERIFICATION)
 }
 
-/// Whether the zone's subnet has no address for another machine.
+/// Whether the zone has no subnet with an address for another machine.
 pub(super) fn is_subnet_full(error: &DriverError) -> bool {
-    error.message.contains(SUBNET_FULL)
+    error.message.contains(SUBNET_FULL) || error.message.contains(NO_SUBNET)
+}
+
+/// Whether an earlier request with the same client token had other parameters.
+pub(super) fn is_parameter_mismatch(error: &DriverError) -> bool {
+    error.message.contains(PARAMETER_MISMATCH)
+}
+
+/// Whether a response refuses temporary credentials. EC2 calls expired ones `RequestExpired`.
+pub(super) fn refuses_credentials(response: &Response) -> bool {
+    let codes =
+        ["ExpiredToken", "RequestExpired", "InvalidClientTokenId", "UnrecognizedClientException"];
+    let has_code = || {
+        let body = String::from_utf8_lossy(&response.body);
+        codes.iter().any(|code| body.contains(code))
+    };
+    response.status == 401 || (matches!(response.status, 400 | 403) && has_code())
 }
 
 /// Returns AWS's message, or our own if that names no remedy.
 fn with_remedy(query: &Query, code: &str, message: &str) -> String {
     match code {
+        "AccessDenied" if query.action.starts_with("AssumeRole") => {
+            format!("{message}; check the role's trust policy, and the profile's external_id")
+        }
         "UnauthorizedOperation" | "AccessDenied" => {
             // A request may need several permissions. The message names the missing one, followed by a long encoded
             // text.
@@ -106,7 +127,7 @@ fn with_remedy(query: &Query, code: &str, message: &str) -> String {
         }
         NO_SPOT_ROLE => "the account has no role for spot machines, and the credentials may not create it; run `aws iam create-service-linked-role --aws-service-name spot.amazonaws.com`".to_owned(),
         "VPCIdNotSpecified" | "DefaultVpcDoesNotExist" | "MissingInput" => {
-            "the region, or the zone, has no default network; create one in the VPC console"
+            "the region, or the zone, has no default network; create one in the VPC console, or set the provider's option subnet"
                 .to_owned()
         }
         "InvalidAMIID.NotFound" | "InvalidAMIID.Malformed" | "InvalidAMIID.Unavailable" => {

@@ -1,7 +1,8 @@
-//! Built-in on-demand prices. AWS's pricing API needs extra permissions and returns gigabytes.
+//! Built-in prices: the tariff, and on-demand prices for accounts that cannot use the pricing API.
 
 use domain::cost::{StoppedBilling, Tariff};
 
+use super::region;
 use crate::price_list::Prices;
 
 const LIST: &str = include_str!("prices.txt");
@@ -20,9 +21,10 @@ pub(super) const TARIFF: Tariff = Tariff {
     keeps_price: false,
 };
 
-/// Returns a region's prices; none if the list lacks the region.
+/// Returns a region's prices; none if the list lacks the region. Those of us-east-1 are the estimate for other
+/// partitions, so that price limits have an effect there.
 pub(super) fn for_region(region: &str) -> Option<Prices> {
-    Prices::find(LIST, region)
+    Prices::find(LIST, if region::is_commercial(region) { region } else { "us-east-1" })
 }
 
 #[cfg(test)]

@@ -8,14 +8,16 @@ use std::{
 use base64::{Engine, prelude::BASE64_STANDARD};
 use jiff::Timestamp;
 
-use super::response::Image;
-use crate::{Key, MachineRequest};
+use super::{login::Role, network::Nic, response::Image};
+use crate::{Key, MachineRequest, Secret};
 
 /// EC2's limit on tags per machine. The driver uses four.
 const TAGS_MAX: usize = 50;
+/// EC2's limit on the characters of a tag's key.
+const TAG_KEY_CHARS_MAX: usize = 128;
 
-/// One request.
-#[derive(Clone, Debug)]
+/// One request. It has no `Debug` because it may hold a token.
+#[derive(Clone)]
 pub(super) struct Query {
     pub service: &'static str,
     pub action: &'static str,
@@ -38,12 +40,16 @@ impl Query {
         self
     }
 
+    /// Adds the members of the list `name`.
+    fn with_list(self, name: &str, values: &[impl Display]) -> Query {
+        let numbered = values.iter().zip(1..);
+        numbered.fold(self, |query, (value, at)| query.with(format!("{name}.{at}"), value))
+    }
+
     /// Adds filter `number`: `name` must have one of `values`.
     fn with_filter(self, number: usize, name: &str, values: &[impl Display]) -> Query {
         let filter = self.with(format!("Filter.{number}.Name"), name);
-        values.iter().zip(1..).fold(filter, |query, (value, at)| {
-            query.with(format!("Filter.{number}.Value.{at}"), value)
-        })
+        filter.with_list(&format!("Filter.{number}.Value"), values)
     }
 
     /// Selects the page for `token`, or the first.
@@ -80,6 +86,33 @@ pub(super) fn identity() -> Query {
     Query { service: "sts", ..Query::read("GetCallerIdentity") }
 }
 
+/// Assumes a role with a web identity's token, or without one as the request's signer.
+pub(super) fn assume_role(role: &Role, web_identity: Option<&Secret>) -> Query {
+    let action = if web_identity.is_some() { "AssumeRoleWithWebIdentity" } else { "AssumeRole" };
+    let query = Query { service: "sts", ..Query::read(action) }
+        .with("RoleArn", &role.arn)
+        .with("RoleSessionName", role.session_name.as_deref().unwrap_or("novacron"));
+    match (web_identity, &role.external_id) {
+        (Some(token), _) => query.with("WebIdentityToken", token.reveal()),
+        (None, Some(id)) => query.with("ExternalId", id),
+        (None, None) => query,
+    }
+}
+
+/// Lists these subnets, or those of a VPC, or without either those of the default VPC.
+pub(super) fn subnets(ids: &[String], vpc: Option<&str>) -> Query {
+    let query = Query::read("DescribeSubnets").with_list("SubnetId", ids);
+    match vpc {
+        Some(vpc) => query.with_filter(1, "vpc-id", &[vpc]),
+        None if ids.is_empty() => query.with_filter(1, "default-for-az", &[true]),
+        None => query,
+    }
+}
+
+pub(super) fn security_groups(ids: &[String]) -> Query {
+    Query::read("DescribeSecurityGroups").with_list("GroupId", ids)
+}
+
 /// Lists the regular availability zones. Other zones need an opt-in, and have few machine types.
 pub(super) fn zones() -> Query {
     let query = Query::read("DescribeAvailabilityZones").with_filter(
@@ -108,6 +141,15 @@ pub(super) fn image(id: &str) -> Query {
     Query::read("DescribeImages").with("ImageId.1", id)
 }
 
+/// Lists an owner's images for x86-64 whose name matches a pattern with `*` and `?`.
+pub(super) fn images(owner: &str, pattern: &str) -> Query {
+    Query::read("DescribeImages")
+        .with("Owner.1", owner)
+        .with_filter(1, "name", &[pattern])
+        .with_filter(2, "architecture", &["x86_64"])
+        .with_filter(3, "state", &["available"])
+}
+
 pub(super) fn instances() -> Query {
     Query::read("DescribeInstances").with("MaxResults", 1000)
 }
@@ -123,8 +165,9 @@ pub(super) fn instances_with_key(key: &Key) -> Query {
     })
 }
 
-/// Rents a machine. Its disks are deleted with it, regardless of the image's setting.
-pub(super) fn run_instances(wanted: &MachineRequest, image: &Image) -> Query {
+/// Rents a machine. Its disks are deleted with it, regardless of the image's setting. Without `nic` it is in the
+/// default VPC.
+pub(super) fn run_instances(wanted: &MachineRequest, image: &Image, nic: Option<Nic<'_>>) -> Query {
     let mut query = Query::change("RunInstances")
         .with("ClientToken", wanted.key)
         .with("MinCount", 1)
@@ -143,13 +186,21 @@ pub(super) fn run_instances(wanted: &MachineRequest, image: &Image) -> Query {
     if !wanted.user_data.is_empty() {
         query = query.with("UserData", BASE64_STANDARD.encode(&wanted.user_data));
     }
+    if let Some(nic) = nic {
+        query = query
+            .with("NetworkInterface.1.DeviceIndex", 0)
+            .with("NetworkInterface.1.DeleteOnTermination", true)
+            .with("NetworkInterface.1.SubnetId", nic.subnet)
+            .with("NetworkInterface.1.AssociatePublicIpAddress", nic.has_public_address)
+            .with_list("NetworkInterface.1.SecurityGroupId", nic.security_groups);
+    }
     for (disk, number) in image.disks().zip(1..) {
         let name = |field: &str| format!("BlockDeviceMapping.{number}.{field}");
         query = query
             .with(name("DeviceName"), &disk.device_name)
             .with(name("Ebs.DeleteOnTermination"), true);
         let gib = wanted.disk_mib.div_ceil(1024);
-        if disk.device_name == image.root_device_name && gib > disk.ebs_gib() {
+        if image.is_root(disk) && gib > disk.ebs_gib() {
             query = query.with(name("Ebs.VolumeSize"), gib);
         }
     }
@@ -180,8 +231,9 @@ fn with_spot_options(query: Query, max_micros: u64) -> Query {
 fn tags(wanted: &MachineRequest) -> BTreeMap<String, String> {
     let key_tags = wanted.key.tags().map(|(name, value)| (name.to_owned(), value));
     let key_tags = key_tags.into_iter().chain([("Name".to_owned(), wanted.machine_name())]);
-    let labels = wanted.labels.clone().into_iter().take(TAGS_MAX - 4);
-    labels.chain(key_tags).collect()
+    let labels = wanted.labels.clone().into_iter();
+    let labels = labels.filter(|(key, _)| key.chars().count() <= TAG_KEY_CHARS_MAX);
+    labels.take(TAGS_MAX - 4).chain(key_tags).collect()
 }
 
 /// Whether a type has shared CPUs. The driver gives it standard credits, since by default EC2 allows extra CPU use and

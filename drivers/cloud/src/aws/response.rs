@@ -106,13 +106,19 @@ pub(super) struct SpotPrice {
 #[serde(rename_all = "camelCase")]
 pub(super) struct Images {
     pub images_set: List<Image>,
+    pub next_token: Option<String>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Image {
     #[serde(default)]
-    pub root_device_name: String,
+    pub image_id: String,
+    /// Always UTC in one format, so string order is time order.
+    #[serde(default)]
+    pub creation_date: String,
+    #[serde(default)]
+    root_device_name: String,
     block_device_mapping: List<Disk>,
 }
 
@@ -136,6 +142,11 @@ impl Image {
     /// Returns the disks that become EBS volumes.
     pub fn disks(&self) -> impl Iterator<Item = &Disk> {
         self.block_device_mapping.item.iter().filter(|disk| disk.ebs.is_some())
+    }
+
+    /// Whether it is the root disk. Some images call their only disk `/dev/sda`, and their root device `/dev/sda1`.
+    pub fn is_root(&self, disk: &Disk) -> bool {
+        disk.device_name == self.root_device_name || self.disks().count() == 1
     }
 }
 

@@ -9,7 +9,12 @@ use ring::{digest, hmac};
 use super::credentials::{ACCESS_KEY_FIELD, SECRET_KEY_FIELD, SESSION_TOKEN_FIELD};
 use crate::Credentials;
 
-const CONTENT_TYPE: &str = "application/x-www-form-urlencoded; charset=utf-8";
+pub(super) type Headers = Vec<(&'static str, String)>;
+
+/// Returns the headers of a request of the query API.
+pub(super) fn form_headers() -> Headers {
+    vec![("content-type", "application/x-www-form-urlencoded; charset=utf-8".to_owned())]
+}
 
 /// The credentials and scope of a signature.
 pub(super) struct Signer<'a> {
@@ -19,11 +24,10 @@ pub(super) struct Signer<'a> {
 }
 
 impl Signer<'_> {
-    /// The headers of a POST of `body` to `url`, signed at the time `at`.
-    pub fn headers(&self, url: &Url, body: &str, at: Timestamp) -> Vec<(&'static str, String)> {
+    /// Returns the headers of a POST of `body` to `url`: `headers`, and a signature made at the time `at`.
+    pub fn sign(&self, url: &Url, mut headers: Headers, body: &str, at: Timestamp) -> Headers {
         let time = at.strftime("%Y%m%dT%H%M%SZ").to_string();
-        let mut headers =
-            vec![("content-type", CONTENT_TYPE.to_owned()), ("x-amz-date", time.clone())];
+        headers.push(("x-amz-date", time.clone()));
         let token = self.credentials.field(SESSION_TOKEN_FIELD);
         if !token.is_empty() {
             headers.push(("x-amz-security-token", token.to_owned()));
@@ -105,8 +109,8 @@ mod tests {
             let service = if vector.service == "sts" { "sts" } else { "ec2" };
             let signer = Signer { credentials: &credentials, region: &vector.region, service };
             let url = vector.url.parse().unwrap();
-            let headers =
-                signer.headers(&url, &vector.body, vector.at.parse().unwrap()).into_iter();
+            let at = vector.at.parse().unwrap();
+            let headers = signer.sign(&url, form_headers(), &vector.body, at).into_iter();
             let headers: BTreeMap<_, _> =
                 headers.map(|(name, value)| (name.to_owned(), value)).collect();
             assert_eq!(headers, vector.headers, "{}", vector.url);

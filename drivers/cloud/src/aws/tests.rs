@@ -12,6 +12,7 @@ use uuid::Uuid;
 
 use super::{
     error,
+    network::Nic,
     query::{self, Query},
     response::{Images, Reservations, SpotPrices, Types, Zones},
 };
@@ -50,13 +51,15 @@ fn wanted(machine: &str, disk_mib: u32) -> MachineRequest {
 
 fn run(machine: &str, disk_mib: u32) -> Query {
     let images: Images = quick_xml::de::from_str(IMAGE).unwrap();
-    query::run_instances(&wanted(machine, disk_mib), &images.images_set.item[0])
+    query::run_instances(&wanted(machine, disk_mib), &images.images_set.item[0], None)
 }
 
 fn run_spot() -> Query {
     let images: Images = quick_xml::de::from_str(IMAGE).unwrap();
     let wanted = MachineRequest { spot_max_micros: Some(1_050_000), ..wanted("m5.large", 1024) };
-    query::run_instances(&wanted, &images.images_set.item[0])
+    let groups = ["sg-1".to_owned()];
+    let nic = Nic { subnet: "subnet-1", security_groups: &groups, has_public_address: false };
+    query::run_instances(&wanted, &images.images_set.item[0], Some(nic))
 }
 
 #[test]
@@ -130,6 +133,9 @@ fn all_queries() -> Vec<Query> {
         query::zones(),
         query::instance_types(&["m5.large", "t3.nano"]).page(Some("next")),
         query::image("ami-1"),
+        query::images("self", "debian-*").page(Some("next")),
+        query::subnets(&["subnet-1".to_owned()], Some("vpc-1")).page(Some("next")),
+        query::security_groups(&["sg-1".to_owned()]),
         query::instances().page(Some("next")),
         query::instance("i-1"),
         query::instances_with_key(&key()),

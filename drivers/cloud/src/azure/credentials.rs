@@ -1,16 +1,18 @@
 //! Parses a service principal as `az ad sp create-for-rbac` prints it, also with `--sdk-auth` or `--json-auth`.
+//! A certificate and its key follow the JSON, as PEM.
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use serde_json::{Deserializer, Value};
 
-use crate::{Credentials, InputError, Secret};
+use super::login::{Login, thumbprint};
+use crate::{Credentials, InputError, Secret, login};
 
 /// The stored fields: the name with `--sdk-auth`, and its alias.
 const FIELDS: [(&str, &str); 8] = [
     ("clientId", "appId"),
-    ("clientSecret", "password"),
     ("tenantId", "tenant"),
+    ("clientSecret", "password"),
     ("subscriptionId", "subscription"),
     (LOGIN_URL_FIELD, ""),
     (MANAGEMENT_URL_FIELD, ""),
@@ -31,7 +33,8 @@ pub(super) const SUBNET_FIELD: &str = "subnetId";
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
     let problem = |text: &str| Err(InputError(text.to_owned()));
     // The parser's own message may show a value.
-    let Ok(Value::Object(file)) = serde_json::from_str::<Value>(text.trim()) else {
+    let mut values = Deserializer::from_str(text).into_iter::<Value>();
+    let Some(Ok(Value::Object(file))) = values.next() else {
         return problem(
             "the file is not the JSON that `az ad sp create-for-rbac` prints; redirect its output into a file",
         );
@@ -47,13 +50,19 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
     if !profile.is_empty() {
         fields.insert("subscriptionId".to_owned(), profile.to_owned());
     }
-    for (name, alias) in FIELDS.into_iter().take(3) {
-        if !fields.contains_key(name) {
-            return Err(InputError(format!(
-                "{alias} is missing: create the service principal with `az ad sp create-for-rbac`, which has a password \
-                 unless it gets a certificate"
-            )));
-        }
+    let keyless = keyless_login(&file, &text[values.byte_offset()..])?;
+    let needed = match keyless {
+        None => 3,
+        Some(Login::Certificate { .. } | Login::Federated { .. }) => 2,
+        Some(Login::ManagedIdentity { .. }) => 0,
+    };
+    if let Some((_, alias)) =
+        FIELDS.into_iter().take(needed).find(|(name, _)| !fields.contains_key(*name))
+    {
+        return Err(InputError(format!(
+            "{alias} is missing: create the service principal with `az ad sp create-for-rbac`; with --create-cert, append \
+             its PEM file to the JSON"
+        )));
     }
     // They become part of URLs.
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-._()/".contains(c);
@@ -68,8 +77,34 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
         );
     }
     let endpoint = fields.get(MANAGEMENT_URL_FIELD).cloned();
-    let fields = fields.into_iter().map(|(name, value)| (name, Secret::new(value))).collect();
+    if keyless.is_some() && fields.contains_key("clientSecret") {
+        return problem("password is in the file beside another way to log in: remove one of them");
+    }
+    let fields = fields.into_iter().map(|(name, value)| (name, Secret::new(value)));
+    let fields = fields.chain(keyless.as_ref().map(login::to_field)).collect();
     Ok(Credentials { endpoint, region: None, fields })
+}
+
+/// Returns the login without a password that the file chooses. Its names are in lower case, and `pem` follows it.
+fn keyless_login(file: &BTreeMap<String, Value>, pem: &str) -> Result<Option<Login>, InputError> {
+    let text = |name: &str| file.get(name).and_then(Value::as_str).filter(|it| !it.is_empty());
+    if file.get("usemanagedidentityextension") == Some(&Value::Bool(true)) {
+        let client_id = text("userassignedidentityid").map(str::to_owned);
+        return Ok(Some(Login::ManagedIdentity { client_id }));
+    }
+    if let Some(path) = text("federatedtokenfile") {
+        let file = login::check_token_path("federatedTokenFile", path)?;
+        return Ok(Some(Login::Federated { file }));
+    }
+    if pem.trim().is_empty() {
+        return Ok(None);
+    }
+    if thumbprint(pem).is_none() || login::key_pair(pem).is_none() {
+        let remedy =
+            "append a certificate and its unencrypted RSA key as PEM; PKCS #12 is not supported";
+        return Err(InputError(format!("the text after the JSON is no certificate: {remedy}")));
+    }
+    Ok(Some(Login::Certificate { pem: pem.to_owned() }))
 }
 
 #[cfg(test)]
@@ -114,5 +149,8 @@ mod tests {
             |field: &str| format!(r#"{{"appId": "a", "password": "p", "tenant": "t", {field}}}"#);
         check(&with(r#""resourceGroup": "hidden?""#), "", "resourceGroup has invalid characters");
         check(&with(r#""subnetId": "hidden""#), "", "subnetId must be the whole id");
+        check(&with(r#""federatedTokenFile": "hidden""#), "", "federatedTokenFile must be");
+        check(&with(r#""federatedTokenFile": "/hidden""#), "", "password is in the file beside");
+        check(r#"{"appId": "a", "tenant": "t"} hidden"#, "", "the text after the JSON is no");
     }
 }

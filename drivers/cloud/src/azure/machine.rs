@@ -129,7 +129,10 @@ impl Resource<Vm> {
 
     pub(super) fn machine(self, addresses: Vec<IpAddr>) -> Machine {
         let state = self.properties.state();
-        let fault = self.properties.fault().filter(|_| state == State::Broken);
+        // A machine that found no capacity may be deallocated.
+        let fault = self.properties.fault().filter(|fault| {
+            state == State::Broken || (state == State::Stopped && fault.cause != Cause::Other)
+        });
         Machine {
             machine_type: self.properties.hardware_profile.vm_size.clone(),
             state,
@@ -231,6 +234,11 @@ mod tests {
             let found = with_priority(priority, "Succeeded", power, "");
             assert_eq!(found.preempted, preempted, "{priority} {power}");
         }
+        let stopped = machine("Failed", "PowerState/deallocated", "/AllocationFailed");
+        assert_eq!(
+            (stopped.state, stopped.fault.unwrap().cause),
+            (State::Stopped, Cause::Capacity)
+        );
         let failed = machine("Failed", "", "/AllocationFailed");
         assert_eq!(failed.fault, Some(Reason::new(Cause::Capacity, "AllocationFailed: So it is.")));
         assert_eq!(

@@ -6,19 +6,73 @@ use serde::de::IgnoredAny;
 use serde_json::{Value, json};
 
 use super::{
-    GROUPS_API, NETWORK_API,
+    Azure, GROUPS_API, NETWORK_API, credentials,
     session::{Call, Session},
 };
+use crate::{Credentials, Options};
 
 /// The only subnet in the networks that the driver creates.
 const SUBNET_NAME: &str = "default";
 const ADDRESS_RANGE: &str = "10.0.0.0/16";
 
+/// The network resources that the user has named, by their ids. The driver only reads them.
+pub(super) struct UserNetwork {
+    pub(super) subnet: Option<String>,
+    pub(super) security_group: Option<String>,
+    pub(super) has_public_address: bool,
+}
+
+impl UserNetwork {
+    pub(super) fn new(credentials: &Credentials, options: &Options) -> Result<Self, DriverError> {
+        let subnet = single_id("subnet", "/subnets/", &options.subnets)?;
+        let in_file = Some(credentials.field(credentials::SUBNET_FIELD));
+        let in_file = in_file.filter(|id| !id.is_empty() && subnet.is_none()).map(str::to_owned);
+        let groups = &options.security_groups;
+        Ok(UserNetwork {
+            // Machines in the subnet of a credentials file have never had one.
+            has_public_address: options.public_address && in_file.is_none(),
+            subnet: subnet.or(in_file),
+            security_group: single_id("security-groups", "/networksecuritygroups/", groups)?,
+        })
+    }
+}
+
+/// Checks an option that names at most one resource. The id becomes part of URLs.
+fn single_id(option: &str, kind: &str, ids: &[String]) -> Result<Option<String>, DriverError> {
+    let is_id = |id: &str| {
+        let is_plain = id.chars().all(|c| c.is_ascii_alphanumeric() || "-._()/".contains(c));
+        is_plain && id.starts_with("/subscriptions/") && id.contains(kind)
+    };
+    match ids {
+        [] => Ok(None),
+        [id] if is_id(&id.to_lowercase()) => Ok(Some(id.clone())),
+        _ => {
+            let message =
+                format!("option {option}: name one, by its whole id: /subscriptions/…{kind}NAME");
+            Err(DriverError::new(ErrorKind::Permanent, message))
+        }
+    }
+}
+
+impl Azure {
+    pub(super) async fn subnet(&self) -> Result<String, DriverError> {
+        if let Some(subnet) = &self.network.subnet {
+            return Ok(subnet.clone());
+        }
+        let mut cached = self.subnet.lock().await;
+        if let Some(subnet) = &*cached {
+            return Ok(subnet.clone());
+        }
+        let subnet = ensure_subnet(&self.session, &self.group().await?, &self.region).await?;
+        Ok(cached.insert(subnet).clone())
+    }
+}
+
 /// Creates the region's network if it is missing, and returns the subnet's id. `group` is the path of the resource
 /// group.
 ///
 /// Existing resources are never changed, since users add rules and subnets.
-pub(super) async fn ensure_subnet(
+async fn ensure_subnet(
     session: &Session,
     group: &str,
     region: &str,

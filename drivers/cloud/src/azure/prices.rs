@@ -1,35 +1,14 @@
 //! Built-in on-demand prices. Azure's own list is on another host, and has thousands of pages.
 
-use std::collections::BTreeMap;
-
 use domain::cost::{StoppedBilling, Tariff};
-use jiff::Timestamp;
+
+use crate::price_list::Prices;
 
 const LIST: &str = include_str!("prices.txt");
 
-/// The prices of one region.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Prices {
-    /// The day on which they were read, Unix milliseconds.
-    pub(super) date_ms: u64,
-    /// Millionths of a US dollar an hour, by machine type.
-    pub(super) micros_per_hour: BTreeMap<&'static str, u64>,
-}
-
 /// Returns a region's prices; none if the list lacks the region.
 pub(super) fn for_region(region: &str) -> Option<Prices> {
-    let section = LIST.split("\n\n").skip(1).find_map(|section| {
-        let (name, rest) = section.split_once(' ')?;
-        (name == region).then_some(rest)
-    })?;
-    let mut lines = section.lines();
-    let read: Timestamp = format!("{}T00:00:00Z", lines.next()?).parse().ok()?;
-    let types = lines.filter_map(|line| {
-        let (name, price) = line.split_once(' ')?;
-        Some((name, price.parse().ok()?))
-    });
-    let date_ms = read.as_millisecond().try_into().ok()?;
-    Some(Prices { date_ms, micros_per_hour: types.collect() })
+    Prices::find(LIST, region)
 }
 
 /// Returns the tariff, which is the same for all regions. Disk and egress have the prices of eastus.
@@ -54,8 +33,7 @@ mod tests {
 
     #[test]
     fn every_region_has_prices_with_their_date() {
-        let regions = LIST.split("\n\n").skip(1).filter_map(|section| section.split(' ').next());
-        let regions: Vec<&str> = regions.collect();
+        let regions = Prices::regions(LIST);
         assert!(regions.len() > 50, "{regions:?}");
         for region in regions {
             let prices = for_region(region).unwrap();

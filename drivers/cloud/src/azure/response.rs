@@ -5,6 +5,9 @@ use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::{Cause, http::Response};
 
+pub(super) const REGISTRATION_REMEDY: &str = "as the subscription's owner, run `az provider register -n Microsoft.Compute` and \
+    `az provider register -n Microsoft.Network`";
+
 /// Codes whose HTTP status would be misleading, or that come from an operation and have no status.
 const ERROR_KINDS: [(&str, ErrorKind); 31] = [
     // The zone lacks this type, temporarily or permanently. Another zone or type may work.
@@ -60,7 +63,7 @@ pub(super) struct ApiError {
 }
 
 impl ApiError {
-    /// Normalizes the code: `OperationNotAllowed` has four meanings, and each kind of resource has its own code for its
+    /// Normalizes the code: `OperationNotAllowed` has five meanings, and each kind of resource has its own code for its
     /// limit.
     fn normalized_code(&self) -> &str {
         let message = self.message.to_ascii_lowercase();
@@ -73,6 +76,8 @@ impl ApiError {
             "OperationNotAllowed" if message.contains("corresponding disk in the vm image") => {
                 "InvalidParameter"
             }
+            // Windows cannot change between types with and without a temporary disk.
+            "OperationNotAllowed" if message.contains("non-resource disk") => "InvalidParameter",
             code if code.ends_with("CountLimitReached") => "QuotaExceeded",
             code => code,
         }
@@ -84,6 +89,9 @@ impl ApiError {
         match (self.code.as_str(), permission.and_then(|rest| rest.split('\'').next())) {
             ("AuthorizationFailed" | "LinkedAuthorizationFailed", Some(permission)) => {
                 format!("the service principal lacks the permission {permission}")
+            }
+            ("MissingSubscriptionRegistration", _) => {
+                format!("{}; {REGISTRATION_REMEDY}", self.message)
             }
             ("ImageNotFound" | "PlatformImageNotFound", _) => {
                 format!("{}; map the image to one that the region has", self.message)
@@ -173,6 +181,10 @@ mod tests {
         for code in ["PublicIPCountLimitReached", "StaticPublicIPCountLimitReached"] {
             check(400, true, (code, "Up to 10."), ErrorKind::Quota, "Up to 10");
         }
+        let resize = "changing from resource disk to non-resource disk VM size and vice-versa is not allowed";
+        check(409, true, ("OperationNotAllowed", resize), ErrorKind::Permanent, "non-resource");
+        let unregistered = ("MissingSubscriptionRegistration", "Not registered.");
+        check(409, true, unregistered, ErrorKind::Permanent, "az provider register");
         let feature = ("SubscriptionNotRegisteredForFeature", "Not registered.");
         check(409, true, feature, ErrorKind::Permanent, "Not registered");
         let price =

@@ -9,10 +9,15 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::{credentials, login, response};
+use super::{
+    credentials,
+    login::{self, Login},
+    response,
+};
 use crate::{
-    Credentials, Kind, Secret,
+    Credentials, Kind, Options, Secret,
     http::{CHANGE_DELAY_MAX, Http, Request, Response, TokenCache},
+    login::Metadata,
 };
 
 const DEFAULT_ENDPOINT: &str = "https://management.azure.com";
@@ -49,11 +54,16 @@ impl Call {
 
 /// A client that renews its token as needed.
 pub(super) struct Session {
-    http: Http,
-    credentials: Credentials,
+    pub(super) http: Http,
+    pub(super) metadata: Metadata,
+    pub(super) credentials: Credentials,
+    /// None for a password.
+    pub(super) login: Option<Login>,
+    pub(super) token_url: String,
     /// The Resource Manager's URL.
     base_url: String,
-    login: TokenCache<Token>,
+    prices_url: String,
+    token: TokenCache<Token>,
 }
 
 /// An access token and its subscription.
@@ -76,14 +86,20 @@ impl Session {
         credentials: &Credentials,
         endpoint: &str,
         region: &str,
+        options: &Options,
     ) -> Result<Session, DriverError> {
         let base_url =
             if endpoint.is_empty() { DEFAULT_ENDPOINT } else { endpoint.trim_end_matches('/') };
+        let prices_url = if base_url == DEFAULT_ENDPOINT { PRICES_ENDPOINT } else { base_url };
         Ok(Session {
-            http: Http::new(Kind::Azure, region)?,
+            http: Http::new(Kind::Azure, region, options)?,
+            metadata: Metadata::new(Kind::Azure, region, options),
             credentials: credentials.clone(),
-            base_url: base_url.to_owned(),
-            login: TokenCache::new(),
+            login: Login::of(credentials)?,
+            token_url: login::token_url(credentials, options),
+            base_url: options.endpoint("management").unwrap_or(base_url).to_owned(),
+            prices_url: options.endpoint("prices").unwrap_or(prices_url).to_owned(),
+            token: TokenCache::new(),
         })
     }
 
@@ -91,7 +107,7 @@ impl Session {
     pub(super) async fn send(&self, call: &Call) -> Result<Response, DriverError> {
         let deadline = call.change_started.map(|since| since + CHANGE_DELAY_MAX);
         let request = |token: &Token| Ok(self.request(call, &token.bearer));
-        let response = self.login.send(&self.http, || self.log_in(), deadline, request).await?;
+        let response = self.token.send(&self.http, || self.log_in(), deadline, request).await?;
         response::check_status(response, call.change_started.is_some())
     }
 
@@ -160,12 +176,8 @@ impl Session {
 
     /// Reads the public price list from its own host, or from the endpoint if that is not Azure's.
     pub(super) async fn read_prices(&self, path: &str) -> Result<Response, DriverError> {
-        let base_url = if self.base_url == DEFAULT_ENDPOINT {
-            PRICES_ENDPOINT
-        } else {
-            self.base_url.as_str()
-        };
-        let (call, method, url) = ("list-prices", Method::GET, format!("{base_url}{path}"));
+        let (call, method, url) =
+            ("list-prices", Method::GET, format!("{}{path}", self.prices_url));
         let (headers, body) = (Vec::new(), Vec::new());
         let response =
             self.http.send(Request { call, method, url, headers, body, mutates: false }).await?;
@@ -190,16 +202,20 @@ impl Session {
 
     /// Returns a valid token.
     pub(super) async fn token(&self) -> Result<Arc<Token>, DriverError> {
-        self.login.token(|| self.log_in()).await
+        self.token.token(|| self.log_in()).await
     }
 
     async fn log_in(&self) -> Result<(Duration, Token), DriverError> {
         let configured =
             self.credentials.field(credentials::MANAGEMENT_URL_FIELD).trim_end_matches('/');
         let audience = if configured.is_empty() { DEFAULT_ENDPOINT } else { configured };
-        let response = self.http.send(login::request(&self.credentials, audience)).await?;
-        let (lifetime, bearer) = login::issued(&response)?;
-        let wanted = self.credentials.field("subscriptionId");
+        let (lifetime, bearer) = self.fetch_token(audience).await?;
+        let is_node_role = self.credentials.is_node_role();
+        let wanted = self.credentials.field(if is_node_role {
+            Credentials::PROFILE
+        } else {
+            "subscriptionId"
+        });
         let subscription = match login::is_subscription_id(wanted) {
             true => wanted.to_owned(),
             false => {

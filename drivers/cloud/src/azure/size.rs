@@ -3,6 +3,8 @@
 use domain::region::Offer;
 use serde::Deserialize;
 
+use crate::price_list::parse_micros;
+
 /// A resource SKU, as Azure lists it.
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -40,13 +42,13 @@ impl Sku {
         if self.resource_type != "virtualMachines" || is_restricted {
             return None;
         }
-        let memory_gib: u32 = find("MemoryGB")?.parse().ok()?;
+        let memory_micro_gib = parse_micros(find("MemoryGB")?)?;
         find("HyperVGenerations").filter(|it| it.contains("V1") && it.contains("V2"))?;
         Some(Offer {
             price_micros_per_hour,
             machine_type: self.name.clone(),
             vcpus: find("vCPUsAvailable").or_else(|| find("vCPUs"))?.parse().ok()?,
-            memory_mib: memory_gib.checked_mul(1024)?,
+            memory_mib: (memory_micro_gib.checked_mul(1024)? / 1_000_000).try_into().ok()?,
             shared_cpu: self.name.starts_with("Standard_B"),
             arm: find("CpuArchitectureType") == Some("Arm64"),
             spot_price_micros_per_hour,
@@ -68,7 +70,7 @@ mod tests {
             let sku: Sku = serde_json::from_value(json!({
                 "name": name, "resourceType": "virtualMachines",
                 "capabilities": [
-                    capability("vCPUs", "2"), capability("MemoryGB", "8"),
+                    capability("vCPUs", "2"), capability("MemoryGB", "3.5"),
                     capability("HyperVGenerations", generations), capability("CpuArchitectureType", "x64"),
                 ],
                 "restrictions": [{ "type": restriction, "reasonCode": "NotAvailableForSubscription" }],
@@ -77,7 +79,7 @@ mod tests {
             let offer = sku.offer(7, 3);
             assert_eq!(offer.is_some(), expected, "{name} {generations} {restriction}");
             let actual = offer.map(|it| (it.vcpus, it.memory_mib, it.shared_cpu, it.arm));
-            assert_eq!(actual, expected.then_some((2, 8192, name.contains("_B"), false)));
+            assert_eq!(actual, expected.then_some((2, 3584, name.contains("_B"), false)));
         };
         check("Standard_D2as_v5", "V1,V2", "Zone", true);
         check("Standard_B2as_v2", "V1,V2", "Zone", true);

@@ -24,7 +24,7 @@ use tokio::net::TcpListener;
 use uuid::Uuid;
 
 use super::{credentials, open, vhd};
-use crate::{Cloud, Key, MachineRequest, State};
+use crate::{Cloud, Key, MachineRequest, Options, State};
 
 const MODEL: &str = include_str!("model.txt");
 const GROUP: &str = "/subscriptions/s/resourcegroups/novacron/providers";
@@ -124,6 +124,10 @@ async fn handle(
 }
 
 async fn start() -> (Arc<MockApi>, Arc<dyn Cloud>) {
+    start_with(&Options::default()).await
+}
+
+async fn start_with(options: &Options) -> (Arc<MockApi>, Arc<dyn Cloud>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let mock = Arc::new(MockApi::default());
@@ -135,7 +139,7 @@ async fn start() -> (Arc<MockApi>, Arc<dyn Cloud>) {
         "clientId": "a", "clientSecret": "p", "tenantId": "t", "activeDirectoryEndpointUrl": url,
     });
     let credentials = credentials::read(&file.to_string(), "").unwrap();
-    (mock, open(&credentials, &url, "westeurope").unwrap())
+    (mock, open(&credentials, &url, "westeurope", options).unwrap())
 }
 
 fn key(vm: u128) -> Key {
@@ -146,7 +150,7 @@ fn key(vm: u128) -> Key {
     }
 }
 
-fn wanted(image: &str) -> MachineRequest {
+pub(super) fn wanted(image: &str) -> MachineRequest {
     MachineRequest {
         key: key(1),
         name: "web".to_owned(),
@@ -248,7 +252,14 @@ async fn every_request_agrees_with_the_vendors_description() {
     adopting.tag_machine(&foreign, &key(2)).await.unwrap();
     upload(&*cloud, FileKind::Raw, &[1; 600]).await.unwrap();
 
-    let requests = std::mem::take(&mut *mock.requests.lock().unwrap());
+    let id = |kind: &str| vec![format!("{GROUP}/microsoft.network/{kind}/a")];
+    let (subnets, security_groups) = (id("virtualnetworks/a/subnets"), id("networksecuritygroups"));
+    let (own, cloud) =
+        start_with(&Options { subnets, security_groups, ..Options::default() }).await;
+    cloud.check_options().await.unwrap();
+    cloud.create(&wanted(DEBIAN)).await.unwrap();
+
+    let requests = [mock, own].map(|it| it.requests.lock().unwrap().clone()).concat();
     let mut called = Vec::new();
     // Neither the login nor the list of prices is part of the Resource Manager.
     let is_other = |uri: &Uri| uri.path().ends_with("/token") || uri.path() == "/api/retail/prices";
@@ -370,7 +381,7 @@ async fn lasting_conflict_becomes_permanent() {
 fn malformed_region_is_refused() {
     let credentials = crate::Credentials::default();
     for region in ["", "West Europe", "eu-central-1"] {
-        let error = open(&credentials, "", region).err().unwrap();
+        let error = open(&credentials, "", region, &Options::default()).err().unwrap();
         assert!(
             error.kind == ErrorKind::Permanent && error.message.contains("region: "),
             "{error}"

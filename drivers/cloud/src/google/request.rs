@@ -8,7 +8,11 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 use uuid::{Builder, Uuid};
 
-use super::{adoption::ADOPTION_FIELDS, response::INSTANCE_FIELDS};
+use super::{
+    adoption::ADOPTION_FIELDS,
+    network::Network,
+    response::{INSTANCE_FIELDS, Image},
+};
 use crate::{Key, MachineRequest};
 
 /// Google's limit on labels per machine. The driver uses three.
@@ -118,25 +122,48 @@ pub(super) fn delete_disk(path: &str) -> Call {
     Call::change("disks.delete", Method::DELETE, path)
 }
 
-/// Gets an image by its URL, its path from `projects/` on, or its name in this project. A family resolves to its newest
-/// image.
-pub(super) fn image(id: &str) -> Result<Call, DriverError> {
+/// Returns the path of a resource from its URL, its path from `projects/` on, or its name in this project's
+/// `collection`. None if it has other characters than those of a path.
+pub(super) fn resource_path(collection: &str, id: &str) -> Option<String> {
     let path = id.find("projects/").map_or(id, |at| &id[at..]);
-    let path = match path.strip_prefix("global/images/").unwrap_or(path) {
+    let path = match path.strip_prefix(collection).unwrap_or(path) {
         name if name.starts_with("projects/") => name.to_owned(),
-        name => format!("global/images/{name}"),
+        name => format!("{collection}{name}"),
     };
     let is_part = |part: &str| {
         let is_allowed = |c: char| c.is_ascii_alphanumeric() || "-_.:".contains(c);
         !part.is_empty() && part.chars().all(is_allowed) && !part.starts_with('.')
     };
-    if !path.split('/').all(is_part) {
+    Some(path).filter(|path| path.split('/').all(is_part))
+}
+
+/// Gets an image. A family resolves to its newest image.
+pub(super) fn image(id: &str) -> Result<Call, DriverError> {
+    let path = resource_path("global/images/", id).ok_or_else(|| {
         let message = format!(
             "{id} is not a Google image: map the image to one like projects/debian-cloud/global/images/NAME"
         );
-        return Err(DriverError::new(ErrorKind::Permanent, message));
+        DriverError::new(ErrorKind::Permanent, message)
+    })?;
+    Ok(Call::get("images.get", path).with_query("fields", "name,diskSizeGb"))
+}
+
+/// One image, never a family.
+#[derive(Clone)]
+pub(super) struct SourceImage {
+    pub path: String,
+    pub size_gib: u32,
+}
+
+impl SourceImage {
+    /// Takes the response to the request `image`.
+    pub fn new(image: &Call, found: &Image) -> SourceImage {
+        let path = match image.path.split_once("/images/family/") {
+            Some((scope, _)) => format!("{scope}/images/{}", found.name),
+            None => image.path.clone(),
+        };
+        SourceImage { path, size_gib: found.disk_size_gb.parse().unwrap_or_default() }
     }
-    Ok(Call::get("images.get", path).with_query("fields", "diskSizeGb"))
 }
 
 /// Returns the machine's name. Google requires a letter at the start.
@@ -150,11 +177,13 @@ pub(super) fn name(wanted: &MachineRequest) -> String {
 /// Rents a machine. Its disk and address are deleted with it.
 pub(super) fn insert(
     wanted: &MachineRequest,
-    image: &Call,
-    disk_gib: u32,
+    image: &SourceImage,
+    network: &Network,
     started_at: Instant,
 ) -> Call {
     let MachineRequest { zone, machine_type, .. } = wanted;
+    // A disk is at least as large as its image.
+    let disk_gib = image.size_gib.max(wanted.disk_mib.div_ceil(1024));
     let labels = labels(wanted);
     let user_data = String::from_utf8_lossy(&wanted.user_data);
     let metadata = if user_data.is_empty() {
@@ -177,11 +206,8 @@ pub(super) fn insert(
                 "labels": labels,
             },
         }],
-        "networkInterfaces": [{
-            "network": "global/networks/default",
-            "accessConfigs": [{ "type": "ONE_TO_ONE_NAT", "name": "External NAT" }],
-        }],
     });
+    network.add_to(&mut body);
     if wanted.spot_max_micros.is_some() {
         // Stop on preemption: a deleted machine would look the same as one that a user deleted.
         body["scheduling"] =
@@ -226,8 +252,12 @@ pub(super) fn stop(id: &str, force: bool) -> Call {
     if force { call.with_query("noGracefulShutdown", true) } else { call }
 }
 
-pub(super) fn start(id: &str) -> Call {
-    Call::change("instances.start", Method::POST, format!("{id}/start"))
+/// Google refuses to start a suspended machine: it must be resumed.
+pub(super) fn start(id: &str, is_suspended: bool) -> Call {
+    match is_suspended {
+        true => Call::change("instances.resume", Method::POST, format!("{id}/resume")),
+        false => Call::change("instances.start", Method::POST, format!("{id}/start")),
+    }
 }
 
 pub(super) fn reset(id: &str) -> Call {

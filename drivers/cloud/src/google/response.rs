@@ -122,6 +122,7 @@ impl MachineType {
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Image {
+    pub name: String,
     /// GiB, as a string.
     pub disk_size_gb: String,
 }
@@ -213,6 +214,12 @@ struct Interface {
 struct Access {
     #[serde(alias = "natIP", alias = "externalIpv6")]
     address: Option<String>,
+}
+
+impl Instance {
+    pub fn is_suspended(&self) -> bool {
+        self.status == "SUSPENDED"
+    }
 }
 
 impl From<Instance> for Machine {

@@ -8,15 +8,15 @@ use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    credentials::PROJECT_FIELD,
     error,
+    login::{Login, Token},
     request::{self, Call},
     response::Operation,
-    token,
 };
 use crate::{
-    Credentials, Kind, Secret,
+    Credentials, Kind, Options,
     http::{Http, Request, TokenCache},
+    login::Metadata,
 };
 
 const ENDPOINT: &str = "https://compute.googleapis.com";
@@ -33,11 +33,13 @@ const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(250), Duratio
 
 /// The client for one region of a project.
 pub(super) struct Session {
-    http: Http,
-    credentials: Credentials,
+    pub(super) http: Http,
+    pub(super) metadata: Metadata,
+    pub(super) options: Options,
+    pub(super) login: Login,
     /// The URL of the API, with its version.
     url: String,
-    login: TokenCache<Secret>,
+    token: TokenCache<Token>,
 }
 
 impl Session {
@@ -45,27 +47,30 @@ impl Session {
         credentials: &Credentials,
         endpoint: &str,
         region: &str,
+        options: &Options,
     ) -> Result<Session, DriverError> {
         let endpoint = if endpoint.is_empty() { ENDPOINT } else { endpoint };
+        let endpoint = options.endpoint("compute").unwrap_or(endpoint);
         let endpoint = endpoint.trim_end_matches('/').trim_end_matches(VERSION);
         Ok(Session {
-            http: Http::new(Kind::Google, region)?,
-            credentials: credentials.clone(),
+            http: Http::new(Kind::Google, region, options)?,
+            metadata: Metadata::new(Kind::Google, region, options),
+            options: options.clone(),
+            login: Login::of(credentials)?,
             url: format!("{endpoint}{VERSION}"),
-            login: TokenCache::new(),
+            token: TokenCache::new(),
         })
     }
 
-    pub(super) fn project(&self) -> &str {
-        self.credentials.field(PROJECT_FIELD)
+    pub(super) async fn project(&self) -> Result<String, DriverError> {
+        Ok(self.token.token(|| self.log_in()).await?.project.clone())
     }
 
     /// Sends a request and parses the response. A refusal is an error.
     pub(super) async fn send<T: DeserializeOwned>(&self, call: &Call) -> Result<T, DriverError> {
         let deadline = call.change_started.map(|since| since + CHANGE_DELAY_MAX);
-        let log_in = || token::fetch_token(&self.http, &self.credentials);
-        let request = |token: &Secret| self.request(call, token);
-        let response = self.login.send(&self.http, log_in, deadline, request).await?;
+        let request = |token: &Token| self.request(call, token);
+        let response = self.token.send(&self.http, || self.log_in(), deadline, request).await?;
         let mutates = call.change_started.is_some();
         if response.status >= 300 {
             return Err(error::classify(call, &response));
@@ -76,21 +81,21 @@ impl Session {
         })
     }
 
-    fn request(&self, call: &Call, token: &Secret) -> Result<Request, DriverError> {
-        let mut headers = vec![("authorization", format!("Bearer {}", token.reveal()))];
+    fn request(&self, call: &Call, token: &Token) -> Result<Request, DriverError> {
+        let mut headers = vec![("authorization", format!("Bearer {}", token.bearer.reveal()))];
         let body = call.body.as_ref().map(|body| body.to_string().into_bytes()).unwrap_or_default();
         if !body.is_empty() {
             headers.push(("content-type", "application/json".to_owned()));
         }
-        let url = self.url_of(call)?;
+        let url = self.url_of(call, &token.project)?;
         let (method, mutates) = (call.method.clone(), call.change_started.is_some());
         Ok(Request { call: call.name, method, url, headers, body, mutates })
     }
 
-    fn url_of(&self, call: &Call) -> Result<String, DriverError> {
+    fn url_of(&self, call: &Call, project: &str) -> Result<String, DriverError> {
         let path = match call.path.starts_with("projects/") {
             true => call.path.clone(),
-            false => format!("projects/{}/{}", self.project(), call.path),
+            false => format!("projects/{project}/{}", call.path),
         };
         let url = format!("{}/{path}", self.url);
         let url = match call.query.is_empty() {

@@ -14,11 +14,12 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{
-    request::{self, Call},
+    network::Network,
+    request::{self, Call, SourceImage},
     response::{AggregatedPage, Disk, Instance, MachineType, Page, Preemption, Zone},
 };
 use crate::{
-    Key, Machine, MachineRequest, State,
+    Key, Machine, MachineRequest, Options, State,
     adoption::new_adopted_id,
     api_model::{self, ApiModel},
 };
@@ -49,13 +50,27 @@ fn wanted(name: &str, labels: &[(&str, &str)]) -> MachineRequest {
     }
 }
 
+fn insert_with(wanted: &MachineRequest, options: &Options) -> Call {
+    let image = SourceImage { path: "global/images/mine".to_owned(), size_gib: 10 };
+    request::insert(wanted, &image, &network(options), Instant::now())
+}
+
 fn insert(labels: &[(&str, &str)]) -> Call {
-    request::insert(&wanted("web", labels), &request::image("mine").unwrap(), 10, Instant::now())
+    insert_with(&wanted("web", labels), &Options::default())
 }
 
 fn insert_spot() -> Call {
     let wanted = MachineRequest { spot_max_micros: Some(50_000), ..wanted("web", &[]) };
-    request::insert(&wanted, &request::image("mine").unwrap(), 10, Instant::now())
+    insert_with(&wanted, &Options::default())
+}
+
+fn network(options: &Options) -> Network {
+    Network::new(options, "europe-west3").unwrap()
+}
+
+fn private() -> Options {
+    let (subnets, security_groups) = (vec!["back".to_owned()], vec!["ssh".to_owned()]);
+    Options { subnets, security_groups, public_address: false, ..Options::default() }
 }
 
 #[test]
@@ -74,7 +89,13 @@ fn every_request_agrees_with_the_vendors_description() {
         request::console(ID),
         insert(&[("tier", "front")]),
         insert_spot(),
-        request::start(ID),
+        insert_with(&wanted("web", &[]), &private()),
+        network(&private()).lookup().unwrap(),
+        network(&Options { network: Some("own".to_owned()), ..Options::default() })
+            .lookup()
+            .unwrap(),
+        request::start(ID, false),
+        request::start(ID, true),
         request::stop(ID, true),
         request::reset(ID),
         request::set_machine_type(ID, "e2-medium"),

@@ -7,9 +7,12 @@ use http::Method;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 
-use super::response::{self, ApiError};
+use super::{
+    pace::Pace,
+    response::{self, ApiError},
+};
 use crate::{
-    Kind,
+    Kind, Options,
     http::{Http, Request, Response},
 };
 
@@ -20,18 +23,22 @@ const PER_PAGE: u32 = 50;
 /// request a second.
 const POLL_INTERVALS_MS: [u64; 6] = [250, 500, 1_000, 2_000, 4_000, 8_000];
 
-/// The client for a project. It ignores Hetzner's rate limit headers: the limit refills by one request a second, which
-/// is how long the HTTP layer waits after throttling.
+/// The client for a project. Its rate limit refills by one request a second, which is how long the HTTP layer waits
+/// after throttling.
 pub(super) struct Api {
     http: Http,
     url: String,
     authorization: String,
+    pub(super) pace: Pace,
 }
 
 #[derive(Deserialize)]
 struct Page<T> {
     #[serde(
+        alias = "firewalls",
+        alias = "images",
         alias = "locations",
+        alias = "networks",
         alias = "placement_groups",
         alias = "server_types",
         alias = "servers"
@@ -63,10 +70,16 @@ struct Action {
 }
 
 impl Api {
-    pub(super) fn new(token: &str, endpoint: &str, region: &str) -> Result<Api, DriverError> {
+    pub(super) fn new(
+        token: &str,
+        endpoint: &str,
+        region: &str,
+        options: &Options,
+    ) -> Result<Api, DriverError> {
         let (url, authorization) =
             (endpoint.trim_end_matches('/').to_owned(), format!("Bearer {token}"));
-        Ok(Api { http: Http::new(Kind::Hetzner, region)?, url, authorization })
+        let http = Http::new(Kind::Hetzner, region, options)?;
+        Ok(Api { http, url, authorization, pace: Pace::default() })
     }
 
     /// Sends one request. All but GET change something.
@@ -90,7 +103,9 @@ impl Api {
             body: body.map(Value::to_string).unwrap_or_default().into_bytes(),
             mutates,
         };
-        response::check_status(self.http.send(request).await?, mutates)
+        let response = self.http.send(request).await?;
+        self.pace.record(&response.headers);
+        response::check_status(response, mutates)
     }
 
     pub(super) async fn get<T: DeserializeOwned>(
@@ -132,20 +147,46 @@ impl Api {
     ) -> Result<(), DriverError> {
         let path = format!("/servers/{server}/actions/{action}");
         let response = self.send(name, Method::POST, &path, body).await?;
-        let mut action = response::parse::<ActionResponse>(&response, true)?.action;
-        for interval in POLL_INTERVALS_MS.map(Duration::from_millis) {
-            match action.status.as_str() {
-                "running" => tokio::time::sleep(interval).await,
-                "error" => return Err(response::action_error(action.error)),
-                _ => return Ok(()),
-            }
-            match self.get::<ActionResponse>("get-action", &format!("/actions/{}", action.id)).await
-            {
-                Ok(polled) => action = polled.action,
-                // Hetzner has accepted the action. The server's state will show the outcome.
-                Err(_) => return Ok(()),
-            }
+        let action = response::parse::<ActionResponse>(&response, true)?.action;
+        let path = format!("/actions/{}", action.id);
+        wait_for(action, || self.get::<ActionResponse>("get-action", &path)).await
+    }
+}
+
+/// Polls an action until it ends. If it does not, or a poll fails, the server's state will show the outcome.
+async fn wait_for<F>(mut action: Action, poll: impl Fn() -> F) -> Result<(), DriverError>
+where
+    F: Future<Output = Result<ActionResponse, DriverError>>,
+{
+    for interval in POLL_INTERVALS_MS.map(Duration::from_millis) {
+        if action.status != "running" {
+            break;
         }
-        Ok(())
+        tokio::time::sleep(interval).await;
+        let Ok(polled) = poll().await else { break };
+        action = polled.action;
+    }
+    if action.status == "error" { Err(response::action_error(action.error)) } else { Ok(()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn failure_is_seen_at_every_poll() {
+        let action = |status: &str| Action { id: 1, status: status.to_owned(), error: None };
+        for failing_poll in 1..=POLL_INTERVALS_MS.len() + 1 {
+            let polls = Cell::new(0);
+            let poll = || async {
+                polls.set(polls.get() + 1);
+                let status = if polls.get() == failing_poll { "error" } else { "running" };
+                Ok(ActionResponse { action: action(status) })
+            };
+            let outcome = wait_for(action("running"), poll).await;
+            assert_eq!(outcome.is_err(), failing_poll <= POLL_INTERVALS_MS.len(), "{failing_poll}");
+        }
     }
 }

@@ -72,7 +72,7 @@ impl Server {
         let public = public.filter_map(|address| parse_host_address(&address.ip));
         let private = self.private_net.iter().filter_map(|net| net.ip);
         let addresses = public.chain(private).collect();
-        Machine {
+        let machine = Machine {
             id: self.id.to_string(),
             name: self.name,
             key,
@@ -84,7 +84,8 @@ impl Server {
             preempted: false,
             client_token: None,
             disk_mib,
-        }
+        };
+        machine.without_copied_key()
     }
 
     /// Extracts the properties that matter for adoption.
@@ -186,7 +187,10 @@ mod tests {
 
     #[test]
     fn server_converts_to_a_machine() {
-        let machine = server("running", false).machine();
+        let mut original = server("running", false);
+        original.name += &original.key().unwrap().suffix();
+        assert_eq!(server("running", false).machine().key, None, "a copy has another name");
+        let machine = original.machine();
         assert_eq!(machine.key.unwrap().since.as_u64(), 7);
         let addresses: Vec<_> = machine.addresses.iter().map(ToString::to_string).collect();
         assert_eq!(addresses, ["192.0.2.1", "2001:db8:1:2::1", "10.0.0.2"]);

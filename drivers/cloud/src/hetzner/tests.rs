@@ -23,7 +23,9 @@ use tokio::net::TcpListener;
 use uuid::Uuid;
 
 use super::{open, read};
-use crate::{AdoptionInfo, Cloud, Key, MachineRequest, adoption::new_adopted_id};
+use crate::{
+    AdoptionInfo, Cloud, ImageFilter, Key, MachineRequest, Options, adoption::new_adopted_id,
+};
 
 const MODEL: &str = include_str!("model.txt");
 
@@ -41,6 +43,14 @@ impl MockApi {
         refused: &[(&'static str, &'static str, u16)],
         servers: &[(u64, u64)],
     ) -> (Arc<MockApi>, Arc<dyn Cloud>) {
+        MockApi::start_with(refused, servers, &Options::default()).await
+    }
+
+    async fn start_with(
+        refused: &[(&'static str, &'static str, u16)],
+        servers: &[(u64, u64)],
+        options: &Options,
+    ) -> (Arc<MockApi>, Arc<dyn Cloud>) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/v1", listener.local_addr().unwrap());
         let refused = refused.iter().map(|(call, code, status)| (*call, (*code, *status)));
@@ -52,7 +62,7 @@ impl MockApi {
         let mock = Arc::new(mock);
         let app = Router::new().fallback(reply).with_state(mock.clone());
         tokio::spawn(async move { axum::serve(listener, app).await });
-        (mock, open(&read("t", "").unwrap(), &url, "eu-central").unwrap())
+        (mock, open(&read("t", "").unwrap(), &url, "eu-central", options).unwrap())
     }
 
     /// Returns the method and path of each change received.
@@ -76,11 +86,29 @@ fn server((id, fence): (u64, u64)) -> Value {
     let labels: BTreeMap<_, _> = key(fence).tags().into();
     let labels = if fence == 0 { json!({ "tier": "front" }) } else { json!(labels) };
     json!({
-        "id": id, "name": "web", "status": "off", "locked": false, "labels": labels,
+        "id": id, "name": format!("web{}", key(fence).suffix()), "status": "off", "locked": false, "labels": labels,
         "server_type": { "name": "ccx13" }, "private_net": [],
         "location": { "name": "fsn1", "network_zone": "eu-central" },
         "public_net": { "ipv4": { "id": 10 * id, "ip": "192.0.2.1" }, "ipv6": null },
     })
+}
+
+/// Each serves as a network, a firewall and an image.
+fn users_resources() -> [Value; 3] {
+    [(4, "near", "eu-central", 6), (5, "far", "us-east", 5), (6, "other", "", 7)].map(
+        |(id, name, zone, month)| {
+            json!({
+                "id": id, "name": name, "subnets": [{ "network_zone": zone }], "description": "",
+                "created": format!("2026-0{month}-01T00:00:00+00:00"), "labels": { "zone": zone },
+            })
+        },
+    )
+}
+
+fn options(network: Option<&str>, firewall: Option<&str>, public_address: bool) -> Options {
+    let (network, security_groups) =
+        (network.map(str::to_owned), firewall.map(str::to_owned).into_iter().collect());
+    Options { network, security_groups, public_address, ..Options::default() }
 }
 
 async fn reply(
@@ -113,6 +141,7 @@ async fn reply(
             "server_types": [{ "prices": [{ "location": "fsn1", "price_per_tb_traffic": { "net": "1" } }] }],
         } }),
         ["server_types"] => json!({ "server_types": [server_type] }),
+        [list @ ("networks" | "firewalls" | "images")] => json!({ list: users_resources() }),
         ["placement_groups"] => {
             json!({ "placement_group": { "id": 7 }, "placement_groups": [{ "id": 8 }] })
         }
@@ -175,6 +204,7 @@ fn check(call: &str, rows: &[Vec<&str>], prefix: &str, value: &Value) {
         let row = row(name).or_else(|| row("*"));
         let row = row.unwrap_or_else(|| panic!("{call} has no {prefix}{name}"));
         let fits = |kind: &str| match kind {
+            "array" => value.is_array(),
             "boolean" => value.is_boolean(),
             "integer" => value.is_u64(),
             "object" => value.is_object(),
@@ -193,7 +223,14 @@ fn check(call: &str, rows: &[Vec<&str>], prefix: &str, value: &Value) {
 #[tokio::test]
 async fn every_request_agrees_with_the_vendors_description() {
     let taken = ("POST /placement_groups", "uniqueness_error", 409);
-    let (mock, cloud) = MockApi::start(&[taken], &[(1, 7), (2, 0)]).await;
+    let options = options(Some("near"), Some("far"), true);
+    let (mock, cloud) = MockApi::start_with(&[taken], &[(1, 7), (2, 0)], &options).await;
+    for (terms, expected) in
+        [("name=*ar", Some("4")), ("label.zone=us-*", Some("5")), ("name=x", None), ("os=*", None)]
+    {
+        let filter = ImageFilter::parse(&format!("newest:{terms}")).unwrap().unwrap();
+        assert_eq!(cloud.newest_image(&filter).await.ok().as_deref(), expected, "{terms}");
+    }
     let account = cloud.account().await.unwrap();
     assert_eq!((account.id.as_str(), account.zones), ("8", vec!["fsn1".into(), "nbg1".into()]));
     assert_eq!(cloud.offers().await.unwrap()[0].price_micros_per_hour, 11_133);
@@ -289,4 +326,33 @@ async fn delete_removes_only_the_keys_servers_and_their_addresses() {
 async fn tariff_is_not_free_if_the_price_list_is_refused() {
     let (_mock, cloud) = MockApi::start(&[("GET /pricing", "unauthorized", 401)], &[]).await;
     assert_eq!(cloud.tariff().await.unwrap_err().kind, ErrorKind::Auth);
+}
+
+#[tokio::test]
+async fn options_become_fields_of_the_request_or_are_refused() {
+    let private = json!({ "enable_ipv4": false, "enable_ipv6": false });
+    // The request's `networks`, `firewalls` and `public_net`, or a part of the refusal.
+    for (options, expected) in [
+        (options(Some("near"), Some("5"), true), Ok(json!([[4], [{ "firewall": 5 }], null]))),
+        (options(Some("4"), None, false), Ok(json!([[4], null, private]))),
+        (options(None, None, false), Err("needs the option network")),
+        (options(Some("far"), None, true), Err("no subnet in eu-central")),
+        (options(None, Some("web"), true), Err("has no firewall web")),
+    ] {
+        let (mock, cloud) = MockApi::start_with(&[], &[], &options).await;
+        if let Err(part) = expected {
+            cloud.account().await.unwrap();
+            let error = cloud.check_options().await.unwrap_err();
+            assert!(error.message.contains(part), "{error}");
+            continue;
+        }
+        cloud.create(&wanted(0)).await.unwrap();
+        let is_free = cloud.tariff().await.unwrap().address_micros_per_hour == 0;
+        assert_eq!(is_free, !options.public_address);
+        assert_eq!(mock.changes(), ["POST /v1/servers"]);
+        let requests = mock.requests.lock().unwrap();
+        let (.., body) = requests.iter().find(|(method, ..)| *method == Method::POST).unwrap();
+        let body: Value = serde_json::from_slice(body).unwrap();
+        assert_eq!(Ok(json!([body["networks"], body["firewalls"], body["public_net"]])), expected);
+    }
 }

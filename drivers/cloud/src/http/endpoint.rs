@@ -2,12 +2,14 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use drivers::{DriverError, ErrorKind};
+use percent_encoding::percent_decode_str;
 use reqwest::{
     Url,
     dns::{Addrs, Name, Resolve, Resolving},
 };
 
-use crate::InputError;
+use crate::{InputError, Proxy};
 
 const LOCALHOST: &str = "localhost";
 
@@ -25,7 +27,7 @@ pub fn check_endpoint(url: &str) -> Result<(), InputError> {
         return refused("it contains a user or a password; put them into the credentials");
     }
     let host = parsed.host_str().unwrap_or_default();
-    let address = host.trim_matches(['[', ']']).parse::<IpAddr>().ok();
+    let address = ip_address(&parsed);
     if address.is_some_and(is_forbidden) {
         return refused("link-local addresses are not allowed; use the address of the cloud's API");
     }
@@ -36,6 +38,44 @@ pub fn check_endpoint(url: &str) -> Result<(), InputError> {
         "http" => refused("credentials would go over the network in clear text; use https://"),
         _ => refused("it must begin with https://"),
     }
+}
+
+/// Checks the URL of a metadata service. It has no TLS, so it must be on the node's own machine or link.
+pub(crate) fn check_metadata_address(url: &str) -> Result<(), String> {
+    let is_valid = Url::parse(url).is_ok_and(|url| {
+        let is_near = ip_address(&url).is_some_and(|it| is_loopback(it) || is_forbidden(it));
+        let has_user = !url.username().is_empty() || url.password().is_some();
+        url.scheme() == "http" && !has_user && (is_near || url.host_str() == Some(LOCALHOST))
+    });
+    let remedy = "a metadata service is at http://ADDRESS, with a link-local or loopback address";
+    if is_valid { Ok(()) } else { Err(remedy.to_owned()) }
+}
+
+/// Parses the URL of a proxy. The error never repeats it, since it may contain a password.
+pub(crate) fn check_proxy(url: &str) -> Result<Url, String> {
+    let parsed = Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
+    let parsed = parsed.ok_or("write it as http://HOST:PORT or http://USER@HOST:PORT")?;
+    if parsed.password().is_some() {
+        return Err("it contains a password; give that with --proxy-password-file".to_owned());
+    }
+    if ip_address(&parsed).is_some_and(is_forbidden) {
+        return Err("link-local addresses are not allowed".to_owned());
+    }
+    Ok(parsed)
+}
+
+/// Configures a proxy for `https://` alone. TLS hides the credentials from the proxy, and rules out metadata services,
+/// which lack it.
+pub(super) fn tunnel(proxy: &Proxy) -> Result<reqwest::Proxy, DriverError> {
+    let tunnel = reqwest::Proxy::https(proxy.url.clone()).map_err(|error| {
+        DriverError::new(ErrorKind::Permanent, format!("option proxy: {}", error.without_url()))
+    })?;
+    let user = percent_decode_str(proxy.url.username()).decode_utf8_lossy();
+    Ok(if user.is_empty() { tunnel } else { tunnel.basic_auth(&user, proxy.password.reveal()) })
+}
+
+fn ip_address(url: &Url) -> Option<IpAddr> {
+    url.host_str()?.trim_matches(['[', ']']).parse().ok()
 }
 
 fn is_loopback(address: IpAddr) -> bool {

@@ -2,8 +2,10 @@
 
 use std::{error::Error, fmt, time::Duration};
 
+use domain::limit;
 use drivers::{DriverError, ErrorKind};
 use http::{HeaderMap, header::RETRY_AFTER};
+use serde_json::Value;
 
 use super::clock;
 
@@ -95,17 +97,32 @@ impl Response {
     /// Turns throttling, server errors and HTML pages into errors, the same way for all providers.
     pub(super) fn check_common(self, mutates: bool) -> Result<Response, DriverError> {
         if self.status == 429 || self.has_code(|code| THROTTLING_CODES.contains(&code)) {
-            let reason = "the cloud is throttling requests; retrying later";
+            let reason =
+                format!("the cloud is throttling requests{}; retrying later", self.words());
             return Err(DriverError::new(ErrorKind::Throttled, reason));
         }
         if self.status >= 500 && !self.has_code(|code| code.starts_with(CAPACITY_PREFIX)) {
-            return Err(unknown_outcome(mutates, format!("the cloud returned {}", self.status)));
+            let reason = format!("the cloud returned {}{}", self.status, self.words());
+            return Err(unknown_outcome(mutates, reason));
         }
         if self.status < 300 && self.is_html() {
             let reason = "the endpoint returned a web page, not an API response; check the provider's endpoint";
             return Err(unknown_outcome(mutates, reason));
         }
         Ok(self)
+    }
+
+    /// Returns `: ` and the message in a JSON or XML error body; empty if it has none.
+    fn words(&self) -> String {
+        const BYTES_MAX: usize = 1_000;
+        let from_xml = || {
+            let (_, rest) = str::from_utf8(&self.body).ok()?.split_once("<Message>")?;
+            Some(quick_xml::escape::unescape(rest.split_once("</Message>")?.0).ok()?.into_owned())
+        };
+        let json: Option<Value> = serde_json::from_slice(&self.body).ok();
+        let message = json.as_ref().and_then(json_message).map(str::to_owned).or_else(from_xml);
+        let message = message.map(|text| limit::truncate_to(text.trim(), BYTES_MAX));
+        message.filter(|text| !text.is_empty()).map(|text| format!(": {text}")).unwrap_or_default()
     }
 
     /// Whether an XML or JSON error body has a matching code. Messages do not match, since quotes and brackets are
@@ -133,6 +150,11 @@ impl Response {
         });
         seconds.map(Duration::from_secs)
     }
+}
+
+/// Finds the field `message`, at the top or in an object such as `error`.
+fn json_message(body: &Value) -> Option<&str> {
+    body["message"].as_str().or_else(|| body.as_object()?.values().find_map(json_message))
 }
 
 const fn unknown_outcome_kind(mutates: bool) -> ErrorKind {

@@ -79,7 +79,7 @@ fn request(url: &str, mutates: bool) -> Request {
 }
 
 fn http() -> Http {
-    Http::new(Kind::OpenStack, "there").unwrap()
+    Http::new(Kind::OpenStack, "there", &crate::Options::default()).unwrap()
 }
 
 /// Sends a request and returns the error that a driver would get; none on success.
@@ -276,4 +276,57 @@ async fn requests_are_logged_and_counted_without_secrets() {
         let page = recorder.read(|| ());
         assert!(page.lines().any(|line| line == count), "{count} is not in:\n{page}");
     }
+}
+
+#[tokio::test]
+async fn server_errors_and_throttling_keep_the_vendors_message() {
+    for (head, body, words) in [
+        (
+            "503 -",
+            r#"{"error": {"code": "x", "message": "down for repairs"}}"#,
+            ": down for repairs",
+        ),
+        ("500 -", "<Error><Message>a &amp; b</Message></Error>", "500: a & b"),
+        ("429 -", r#"{"message": "slow down"}"#, ": slow down; retrying"),
+        ("502 -", "<html>hush</html>", "returned 502"),
+    ] {
+        let (url, _) = serve(reply_with(head, body)).await;
+        let error = error_of(&http(), &url, false, "").await.unwrap();
+        assert!(error.message.contains(words) && !error.message.contains("hush"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn retry_after_of_a_503_delays_the_next_request() {
+    let (url, received) = serve(reply_with("503 -\r\nretry-after: 60", "")).await;
+    let http = http();
+    for kind in [ErrorKind::Ambiguous, ErrorKind::Throttled] {
+        assert_eq!(error_of(&http, &url, true, "").await.unwrap().kind, kind);
+    }
+    assert_eq!(received.load(Ordering::Relaxed), 1);
+}
+
+#[tokio::test]
+async fn proxy_gets_its_password_and_only_requests_with_tls() {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = check_proxy(&format!("http://ann@{}", listener.local_addr().unwrap())).unwrap();
+    let proxy = Some(crate::Proxy { url, password: crate::Secret::new("pw") });
+    let http = Http::new(Kind::Hetzner, "there", &Options { proxy, ..Options::default() }).unwrap();
+    let (plain, received) = serve(reply_with("200 OK", "{}")).await;
+    assert_eq!(error_of(&http, &plain, true, "").await, None);
+
+    let refuse = async {
+        let (mut stream, mut head) = (listener.accept().await.unwrap().0, Vec::new());
+        while !head.ends_with(b"\r\n\r\n") {
+            head.push(stream.read_u8().await.unwrap());
+        }
+        stream.write_all(b"HTTP/1.1 407 -\r\n\r\n").await.unwrap();
+        String::from_utf8(head).unwrap()
+    };
+    let with_tls = plain.replace("http:", "https:");
+    let (error, head) = tokio::join!(error_of(&http, &with_tls, true, ""), refuse);
+    // `ann:pw` in Base64.
+    assert!(head.starts_with("CONNECT 127.0.0.1:") && head.contains("Basic YW5uOnB3"), "{head}");
+    assert!(!head.contains("hush"), "{head}");
+    assert_eq!((error.unwrap().kind, received.load(Ordering::Relaxed)), (ErrorKind::Transient, 1));
 }

@@ -84,7 +84,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/", listener.local_addr().unwrap());
         tokio::spawn(async move { axum::serve(listener, Router::new().fallback(measure)).await });
-        let http = Http::new(Kind::OpenStack, "there").unwrap();
+        let http = Http::new(Kind::OpenStack, "there", &crate::Options::default()).unwrap();
         let size = 3 * CHUNK_BYTES + 1;
         for (announced, expected) in
             [(size, Ok(format!("{size} {size}"))), (size + 1, Err(ErrorKind::Ambiguous))]

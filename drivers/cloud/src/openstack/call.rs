@@ -1,4 +1,4 @@
-//! Requests to nova, neutron and glance: reads, lists and actions.
+//! Requests to nova, neutron, glance and cinder: reads, lists and actions.
 
 use drivers::{DriverError, ErrorKind};
 use http::Method;
@@ -21,6 +21,7 @@ pub(super) enum Service {
     Compute,
     Network,
     Image,
+    Volume,
 }
 
 /// A request to a service.
@@ -34,6 +35,20 @@ pub(super) struct Call {
     pub(super) body: Option<Value>,
     /// For a change, when the driver began it. Its deadline counts from then.
     pub(super) change_started: Option<Instant>,
+}
+
+impl Call {
+    /// Builds a change that begins now.
+    pub(super) fn change(
+        name: &'static str,
+        service: Service,
+        method: Method,
+        path: &str,
+        body: Option<Value>,
+    ) -> Call {
+        let (path, change_started) = (path.to_owned(), Some(Instant::now()));
+        Call { name, service, method, path, body, change_started }
+    }
 }
 
 #[derive(Deserialize)]
@@ -57,6 +72,19 @@ impl Session {
         let call =
             Call { name, service, method: Method::GET, path, body: None, change_started: None };
         response::parse(&self.send(&call).await?, false)
+    }
+
+    /// Deletes a resource, unless it is missing.
+    pub(super) async fn delete(
+        &self,
+        name: &'static str,
+        service: Service,
+        path: &str,
+    ) -> Result<(), DriverError> {
+        match self.send(&Call::change(name, service, Method::DELETE, path, None)).await {
+            Err(error) if error.kind == ErrorKind::NotFound => Ok(()),
+            response => response.map(drop),
+        }
     }
 
     /// Fetches all pages of a nova list.

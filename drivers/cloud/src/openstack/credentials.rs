@@ -9,6 +9,9 @@ use crate::{Credentials, InputError, Secret};
 
 /// The field with the name or id of the network for new machines. If it is empty, nova chooses.
 pub(super) const NETWORK_FIELD: &str = "network";
+/// The field that selects the catalogue's URLs: `public`, `internal` or `admin`. It is not called `interface`, which
+/// older releases stored from openrc files and ignored.
+pub(super) const INTERFACE_FIELD: &str = "catalogue_interface";
 
 /// A parsed file. Fields are named as under `auth` in `clouds.yaml`.
 pub(super) struct Parsed {
@@ -31,6 +34,13 @@ struct Entry {
     region_name: Option<String>,
     #[serde(default)]
     networks: Vec<Network>,
+    #[serde(alias = "endpoint_type")]
+    interface: Option<String>,
+    /// Older files have these two beside `auth`.
+    project_name: Option<String>,
+    project_id: Option<String>,
+    /// A vendor whose settings only OpenStack's own client knows.
+    profile: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -42,11 +52,12 @@ struct Network {
 
 /// Reads one cloud of a file: the one called `profile`, or the only one.
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
-    let parsed = if openrc::is_openrc(text) {
+    let mut parsed = if openrc::is_openrc(text) {
         openrc::read(text)?
     } else {
         read_clouds_yaml(text, profile)?
     };
+    normalize(&mut parsed.fields);
     check(&parsed)?;
     let secret = |(name, value)| (name, Secret::new(value));
     Ok(Credentials {
@@ -69,9 +80,35 @@ fn read_clouds_yaml(text: &str, profile: &str) -> Result<Parsed, InputError> {
     let default = entry.networks.into_iter().find(|network| network.default_interface);
     let mut fields: BTreeMap<String, String> =
         entry.auth.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+    let beside = [
+        ("interface", entry.interface),
+        ("project_name", entry.project_name),
+        ("project_id", entry.project_id),
+    ];
+    for (name, value) in beside.into_iter().filter_map(|(name, value)| Some((name, value?))) {
+        fields.entry(name.to_owned()).or_insert(value);
+    }
+    if entry.profile.is_some() && !fields.contains_key("auth_url") {
+        let message = "profile is not supported: add the vendor's auth_url below `auth`";
+        return Err(InputError(message.to_owned()));
+    }
     fields.extend(entry.auth_type.map(|kind| ("auth_type".to_owned(), kind)));
     fields.extend(default.map(|network| (NETWORK_FIELD.to_owned(), network.name)));
     Ok(Parsed { fields, region: entry.region_name, field_spelling: str::to_owned })
+}
+
+/// Applies a common domain to user and project, and reads `internalURL` as `internal`.
+fn normalize(fields: &mut BTreeMap<String, String>) {
+    for owner in ["user", "project"] {
+        let has_domain = fields.keys().any(|name| name.starts_with(&format!("{owner}_domain_")));
+        for name in ["domain_id", "domain_name"].into_iter().filter(|_| !has_domain) {
+            let common = fields.get(name).cloned();
+            fields.extend(common.map(|domain| (format!("{owner}_{name}"), domain)));
+        }
+    }
+    if let Some(interface) = fields.remove("interface").or_else(|| fields.remove("endpoint_type")) {
+        fields.insert(INTERFACE_FIELD.to_owned(), interface.trim_end_matches("URL").to_owned());
+    }
 }
 
 fn choose_cloud(mut clouds: BTreeMap<String, Entry>, profile: &str) -> Result<Entry, InputError> {
@@ -184,6 +221,8 @@ mod tests {
             (&ONE.replace("https://one", "one"), "", Err("auth_url must be the URL")),
             (&ONE.replace("password:", "pass:"), "", Err("copy it from secure.yaml")),
             (&ONE.replace("project_name", "project"), "", Err("project_name is missing")),
+            ("clouds: {a: {profile: ovh}}", "", Err("profile is not supported")),
+            (&ONE.replace("      project_name", "    project_name"), "", Ok("PASSWORD")),
             (TOKEN, "", Err("auth_type must be")),
             ("clouds: {}", "", Err("no cloud below")),
             ("clouds:\n  one:\n    auth: hunter2\n", "", Err("see line 3")),
@@ -193,6 +232,25 @@ mod tests {
             (&OPENRC.replace("OS_PROJECT_NAME", "NAME"), "", Err("OS_PROJECT_NAME is missing")),
         ] {
             check(text, profile, expected);
+        }
+    }
+
+    #[test]
+    fn common_domain_and_interface_are_heeded() {
+        let yaml = ONE.replace(
+            "    region_name",
+            "      domain_name: eu\n    interface: internal\n    region_name",
+        );
+        let openrc =
+            format!("{OPENRC}export OS_DOMAIN_NAME=eu\nexport OS_ENDPOINT_TYPE=internalURL\n");
+        for text in [yaml, openrc] {
+            let credentials = read(&text, "").unwrap();
+            let names = ["user_domain_name", "project_domain_name", INTERFACE_FIELD];
+            assert_eq!(
+                names.map(|name| credentials.field(name)),
+                ["eu", "eu", "internal"],
+                "{text}"
+            );
         }
     }
 

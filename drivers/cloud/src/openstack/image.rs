@@ -9,8 +9,7 @@ use drivers::{DriverError, ErrorKind};
 use http::Method;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
-use serde_json::{Value, json};
-use tokio::time::Instant;
+use serde_json::json;
 
 use super::{
     OpenStack,
@@ -135,7 +134,8 @@ impl OpenStack {
             "container_format": "bare",
             SHA256_PROPERTY: disk.sha256.to_string(),
         });
-        let call = image_change("create-image", Method::POST, "/images".to_owned(), Some(image));
+        let call =
+            Call::change("create-image", Service::Image, Method::POST, "/images", Some(image));
         response::parse(&self.session.send(&call).await?, true)
     }
 
@@ -145,7 +145,8 @@ impl OpenStack {
         disk: &File,
         content: Content,
     ) -> Result<(), DriverError> {
-        let call = image_change("upload-image", Method::PUT, format!("/images/{id}/file"), None);
+        let path = format!("/images/{id}/file");
+        let call = Call::change("upload-image", Service::Image, Method::PUT, &path, None);
         let response = self.session.upload(&call, Upload::new(content, disk.size_bytes)).await?;
         if response.status == 413 {
             let message = "the image is too large for the cloud, or the project's quota for images \
@@ -154,8 +155,4 @@ impl OpenStack {
         }
         response::check_status(response, true).map(drop)
     }
-}
-
-fn image_change(name: &'static str, method: Method, path: String, body: Option<Value>) -> Call {
-    Call { name, service: Service::Image, method, path, body, change_started: Some(Instant::now()) }
 }

@@ -99,17 +99,19 @@ impl TokenInfo {
         times.map_or(DEFAULT_LIFETIME, |(end, begin)| end.duration_since(begin).unsigned_abs())
     }
 
-    /// The public URL of a service in a region, with its version.
+    /// The URL of a service in a region, with its version. An empty `interface` is the public one.
     pub(super) fn url(
         &self,
         kind: &str,
+        interface: &str,
         region: &str,
         version: &str,
     ) -> Result<String, DriverError> {
         let of_kind = self.catalog.iter().filter(|service| service.kind == kind);
-        let public = of_kind.flat_map(|it| &it.endpoints).filter(|it| it.interface == "public");
+        let interface = if interface.is_empty() { "public" } else { interface };
+        let endpoints = of_kind.flat_map(|it| &it.endpoints).filter(|it| it.interface == interface);
         let (mut regions, mut found) = (Vec::new(), None);
-        for endpoint in public {
+        for endpoint in endpoints {
             let endpoint_region = endpoint.region_id.as_deref().unwrap_or_default();
             regions.push(endpoint_region);
             if endpoint_region == region {
@@ -118,14 +120,20 @@ impl TokenInfo {
         }
         let url = found.ok_or_else(|| {
             let message = format!(
-                "the cloud has no {kind} service in region {region}; it has one in: {}",
+                "the cloud has no {interface} {kind} service in region {region}; it has one in: {}",
                 regions.join(", ")
             );
             DriverError::new(ErrorKind::Permanent, message)
         })?;
-        // Catalogue URLs may or may not include the version and the project.
-        Ok(if url.contains("/v2") { url.to_owned() } else { format!("{url}/{version}") })
+        Ok(with_version(url, version))
     }
+}
+
+/// Appends a version such as `v2.1`, unless the URL has one. Catalogue URLs may also end with the project.
+pub(super) fn with_version(url: &str, version: &str) -> String {
+    let major = version.split('.').next().unwrap_or(version);
+    let has_version = url.split('/').skip(3).any(|part| part.starts_with(major));
+    if has_version { url.to_owned() } else { format!("{url}/{version}") }
 }
 
 #[cfg(test)]
@@ -178,12 +186,13 @@ mod tests {
         }))
         .unwrap();
         assert_eq!(grant.lifetime(), Duration::from_secs(3600));
+        assert_eq!(grant.url("compute", "admin", "north", "v2.1").unwrap(), "https://secret/v2.1");
         for (region, expected) in [
             ("north", Ok("https://nova/v2.1")),
             ("south", Ok("https://south/compute/v2.1")),
             ("west", Err("it has one in: north, south")),
         ] {
-            match (grant.url("compute", region, "v2.1"), expected) {
+            match (grant.url("compute", "", region, "v2.1"), expected) {
                 (Ok(url), Ok(expected)) => assert_eq!(url, expected),
                 (Err(error), Err(expected)) => assert!(error.message.contains(expected), "{error}"),
                 (found, expected) => panic!("{found:?}, not {expected:?}"),

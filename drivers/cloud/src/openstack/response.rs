@@ -8,11 +8,12 @@ use serde::{Deserialize, de::DeserializeOwned};
 use crate::http::Response;
 
 /// nova's messages for errors that the status does not distinguish: both a full quota and a missing permission are 403.
-const ERROR_KINDS: [(&str, ErrorKind); 6] = [
+const ERROR_KINDS: [(&str, ErrorKind); 7] = [
     ("Quota exceeded", ErrorKind::Quota),
     ("over a limit", ErrorKind::Quota),
     ("Maximum number of", ErrorKind::Quota),
     ("No valid host", ErrorKind::Capacity),
+    ("No more IP addresses available", ErrorKind::Capacity),
     ("Multiple possible networks", ErrorKind::Permanent),
     // It was resized, but nova is still busy with the confirmation.
     ("has not been resized", ErrorKind::Conflict),
@@ -39,6 +40,10 @@ pub(super) fn check_status(response: Response, mutates: bool) -> Result<Response
     // VMs may not need it.
     if mutates && response.status == 403 && error.kind == ErrorKind::Auth {
         return Err(DriverError::new(ErrorKind::Permanent, error.message));
+    }
+    if response.status == 406 {
+        let message = format!("{}; NovaCron needs OpenStack Train or newer", error.message);
+        return Err(DriverError::new(error.kind, message));
     }
     Err(error)
 }
@@ -73,6 +78,7 @@ mod tests {
                 true,
                 ErrorKind::Quota,
             ),
+            (406, "Version 2.79 is not supported by the API.", false, ErrorKind::Permanent),
             (409, "Cannot 'stop' instance while it is in task_state", true, ErrorKind::Conflict),
         ] {
             let body = json!({ "forbidden": { "code": status, "message": message } });
@@ -81,6 +87,7 @@ mod tests {
             let error = check_status(response, mutates).unwrap_err();
             assert_eq!(error.kind, expected, "{status} {message}");
             assert!(error.message.contains(message), "{}", error.message);
+            assert_eq!(error.message.contains("Train or newer"), status == 406);
         }
     }
 }

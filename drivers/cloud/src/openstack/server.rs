@@ -80,7 +80,8 @@ impl Fault {
     }
 }
 
-/// nova's power state for a guest that is shut down.
+/// nova's power states.
+const POWER_STATE_RUNNING: u8 = 1;
 const POWER_STATE_SHUTDOWN: u8 = 4;
 
 impl Server {
@@ -99,7 +100,7 @@ impl Server {
         let disk_mib = on_flavors_disk.map_or(0, |flavor| flavor.disk.saturating_mul(1024));
         let mut addresses: Vec<_> = self.addresses.into_values().flatten().collect();
         addresses.sort_by_key(|address| address.kind != "floating");
-        Ok(Machine {
+        let machine = Machine {
             id: self.id,
             name: self.name,
             key,
@@ -111,7 +112,23 @@ impl Server {
             preempted: false,
             client_token: None,
             disk_mib,
-        })
+        };
+        Ok(machine.without_copied_key())
+    }
+
+    /// Returns the ids of the volumes that nova deletes with the server.
+    pub(super) fn own_volumes(self) -> impl Iterator<Item = String> {
+        self.volumes.into_iter().filter(|it| it.delete_on_termination).map(|it| it.id)
+    }
+
+    /// Returns the action that makes it run, if that is not `os-start`.
+    pub(super) fn wake_action(&self) -> Option<&'static str> {
+        match self.status.as_str() {
+            "SHELVED" | "SHELVED_OFFLOADED" => Some("unshelve"),
+            "PAUSED" => Some("unpause"),
+            "SUSPENDED" => Some("resume"),
+            _ => None,
+        }
     }
 
     /// Extracts the properties that matter for adoption.
@@ -129,6 +146,8 @@ impl Server {
             // Guests keep running during a live migration or a snapshot.
             ("MIGRATING", _) => State::Running,
             (_, Some(task)) if !task.starts_with("image_") => State::Changing,
+            // After a failed migration, for example, the guest still runs.
+            ("ERROR", _) if self.power == POWER_STATE_RUNNING => State::Running,
             ("ERROR", _) => State::Broken,
             ("VERIFY_RESIZE", _) if self.power == POWER_STATE_SHUTDOWN => State::Stopped,
             ("ACTIVE" | "RESCUE" | "VERIFY_RESIZE", _) => State::Running,
@@ -173,10 +192,13 @@ mod tests {
 
     #[test]
     fn server_converts_to_a_machine() {
-        let machine = machine(&json!({})).unwrap();
-        let key = machine.key.unwrap().tags().map(|(_, value)| value);
         let id = |last| format!("0197f6a0-0000-7000-8000-00000000000{last}");
-        assert_eq!(key, [id(1), id(2), "7".to_owned()]);
+        let tags =
+            BTreeMap::from([(Key::CLUSTER, id(1)), (Key::VM, id(2)), (Key::FENCE, "7".into())]);
+        let key = Key::from_tags(|name| tags.get(name).map(String::as_str)).unwrap();
+        assert_eq!(machine(&json!({})).unwrap().key, None, "a copy has another name");
+        let machine = machine(&json!({ "name": format!("web{}", key.suffix()) })).unwrap();
+        assert_eq!(machine.key, Some(key));
         let addresses: Vec<_> = machine.addresses.iter().map(ToString::to_string).collect();
         assert_eq!(addresses, ["192.0.2.1", "10.0.0.1", "fd00::1"]);
         assert_eq!((machine.machine_type.as_str(), machine.zone.as_str()), ("small", "nova"));
@@ -194,6 +216,7 @@ mod tests {
             ("VERIFY_RESIZE", None, 4, State::Stopped),
             ("VERIFY_RESIZE", None, 1, State::Running),
             ("ERROR", None, 0, State::Broken),
+            ("ERROR", None, 1, State::Running),
             ("ERROR", Some("deleting"), 0, State::Changing),
             ("DELETED", None, 0, State::Ended),
         ] {

@@ -7,10 +7,11 @@ use http::Method;
 
 use super::{
     call::{Call, Service},
+    credentials::INTERFACE_FIELD,
     login, response,
 };
 use crate::{
-    Credentials, Kind, Secret,
+    Credentials, Kind, Options, Secret,
     http::{CHANGE_DELAY_MAX, Http, Request, Response, TokenCache, Upload},
 };
 
@@ -25,6 +26,7 @@ pub(super) struct Session {
     /// Keystone's URL, with its version.
     keystone: String,
     region: String,
+    options: Options,
     login: TokenCache<Token>,
 }
 
@@ -37,6 +39,8 @@ pub(super) struct Token {
     network: String,
     /// glance's URL, or the error if the catalogue lacks it: not every cloud exposes glance to its customers.
     image: Result<String, DriverError>,
+    /// cinder's URL, or the error if the catalogue lacks it.
+    volume: Result<String, DriverError>,
 }
 
 impl Session {
@@ -44,14 +48,16 @@ impl Session {
         credentials: &Credentials,
         endpoint: &str,
         region: &str,
+        options: &Options,
     ) -> Result<Session, DriverError> {
         let url = if endpoint.is_empty() { credentials.field("auth_url") } else { endpoint };
         let url = url.trim_end_matches('/').trim_end_matches("/v3").trim_end_matches("/v2.0");
         Ok(Session {
-            http: Http::new(Kind::OpenStack, region)?,
+            http: Http::new(Kind::OpenStack, region, options)?,
             credentials: credentials.clone(),
             keystone: format!("{url}/v3"),
             region: region.to_owned(),
+            options: options.clone(),
             login: TokenCache::new(),
         })
     }
@@ -96,11 +102,21 @@ impl Session {
         let id = response.headers.get("x-subject-token").and_then(|id| id.to_str().ok());
         let id = Secret::new(id.unwrap_or_default());
         let grant = response::parse::<login::TokenResponse>(&response, false)?.token;
-        let compute = grant.url("compute", &self.region, "v2.1")?;
-        let network = grant.url("network", &self.region, "v2.0")?;
-        let image = grant.url("image", &self.region, "v2");
-        let lifetime = grant.lifetime();
-        Ok((lifetime, Token { id, project: grant.project.id, compute, network, image }))
+        let interface = self.credentials.field(INTERFACE_FIELD);
+        let url = |name: &str, kind: &str, version: &str| match self.options.endpoint(name) {
+            Some(url) => Ok(login::with_version(url, version)),
+            None => grant.url(kind, interface, &self.region, version),
+        };
+        let token = Token {
+            id,
+            project: grant.project.id.clone(),
+            compute: url("compute", "compute", "v2.1")?,
+            network: url("network", "network", "v2.0")?,
+            image: url("image", "image", "v2"),
+            volume: url("volume", "block-storage", "v3")
+                .or_else(|_| url("volume", "volumev3", "v3")),
+        };
+        Ok((grant.lifetime(), token))
     }
 
     async fn authenticate(&self, is_scoped: bool) -> Result<Response, DriverError> {
@@ -141,16 +157,20 @@ impl Call {
             Service::Compute => &token.compute,
             Service::Network => &token.network,
             Service::Image => token.image.as_ref().map_err(DriverError::clone)?,
+            Service::Volume => token.volume.as_ref().map_err(DriverError::clone)?,
         };
+        let mut headers = vec![
+            ("x-auth-token", token.id.reveal().to_owned()),
+            ("content-type", content_type.to_owned()),
+        ];
+        if matches!(self.service, Service::Compute) {
+            headers.push(("openstack-api-version", COMPUTE_VERSION.to_owned()));
+        }
         Ok(Request {
             call: self.name,
             method: self.method.clone(),
             url: format!("{url}{}", self.path),
-            headers: vec![
-                ("x-auth-token", token.id.reveal().to_owned()),
-                ("openstack-api-version", COMPUTE_VERSION.to_owned()),
-                ("content-type", content_type.to_owned()),
-            ],
+            headers,
             body: self.body.as_ref().map(|body| body.to_string().into_bytes()).unwrap_or_default(),
             mutates: self.change_started.is_some(),
         })
@@ -208,7 +228,8 @@ mod tests {
     ) {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let endpoint = format!("http://{}", listener.local_addr().unwrap());
-        let session = Session::new(&Credentials::default(), &endpoint, "north").unwrap();
+        let (credentials, options) = (Credentials::default(), Options::default());
+        let session = Session::new(&credentials, &endpoint, "north", &options).unwrap();
         let (service, path) = (Service::Compute, "/servers/1".to_owned());
         let call =
             Call { name: "any", service, method: Method::GET, path, body: None, change_started };

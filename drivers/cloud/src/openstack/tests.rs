@@ -24,7 +24,7 @@ use uuid::Uuid;
 
 use super::{login, open};
 use crate::{
-    Cloud, Credentials, Key, MachineRequest, Secret,
+    Cloud, Credentials, ImageFilter, Key, MachineRequest, Options, Secret,
     api_model::{self, ApiModel},
 };
 
@@ -49,7 +49,7 @@ impl MockApi {
     }
 
     fn open(&self, fields: &str) -> Arc<dyn Cloud> {
-        open(&credentials(fields), &self.url, "north").unwrap()
+        open(&credentials(fields), &self.url, "north", &Options::default()).unwrap()
     }
 
     fn token(&self) -> Value {
@@ -69,7 +69,14 @@ async fn reply(
     body: Bytes,
 ) -> (StatusCode, String) {
     let metadata: BTreeMap<_, _> = key().tags().into();
-    let server = json!({ "id": "1", "status": "ACTIVE", "metadata": metadata });
+    let (name, label) = (format!("web{}", key().suffix()), format!("novacron-{}", key()));
+    let server = json!({ "id": "1", "name": name, "status": "ACTIVE", "metadata": metadata });
+    let was_posted = |path: &str| {
+        let requests = mock.requests.lock().unwrap();
+        usize::from(requests.iter().any(|(method, uri, _)| method == "POST" && uri.path() == path))
+    };
+    let (port, address) =
+        (json!({ "id": "1", "name": label }), json!({ "id": "1", "description": label }));
     let newer = json!({ "id": "2", "status": "BUILD" });
     let flavor = |name: &str, disk: u8| json!({ "id": name, "name": name, "vcpus": 1, "ram": 512, "disk": disk });
     let (status, reply) = match (method.as_str(), uri.path()) {
@@ -93,8 +100,16 @@ async fn reply(
             (StatusCode::CONFLICT, json!({}))
         }
         ("POST", "/v2.1/servers/1/action") => (StatusCode::OK, json!({ "output": "" })),
-        ("GET", "/v2.0/networks") => {
-            (StatusCode::OK, json!({ "networks": [{ "id": "1", "name": "front" }] }))
+        // The driver reads the three lists alike.
+        ("GET", "/v2.0/networks" | "/v2.0/subnets" | "/v2.0/security-groups") => {
+            let front = json!({ "id": "1", "name": "front", "network_id": "1" });
+            (StatusCode::OK, json!({ "networks": [front] }))
+        }
+        (_, path @ "/v2.0/ports") => {
+            (StatusCode::OK, json!({ "port": port, "ports": vec![&port; was_posted(path)] }))
+        }
+        (_, path @ "/v2.0/floatingips") => {
+            (StatusCode::OK, json!({ "floatingips": vec![&address; was_posted(path)] }))
         }
         ("GET", "/v2/images") => (StatusCode::OK, json!({ "images": mock.images })),
         ("GET", "/v2/images/1") => {
@@ -140,13 +155,23 @@ fn wanted(machine: &str, disk_mib: u32) -> MachineRequest {
     }
 }
 
+/// The lookups of the first attempt may take longer than a create request waits.
+async fn create(cloud: &dyn Cloud, wanted: &MachineRequest) {
+    if cloud.create(wanted).await.is_err() {
+        cloud.create(wanted).await.unwrap();
+    }
+}
+
 /// Makes every request that the driver can make.
 async fn make_all_requests(cloud: &dyn Cloud, wanted: MachineRequest) {
     cloud.account().await.unwrap();
+    cloud.check_options().await.unwrap();
     cloud.offers().await.unwrap();
     cloud.machines().await.unwrap();
     cloud.machine("1").await.unwrap();
-    cloud.create(&wanted).await.unwrap();
+    let filter = ImageFilter::parse("newest:name=debian").unwrap().unwrap();
+    assert_eq!(cloud.newest_image(&filter).await, Err(filter.no_match()));
+    create(cloud, &wanted).await;
     let adopting = cloud.adoption().unwrap();
     assert!(adopting.inspect("2").await.unwrap().obstacles.is_empty());
     adopting.tag_machine("2", &wanted.key).await.unwrap();
@@ -171,6 +196,15 @@ async fn every_request_agrees_with_the_vendors_description() {
     make_all_requests(&*mock.open(with_password), wanted("small", 1 << 20)).await;
     make_all_requests(&*mock.open(APPLICATION), wanted("small", 0)).await;
     make_all_requests(&*mock.open(APPLICATION), wanted("diskless", 0)).await;
+    let front = || vec!["front".to_owned()];
+    let with_groups = Options { security_groups: front(), ..Options::default() };
+    let with_port =
+        Options { subnets: front(), floating_network: front().pop(), ..with_groups.clone() };
+    for options in [with_groups, with_port] {
+        let cloud = open(&credentials(APPLICATION), &mock.url, "north", &options).unwrap();
+        create(&*cloud, &wanted("small", 0)).await;
+        cloud.delete(&key(), Some("1")).await.unwrap();
+    }
     let mut called = Vec::new();
     for (method, uri, body) in mock.requests.lock().unwrap().iter() {
         let (_version, path) = uri.path()[1..].split_once('/').unwrap();

@@ -14,7 +14,7 @@ use super::{
     disk::{self, Config, number, option},
     guest::{initial_notes, notes, read_key, tags, vmid_of},
     index::ResourceList,
-    seed,
+    network, seed,
     session::{Change, encode},
 };
 use crate::{MachineRequest, size::Size};
@@ -88,6 +88,8 @@ impl Proxmox {
             return Ok(());
         }
         options.extend(size_options(size, &config));
+        let nic = network::first_nic(&self.options, option(&config, "net0"));
+        options.extend(nic.map(|nic| ("net0", nic)));
         self.set_options(&path, &options).await?;
         self.grow_boot_disk(&path, &config, wanted.disk_mib, until).await?;
         self.power_on(&path, until).await?;

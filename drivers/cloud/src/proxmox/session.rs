@@ -15,7 +15,7 @@ use tokio::{io::AsyncReadExt, time::Instant};
 
 use super::{access, response, trust};
 use crate::{
-    Credentials, InputError, Kind, Secret,
+    Credentials, InputError, Kind, Options, Secret,
     http::{Content, Http, Request, Upload},
 };
 
@@ -63,11 +63,12 @@ impl Session {
         credentials: &Credentials,
         endpoint: &str,
         region: &str,
+        options: &Options,
     ) -> Result<Session, DriverError> {
         let refused = |problem: InputError| DriverError::new(ErrorKind::Permanent, problem.0);
         let tls = trust::tls_config(credentials).map_err(refused)?;
         Ok(Session {
-            http: Http::with_tls(Kind::Proxmox, region, tls)?,
+            http: Http::with_tls(Kind::Proxmox, region, options, tls)?,
             url: access::origin(endpoint).map_err(refused)?,
             token: Secret::new(credentials.field(access::TOKEN_FIELD)),
         })
@@ -213,7 +214,8 @@ impl Session {
         }
         let message = format!(
             "{} presents an untrusted certificate: add the cluster's /etc/pve/pve-root-ca.pem to the credentials, or \
-             the fingerprint of the node's certificate ({})",
+             the fingerprint of the node's certificate. If a public authority has issued it, as with ACME, remove \
+             both from the credentials ({})",
             self.url, error.message
         );
         DriverError::new(error.kind, message)

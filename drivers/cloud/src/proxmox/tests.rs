@@ -56,7 +56,7 @@ impl MockApi {
     }
 
     fn open(&self) -> Arc<dyn Cloud> {
-        open(&Credentials::default(), &self.url, "prod").unwrap()
+        open(&Credentials::default(), &self.url, "prod", &crate::Options::default()).unwrap()
     }
 
     /// Whether it has received a request whose path ends with `end`.

@@ -34,7 +34,8 @@ impl Remote {
         let endpoint = endpoint.trim_end_matches('/');
         let (url, is_idempotent) =
             (format!("{endpoint}/{region}"), endpoint.ends_with(IDEMPOTENT_SUFFIX));
-        Ok(Remote { http: Http::new(Kind::Simulator, region)?, url, is_idempotent })
+        let http = Http::new(Kind::Simulator, region, &crate::Options::default())?;
+        Ok(Remote { http, url, is_idempotent })
     }
 
     async fn request<T: DeserializeOwned>(&self, request: ApiCall) -> Result<T, DriverError> {
@@ -150,7 +151,8 @@ mod tests {
         let endpoint = format!("http://{}", listener.local_addr().unwrap());
         let router = Router::new().route("/r1", post(response));
         tokio::spawn(async move { axum::serve(listener, router).await });
-        let remote = open(Kind::Simulator, &Credentials::default(), &endpoint, "r1").unwrap();
+        let (credentials, options) = (Credentials::default(), crate::Options::default());
+        let remote = open(Kind::Simulator, &credentials, &endpoint, "r1", &options).unwrap();
         (cloud, remote)
     }
 

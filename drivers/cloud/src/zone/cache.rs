@@ -72,6 +72,8 @@ pub(super) struct VmEntry {
 /// The cached state of a guest.
 #[derive(Clone, Debug, Default)]
 pub(super) struct GuestState {
+    /// The image that its filter gave when the machine was first requested.
+    pub(super) image: Option<String>,
     pub(super) generation: Option<u32>,
     pub(super) reboots: u32,
     pub(super) starts: u32,

@@ -29,8 +29,9 @@ impl ZoneDriver {
                 Err(error) => return Err(error),
             },
             None => {
-                let mut ended = listing.machines.iter().filter(|it| it.is_gone());
-                ended.find(|it| it.key.is_none() && it.was_rented_under(&key)).cloned()
+                let is_candidate = |it: &&Machine| it.is_gone() || it.client_token.is_some();
+                let mut candidates = listing.machines.iter().filter(is_candidate);
+                candidates.find(|it| it.key.is_none() && it.was_rented_under(&key)).cloned()
             }
         };
         Ok(found.map(|machine| {

@@ -67,8 +67,34 @@ impl ZoneDriver {
                 Err(error) if error.kind != ErrorKind::NotFound => Err(error),
                 // A cloud may not know its own new machine yet.
                 Err(_) if learned_at.elapsed() < LISTING_LAG_MAX => Ok(Lookup::Unconfirmed),
-                response => Ok(self.record_end(vm, &id, response.ok().as_ref())),
+                response => {
+                    self.delete_addresses(vm, &id).await?;
+                    Ok(self.record_end(vm, &id, response.ok().as_ref()))
+                }
             },
+        }
+    }
+
+    /// Deletes the addresses of a machine that has ended. Its VM gets a new key, so nothing would find them later.
+    async fn delete_addresses(&self, vm: VmId, id: &str) -> Result<(), DriverError> {
+        let since = self.cache.with_entry(vm, |entry| {
+            // The VM may have another machine by now.
+            let is_current = matches!(&entry.status, MachineStatus::Exists(it, _) if it == id);
+            entry.since.filter(|_| is_current)
+        });
+        let Some(since) = since else { return Ok(()) };
+        let key = self.key(vm, since);
+        // Deletion must end with the lease: afterwards another node may rent under this key.
+        let request = self.cloud().delete_addresses(&key);
+        let deleted = tokio::time::timeout((self.lease_left)(), request).await;
+        let timed_out = || DriverError::new(ErrorKind::Ambiguous, "the zone's lease has expired");
+        match deleted.unwrap_or_else(|_| Err(timed_out())) {
+            // Keep the error retryable, or the VM would fail and the addresses would leak.
+            Err(error) if error.kind == ErrorKind::Permanent => {
+                Err(DriverError::new(ErrorKind::Transient, error.message))
+            }
+            Err(error) if error.kind != ErrorKind::NotFound => Err(error),
+            Ok(()) | Err(_) => Ok(()),
         }
     }
 

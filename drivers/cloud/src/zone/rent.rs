@@ -13,7 +13,8 @@ use super::{
     lookup::{Lookup, unconfirmed_error},
 };
 use crate::{
-    Cause, Key, Machine, MachineRequest, State, adoption::is_adopted, region::ChangeGuard,
+    Cause, ImageFilter, Key, Machine, MachineRequest, State, adoption::is_adopted,
+    region::ChangeGuard,
 };
 
 /// Timeout of a mutating request. Shorter than `LISTING_LAG_MAX`, after which an unlisted machine counts as absent.
@@ -46,6 +47,18 @@ pub(super) fn may_have_happened(kind: ErrorKind) -> bool {
         | ErrorKind::Auth
         | ErrorKind::Fenced => false,
     }
+}
+
+/// Whether a guest may have written to the machine's disks.
+pub(super) fn has_data(launch: &LaunchSpec) -> bool {
+    launch.disks_created || launch.disks.are_adopted_originals()
+}
+
+/// Whether a machine does not run only because the cloud had no capacity or quota for it.
+pub(super) fn lacks_capacity(machine: &Machine) -> bool {
+    let is_short = |cause| matches!(cause, Cause::Capacity | Cause::Quota);
+    matches!(machine.state, State::Stopped | State::Broken)
+        && machine.fault.as_ref().is_some_and(|fault| is_short(fault.cause))
 }
 
 fn reason(machine: &Machine) -> &str {
@@ -102,8 +115,9 @@ impl ZoneDriver {
             entry.guest.update(machine.state);
         });
         match machine.state {
-            State::Running | State::Stopped | State::Changing => Ok(()),
-            State::Broken | State::Ended => {
+            State::Running | State::Changing => Ok(()),
+            State::Stopped if has_data(launch) || !lacks_capacity(&machine) => Ok(()),
+            State::Stopped | State::Broken | State::Ended => {
                 Err(self.handle_failed_launch(launch, &machine).await?)
             }
         }
@@ -121,18 +135,34 @@ impl ZoneDriver {
         Ok(())
     }
 
+    /// Returns the image for a new machine. A filter is resolved once for each key, so that this driver's retries are
+    /// identical. Another node may find a newer image, but it looks the key up before it rents.
+    async fn image(&self, vm: VmId, rental: &Rental) -> Result<String, DriverError> {
+        let Some(filter) = ImageFilter::parse(&rental.image)? else {
+            return Ok(rental.image.clone());
+        };
+        if let Some(image) = self.cache.with_entry(vm, |entry| entry.guest.image.clone()) {
+            return Ok(image);
+        }
+        let image = self.cloud().newest_image(&filter).await?;
+        self.cache.with_entry(vm, |entry| entry.guest.image = Some(image.clone()));
+        Ok(image)
+    }
+
     async fn create(&self, launch: &LaunchSpec, rental: &Rental) -> Result<Machine, DriverError> {
         let request = MachineRequest {
             key: self.key(launch.vm, rental.since),
             name: launch.name.to_string(),
             zone: self.zone.clone(),
             machine_type: rental.machine_type.clone(),
-            image: rental.image.clone(),
+            image: self.image(launch.vm, rental).await?,
             disk_mib: launch.spec.root_disk_mib,
             user_data: launch.spec.user_data.as_bytes().to_vec(),
             labels: launch.spec.labels.iter().map(|(k, v)| (k.to_string(), v.clone())).collect(),
             spot_max_micros: rental.spot.map(|spot| spot.dollar_max_micros_per_hour),
         };
+        // Finding the image took time, so check the fence again.
+        self.check_launch(launch, rental)?;
         let guard = self.begin_change()?;
         let set_status = |new_status| {
             self.cache
@@ -213,7 +243,7 @@ impl ZoneDriver {
         launch: &LaunchSpec,
         machine: &Machine,
     ) -> Result<DriverError, DriverError> {
-        if launch.disks_created || launch.disks.are_adopted_originals() {
+        if has_data(launch) {
             let message = format!("the cloud has lost machine {}: {}", machine.id, reason(machine));
             return Err(DriverError::new(ErrorKind::Permanent, message));
         }
@@ -257,7 +287,7 @@ impl ZoneDriver {
         self.delete(key, Some(id)).await?;
         match self.wait_until(id, |it| it.state == State::Ended).await {
             Err(error) if error.kind != ErrorKind::NotFound => Err(error),
-            Ok(_) | Err(_) => Ok(()),
+            Ok(_) | Err(_) => self.cloud().finish_delete(key).await,
         }
     }
 

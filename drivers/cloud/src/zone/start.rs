@@ -7,7 +7,10 @@ use domain::id::VmId;
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 use tokio::time::Instant;
 
-use super::{ZoneDriver, rent::rental};
+use super::{
+    ZoneDriver,
+    rent::{has_data, lacks_capacity, launch_error, rental},
+};
 use crate::{Machine, State};
 
 /// Failed attempts to resize a machine before its guest starts on the old type, if no error is a clear refusal.
@@ -41,20 +44,26 @@ impl ZoneDriver {
         self.cache.with_entry(vm, |entry| entry.guest.update(machine.state));
         match machine.state {
             State::Running | State::Changing => return Ok(()),
-            State::Stopped => {}
-            State::Broken | State::Ended => {
+            // A machine with data waits for capacity. Without data, its VM is placed again.
+            State::Stopped if has_data(launch) || !lacks_capacity(&machine) => {}
+            State::Broken if has_data(launch) && lacks_capacity(&machine) => {}
+            State::Stopped | State::Broken | State::Ended => {
                 return Err(self.handle_failed_launch(launch, &machine).await?);
             }
         }
         self.check_backoff(vm, wanted_type)?;
         let started = self.resize_and_start(launch, &machine, wanted_type).await;
-        self.update_backoff(vm, wanted_type, started.as_ref().err());
-        started?;
+        started.inspect_err(|error| self.update_backoff(vm, wanted_type, Some(error)))?;
         tracing::info!(zone = self.zone, machine = machine.id, "starting a machine");
-        let has_started = |it: &Machine| !matches!(it.state, State::Changing | State::Stopped);
-        let machine = self.wait_until(&machine.id, has_started).await?;
+        // Some clouds accept a start, and find no capacity for it afterwards.
+        let has_settled = |it: &Machine| {
+            !matches!(it.state, State::Changing | State::Stopped) || lacks_capacity(it)
+        };
+        let machine = self.wait_until(&machine.id, has_settled).await?;
         self.cache.with_entry(vm, |entry| entry.guest.update(machine.state));
-        Ok(())
+        let refusal = lacks_capacity(&machine).then(|| launch_error(&machine));
+        self.update_backoff(vm, wanted_type, refusal.as_ref());
+        refusal.map_or(Ok(()), Err)
     }
 
     async fn resize_and_start(

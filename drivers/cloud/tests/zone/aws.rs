@@ -235,9 +235,7 @@ async fn on_demand_prices_are_read_when_spot_prices_fail() {
 #[test]
 fn a_profile_that_names_other_credentials_is_refused() {
     let keys = "aws_access_key_id=A\naws_secret_access_key=s";
-    for field in
-        ["role_arn", "sso_session", "credential_process", "web_identity_token_file", "AWS_ROLE_ARN"]
-    {
+    for field in ["sso_session", "sso_start_url", "login_session", "credential_process"] {
         let file = format!("[default]\n{keys}\n{field}=hidden\n[plain]\n{keys}");
         let problem = cloud::read(Kind::Aws, file.as_bytes(), "").unwrap_err().to_string();
         let mentions_cause =

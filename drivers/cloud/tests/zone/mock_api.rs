@@ -46,7 +46,11 @@ impl MockApi {
         ];
         let fields = names.map(|name| (name.to_owned(), Secret::new("test"))).into();
         let credentials = Credentials { fields, ..Credentials::default() };
-        MockApi { cloud: cloud::open(kind, &credentials, &url, "us-east-1").unwrap(), requests }
+        MockApi {
+            cloud: cloud::open(kind, &credentials, &url, "us-east-1", &cloud::Options::default())
+                .unwrap(),
+            requests,
+        }
     }
 
     /// Creates a driver with an empty cache, as when another node takes over the zone.

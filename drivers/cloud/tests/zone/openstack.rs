@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use cloud::Kind;
 use domain::instance::ObservedState;
-use drivers::{Driver, ErrorKind, Market};
+use drivers::{Driver, ErrorKind, LaunchSpec, Market};
 use serde_json::{Value, json};
 
 use super::{
@@ -31,6 +31,7 @@ async fn nova(
             "/v3/auth/tokens" => (201, json!({ "token": token })),
             "/v2.0/networks" => (200, json!({ "networks": [{ "id": "1", "name": "front" }] })),
             "/v2.1/flavors/detail" => (200, json!({ "flavors": [flavor("small-1"), flavor("tiny")] })),
+            "/v2.0/ports" => (200, json!({ "ports": [] })),
             _ if was_deleted => (404, json!({ "itemNotFound": { "message": "not found" } })),
             _ => (200, respond(request, before)),
         };
@@ -41,9 +42,11 @@ async fn nova(
 
 /// Builds a response with the test VM's server, both alone and as a list.
 fn server(status: &str, fault: &str) -> Value {
-    let metadata: BTreeMap<_, _> = key(&launch_spec(1, 2, 1)).tags().into();
+    let key = key(&launch_spec(1, 2, 1));
+    let metadata: BTreeMap<_, _> = key.tags().into();
+    let name = format!("web-{}", &key.to_string()[..16]);
     let server = json!({
-        "id": "1", "status": status, "metadata": metadata, "OS-EXT-AZ:availability_zone": ZONE,
+        "id": "1", "name": name, "status": status, "metadata": metadata, "OS-EXT-AZ:availability_zone": ZONE,
         "flavor": { "original_name": "small-1", "disk": 20 }, "image": { "id": "9" },
         "fault": { "message": fault },
     });
@@ -108,6 +111,28 @@ async fn a_server_starts_with_its_old_flavor_if_nova_undoes_the_resize() {
     // The flavor's disk is smaller than the server's. From these sizes the state machine knows to avoid it.
     assert_eq!(node.machine(order.vm).unwrap().disk_mib, 20 << 10);
     assert_eq!(nova.cloud.offers().await.unwrap()[0].disk_mib, 10 << 10);
+}
+
+/// Azure reports `AllocationFailed` in the same way: as a broken machine, whose fault is a lack of capacity.
+#[tokio::test]
+async fn start_that_finds_no_capacity_keeps_a_machine_with_data_and_replaces_one_without() {
+    // Columns: whether a guest has run, the errors of two attempts, the number of deletions.
+    for (disks_created, expected, deletions) in [
+        (true, [ErrorKind::Capacity, ErrorKind::Transient], 0),
+        (false, [ErrorKind::Capacity, ErrorKind::Capacity], 1),
+    ] {
+        let nova = nova(|_, before| {
+            let is_started = before.iter().any(|it| it.contains("os-start"));
+            server(if is_started { "ERROR" } else { "SHUTOFF" }, "No valid host was found.")
+        })
+        .await;
+        let (node, order) = (nova.driver(), LaunchSpec { disks_created, ..launch_spec(1, 2, 3) });
+        for kind in expected {
+            let error = node.start(&order).await.unwrap_err();
+            assert!(error.kind == kind && error.message.contains("No valid host"), "{error}");
+        }
+        assert_eq!(nova.requests("DELETE").len(), deletions);
+    }
 }
 
 #[tokio::test]

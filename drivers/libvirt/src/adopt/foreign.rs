@@ -5,7 +5,7 @@ use std::path::Path;
 use domain::{
     id::VmId,
     name::Name,
-    vm::{CPU_HOST, Desired, Disk, DiskBus, Firmware, Network, Nic, VmSpec},
+    vm::{BridgeName, CPU_HOST, Desired, Disk, DiskBus, Firmware, Network, Nic, VmSpec},
 };
 use drivers::{ADOPTED_IMAGE, Adoptable, DriverError, ErrorKind};
 use roxmltree::{Document, Node};
@@ -287,7 +287,7 @@ impl Converter<'_, '_> {
                 Some("bridge") => Some(child_attribute(nic, "source", "bridge").to_owned()),
                 _ => None,
             };
-            let bridge = bridge.and_then(|bridge| Name::new(&bridge).ok());
+            let bridge = bridge.and_then(|bridge| BridgeName::new(&bridge).ok());
             if bridge.is_none() {
                 let kind = nic.attribute("type").unwrap_or_default();
                 self.add_lost(format!(

@@ -15,7 +15,7 @@ use crate::{
     disk::{
         self,
         layer::{self, Disk},
-        marker,
+        marker, rebuild,
         volume::{self, DiskDevice, serial},
     },
     host::CallContext,
@@ -121,7 +121,10 @@ impl CallContext {
     /// Reconciles the disks of a stopped guest with `launch`: creates snapshot layers, rolls back and resizes.
     pub(crate) fn reconcile_offline(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let rollback = launch.disks.rollback;
-        for DesiredDisk { disk, size_mib } in self.desired_disks(launch)? {
+        for (position, DesiredDisk { disk, size_mib }) in (0..).zip(self.desired_disks(launch)?) {
+            let is_rebuilt = position == 0
+                && disk::has_root_disk(launch)
+                && rollback.is_some_and(|rollback| rollback.image.is_some());
             let missing = || layer::missing_disk_error(&disk.first);
             let mut top = disk.stack()?.top().ok_or_else(missing)?;
             let kept = launch
@@ -150,7 +153,12 @@ impl CallContext {
                 if launch.disks.rollback.is_none() {
                     check_layer_limit(&disk, top)?;
                 }
-                self.create_layer(launch, &disk, layer, backing)?;
+                if is_rebuilt && to.is_some() {
+                    rebuild::create_layer(launch, &disk.file(backing), &disk.file(layer))?;
+                    self.chown_if_pooled(&disk.file(layer))?;
+                } else {
+                    self.create_layer(launch, &disk, layer, backing)?;
+                }
                 top = layer;
             }
             disk::grow(&disk.top_file()?, size_mib)?;

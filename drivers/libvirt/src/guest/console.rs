@@ -11,13 +11,14 @@ use std::{
     time::UNIX_EPOCH,
 };
 
+use async_trait::async_trait;
 use domain::{id::VmId, instance::ObservedState};
-use drivers::{DriverError, ErrorKind};
+use drivers::{Console, DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     guest::xml,
-    host::{CallContext, lock},
+    host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
 };
 
@@ -53,6 +54,13 @@ impl CallContext {
                 Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"))
             }
         }
+    }
+}
+
+#[async_trait]
+impl Console for LibvirtHost {
+    async fn console_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
+        self.run_read_only(move |ctx| ctx.console_socket(vm)).await
     }
 }
 

@@ -2,16 +2,31 @@
 
 use std::path::PathBuf;
 
+use async_trait::async_trait;
 use domain::id::VmId;
-use drivers::{DriverError, ErrorKind, SCREENSHOT_BYTES_MAX};
+use drivers::{DriverError, ErrorKind, SCREENSHOT_BYTES_MAX, Screen};
 use virt::{connect::Connect, domain::Domain, stream::Stream};
 
-use crate::{guest::xml, host::CallContext};
+use crate::{
+    guest::xml,
+    host::{CallContext, LibvirtHost},
+};
 
 /// The screenshot format of QEMU 7.1 and later.
 const PNG: &str = "image/png";
 /// The first screen of a guest.
 const FIRST_SCREEN: u32 = 0;
+
+#[async_trait]
+impl Screen for LibvirtHost {
+    async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
+        self.run_read_only(move |ctx| ctx.screen_socket(vm)).await
+    }
+
+    async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
+        self.query_qemu(vm, move |ctx| ctx.screenshot(vm)).await
+    }
+}
 
 impl CallContext {
     pub(crate) fn screen_socket(&self, id: VmId) -> Result<PathBuf, DriverError> {

@@ -9,12 +9,13 @@ use drivers::{DriverError, LaunchSpec};
 
 use crate::{disk, libvirt::error::io};
 
-/// Creates the seed if it is missing. A VM that was created without a seed never gets one, because cloud-init would
-/// treat the guest as new.
+/// Creates the seed if it is missing. If `offline`, also replaces one that a rebuild or rollback has made outdated. A VM
+/// that was created without a seed never gets one, because cloud-init would treat the guest as new.
 pub(crate) fn ensure(
     launch: &LaunchSpec,
     directory: &Path,
     boots_disk: bool,
+    offline: bool,
 ) -> Result<Option<PathBuf>, DriverError> {
     let spec = &launch.spec;
     let has_config = !spec.user_data.is_empty() || !spec.network_config.is_empty();
@@ -22,9 +23,13 @@ pub(crate) fn ensure(
         return Ok(None);
     }
     let path = directory.join("seed.iso");
+    let content = iso_image("cidata", &files(launch));
+    if offline && std::fs::read(&path).is_ok_and(|stored| stored != content) {
+        std::fs::remove_file(&path).map_err(io("the seed"))?;
+    }
     if !path.exists() {
         let partial = disk::partial_path(launch, &path);
-        std::fs::write(&partial, iso_image("cidata", &files(launch))).map_err(io("the seed"))?;
+        std::fs::write(&partial, content).map_err(io("the seed"))?;
         disk::finalize(&partial, &path)?;
     }
     Ok(Some(path))
@@ -198,13 +203,14 @@ mod tests {
             macs: vec!["62:00:00:00:00:01".parse().unwrap(), "62:00:00:00:00:02".parse().unwrap()],
             always_seed,
             image_paths: Default::default(),
+            rebuild_from: None,
         }
     }
 
     /// Reads a seed's files through its root directory, as a guest would.
     fn seed_files(launch: &LaunchSpec, boots_disk: bool) -> Vec<(String, Vec<u8>)> {
         let directory = tempfile::tempdir().unwrap();
-        let Some(path) = ensure(launch, directory.path(), boots_disk).unwrap() else {
+        let Some(path) = ensure(launch, directory.path(), boots_disk, true).unwrap() else {
             return Vec::new();
         };
         let iso_image = std::fs::read(path).unwrap();
@@ -252,6 +258,19 @@ mod tests {
         assert_eq!(files[2].1, gzipped);
         Arc::make_mut(&mut launch.spec).network_config = "version: 1\n".to_owned();
         assert_eq!(seed_files(&launch, true)[1].1, b"version: 1\n");
+    }
+
+    #[test]
+    fn outdated_seed_is_replaced_only_while_no_guest_runs() {
+        let (directory, mut launch) = (tempfile::tempdir().unwrap(), launch("web", true));
+        let seed = |launch: &LaunchSpec, offline| {
+            std::fs::read(ensure(launch, directory.path(), true, offline).unwrap().unwrap())
+                .unwrap()
+        };
+        let first = seed(&launch, true);
+        Arc::make_mut(&mut launch.spec).user_data = "#!/bin/sh\n".to_owned().into();
+        assert!(seed(&launch, false) == first);
+        assert!(seed(&launch, true) != first);
     }
 
     /// cloud-init would reinitialise a guest that finds a seed for the first time.

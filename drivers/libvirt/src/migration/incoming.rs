@@ -65,7 +65,7 @@ impl Host {
 impl CallContext {
     pub(super) fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
         let Some(address) = self.migration_address.clone() else {
-            let message = "the host has no migration_uri; set it in its node's configuration";
+            let message = "the host has no migration_uri; set managed_tls = true in its section of cluster.toml";
             return Err(DriverError::new(ErrorKind::Permanent, message));
         };
         let mut record = self.records.claim_to_create(launch.vm, launch.fence)?;

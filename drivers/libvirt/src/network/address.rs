@@ -1,6 +1,13 @@
 //! Guests' IP addresses, from the guest agent or else from the host's DHCP leases.
+//!
+//! A migrated guest keeps an address for which the target has no lease. So the source stores its leases in the
+//! domain's metadata, which migrates with the guest.
 
-use std::{collections::BTreeSet, ffi::CStr, net::IpAddr};
+use std::{
+    collections::BTreeSet,
+    ffi::CStr,
+    net::{IpAddr, Ipv6Addr},
+};
 
 use domain::{id::VmId, limit::ADDRESSES_MAX};
 use drivers::{DriverError, ErrorKind};
@@ -11,8 +18,11 @@ use crate::host::CallContext;
 
 /// Timeout of agent commands, seconds.
 const TIMEOUT_S: i32 = 5;
+/// The XML namespace of the stored leases.
+const NAMESPACE: &str = "urn:novacron:leases";
+const ELEMENT: i32 = sys::VIR_DOMAIN_METADATA_ELEMENT.cast_signed();
 
-/// The part of a live definition with the NICs' MAC addresses.
+/// The part of a live definition with the NICs.
 #[derive(Deserialize)]
 struct LiveDomain {
     devices: Devices,
@@ -27,6 +37,7 @@ struct Devices {
 #[derive(Deserialize)]
 struct Nic {
     mac: Mac,
+    source: Option<Source>,
 }
 
 #[derive(Deserialize)]
@@ -35,34 +46,172 @@ struct Mac {
     address: String,
 }
 
+#[derive(Deserialize)]
+struct Source {
+    /// libvirt also sets it for a NIC on one of its networks.
+    #[serde(rename = "@bridge")]
+    bridge: Option<String>,
+}
+
+/// IP addresses, each with the MAC address of its NIC.
+type NicAddresses = Vec<(String, IpAddr)>;
+
+/// An address at which a guest may be reachable. Only the bridge and the MAC address can be trusted.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Endpoint {
+    pub(crate) bridge: String,
+    pub(crate) mac: [u8; 6],
+    pub(crate) address: IpAddr,
+}
+
+impl Nic {
+    fn has_mac(&self, mac: &str) -> bool {
+        self.mac.address.eq_ignore_ascii_case(mac)
+    }
+
+    /// `None` if the NIC is on no bridge, or a packet to the address could leave the bridge's network.
+    fn endpoint(&self, address: IpAddr) -> Option<Endpoint> {
+        let is_on_link = match address {
+            IpAddr::V4(v4) => {
+                is_routable(&address)
+                    && !(v4.is_unspecified() || v4.is_multicast() || v4.is_broadcast())
+            }
+            // Linux ignores SO_DONTROUTE for IPv6.
+            IpAddr::V6(v6) => v6.is_unicast_link_local(),
+        };
+        let bridge = self.source.as_ref()?.bridge.clone().filter(|_| is_on_link)?;
+        Some(Endpoint { bridge, mac: self.octets()?, address })
+    }
+
+    fn octets(&self) -> Option<[u8; 6]> {
+        let octets = self.mac.address.split(':').map(|octet| u8::from_str_radix(octet, 16).ok());
+        octets.collect::<Option<Vec<u8>>>()?.try_into().ok()
+    }
+
+    /// The link-local address that many guests derive from the MAC address (EUI-64).
+    fn link_local(&self) -> Option<(String, IpAddr)> {
+        let [a, b, c, d, e, f] = self.octets()?;
+        let octets = [0xfe, 0x80, 0, 0, 0, 0, 0, 0, a ^ 2, b, c, 0xff, 0xfe, d, e, f];
+        Some((self.mac.address.clone(), Ipv6Addr::from(octets).into()))
+    }
+}
+
 impl CallContext {
     /// The addresses of a guest's NICs. Interfaces that exist only inside the guest are skipped, as they are not
     /// reachable.
     pub(crate) fn addresses(&self, id: VmId) -> Result<Vec<IpAddr>, DriverError> {
         let domain = self.require_domain(id)?;
+        let nics = self.live_nics(&domain)?;
+        if nics.is_empty() || !domain.is_active().map_err(|error| self.failed(&error))? {
+            return Ok(Vec::new());
+        }
+        let of_nics = |found: NicAddresses| {
+            let found = found.into_iter().filter(|(mac, _)| nics.iter().any(|it| it.has_mac(mac)));
+            found.map(|(_, address)| address).filter(is_routable).collect::<BTreeSet<IpAddr>>()
+        };
+        let from_agent = of_nics(lookup(&domain, sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_AGENT));
+        let found = match from_agent.is_empty() {
+            true => of_nics(leases(&domain)),
+            false => from_agent,
+        };
+        Ok(found.into_iter().take(ADDRESSES_MAX).collect())
+    }
+
+    /// The endpoints of a running guest that the host knows without asking it, the likeliest first.
+    pub(crate) fn known_endpoints(&self, id: VmId) -> Result<Vec<Endpoint>, DriverError> {
+        self.check_running(id)?;
+        let domain = self.require_domain(id)?;
+        let nics = self.live_nics(&domain)?;
+        let mut found = lookup(&domain, sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_LEASE);
+        found.extend(stored_leases(&domain));
+        // libvirt 9.0 can fail to read this table.
+        found.extend(parse_neighbours(
+            &std::fs::read_to_string("/proc/net/arp").unwrap_or_default(),
+        ));
+        found.extend(nics.iter().filter_map(Nic::link_local));
+        Ok(endpoints(&nics, found))
+    }
+
+    /// The endpoints that the guest's agent reports.
+    pub(crate) fn reported_endpoints(&self, id: VmId) -> Result<Vec<Endpoint>, DriverError> {
+        let domain = self.require_domain(id)?;
+        let found = lookup(&domain, sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_AGENT);
+        Ok(endpoints(&self.live_nics(&domain)?, found))
+    }
+
+    fn live_nics(&self, domain: &Domain) -> Result<Vec<Nic>, DriverError> {
         let live = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
         let live: LiveDomain = quick_xml::de::from_str(&live).map_err(|error| {
             let message = format!("the domain's definition cannot be read: {error}");
             DriverError::new(ErrorKind::Protocol, message)
         })?;
-        let nics = live.devices.interface;
-        if nics.is_empty() || !domain.is_active().map_err(|error| self.failed(&error))? {
-            return Ok(Vec::new());
-        }
-        let is_nic = |mac: &str| nics.iter().any(|nic| nic.mac.address.eq_ignore_ascii_case(mac));
-        let lookup = |source| {
-            // This fails without an agent, or without a libvirt network.
-            let found = interfaces(&domain, source).unwrap_or_default().into_iter();
-            let found = found.filter(|(mac, _)| is_nic(mac)).map(|(_, address)| address);
-            found.filter(is_routable).collect::<BTreeSet<IpAddr>>()
-        };
-        let from_agent = lookup(sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_AGENT);
-        let found = match from_agent.is_empty() {
-            true => lookup(sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_LEASE),
-            false => from_agent,
-        };
-        Ok(found.into_iter().take(ADDRESSES_MAX).collect())
+        Ok(live.devices.interface)
     }
+}
+
+fn endpoints(nics: &[Nic], found: NicAddresses) -> Vec<Endpoint> {
+    let mut endpoints = Vec::new();
+    for (mac, address) in found {
+        let endpoint =
+            nics.iter().find(|nic| nic.has_mac(&mac)).and_then(|nic| nic.endpoint(address));
+        if endpoints.len() < ADDRESSES_MAX
+            && let Some(endpoint) = endpoint.filter(|endpoint| !endpoints.contains(endpoint))
+        {
+            endpoints.push(endpoint);
+        }
+    }
+    endpoints
+}
+
+/// Parses /proc/net/arp. Columns: IP address, hardware type, flags, MAC address, and others.
+fn parse_neighbours(table: &str) -> NicAddresses {
+    let parse = |line: &str| {
+        let mut columns = line.split_whitespace();
+        let address = columns.next()?.parse().ok()?;
+        Some((columns.nth(2)?.to_owned(), address))
+    };
+    table.lines().filter_map(parse).collect()
+}
+
+/// Empty if the source is missing: the guest has no agent, or is on no libvirt network.
+fn lookup(domain: &Domain, source: u32) -> NicAddresses {
+    interfaces(domain, source).unwrap_or_default()
+}
+
+/// The leases of this host, and for NICs without one, those of the host from which the guest came.
+fn leases(domain: &Domain) -> NicAddresses {
+    let mut leases = lookup(domain, sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_LEASE);
+    let mut stored = stored_leases(domain);
+    stored.retain(|(mac, _)| !leases.iter().any(|(leased, _)| leased == mac));
+    leases.append(&mut stored);
+    leases
+}
+
+/// Stores the leases of a guest that is about to migrate. They are dropped when the guest ends.
+pub(crate) fn store_leases(domain: &Domain) {
+    let leases = leases(domain).into_iter().take(ADDRESSES_MAX);
+    let leases: Vec<_> = leases.map(|(mac, address)| format!("{mac}={address}")).collect();
+    if leases.is_empty() {
+        return;
+    }
+    let (text, live) =
+        (format!("<leases>{}</leases>", leases.join(" ")), sys::VIR_DOMAIN_AFFECT_LIVE);
+    if let Err(error) =
+        domain.set_metadata(ELEMENT, Some(&text), Some("leases"), Some(NAMESPACE), live)
+    {
+        tracing::warn!(%error, "cannot store the guest's addresses; the target may not know them");
+    }
+}
+
+fn stored_leases(domain: &Domain) -> NicAddresses {
+    let stored = domain.metadata(ELEMENT, Some(NAMESPACE), sys::VIR_DOMAIN_AFFECT_LIVE);
+    let stored = stored.unwrap_or_default();
+    let Ok(document) = roxmltree::Document::parse(&stored) else { return Vec::new() };
+    let parse = |lease: &str| {
+        let (mac, address) = lease.split_once('=')?;
+        Some((mac.to_owned(), address.parse().ok()?))
+    };
+    document.root_element().text().unwrap_or_default().split(' ').filter_map(parse).collect()
 }
 
 /// Whether an address is neither loopback nor link-local.
@@ -106,4 +255,41 @@ fn interfaces(domain: &Domain, source: u32) -> Result<Vec<(String, IpAddr)>, Err
     // SAFETY: the array is from malloc, as libvirt documents, and its elements have been freed.
     unsafe { libc::free(found.cast()) };
     Ok(addresses)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn endpoints_are_on_the_link_of_the_guests_own_nics() {
+        let live = "<domain><devices>\
+            <interface><mac address='52:54:00:aa:00:01'/><source network='n' bridge='br&amp;0'/></interface>\
+            <interface><mac address='52:54:00:aa:00:02'/><source dev='eth0'/></interface>\
+            </devices></domain>";
+        let nics = quick_xml::de::from_str::<LiveDomain>(live).unwrap().devices.interface;
+        let check = |nic: u8, address: &str, is_tried: bool| {
+            let address = address.parse().unwrap();
+            let found = endpoints(&nics, vec![(format!("52:54:00:AA:00:0{nic}"), address); 2]);
+            let mac = [0x52, 0x54, 0, 0xaa, 0, 1];
+            let expected = Endpoint { bridge: "br&0".to_owned(), mac, address };
+            assert_eq!(found, Vec::from_iter(is_tried.then_some(expected)), "{address}");
+        };
+        check(1, "192.168.222.10", true);
+        check(1, "fe80::1", true);
+        check(2, "192.168.222.10", false);
+        check(3, "192.168.222.10", false);
+        for address in ["127.0.0.1", "0.0.0.0", "169.254.0.1", "224.0.0.1", "::1", "2001:db8::1"] {
+            check(1, address, false);
+        }
+        assert_eq!(nics[0].link_local().unwrap().1.to_string(), "fe80::5054:ff:feaa:1");
+    }
+
+    #[test]
+    fn neighbour_table_gives_addresses_by_mac() {
+        let table = "IP address  HW type  Flags  HW address         Mask  Device\n\
+                     10.0.0.7    0x1      0x2    52:54:00:aa:00:01  *     br0\n";
+        let expected = ("52:54:00:aa:00:01".to_owned(), IpAddr::from([10, 0, 0, 7]));
+        assert_eq!(parse_neighbours(table), [expected]);
+    }
 }

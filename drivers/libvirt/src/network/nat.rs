@@ -98,6 +98,17 @@ pub(crate) fn definition(name: &str, taken: &[Subnet]) -> Result<String, DriverE
         .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
 }
 
+/// Makes a definition's DHCP server identify guests by MAC address. Clones share their client identifier, which
+/// many guests derive from /etc/machine-id. `None` if the definition has options for dnsmasq already.
+pub(crate) fn ignoring_client_ids(definition: &str) -> Option<String> {
+    const NAMESPACE: &str = "http://libvirt.org/schemas/network/dnsmasq/1.0";
+    let body = definition.trim_end().strip_prefix("<network")?.strip_suffix("</network>")?;
+    let options =
+        r#"<dnsmasq:options><dnsmasq:option value="dhcp-ignore-clid"/></dnsmasq:options>"#;
+    (!body.contains(NAMESPACE))
+        .then(|| format!(r#"<network xmlns:dnsmasq="{NAMESPACE}"{body}{options}</network>"#))
+}
+
 /// The definition of any libvirt network.
 #[derive(Deserialize)]
 pub(crate) struct NetworkInfo {
@@ -153,6 +164,19 @@ mod tests {
         let taken: Vec<Subnet> = NetworkInfo::read(&xml).unwrap().subnets().collect();
         let next = definition("novacron-nat-web", &taken).unwrap();
         assert!(next.contains("\"10.203.95.1\""), "{next}");
+    }
+
+    #[test]
+    fn option_to_ignore_client_ids_is_added_once() {
+        let changed = ignoring_client_ids(&definition(SHARED, &[]).unwrap()).unwrap();
+        let document = roxmltree::Document::parse(&changed).unwrap();
+        let option = document.descendants().find(|node| node.has_tag_name("option")).unwrap();
+        assert_eq!(option.attribute("value"), Some("dhcp-ignore-clid"));
+        assert_eq!(
+            NetworkInfo::read(&changed).unwrap().subnets().collect::<Vec<_>>(),
+            [SHARED_SUBNET]
+        );
+        assert_eq!(ignoring_client_ids(&changed), None);
     }
 
     #[test]

@@ -83,6 +83,13 @@ fn is_same(one: &AttachedNic, other: &AttachedNic) -> bool {
         && one.bridge == other.bridge
 }
 
+/// Whether a guest has exactly the NICs in `launch`.
+pub(crate) fn are_as_desired(launch: &LaunchSpec, domain: &Domain) -> Result<bool, DriverError> {
+    let (attached, wanted) = (live::nics(domain)?, desired_nics(launch));
+    Ok(attached.len() == wanted.len()
+        && wanted.iter().all(|nic| attached.iter().any(|has| is_same(has, nic))))
+}
+
 impl CallContext {
     /// Hotplugs and unplugs the NICs of a running guest.
     pub(crate) fn reconcile_nics(
@@ -173,5 +180,15 @@ mod tests {
             "<interface type=\"network\"><mac address=\"52:54:00:aa:00:01\"/>\
              <source network=\"novacron-nat\"/><model type=\"virtio\"/></interface>"
         );
+    }
+
+    #[test]
+    fn bridge_name_stays_text() {
+        for name in ["br_lan", "vmbr0.100", "a\"b'<c>&d", "brücke"] {
+            let (mac, bridge) = ("52:54:00:aa:00:01".to_owned(), Some(name.to_owned()));
+            let xml = Interface::to_xml(&AttachedNic { mac, network: None, bridge }).unwrap();
+            let document = roxmltree::Document::parse(&xml).unwrap();
+            assert_eq!(document.descendants().find_map(|it| it.attribute("bridge")), Some(name));
+        }
     }
 }

@@ -16,9 +16,12 @@ use super::RemoteDriver;
 use crate::{
     Backup, Console, DriverError, LaunchSpec, Migration, OutgoingMigration, Pause, Reconfigure,
     RestoreFiles, Screen, SnapshotFiles, Undelete,
+    guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
     protocol::{
         backup::{read_restore_files, read_snapshot_files},
         from_status,
+        guest_access::read_ssh_socket,
+        protocol_error,
         storage::{read_progress, write_copy_task, write_files},
         write_launch, write_outgoing,
     },
@@ -41,6 +44,11 @@ impl Console for RemoteDriver {
 
 #[async_trait]
 impl Reconfigure for RemoteDriver {
+    /// Only `Driver::lacks` can ask the remote driver.
+    fn rebuilds(&self) -> bool {
+        true
+    }
+
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         call!(self.reconfigure(write_launch(launch))).map(drop)
     }
@@ -133,5 +141,18 @@ impl Backup for RemoteDriver {
 impl Undelete for RemoteDriver {
     async fn release_retaining(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
         call!(self.release_retaining(RemoteDriver::call(vm, fence))).map(drop)
+    }
+}
+
+#[async_trait]
+impl GuestAccess for RemoteDriver {
+    async fn ssh_socket(&self, vm: VmId) -> Result<SshSocket, DriverError> {
+        read_ssh_socket(call!(self.get_ssh_socket(pb::SshSocketRequest { vm: vm.to_string() }))?)
+    }
+
+    async fn call_agent(&self, vm: VmId, action: AgentAction) -> Result<AgentResult, DriverError> {
+        let request = pb::AgentRequest { vm: vm.to_string(), action: Some(action) };
+        let result = call!(self.call_agent(request))?.result;
+        result.ok_or_else(|| protocol_error("CallAgent has returned no result"))
     }
 }

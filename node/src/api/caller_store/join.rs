@@ -51,12 +51,5 @@ impl CallerStore {
 fn check_host_name(state: &State, host: &v1::JoiningHost) -> Result<(), Rejected> {
     let id: HostId = convert::id("hosts.id", &host.id)?;
     let name = convert::name("hosts.name", &host.name)?;
-    let Some(other) = state.host_named(&name).filter(|other| other.id != id) else { return Ok(()) };
-    let node = state.nodes.get(&other.node).map(|node| node.name.as_str());
-    let node = node.unwrap_or("a removed node");
-    let message = format!(
-        "a host named {name} exists already, driven by {node}; choose another name in [[host]], or, when that \
-         machine is gone for good, remove it first: novacron host remove {name}"
-    );
-    Err(Rejected::new(Reason::NameTaken, message))
+    state.ensure_host_name_free(id, &name)
 }

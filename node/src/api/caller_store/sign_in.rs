@@ -10,10 +10,11 @@ use domain::{
     member::MemberIdentity,
     name::Name,
     principal::Principal,
+    rejected::Reason,
     session::SessionCommand,
 };
 use proto::convert;
-use raft_store::{Consistency, View};
+use raft_store::{Consistency, ProposeError, View};
 use tonic::Status;
 
 use super::{CallerStore, session::CallerIdentity};
@@ -67,12 +68,23 @@ impl CallerStore {
             name: credential_name(&user_name, credential)?,
             issuer: issuer.name.clone(),
             subject,
-            groups: self.groups_with_roles(groups, &issuer.name),
+            groups: self.groups_with_roles(groups.names(), &issuer.name),
             project,
             secret_sha256: Digest::sha256(secret.as_bytes()),
             token_sha256,
         };
-        let outcome = self.propose_as_node(CredentialCommand::SignIn(Box::new(command))).await?;
+        let has_no_group_role = command.groups.is_empty();
+        let command = Command::Credential(CredentialCommand::SignIn(Box::new(command)));
+        let outcome = self.0.propose_as_node(command).await.map_err(|mut error| {
+            // The state machine cannot explain this: the log has only the groups that have a role.
+            if let ProposeError::Rejected(rejected) = &mut error
+                && rejected.reason == Reason::PermissionDenied
+                && has_no_group_role
+            {
+                rejected.message = format!("{}; {}", rejected.message, groups.explain(issuer));
+            }
+            errors::propose_failed(error)
+        })?;
         let view = self
             .0
             .read(Consistency::AtLeast(outcome.revision))
@@ -100,15 +112,15 @@ impl CallerStore {
     }
 
     /// Keeps only the groups that have a role. A user may be in hundreds of groups, which do not belong in the log.
-    fn groups_with_roles(&self, groups: Vec<String>, issuer: &Name) -> Vec<String> {
+    fn groups_with_roles(&self, groups: &[String], issuer: &Name) -> Vec<String> {
         let view = self.0.view();
-        let is_member = |group: &String| {
+        let is_member = |group: &&String| {
             view.state.members.keys().any(|(_, member_issuer, identity)| {
                 member_issuer == issuer
-                    && matches!(identity, MemberIdentity::Group(member) if member == group)
+                    && matches!(identity, MemberIdentity::Group(member) if member == *group)
             })
         };
-        groups.into_iter().filter(is_member).collect()
+        groups.iter().filter(is_member).cloned().collect()
     }
 }
 

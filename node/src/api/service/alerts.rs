@@ -1,5 +1,7 @@
 //! Alerts, alert rules and silences.
 
+mod receivers;
+
 use domain::{
     alert::{Alert, AlertCommand},
     envelope::Command,
@@ -44,6 +46,13 @@ impl Alerts for Api {
             Ok(Command::Alert(AlertCommand::Acknowledge { alert }))
         })
         .await
+    }
+
+    async fn test_receivers(
+        &self,
+        request: Request<v1::TestReceiversRequest>,
+    ) -> Reply<v1::TestReceiversResponse> {
+        self.send_test_alert(request).await.map(Response::new)
     }
 
     async fn set_alert_rule(&self, request: Request<v1::SetAlertRuleRequest>) -> Reply {

@@ -70,7 +70,8 @@ fn show_node(group: &Group, node: &Node) -> v1::Node {
         peer_address: node.peer_address.clone(),
         api_address: node.api_address.clone(),
         role: role(group, node.id).to_owned(),
-        silent_ms: follower.and_then(|follower| follower.last_contact_ms),
+        // Raft lists the leader among its followers. Alone, it sends no heartbeats.
+        silent_ms: follower.and_then(|it| it.last_contact_ms).filter(|_| node.id != group.node),
         behind: matched.map(behind),
         disk_used_percent: u32::from(node.disk_used_percent),
         version: node.version.clone(),
@@ -160,8 +161,16 @@ impl Clusters for Api {
             }
         }
         let ready = state.hosts.values().filter(|row| row.is_reachable());
+        let receiver_failures = match &leader_status {
+            Some(leader_status) => leader_status.receiver_failures.clone(),
+            None => {
+                let receivers = self.receivers.iter().filter(|_| group.is_leader);
+                receivers.filter_map(|it| Some((it.name.to_string(), it.last_failure()?))).collect()
+            }
+        };
         Ok(Response::new(v1::Cluster {
             nodes,
+            receiver_failures,
             losable: leader_status.as_ref().map_or_else(
                 || saturating_u32(group.failure_tolerance()),
                 |leader_status| leader_status.losable,

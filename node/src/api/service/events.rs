@@ -25,7 +25,8 @@ impl Events for Api {
     ) -> Reply<v1::ListEventsResponse> {
         let view = self.view(None).await?;
         let (events, revision) = (view.events(request.get_ref())?, view.revision());
-        Ok(Response::new(v1::ListEventsResponse { events, revision }))
+        let kept_since = view.events_kept_since();
+        Ok(Response::new(v1::ListEventsResponse { events, revision, kept_since }))
     }
 
     type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;

@@ -251,6 +251,16 @@ impl Hosts for Api {
         .await
     }
 
+    async fn update_host(&self, request: Request<v1::UpdateHostRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let host = find_host(view, &message.host)?.id;
+            let missing = || convert::invalid("description", "is required; send \"\" to remove it");
+            let description = message.description.clone().ok_or_else(missing)?;
+            Ok(Command::Host(HostCommand::Describe { host, description }))
+        })
+        .await
+    }
+
     async fn confirm_host_dead(&self, request: Request<v1::ConfirmHostDeadRequest>) -> Reply {
         self.change(request, |message, view, _| {
             let row = find_host(view, &message.host)?;

@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 
 use crate::api::{
     Api, Reply,
-    change::{new_id, not_found},
+    change::new_id,
     errors::{self, Refused},
     list::{LazyRow, page},
     visible::CallerView,
@@ -73,8 +73,9 @@ impl Locks for Api {
     async fn get_lock(&self, request: Request<v1::GetLockRequest>) -> Reply<v1::Lock> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let row = view.lock(&lock_key(&view, &message.project, &message.lock)?);
-        let row = row.ok_or_else(|| errors::rejected(not_found("lock", &message.lock)))?;
+        let key = lock_key(&view, &message.project, &message.lock)?;
+        let row =
+            view.lock(&key).ok_or_else(|| view.not_found_in(&key.0, "lock", &message.lock))?;
         Ok(Response::new(view.show_lock(row)))
     }
 
@@ -84,6 +85,7 @@ impl Locks for Api {
     ) -> Reply<v1::ListLocksResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
+        view.check_list(&message.project, message.page.as_ref())?;
         let project = view.project(&message.project)?;
         let rows = view.locks(&project).map(|row| LazyRow::new(&row.name, || view.show_lock(row)));
         let (locks, next_page_token) = page(message.page, MESSAGE, &message.project, rows)?;

@@ -1,9 +1,12 @@
 //! Resource usage of VMs and hosts. Each node stores its own samples; the node that gets a request queries the others.
 
-use std::{collections::BTreeMap, time::Duration};
+mod history;
+mod selection;
+
+use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use actors::{Sample, SeriesSubject, Step};
-use domain::{State, name::Name};
+use domain::State;
 use futures_util::future::join_all;
 use proto::{
     convert, v1,
@@ -11,6 +14,7 @@ use proto::{
 };
 use tonic::{Code, Request, Response, Status, metadata::MetadataMap};
 
+use self::selection::{Ranking, VmSelector};
 use super::hosts::host;
 use crate::{
     api::{Api, Reply, change::not_found, errors, relay, visible::CallerView},
@@ -21,6 +25,9 @@ use crate::{
 const PEER_TIMEOUT: Duration = Duration::from_secs(3);
 /// Default length of the time window, seconds.
 const WINDOW_DEFAULT_S: u64 = 3_600;
+/// How far `from` may be before the oldest sample of a step, seconds. A client's "an hour ago" is older than an hour
+/// when it arrives.
+const FROM_SLACK_S: u64 = 60;
 
 /// Sends a request to the other nodes concurrently. Returns their responses and the names of those that failed.
 macro_rules! query {
@@ -62,10 +69,13 @@ fn parted<A>(results: Vec<(String, Result<A, client::Error>)>) -> (Vec<A>, Vec<S
 #[tonic::async_trait]
 impl Monitoring for Api {
     async fn get_vm_metrics(&self, request: Request<v1::GetVmMetricsRequest>) -> Reply<v1::Series> {
-        let (metadata, _, message) = request.into_parts();
+        let (metadata, _, mut message) = request.into_parts();
         let view = self.monitoring_view(&metadata, message.freshness.as_ref()).await?;
         let id = view.vm(&message.project, &message.vm)?.id;
-        let window = Window::from_request(message.since_seconds, message.step_seconds)?;
+        let period = message.from..message.until;
+        let window = Window::from_request(period, message.since_seconds, message.step_seconds)?;
+        (message.from, message.until) = (window.from_s, window.to_s);
+        (message.since_seconds, message.step_seconds) = window.for_older_nodes();
         let local = self.local_samples(SeriesSubject::Vm(id), window).await?;
         // The VM may have run on any host.
         let others = self.peer_clients(&view, &metadata, PEER_TIMEOUT);
@@ -77,15 +87,27 @@ impl Monitoring for Api {
         &self,
         request: Request<v1::GetHostMetricsRequest>,
     ) -> Reply<v1::Series> {
-        let (metadata, _, message) = request.into_parts();
+        let (metadata, _, mut message) = request.into_parts();
         let view = self.monitoring_view(&metadata, message.freshness.as_ref()).await?;
         let host = host(view.full_state()?, &message.host);
         let id = host.ok_or_else(|| errors::rejected(not_found("host", &message.host)))?.id;
-        let window = Window::from_request(message.since_seconds, message.step_seconds)?;
+        let period = message.from..message.until;
+        let window = Window::from_request(period, message.since_seconds, message.step_seconds)?;
+        (message.from, message.until) = (window.from_s, window.to_s);
+        (message.since_seconds, message.step_seconds) = window.for_older_nodes();
         let local = self.local_samples(SeriesSubject::Host(id), window).await?;
         let others = self.peer_clients(&view, &metadata, PEER_TIMEOUT);
         let (others, unreachable) = query!(others, get_host_metrics, message);
         Ok(Response::new(window.series(local, others, unreachable)))
+    }
+
+    async fn get_usage_history(
+        &self,
+        request: Request<v1::GetUsageHistoryRequest>,
+    ) -> Reply<v1::UsageHistory> {
+        let (metadata, _, message) = request.into_parts();
+        let view = self.monitoring_view(&metadata, message.freshness.as_ref()).await?;
+        Ok(Response::new(self.usage_history(&view, &metadata, message).await?))
     }
 
     async fn list_vm_use(
@@ -94,15 +116,15 @@ impl Monitoring for Api {
     ) -> Reply<v1::ListUseResponse> {
         let (metadata, _, message) = request.into_parts();
         let view = self.monitoring_view(&metadata, message.freshness.as_ref()).await?;
-        let project = match message.project.as_str() {
-            // All projects, as in other lists.
-            "" | "-" => None,
-            text => Some(view.project(text)?),
-        };
-        let local = self.local_vm_usage(&view, project.as_ref());
+        let selector = VmSelector::read(&view, &message.project, &message.filter, &message.query)?;
+        let ranking = Ranking::read(&message)?;
+        let mut uses = self.local_vm_usage(&view);
         let others = self.peer_clients(&view, &metadata, PEER_TIMEOUT);
-        let (others, unreachable) = query!(others, list_vm_use, message);
-        Ok(Response::new(merge_usage(local, others, unreachable)))
+        let (others, silent) = query!(others, list_vm_use, message);
+        // Nodes of older releases neither filter nor sort.
+        uses.extend(others.into_iter().flat_map(|response| response.uses));
+        uses.retain(|row| selector.matches_use(&view, row));
+        Ok(Response::new(v1::ListUseResponse { uses: ranking.apply(uses), silent }))
     }
 
     async fn list_host_use(
@@ -111,10 +133,12 @@ impl Monitoring for Api {
     ) -> Reply<v1::ListUseResponse> {
         let (metadata, _, message) = request.into_parts();
         let view = self.monitoring_view(&metadata, message.freshness.as_ref()).await?;
-        let local = self.local_host_usage(view.full_state()?);
+        let ranking = Ranking::read(&message)?;
+        let mut uses = self.local_host_usage(view.full_state()?);
         let others = self.peer_clients(&view, &metadata, PEER_TIMEOUT);
-        let (others, unreachable) = query!(others, list_host_use, message);
-        Ok(Response::new(merge_usage(local, others, unreachable)))
+        let (others, silent) = query!(others, list_host_use, message);
+        uses.extend(others.into_iter().flat_map(|response| response.uses));
+        Ok(Response::new(v1::ListUseResponse { uses: ranking.apply(uses), silent }))
     }
 }
 
@@ -127,10 +151,20 @@ struct Window {
 }
 
 impl Window {
-    fn from_request(since_s: u32, step_s: u32) -> Result<Window, Status> {
+    /// Reads a request's period, in which 0 leaves the start or the end to its default.
+    fn from_request(period: Range<u64>, since_s: u32, step_s: u32) -> Result<Window, Status> {
+        if period.end > 0 && period.start > period.end {
+            return Err(errors::rejected(convert::invalid("from", "is after `until`")));
+        }
+        let now_s = wall_ms() / 1_000;
         let since_s = if since_s == 0 { WINDOW_DEFAULT_S } else { since_s.into() };
+        let to_s = if period.end == 0 { now_s } else { period.end.min(now_s) };
+        let (from_s, slack_s) = match period.start {
+            0 => (to_s.saturating_sub(since_s), 0),
+            start => (start.min(to_s), FROM_SLACK_S),
+        };
         let step = match step_s {
-            0 => Step::covering(since_s),
+            0 => Step::covering((now_s - from_s).saturating_sub(slack_s)),
             seconds => {
                 let seconds = u64::from(seconds);
                 let known = Step::ALL.into_iter().find(|step| step.seconds() == seconds);
@@ -139,8 +173,16 @@ impl Window {
                 })?
             }
         };
-        let to_s = wall_ms() / 1_000;
-        Ok(Window { step, from_s: to_s.saturating_sub(since_s), to_s })
+        Ok(Window { step, from_s, to_s })
+    }
+
+    /// Returns `since_seconds` and `step_seconds` that cover the window. Older nodes ignore `from` and `until`.
+    fn for_older_nodes(self) -> (u32, u32) {
+        (saturating_u32((wall_ms() / 1_000).saturating_sub(self.from_s)), self.step_seconds())
+    }
+
+    fn step_seconds(self) -> u32 {
+        saturating_u32(self.step.seconds())
     }
 
     /// Merges the samples of all nodes, keeping one for each timestamp.
@@ -150,12 +192,14 @@ impl Window {
         others: Vec<v1::Series>,
         unreachable: Vec<String>,
     ) -> v1::Series {
+        let period = self.from_s.saturating_sub(self.step.seconds() - 1)..=self.to_s;
         let others = others.into_iter().flat_map(|series| series.samples);
+        let others = others.filter(|sample| period.contains(&sample.at));
         let mut samples: BTreeMap<u64, v1::Sample> =
             others.map(|sample| (sample.at, sample)).collect();
         samples.extend(local.into_iter().map(|(at_s, found)| (at_s, sample(at_s, found))));
         v1::Series {
-            step_seconds: u32::try_from(self.step.seconds()).unwrap_or(u32::MAX),
+            step_seconds: self.step_seconds(),
             samples: samples.into_values().collect(),
             silent: unreachable,
             until: self.to_s,
@@ -175,15 +219,8 @@ fn sample(at_s: u64, sample: Sample) -> v1::Sample {
     }
 }
 
-fn merge_usage(
-    local: Vec<v1::Use>,
-    others: Vec<v1::ListUseResponse>,
-    unreachable: Vec<String>,
-) -> v1::ListUseResponse {
-    let mut uses = local;
-    uses.extend(others.into_iter().flat_map(|response| response.uses));
-    uses.sort_by(|one, other| (&one.project, &one.name).cmp(&(&other.project, &other.name)));
-    v1::ListUseResponse { uses, silent: unreachable }
+fn saturating_u32(number: u64) -> u32 {
+    u32::try_from(number).unwrap_or(u32::MAX)
 }
 
 impl Api {
@@ -200,6 +237,17 @@ impl Api {
         self.view(freshness).await
     }
 
+    /// Returns the other nodes' shares of a usage history, and the names of those that failed.
+    async fn usage_history_of_peers(
+        &self,
+        view: &CallerView,
+        metadata: &MetadataMap,
+        message: &v1::GetUsageHistoryRequest,
+    ) -> (Vec<v1::UsageHistory>, Vec<String>) {
+        let others = self.peer_clients(view, metadata, history::READ_TIMEOUT + PEER_TIMEOUT);
+        query!(others, get_usage_history, message)
+    }
+
     async fn local_samples(
         &self,
         subject: SeriesSubject,
@@ -212,11 +260,11 @@ impl Api {
         read.map_err(|error| Status::internal(format!("cannot read the usage samples: {error}")))
     }
 
-    fn local_vm_usage(&self, view: &CallerView, project: Option<&Name>) -> Vec<v1::Use> {
+    fn local_vm_usage(&self, view: &CallerView) -> Vec<v1::Use> {
         let newest = self.monitor.newest().into_iter();
         let uses = newest.filter_map(|(subject, (at_s, found))| {
             let SeriesSubject::Vm(id) = subject else { return None };
-            let vm = view.vm_by_id(id).filter(|vm| project.is_none_or(|it| *it == vm.project))?;
+            let vm = view.vm_by_id(id)?;
             // After a migration the new host's node reports the VM; skip old local samples.
             let (host, _) = view.host(vm).filter(|(_, node)| *node == self.store.node())?;
             Some(v1::Use {

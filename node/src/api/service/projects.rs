@@ -56,6 +56,7 @@ impl Projects for Api {
                 etag: etag(message.etag),
                 budget_micros: convert::cost::read_budget(message.budget),
                 cost_label: convert::project::read_cost_label(message.cost_label.as_deref())?,
+                description: message.description.clone(),
             }))
         })
         .await

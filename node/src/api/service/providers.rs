@@ -1,5 +1,6 @@
 //! Providers: cloud accounts. The API accepts their credentials but never returns them.
 
+mod access;
 mod account;
 mod deletion;
 mod upload;
@@ -30,6 +31,7 @@ use crate::{
     },
     sealing::Sealer,
 };
+use access::AccessChange;
 use account::{Account, AccountParams};
 
 /// The provider of this name or id.
@@ -56,42 +58,12 @@ fn regions_of(state: &State, provider: ProviderId) -> BTreeSet<String> {
     zones.map(|zone| zone.region.clone()).collect()
 }
 
-impl Api {
-    /// Verifies new credentials for a provider. They must belong to the same account.
-    async fn verify_credentials(
-        &self,
-        message: &v1::UpdateProviderRequest,
-        file: &[u8],
-    ) -> Result<Account, Status> {
-        let view = self.view(None).await?;
-        let row = find_provider(&view, &message.provider)?;
-        let access = AccountParams {
-            kind: read_kind(row.kind.as_str())?,
-            cluster: self.files.node.cluster,
-            file,
-            profile: &message.profile,
-            endpoint: &row.endpoint,
-            regions: regions_of(view.full_state()?, row.id),
-        };
-        let account = access.verify().await?;
-        if account.id == row.account {
-            return Ok(account);
-        }
-        let message = format!(
-            "are for account {}, and provider {} is account {}; create another provider for it",
-            account.id, row.name, row.account
-        );
-        Err(errors::rejected(convert::invalid("credentials", message)))
-    }
-}
-
 #[tonic::async_trait]
 impl Providers for Api {
     async fn create_provider(&self, mut request: Request<v1::CreateProviderRequest>) -> Reply {
         let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
-        let file = std::mem::take(&mut message.credentials);
-        message.credentials = sealer.keyed_hash(&file);
+        let access = AccessChange::take_from_create(&sealer, message);
         // A retry is answered without asking the cloud again.
         if let Some(previous) = self.previous_response(message).await? {
             return Ok(previous);
@@ -110,15 +82,19 @@ impl Providers for Api {
                 return Err(errors::rejected(convert::invalid(field, message)));
             }
         }
-        let access = AccountParams {
-            kind: read_kind(&message.kind)?,
+        let (kind, view) = (read_kind(&message.kind)?, self.view(None).await?);
+        let (credentials, options) =
+            access.apply(kind, &sealer, view.full_state()?, None).map_err(errors::rejected)?;
+        let params = AccountParams {
+            kind,
             cluster: self.files.node.cluster,
-            file: &file,
-            profile: &message.profile,
+            credentials,
             endpoint: &message.endpoint,
             regions: message.regions.iter().cloned().collect(),
+            options,
+            has_new_options: true,
         };
-        let account = access.verify().await?;
+        let account = params.verify().await?;
         let provider: ProviderId = new_id();
         self.change(request, |message, view, _| {
             let (state, text) = (view.full_state()?, account.credentials.to_bytes());
@@ -131,6 +107,7 @@ impl Providers for Api {
                 credentials: sealer.seal(state, &text, &provider.to_string())?,
                 limit,
                 zones: zone_names::new_zones(state, &name, &account.zones),
+                options: account.options.clone(),
             }))
         })
         .await
@@ -161,15 +138,23 @@ impl Providers for Api {
     async fn update_provider(&self, mut request: Request<v1::UpdateProviderRequest>) -> Reply {
         let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
-        let file = std::mem::take(&mut message.credentials);
-        let mut account = None;
-        if !file.is_empty() {
-            message.credentials = sealer.keyed_hash(&file);
+        let access = AccessChange::take_from_update(&sealer, message);
+        let (mut account, mut based_on) = (None, None);
+        if !access.is_empty() {
             if let Some(previous) = self.previous_response(message).await? {
                 return Ok(previous);
             }
-            account = Some(self.verify_credentials(message, &file).await?);
+            let view = self.view(None).await?;
+            let row = find_provider(&view, &message.provider)?;
+            // Options are merged here, so a concurrent update would be undone.
+            based_on =
+                (!row.options.is_empty() || !message.options.is_empty()).then_some(row.revision);
+            account = Some(self.verify_change(view.full_state()?, row, &access).await?);
         }
+        let (with_secrets, with_options) = (
+            account.as_ref().filter(|_| access.changes_secrets()),
+            account.as_ref().filter(|_| !message.options.is_empty()),
+        );
         self.change(request, |message, view, _| {
             let (state, row) = (view.full_state()?, find_provider(view, &message.provider)?);
             let seal = |account: &Account| {
@@ -182,17 +167,19 @@ impl Providers for Api {
             };
             Ok(Command::Provider(ProviderCommand::Update {
                 provider: row.id,
-                credentials: account.as_ref().map(seal).transpose()?,
+                credentials: with_secrets.map(seal).transpose()?,
                 // A limit would make an update of the budget accept prices that were held back.
                 limit: (limit != row.limit).then_some(limit),
-                etag: etag(message.etag),
+                etag: etag(message.etag).or(based_on),
                 budget_micros: convert::cost::read_budget(message.budget),
+                options: with_options.map(|account| account.options.clone()),
             }))
         })
         .await
     }
 
     async fn map_image(&self, request: Request<v1::MapImageRequest>) -> Reply {
+        self.check_image_filter(request.get_ref()).await?;
         self.change(request, |message, view, _| {
             Ok(Command::Provider(ProviderCommand::MapImage {
                 provider: find_provider(view, &message.provider)?.id,

@@ -55,18 +55,26 @@ impl Snapshots for Api {
     ) -> Reply<v1::ListSnapshotsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        let project = view.project(&message.project)?;
+        view.check_list(&message.project, message.page.as_ref())?;
+        let project = view.project_or_all(&message.project)?;
         let vms: Vec<_> = match message.vm.as_str() {
-            "-" => view.vms_from(&project, None).collect(),
+            "-" => {
+                let projects = view.projects_of(&message.project)?.into_iter();
+                projects.flat_map(|project| view.vms_from(project, None)).collect()
+            }
             one => vec![view.vm(&message.project, one)?],
         };
         let rows = vms.iter().flat_map(|vm| {
-            let rows = view.snapshots(vm);
-            rows.map(|row| {
-                LazyRow::new(format!("{}\0{}", vm.name, row.name), || view.show_snapshot(row))
+            view.snapshots(vm).map(|row| {
+                // The keys of one project are those of older releases, so that their page tokens stay valid.
+                let key = match &project {
+                    Some(_) => format!("{}\0{}", vm.name, row.name),
+                    None => format!("{}\0{}\0{}", vm.project, vm.name, row.name),
+                };
+                LazyRow::new(key, || view.show_snapshot(row))
             })
         });
-        let scope = format!("{project}/{}", message.vm);
+        let scope = format!("{}/{}", project.as_ref().map_or("-", Name::as_str), message.vm);
         let (snapshots, next_page_token) =
             page(message.page, "novacron.v1.Snapshot", &scope, rows)?;
         let revision = view.revision();

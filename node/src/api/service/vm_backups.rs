@@ -55,6 +55,8 @@ impl VmBackups for Api {
             let rest = projects.iter().filter(move |it| first.as_ref().is_none_or(|at| *it >= at));
             rest.flat_map(|project| view.backups(project, vm.as_ref())).map(|row| {
                 let Manifest { project, name, taken_wall_ms, id, .. } = &*row.manifest;
+                // The backups of a renamed VM have several names, but are ordered by time alone.
+                let name = vm.as_ref().unwrap_or(name);
                 let key = format!("{project}\0{name}\0{taken_wall_ms:020}\0{id}");
                 LazyRow::new(key, || view.show_backup(row))
             })

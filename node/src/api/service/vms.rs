@@ -4,6 +4,7 @@ mod act;
 mod adopt;
 mod console;
 mod explain;
+mod guest;
 mod list;
 mod plan;
 mod update;
@@ -97,6 +98,33 @@ impl Vms for Api {
 
     async fn update_vm(&self, request: Request<v1::UpdateVmRequest>) -> Reply {
         self.change(request, |message, view, _| update::command(message, view)).await
+    }
+
+    async fn rename_vm(&self, request: Request<v1::RenameVmRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let vm = view.vm(&message.project, &message.name)?.id;
+            let name = convert::name("new_name", &message.new_name)?;
+            Ok(Command::Vm(VmCommand::Rename { vm, name }))
+        })
+        .await
+    }
+
+    async fn rebuild_vm(&self, request: Request<v1::RebuildVmRequest>) -> Reply {
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.name)?.id;
+            let (image, user_data) = convert::vm::read_rebuild(message)?;
+            let etag = etag(message.etag);
+            Ok(Command::Vm(VmCommand::Rebuild { vm, image, user_data, etag, operation }))
+        })
+        .await
+    }
+
+    async fn get_vm_defaults(
+        &self,
+        request: Request<v1::GetVmDefaultsRequest>,
+    ) -> Reply<v1::VmDefaults> {
+        let view = self.view(None).await?;
+        Ok(Response::new(view.vm_defaults(&request.get_ref().project)?))
     }
 
     async fn start_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {

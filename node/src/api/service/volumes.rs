@@ -45,6 +45,7 @@ impl Volumes for Api {
     ) -> Reply<v1::ListVolumesResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
+        view.check_list(&message.project, message.page.as_ref())?;
         let projects: Vec<Name> = match message.project.as_str() {
             "-" => view.projects().map(|project| project.name.clone()).collect(),
             one => vec![view.project(one)?],

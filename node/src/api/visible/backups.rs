@@ -32,8 +32,9 @@ pub(in crate::api) fn redact_store_failure(text: &str) -> Option<String> {
 impl CallerView {
     /// A backup of a project by its id, or by the end of its id.
     pub(in crate::api) fn backup(&self, project: &str, text: &str) -> Result<&Backup, Refused> {
-        let found = self.backup_by_id(&self.project(project)?, text)?;
-        found.ok_or_else(|| not_found("backup", text).into())
+        let project = self.project(project)?;
+        let found = self.backup_by_id(&project, text)?;
+        found.ok_or_else(|| self.not_found_in(&project, "backup", text))
     }
 
     /// Like [`CallerView::backup`], but the name of a VM gives its newest complete backup.
@@ -146,10 +147,11 @@ impl CallerView {
         project: &str,
         text: &str,
     ) -> Result<&DeletedVm, Refused> {
-        let rows = self.deleted_vms(&self.project(project)?);
+        let project = self.project(project)?;
+        let rows = self.deleted_vms(&project);
         let by_id = rows.iter().find(|row| text.parse().ok() == Some(row.vm.id));
         let found = by_id.or_else(|| rows.iter().rfind(|row| row.vm.name.as_str() == text));
-        found.copied().ok_or_else(|| not_found("deleted VM", text).into())
+        found.copied().ok_or_else(|| self.not_found_in(&project, "deleted VM", text))
     }
 
     pub(in crate::api) fn show_deleted_vm(&self, row: &DeletedVm) -> v1::DeletedVm {

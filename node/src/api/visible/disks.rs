@@ -16,7 +16,7 @@ impl CallerView {
             |id: VolumeId| volumes.get(&id).filter(|row| row.project == project),
             |name| self.state().volume_named(&project, &name),
         );
-        found.map(|row| &**row).ok_or_else(|| not_found("volume", text).into())
+        found.map(|row| &**row).ok_or_else(|| self.not_found_in(&project, "volume", text))
     }
 
     /// A project's volumes, ordered by name.

@@ -1,5 +1,6 @@
 //! Events. A project sees those about its own objects and about shared images.
 
+mod before;
 mod filter;
 
 use std::{
@@ -29,6 +30,7 @@ use tonic::Status;
 
 use super::CallerView;
 use crate::api::errors;
+use before::EarlierObjects;
 use filter::EventFilter;
 
 const LIMIT_DEFAULT: u32 = 100;
@@ -62,7 +64,7 @@ impl CallerView {
             if visible_author(is_foreign, change).is_empty() {
                 change.by.clear();
             }
-            change.vm.iter_mut().for_each(|vm| self.redact_vm(vm));
+            change.vm.iter_mut().chain(&mut change.vm_before).for_each(|vm| self.redact_vm(vm));
             change.operation.iter_mut().for_each(|operation| self.redact_operation(operation));
             change.image.iter_mut().for_each(|image| self.redact_image(image));
             change.alert.iter_mut().for_each(|alert| self.redact_message(&mut alert.summary));
@@ -97,6 +99,9 @@ impl CallerView {
         let events = filter.newest(events.map(|event| &**event), limit);
         let names = DeletedNames::of(state, events.iter().copied());
         let history = History::of(state, &events);
+        let earlier = request.before.then(|| {
+            EarlierObjects::of(state, &events, |event, it| filter.matches(&names, event, it))
+        });
         let events = events.into_iter().map(|event| {
             let matches = |change: &Change| filter.matches(&names, event, change);
             let past = history.after(event);
@@ -104,10 +109,18 @@ impl CallerView {
             let mut changes = std::mem::take(&mut event.changes);
             for change in &mut changes {
                 change.vm.iter_mut().for_each(|vm| clear_unknown(&past, vm));
+                earlier.iter().for_each(|earlier| earlier.add_to(event.revision, change));
             }
             self.show_event(&event, changes)
         });
         Ok(events.collect())
+    }
+
+    /// The time of the oldest event, RFC 3339; empty if no event was dropped yet.
+    pub(in crate::api) fn events_kept_since(&self) -> String {
+        let events = &self.state().events;
+        let oldest = events.iter().next().filter(|_| events.floor() != Revision::ZERO);
+        oldest.map(|event| convert::format_time(event.wall_ms)).unwrap_or_default()
     }
 
     /// Fails if the events after this revision were compacted.

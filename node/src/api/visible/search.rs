@@ -1,6 +1,8 @@
 //! Prefix search by name or id. VMs, volumes, locks and operations can be very many, so only index ranges are read. All
 //! other resources have 10,000 rows at most.
 
+mod anywhere;
+
 use std::sync::Arc;
 
 use domain::{
@@ -31,6 +33,8 @@ use super::CallerView;
 /// The prefix and the hits so far.
 struct Hits<'q> {
     prefix: &'q str,
+    /// Whether the prefix may also be elsewhere in a name.
+    is_anywhere: bool,
     /// Most hits for each kind.
     max_hits: usize,
     found: Vec<SearchHit>,
@@ -45,13 +49,16 @@ impl Hits<'_> {
     ) {
         let hits = rows.filter_map(|(project, name, id, state)| {
             let object = id.to_string();
-            let is_match = name.starts_with(self.prefix) || object.starts_with(self.prefix);
+            let is_match = name.starts_with(self.prefix)
+                || object.starts_with(self.prefix)
+                || (self.is_anywhere && name.contains(self.prefix));
             is_match.then(|| SearchHit {
                 kind: kind.to_owned(),
                 object,
                 project: project.map(ToString::to_string).unwrap_or_default(),
                 name: name.to_owned(),
                 state: state.to_owned(),
+                ..Default::default()
             })
         });
         self.found.extend(hits.take(self.max_hits));
@@ -68,7 +75,7 @@ fn first_id<K: TypedUuidKind>(prefix: &str) -> Option<TypedUuid<K>> {
 impl CallerView {
     /// Returns up to `max_hits` objects of each kind whose name or id has this lower-case prefix.
     pub(in crate::api) fn search(&self, prefix: &str, max_hits: usize) -> Vec<SearchHit> {
-        let mut hits = Hits { prefix, max_hits, found: Vec::new() };
+        let mut hits = Hits { prefix, is_anywhere: false, max_hits, found: Vec::new() };
         let state = self.state();
         let first = Name::new(prefix).ok();
         let phase = |vm: &Vm| state.phase(vm).as_str();

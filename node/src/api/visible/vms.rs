@@ -12,9 +12,7 @@ use domain::{
 use proto::{convert, v1};
 
 use super::CallerView;
-use crate::api::{
-    change::not_found, errors::Refused, find_by_id_or_name, search_terms::SearchTerms,
-};
+use crate::api::{errors::Refused, find_by_id_or_name, search_terms::SearchTerms};
 
 impl CallerView {
     /// A VM by its name in a project, or by its id.
@@ -25,7 +23,7 @@ impl CallerView {
             |id: VmId| self.vm_by_id(id).filter(|vm| vm.project == project),
             |name| self.vm_named(&project, &name),
         );
-        found.ok_or_else(|| not_found("VM", text).into())
+        found.ok_or_else(|| self.not_found_in(&project, "VM", text))
     }
 
     /// Resolves the projects of a list; `-` means all that the caller may see.
@@ -106,6 +104,10 @@ impl CallerView {
     /// The node that drives a host.
     pub(in crate::api) fn node_of_host(&self, host: HostId) -> Option<NodeId> {
         self.state().hosts.get(&host).map(|host| host.node)
+    }
+
+    pub(in crate::api) fn vm_defaults(&self, project: &str) -> Result<v1::VmDefaults, Refused> {
+        Ok(convert::vm::defaults(&self.state().vm_defaults(&self.existing_project(project)?)))
     }
 
     /// Reads the spec in a request. Every caller may name the territories.

@@ -16,7 +16,8 @@ const PLAIN_TEXTS: &str = "\
     network_config of origin peer_address profile proof query reason recovery_key region regions \
     remove remove_labels run_policy scopes secret severity sha256 signal signing_request since \
     skip_disks state store_id summary test test_console_text ticket time_zone \
-    unset until upload url user_data when_silent";
+    unset until upload url user_data when_silent \
+    description group_by order_by parts receiver";
 
 /// The project and objects that a request names.
 #[derive(Clone, Debug)]
@@ -47,7 +48,12 @@ impl Target {
             | "token" | "setting" | "pool" | "issuer" | "user" | "domain" => text(vm),
             "backup" | "backup_policy" | "deleted_vm" | "store" => text(vm),
             // A search must not find it either.
-            "q" => text(vm),
+            "q" | "object" => text(vm),
+            "anywhere" | "before" => Some(true.into()),
+            "new_name" => text("renamed"),
+            "command" => text("true"),
+            "path" => text("/etc/hostname"),
+            "step" => text("discard"),
             "territory" | "location" => text("europe"),
             "role" => text("viewer"),
             "to" => text("console"),

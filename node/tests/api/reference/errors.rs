@@ -11,12 +11,18 @@ use super::check_part;
 
 /// Reasons that come from the responding node, not from the state machine.
 /// Columns: reason, gRPC code, meaning, remedy.
-const NODE_REASONS: [(&str, Code, &str, &str); 16] = [
+const NODE_REASONS: [(&str, Code, &str, &str); 20] = [
     (
         "COMPACTED",
         Code::OutOfRange,
         "The watch starts at a revision whose events are no longer kept.",
         "List again, and watch from the revision of the list.",
+    ),
+    (
+        "GUEST_REFUSED",
+        Code::FailedPrecondition,
+        "The guest could not read or write the file.",
+        "The message has the guest's reason. Check the path, and the free space.",
     ),
     (
         "HOLDER_UNREACHABLE",
@@ -71,6 +77,24 @@ const NODE_REASONS: [(&str, Code, &str, &str); 16] = [
         Code::Unavailable,
         "The cluster has no leader or no quorum. Nothing was changed.",
         "Try again. If it persists, bring unreachable nodes back; `novacron cluster status` shows them.",
+    ),
+    (
+        "NO_GUEST_ACCESS",
+        Code::FailedPrecondition,
+        "The VM's host reaches neither agents nor SSH servers: it is at a provider, or not upgraded yet.",
+        "Connect to the guest's address with SSH. The CLI does that by itself.",
+    ),
+    (
+        "NO_GUEST_AGENT",
+        Code::FailedPrecondition,
+        "The guest's agent is missing, does not respond, or cannot run commands.",
+        "Install and start `qemu-guest-agent` in the guest, or [use SSH](guest-access.md).",
+    ),
+    (
+        "NO_GUEST_SSH",
+        Code::FailedPrecondition,
+        "The guest has not accepted a connection to port 22.",
+        "Wait until it has booted, or install `openssh-server` in it. [Guest access](guest-access.md#ssh) has more.",
     ),
     (
         "ORPHAN_RUNS",

@@ -113,6 +113,7 @@ fn alert_subject_name<'a>(state: &'a State, subject: &'a AlertSubject) -> &'a st
         AlertSubject::Host(id) => state.hosts.get(id).map(|row| &row.name),
         AlertSubject::Vm(id) => state.vms.get(id).map(|row| &row.name),
         AlertSubject::Provider(id) => state.providers.get(id).map(|row| &row.name),
+        AlertSubject::Credential(id) => state.credentials.get(id).map(|row| &row.name),
         AlertSubject::Pool(id) => state.name_of_pool(*id),
         AlertSubject::Project(name) | AlertSubject::Store(name) => Some(name),
         AlertSubject::Cluster | AlertSubject::Queue(_) => None,
@@ -191,7 +192,8 @@ fn creates_project(event: &Event, row: &Project) -> bool {
     let is_default = row.quota.is_unlimited() && row.offers.is_empty() && !row.isolated;
     let is_created_unknown = row.created_revision == Revision::ZERO;
     let has_cost_fields = row.budget_micros.is_some() || row.cost_label.is_some();
-    row.created_revision == event.revision || (is_created_unknown && is_default && !has_cost_fields)
+    let is_new = is_default && !has_cost_fields && row.description.is_empty();
+    row.created_revision == event.revision || (is_created_unknown && is_new)
 }
 
 /// The principal that requested a change. A node's work for an operation is attributed to the operation's author.

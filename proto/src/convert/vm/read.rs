@@ -8,8 +8,8 @@ use domain::{
     rejected::{Rejected, Violation},
     rental::RentalPolicy,
     vm::{
-        Disk, DiskBus, Failover, Firmware, Network, Nic, PlacementRules, RunPolicy, Scoring,
-        UserData, VmSpec, default_priority,
+        BridgeName, Disk, DiskBus, Failover, Firmware, Network, Nic, PlacementRules, RunPolicy,
+        Scoring, UserData, VmSpec, default_priority,
     },
 };
 
@@ -90,15 +90,43 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         placement,
         rent,
         until_wall_ms,
+        description: spec.description,
     })
+}
+
+/// Reads the image and the user data of a rebuild. `None` keeps the VM's.
+///
+/// # Errors
+/// If the image's name is invalid, or the user data is given twice.
+pub fn read_rebuild(
+    request: &v1::RebuildVmRequest,
+) -> Result<(Option<Name>, Option<UserData>), Rejected> {
+    let image = crate::convert::optional_name("image", &request.image)?;
+    let user_data = match (&request.user_data, &request.user_data_bytes[..]) {
+        (text, []) => text.clone().map(UserData::from),
+        (None, bytes) => Some(UserData::from(bytes)),
+        (Some(_), _) => {
+            return Err(invalid("user_data_bytes", "conflicts with user_data; use one of them"));
+        }
+    };
+    Ok((image, user_data))
 }
 
 /// Refuses the fields of protocol 6 before it is in force, so that a dry run answers like the change itself.
 fn check_protocol(state: &State, spec: &v1::VmSpec) -> Result<(), Rejected> {
-    let names_places = |rules: &v1::PlacementRules| {
-        !(rules.countries.is_empty() && rules.attested.is_empty() && rules.latency_ms.is_empty())
+    let has_new_rules = |rules: &v1::PlacementRules| {
+        !(rules.countries.is_empty()
+            && rules.attested.is_empty()
+            && rules.latency_ms.is_empty()
+            && rules.prefer_apart_from.is_empty())
     };
-    if spec.until.is_empty() && !spec.placement.as_ref().is_some_and(names_places) {
+    let bridges = spec.nics.iter().filter_map(|nic| nic.network.strip_prefix("bridge:"));
+    let mut bridges = bridges.filter_map(|name| BridgeName::new(name).ok());
+    if spec.until.is_empty()
+        && spec.description.is_empty()
+        && !spec.placement.as_ref().is_some_and(has_new_rules)
+        && !bridges.any(|name| name.needs_protocol_6())
+    {
         return Ok(());
     }
     state.ensure_protocol(Feature::Costs.protocol())
@@ -121,10 +149,10 @@ fn read_nics(problems: &mut Problems, desired: &[v1::Nic]) -> Vec<Nic> {
         let field = format!("spec.nics[{index}].network");
         match nic.network.split_once(':') {
             None if nic.network == "nat" => nics.push(Nic { network: Network::Nat }),
-            Some(("bridge", bridge)) => {
-                let bridge = problems.name(&field, bridge);
-                nics.extend(bridge.map(|bridge| Nic { network: Network::Bridge(bridge) }));
-            }
+            Some(("bridge", bridge)) => match BridgeName::new(bridge) {
+                Ok(bridge) => nics.push(Nic { network: Network::Bridge(bridge) }),
+                Err(error) => problems.add(&field, &error.to_string()),
+            },
             _ => problems.add(&field, "use nat or bridge:NAME"),
         }
     }
@@ -155,6 +183,8 @@ fn read_rules(problems: &mut Problems, state: &State, rules: v1::PlacementRules)
         host_labels: problems.labels("spec.placement.host_labels", rules.host_labels),
         near: problems.labels("spec.placement.near", rules.near),
         apart_from: problems.labels("spec.placement.apart_from", rules.apart_from),
+        prefer_apart_from: problems
+            .labels("spec.placement.prefer_apart_from", rules.prefer_apart_from),
         domain: match rules.domain.as_str() {
             "" => None,
             label => problems.label_key("spec.placement.domain", label),

@@ -1,5 +1,5 @@
 // Alerts, alert rules and silences.
-import { acknowledge, silence } from "../../act/alert";
+import { acknowledge, silence, testReceivers } from "../../act/alert";
 import { deleteRule, deleteSilence, setRule } from "../../act/alert-rule";
 import type { Alert, AlertRule, ListAlertRulesResponse, ListSilencesResponse, Silence } from "../../api/schema";
 import { hasRole, session } from "../../api/session";
@@ -86,9 +86,14 @@ export function Alerts() {
         title={text.pages.alerts ?? ""}
         actions={
           hasRole("operator", "cluster") && (
-            <button type="button" onClick={() => silence()}>
-              {t.silence}
-            </button>
+            <>
+              <button type="button" onClick={testReceivers}>
+                {t.testReceivers}
+              </button>
+              <button type="button" onClick={() => silence()}>
+                {t.silence}
+              </button>
+            </>
           )
         }
       />

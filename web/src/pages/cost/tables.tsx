@@ -7,7 +7,8 @@ import { text } from "../../text/more";
 import { useFetch } from "../../ui/fetch";
 import { type Column, Table } from "../../ui/table";
 import { money, monthly, roundMoney } from "../../ui/units";
-import { CpuUse, USAGE_VMS_MAX, usageByVm } from "../vms/columns";
+import { CpuUse } from "../vms/columns";
+import { USAGE_VMS_MAX, cpuShare, usageByVm } from "../vms/matching";
 import { BudgetBar } from "./budget";
 import { dayName } from "./money";
 import { type Grouping, expected, isCurrent, rowName, spent, sum } from "./rows";
@@ -50,10 +51,10 @@ export function DearestVms() {
   const uses = usageByVm(useFetch<ListUseResponse>(vms.complete && cached.length <= USAGE_VMS_MAX ? "/v1/use/vms" : undefined, { pollMs: 60_000 }).value?.uses);
   const use = (row: Cost) => {
     const vm = cached.find(({ project, name }) => project === row.project && name === row.vm);
-    return vm && uses.size > 0 && <CpuUse vm={vm} uses={uses} />;
+    return vm && uses.size > 0 && <CpuUse share={cpuShare(vm, uses)} />;
   };
   const columns: Column<Cost>[] = [
-    { id: "vm", name: text.columns.name, share: 1.5, cell: ({ project, vm }) => <a href={urlPath`/vms/${project}/${vm}`} title={text.palette.vm(project)}>{vm}</a> },
+    { id: "vm", name: text.columns.name, share: 1.5, cell: ({ project, vm }) => <a href={urlPath`/vms/${project}/${vm}`} title={text.search.within("vm", project)}>{vm}</a> },
     { id: "month", name: text.columns.month, number: true, cell: ({ microsPerHour }) => monthly(microsPerHour) },
     { id: "use", name: text.columns.use, share: 1.4, cell: use },
   ];

@@ -6,7 +6,8 @@ import { words } from "./pairs";
 const lines = (typed = "") => typed.split(/[\n,]/).map((line) => line.trim()).filter(Boolean);
 const unless = (defaultValue: string, value = "") => (value === defaultValue ? "" : value);
 
-export const createCommand = (v: Values) =>
+/** The CLI has the same `defaults` as the form. */
+export const createCommand = (v: Values, defaults: Values) =>
   novacron("vm create", [v.name], {
     project: inProject(v.project),
     image: v.image,
@@ -14,15 +15,18 @@ export const createCommand = (v: Values) =>
     memory: v.memory,
     "root-disk": v.rootDisk,
     disk: words(v.disks),
-    nic: words(v.network),
+    nic: v.network === defaults.network ? undefined : v.network?.trim() ? words(v.network) : "none",
     firmware: unless("bios", v.firmware),
     "disk-bus": unless("virtio", v.diskBus),
     tpm: v.tpm === "true",
     label: lines(v.labels),
-    "user-data": v.userData || v.sshKeys ? "user-data.yaml" : "",
+    "user-data": v.userData && "user-data.yaml",
+    "ssh-key": !v.userData && v.sshKeys && "keys.pub",
+    "no-ssh-keys": !v.userData && !v.sshKeys,
+    description: v.description?.trim(),
     until: v.until,
     "deletion-protection": v.protected,
-    failover: unless("stay", v.failover),
+    failover: unless(defaults.failover ?? "", v.failover),
     "run-policy": unless("on_failure", v.runPolicy),
     "failover-priority": v.priority,
     pool: v.pool,
@@ -33,6 +37,7 @@ export const createCommand = (v: Values) =>
     latency: words(v.latency),
     near: lines(v.near),
     "apart-from": lines(v.apartFrom),
+    "prefer-apart-from": lines(v.preferApartFrom),
     domain: v.domain,
     scoring: unless("spread", v.scoring),
     rent: v.price && `${v.price}/h`,

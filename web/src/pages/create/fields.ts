@@ -1,44 +1,54 @@
 // The fields of the form for a new VM, in groups. The first group is always open.
-import type { Host, Image, Project, Provider, VmSpec } from "../../api/schema";
-import { text } from "../../text";
+import type { Host, Image, Project, Provider, VmDefaults, VmSpec } from "../../api/schema";
+import { text } from "../../text/more";
 import type { Values } from "../../ui/draft";
 import type { Group } from "../../ui/groups";
 import { toMs } from "../../ui/time";
-import { toMib } from "../../ui/units";
+import { sizeInput, toMib } from "../../ui/units";
 import { deviceFields, toDevices } from "../vm/devices";
 import { MILLISECONDS, fromLines, fromMilliseconds, words } from "./pairs";
 
 const f = text.create.fields;
 
 export interface FormOptions {
-  projects: Pick<Project, "name">[];
+  projects?: Pick<Project, "name">[];
   /** The images that the chosen project may use. */
-  images: Image[];
-  hosts: Host[];
-  providers: Provider[];
-  /** The initial selections. */
-  project: string;
-  image: string;
+  images?: Image[];
+  hosts?: Host[];
+  providers?: Provider[];
+  /** The bridges that the project may use, for a user who cannot see hosts. */
+  bridges?: string[];
+  /** The values that a new VM begins with, by the names of their fields. */
+  initial?: Values;
 }
+
+/** The cluster's defaults as values of the form. Failover depends on what else was typed. */
+export const defaultValues = ({ spec, failoverInPool }: VmDefaults, { pool, host, tpm }: Values): Values => ({
+  vcpus: String(spec.vcpus),
+  memory: sizeInput(spec.memoryMib),
+  network: spec.nics?.map(({ network }) => network).join(" ") ?? "",
+  failover: pool && !host && !tpm ? failoverInPool : "stay",
+});
 
 const named = (rows: { name?: string }[]) => rows.map(({ name = "" }): [string, string] => [name, name]);
 const any: [string, string] = ["", text.create.any];
 
 /** Returns the form's fields in their groups. The dialog to change a VM uses them too. */
-export function groups({ projects, images, hosts, providers, project, image }: FormOptions): Group[] {
+export function groups({ projects = [], images = [], hosts = [], providers = [], bridges = [], initial = {} }: FormOptions): Group[] {
   const pools = [...new Set(hosts.flatMap((host) => host.pools ?? []))].sort();
+  const networks = ["nat", ...[...new Set([...bridges, ...hosts.flatMap((host) => host.bridges ?? [])])].sort().map((bridge) => `bridge:${bridge}`)];
   return [
     {
       id: "what",
       title: "",
       fields: [
         { name: "name", label: text.columns.name, required: true, placeholder: "web" },
-        { name: "project", label: text.columns.project, kind: "select", options: named(projects), value: project },
-        { name: "image", label: f.image, kind: "select", options: [["", text.create.choose], ...named(images)], required: true, value: image },
-        { name: "vcpus", label: f.vcpus, kind: "number", required: true, value: "2" },
-        { name: "memory", label: f.memory, kind: "size", required: true, value: "2G", path: "memoryMib" },
+        { name: "project", label: text.columns.project, kind: "select", options: named(projects), value: initial.project },
+        { name: "image", label: f.image, kind: "select", options: [["", text.create.choose], ...named(images)], required: true, value: initial.image },
+        { name: "vcpus", label: f.vcpus, kind: "number", required: true, value: initial.vcpus },
+        { name: "memory", label: f.memory, kind: "size", required: true, value: initial.memory, path: "memoryMib" },
         { name: "rootDisk", label: f.rootDisk, kind: "size", placeholder: f.rootDiskHint, path: "rootDiskMib" },
-        { name: "sshKeys", label: f.sshKeys, kind: "keys", hint: f.sshKeysHint, path: "userData" },
+        { name: "sshKeys", label: f.sshKeys, kind: "keys", hint: f.sshKeysHint, value: initial.sshKeys, path: "userData" },
         { name: "until", label: f.until, hint: f.untilHint, format: [/^(\d{1,6}(\.\d+)?[smhd]|\d{4}-.+)$/, text.form.noEnd] },
       ],
     },
@@ -46,10 +56,11 @@ export function groups({ projects, images, hosts, providers, project, image }: F
       id: "more",
       title: text.create.more,
       fields: [
-        { name: "network", label: f.network, hint: f.networkHint, placeholder: "nat", path: "nics" },
+        { name: "network", label: f.network, hint: f.networkHint, suggestions: networks, value: initial.network, path: "nics" },
         { name: "disks", label: f.disks, hint: f.disksHint, placeholder: "100G" },
         ...deviceFields(),
         { name: "labels", label: f.labels, kind: "area", hint: f.labelsHint, path: "spec.labels" },
+        { name: "description", label: text.notes.title, kind: "prose" },
         { name: "userData", label: f.userData, kind: "area", hint: f.userDataHint },
         { name: "protected", label: f.protected, kind: "check", path: "deletionProtection" },
         { name: "stopped", label: f.stopped, kind: "check" },
@@ -59,7 +70,7 @@ export function groups({ projects, images, hosts, providers, project, image }: F
       id: "failing",
       title: text.create.failing,
       fields: [
-        { name: "failover", label: f.failover, kind: "select", options: text.create.failovers, value: "stay" },
+        { name: "failover", label: f.failover, kind: "select", options: text.create.failovers, value: initial.failover },
         { name: "runPolicy", label: f.runPolicy, kind: "select", options: text.create.runPolicies, value: "on_failure" },
         { name: "priority", label: f.priority, kind: "number", hint: f.priorityHint, path: "failoverPriority" },
       ],
@@ -76,6 +87,7 @@ export function groups({ projects, images, hosts, providers, project, image }: F
         { name: "hostLabels", label: f.hostLabels, kind: "area", hint: f.labelsHint },
         { name: "near", label: f.near, kind: "area", hint: f.labelsHint },
         { name: "apartFrom", label: f.apartFrom, kind: "area", hint: f.labelsHint },
+        { name: "preferApartFrom", label: f.preferApartFrom, kind: "area", hint: f.labelsHint },
         { name: "domain", label: f.domain, hint: f.domainHint },
         { name: "scoring", label: f.scoring, kind: "select", options: text.create.scorings, value: "spread" },
       ],
@@ -119,6 +131,7 @@ export function toSpec(v: Values): VmSpec {
     ...toDevices(v),
     labels: fromLines(v.labels),
     userData: userData(v),
+    description: v.description?.trim() || undefined,
     deletionProtection: v.protected === "true",
     failover: v.failover,
     runPolicy: v.runPolicy,
@@ -135,6 +148,7 @@ export function toSpec(v: Values): VmSpec {
       // During an upgrade, an older node refuses these fields even if they are empty.
       countries: ifFilled(words(v.countries), v.countries),
       attested: ifFilled(words(v.attested), v.attested),
+      preferApartFrom: ifFilled(fromLines(v.preferApartFrom), v.preferApartFrom),
       latencyMs: ifFilled(fromMilliseconds(v.latency), v.latency),
     },
     rent: ifFilled({ priceMaxMicrosPerHour: String(Math.round(Number(v.price) * 1e6)), provider: v.provider, region: v.region }, v.price),

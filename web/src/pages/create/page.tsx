@@ -1,7 +1,7 @@
 // The form for a new VM, with a preview of its placement.
 import { useEffect, useState } from "preact/hooks";
 import { change } from "../../api/call";
-import type { Image, ListImagesResponse, ListProjectsResponse, ListProvidersResponse } from "../../api/schema";
+import type { Image, ListImagesResponse, ListProjectsResponse, ListProvidersResponse, VmDefaults } from "../../api/schema";
 import { session } from "../../api/session";
 import { hosts } from "../../live/cluster";
 import { useRows } from "../../live/rows";
@@ -16,8 +16,9 @@ import { Field, type FieldSpec } from "../../ui/field";
 import { Groups } from "../../ui/groups";
 import { Heading } from "../../ui/heading";
 import { useBlocker } from "../../ui/outdated";
+import { stored } from "../../ui/stored";
 import { createCommand } from "./command";
-import { groups, toSpec } from "./fields";
+import { defaultValues, groups, toSpec } from "./fields";
 import { PlanPanel, usePlan } from "./plan";
 
 const t = text.create;
@@ -37,7 +38,11 @@ export function CreateVm() {
   const project = typed.project ?? first;
   const own = ofProject(images, project);
   const [defaultImage, setDefaultImage] = useState("");
-  const all = groups({ projects: projects ?? [{ name: first }], images: own, hosts: machines, providers, project: first, image: defaultImage });
+  const defaults = useFetch<VmDefaults>(urlPath`/v1/projects/${project}/vmDefaults`, { kinds: ["project", "setting"] }).value;
+  const sshKeys = stored("ssh-keys", "");
+  const initial = { project: first, image: defaultImage, sshKeys: sshKeys.get(), ...(defaults && defaultValues(defaults, typed)) };
+  const chosen = projects?.find(({ name }) => name === project);
+  const all = groups({ projects: projects ?? [{ name: first }], images: own, hosts: machines, providers, bridges: chosen?.offers?.bridges, initial });
   const fields = all.flatMap((group) => group.fields);
   const values = filled(fields, typed);
   const mostUsed = own.reduce<Image | undefined>((a, b) => ((a?.vms ?? -1) >= (b.vms ?? 0) ? a : b), undefined)?.name;
@@ -47,7 +52,7 @@ export function CreateVm() {
     setDefaultImage(mostUsed ?? "");
     set({ name: "image" }, "");
   }, [mostUsed, project]);
-  const plan = usePlan(values);
+  const plan = usePlan(defaults ? values : {});
   const [submitError, setSubmitError] = useState<unknown>();
   const [busy, setBusy] = useState(false);
   const blocker = useBlocker();
@@ -60,6 +65,7 @@ export function CreateVm() {
     try {
       await change("POST", urlPath`/v1/projects/${values.project}/vms`, { name: values.name, spec: toSpec(values), stopped: values.stopped === "true" });
       discard();
+      sshKeys.set(values.sshKeys ?? "");
       navigate(urlPath`/vms/${values.project}/${values.name}`);
     } catch (reason) {
       setSubmitError(reason);
@@ -91,14 +97,14 @@ export function CreateVm() {
             </p>
           )}
           <div class="buttons">
-            <button class="main" disabled={busy || blocker !== undefined} title={blocker}>
+            <button class="main" disabled={busy || !defaults || blocker !== undefined} title={blocker}>
               {busy ? text.form.busy : t.verb}
             </button>
           </div>
-          <Command line={createCommand(values)} />
+          <Command line={createCommand(values, initial)} />
         </form>
         <div>
-          <PlanPanel plan={plan} image={values.image} rents={Boolean(values.price)} budget={projects?.find(({ name }) => name === project)?.budget} />
+          <PlanPanel plan={plan} image={values.image} rents={Boolean(values.price)} budget={chosen?.budget} />
           <section class="import">
             <h2>{t.import}</h2>
             <p class="hint">{t.importHint}</p>

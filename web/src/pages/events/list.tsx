@@ -1,79 +1,76 @@
-// A list of events with time and author, newest first.
-import type { Change, Event, ListEventsResponse } from "../../api/schema";
+// A history with time and author, newest first.
+import { createAgain } from "../../act/vm-copy";
+import type { Change } from "../../api/schema";
+import { hasRole } from "../../api/session";
+import { vms } from "../../live/cluster";
 import { urlPath } from "../../nav/route";
-import { text } from "../../text";
-import { useFetch } from "../../ui/fetch";
+import { text } from "../../text/more";
+import { ActionGroup } from "../../ui/outdated";
 import { Time } from "../../ui/time";
+import { OperationState, Subject } from "../operations/line";
+import { StepList } from "../operations/steps";
+import { changeVm } from "../vm/change";
+import { type Entry, describe } from "./entries";
 
-/** Most changes shown for an event. One log entry can change thousands of objects. */
-const SHOWN = 4;
+const t = text.history;
 
-interface Props {
-  name?: string;
-  kinds?: string[];
-  project?: string;
-  by?: string;
-  limit?: number;
-  /** Whether to omit operations on VMs and hosts, which the API includes under those kinds. */
-  plain?: boolean;
-}
-
-export function Events({ name, kinds = [], project, by, limit = 100, plain }: Props) {
-  const query = new URLSearchParams({ limit: String(limit) });
-  for (const kind of kinds) query.append("kinds", kind);
-  if (name) query.set("name", name);
-  if (by) query.set("by", by);
-  const { value } = useFetch<ListEventsResponse>(`/v1/events?${query}`, { kinds: kinds.length ? kinds : ["vm", "operation", "host"] });
-  // An event has all changes of its log entry, including those that do not match the query.
-  const matchesQuery = (change: Change) => (!project || !change.project || change.project === project) && (!plain || kinds.includes(change.kind ?? ""));
-  const all = (value?.events ?? []).map((event) => ({ event, changes: uniqueChanges(event).filter(matchesQuery) })).filter(({ changes }) => changes.length);
-  const rows = all.filter((row, index) => !repeats(row, all[index - 1]));
-  if (value && !rows.length) return <p class="hint">{text.events.none}</p>;
+/** `ofOne`: the list is about one VM, so it omits the name and shows the steps of operations. */
+export function HistoryList({ entries, ofOne }: { entries: Entry[]; ofOne?: boolean }) {
+  if (!entries.length) return <p class="hint">{t.none}</p>;
   return (
     <ol class="events">
-      {rows.reverse().map(({ event, changes }) => (
-        <li key={event.revision}>
-          <Time at={event.at} />
-          <span>
-            {changes.slice(0, SHOWN).map((change, index) => (
-              <span key={index}>
-                {index > 0 && ", "}
-                {change.kind?.replace("_", " ")} <Subject change={change} /> {change.verb}
-              </span>
-            ))}
-            {changes.length > SHOWN && text.events.more(changes.length - SHOWN)}
-          </span>
-          <small>{changes[0]?.by}</small>
+      {[...entries].reverse().map((entry) => (
+        <li key={entry.key}>
+          <Time at={entry.at} />
+          <div>
+            <What entry={entry} ofOne={ofOne} />
+            {Boolean(entry.more) && t.more(entry.more ?? 0)} {hasRole("operator") && <Undo entry={entry} />}
+          </div>
+          <small>{entry.by}</small>
         </li>
       ))}
     </ol>
   );
 }
 
-interface Row {
-  event: Event;
-  changes: Change[];
+function What({ entry, ofOne }: { entry: Entry; ofOne?: boolean }) {
+  const { change } = entry;
+  const { operation } = change;
+  if (operation)
+    return (
+      <>
+        <a class="operation" href={urlPath`/operations/${operation.id}`}>
+          {describe(entry)}
+        </a>{" "}
+        {!ofOne && <Subject operation={operation} />} <OperationState operation={operation} />
+        {ofOne ? <StepList operation={operation} /> : operation.message && ` ${operation.message}`}
+      </>
+    );
+  if (ofOne && (change.kind === "vm" || change.alert)) return <>{describe(entry)}</>;
+  return (
+    <>
+      {!change.alert && change.kind} <ObjectLink change={change} /> {describe(entry)}
+    </>
+  );
 }
 
-/** Whether a row would read like the one before it. */
-function repeats(row: Row, before?: Row): boolean {
-  const signature = ({ event, changes }: Row) => [event.at?.slice(0, 19), ...changes.map(({ kind, object, verb, by }) => `${kind} ${object} ${verb} ${by}`)].join();
-  return before !== undefined && signature(row) === signature(before);
-}
-
-/** Removes duplicate changes: an entry may change an object several times. */
-function uniqueChanges({ changes = [] }: Event): Change[] {
-  const seen = new Set<string>();
-  return changes.filter(({ kind, object, verb }) => {
-    const key = `${kind} ${object} ${verb}`;
-    return !seen.has(key) && seen.add(key);
-  });
+/** Offers to take back a change of a VM that still exists, or to create a deleted one again. */
+function Undo({ entry: { change, undo } }: { entry: Entry }) {
+  const [vm, last] = [vms.get(change.object), change.deleted && change.vmBefore];
+  const button = (label: string, act: () => void) => (
+    <ActionGroup class="of-row" label={change.name}>
+      <button type="button" class="small" onClick={act}>
+        {label}
+      </button>
+    </ActionGroup>
+  );
+  if (vm) return undo ? button(t.changeBack, () => changeVm(vm, undo)) : null;
+  return last ? button(t.createAgain, () => createAgain(last)) : null;
 }
 
 const PAGES: Record<string, (change: Change) => string> = {
-  vm: (change) => urlPath`/vms/${change.project}/${change.name}`,
+  vm: ({ project, name, object }) => urlPath`/vms/${project}/${vms.get(object)?.name ?? name}`,
   host: (change) => urlPath`/hosts/${change.name}`,
-  operation: (change) => urlPath`/operations/${change.object}`,
   project: (change) => urlPath`/projects/${change.name}`,
   provider: (change) => urlPath`/providers/${change.name}`,
   "deleted vm": (change) => urlPath`/vms/deleted?q=vm:${change.name}`,
@@ -84,8 +81,8 @@ const PAGES: Record<string, (change: Change) => string> = {
   location: () => "/settings/places",
 };
 
-function Subject({ change }: { change: Change }) {
+function ObjectLink({ change }: { change: Change }) {
   const name = change.name || change.object;
-  const address = change.deleted || !change.name ? undefined : PAGES[change.kind ?? ""]?.(change);
+  const address = change.deleted || !change.name ? undefined : PAGES[change.kind]?.(change);
   return address ? <a href={address}>{name}</a> : <span>{name}</span>;
 }

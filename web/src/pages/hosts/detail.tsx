@@ -1,26 +1,35 @@
 // One host: its state, allocation and VMs.
-import { confirmDead, cordon, drain, labelHost, reopen, probe, removeHost } from "../../act/host";
+import { HOST_VERBS } from "../../act/host-verbs";
+import { hasVmMenu, openHostMenu, openVmMenu } from "../../act/menus";
+import { editHostNotes } from "../../act/notes";
+import { whyNot } from "../../act/verb";
 import type { Host } from "../../api/schema";
 import { hasRole } from "../../api/session";
+import { UsageCharts } from "../../chart/usage";
 import { hosts, useHostsWithAllocation, vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import type { PageProps } from "../../nav/pages";
 import { urlPath } from "../../nav/route";
-import { text } from "../../text";
+import { text } from "../../text/more";
 import { Command, novacron } from "../../ui/command";
 import { Facts, Labels } from "../../ui/facts";
 import { Heading } from "../../ui/heading";
+import { MenuButton } from "../../ui/menu";
 import { Meter } from "../../ui/meter";
+import { Notes } from "../../ui/notes";
 import { State } from "../../ui/state";
 import { Table } from "../../ui/table";
 import { decimal, mib } from "../../ui/units";
-import { UsageCharts } from "../../ui/usage";
-import { COLUMNS } from "../vms/columns";
+import { DEFAULT_COLUMNS, columnsOf } from "../vms/columns";
 import { Unmanaged } from "./unmanaged";
-import { hostState, isUnfenced } from "./load";
+import { hostState } from "./load";
 
 const t = text.hosts;
 const o = text.overview;
+const COLUMNS = columnsOf(DEFAULT_COLUMNS.filter((id) => id !== "host" && id !== "use"));
+/** Verbs that only the menu has. */
+const IN_MENU = ["maintain", "notes", "silence"];
+const HINTS: Record<string, string> = { restore: t.restoreHint, check: t.probeHint };
 
 export function HostPage({ names: [name = ""] }: PageProps) {
   const host = useHostsWithAllocation().find((row) => row.name === name);
@@ -37,80 +46,48 @@ export function HostPage({ names: [name = ""] }: PageProps) {
       </Heading>
       {t.meaning[state] && <p class={`message ${state === "drained" ? "fine" : ""}`}>{t.meaning[state]}</p>}
       <div class="two">
-        <UsageCharts path={urlPath`/v1/hosts/${name}`} cpus={cpus[1]} memoryBytes={Number(host.memoryMib ?? 0) * 1024 * 1024} />
-        <section>
-          <h2>{t.allocated}</h2>
-          <Meter label={o.cpus} part={cpus[0]} whole={cpus[1]} caption={o.of(decimal(cpus[0]), decimal(cpus[1]))} />
-          <Meter label={o.memory} part={Number(host.usedMemoryMib ?? 0)} whole={Number(host.memoryMib ?? 0)} caption={o.of(mib(host.usedMemoryMib), mib(host.memoryMib))} />
-          <Meter label={o.disk} part={Number(host.usedDiskMib ?? 0)} whole={Number(host.diskMib ?? 0)} caption={o.of(mib(host.usedDiskMib), mib(host.diskMib))} />
-          <Facts
-            of={[
-              [t.node, host.node],
-              [t.driver, host.driver],
-              [t.cpu, host.cpu],
-              [t.free, host.freeDiskMib && mib(host.freeDiskMib)],
-              [t.pools, host.pools?.join(", ")],
-              [text.columns.labels, Object.keys(host.labels ?? {}).length > 0 && <Labels labels={host.labels} />],
-              [t.fencing, t.fencings[host.fencing ?? ""] ?? host.fencing],
-              [t.ended, host.ended && (host.ended === "guard" ? t.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t.endedBy[host.ended])],
-              [t.can, host.capabilities?.join(", ")],
-            ]}
-          />
-          <Command line={novacron("host get", [name])} />
-        </section>
+        <UsageCharts path={urlPath`/v1/hosts/${name}`} id={host.id} cpus={cpus[1]} memoryBytes={Number(host.memoryMib ?? 0) * 1024 * 1024} />
+        <div>
+          <Notes notes={host.description} edit={hasRole("admin", "cluster") ? () => editHostNotes(host) : undefined} />
+          <section>
+            <h2>{t.allocated}</h2>
+            <Meter label={o.cpus} part={cpus[0]} whole={cpus[1]} caption={o.of(decimal(cpus[0]), decimal(cpus[1]))} />
+            <Meter label={o.memory} part={Number(host.usedMemoryMib ?? 0)} whole={Number(host.memoryMib ?? 0)} caption={o.of(mib(host.usedMemoryMib), mib(host.memoryMib))} />
+            <Meter label={o.disk} part={Number(host.usedDiskMib ?? 0)} whole={Number(host.diskMib ?? 0)} caption={o.of(mib(host.usedDiskMib), mib(host.diskMib))} />
+            <Facts
+              of={[
+                [t.node, host.node],
+                [t.driver, host.driver],
+                [t.cpu, host.cpu],
+                [t.free, host.freeDiskMib && mib(host.freeDiskMib)],
+                [text.projects.bridges, host.bridges?.join(", ")],
+                [t.pools, host.pools?.join(", ")],
+                [text.columns.labels, Object.keys(host.labels ?? {}).length > 0 && <Labels labels={host.labels} />],
+                [t.fencing, t.fencings[host.fencing ?? ""] ?? host.fencing],
+                [t.ended, host.ended && (host.ended === "guard" ? t.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t.endedBy[host.ended])],
+                [t.can, host.capabilities?.join(", ")],
+              ]}
+            />
+            <Command line={novacron("host get", [name])} />
+          </section>
+        </div>
       </div>
       <section>
         <h2>{text.pages.vms}</h2>
-        <Table name={text.pages.vms ?? ""} columns={COLUMNS.filter(({ id }) => id !== "host")} rows={guests} id={({ id = "" }) => id} order="name" empty={<p>{t.empty}</p>} />
+        <Table name={text.pages.vms ?? ""} columns={COLUMNS} menu={hasVmMenu() ? openVmMenu : undefined} rows={guests} id={({ id = "" }) => id} order="name" empty={<p>{t.empty}</p>} />
       </section>
       <Unmanaged host={host} />
     </>
   );
 }
 
-function Actions({ host }: { host: Host }) {
-  const lost = host.status === "lost";
-  const closed = host.schedule !== "open" && host.schedule !== undefined;
-  return (
-    <>
-      {isUnfenced(host) && (
-        <button type="button" class="main" onClick={() => confirmDead(host)}>
-          {t.confirm}
-        </button>
-      )}
-      {closed && (
-        <button type="button" onClick={() => reopen("uncordon", host)}>
-          {t.uncordon}
-        </button>
-      )}
-      {(host.schedule === "drained" || host.schedule === "draining") && (
-        <button type="button" onClick={() => reopen("restore", host)} title={t.restoreHint}>
-          {t.restore}
-        </button>
-      )}
-      {!closed && (
-        <button type="button" onClick={() => cordon(host)}>
-          {t.cordon}
-        </button>
-      )}
-      {!lost && host.schedule !== "drained" && host.schedule !== "draining" && (
-        <button type="button" onClick={() => drain(host)}>
-          {t.drain}
-        </button>
-      )}
-      {!lost && (
-        <button type="button" onClick={() => probe(host)} title={t.probeHint}>
-          {t.probe}
-        </button>
-      )}
-      <button type="button" onClick={() => labelHost(host)}>
-        {text.columns.labels}
+const Actions = ({ host }: { host: Host }) => (
+  <>
+    {HOST_VERBS.filter((verb) => !IN_MENU.includes(verb.id) && !whyNot(verb, [host])).map((verb) => (
+      <button key={verb.id} type="button" class={verb.id === "confirm" ? "main" : verb.danger ? "danger-text" : ""} title={HINTS[verb.id]} onClick={() => verb.run([host])}>
+        {verb.label}
       </button>
-      {lost && !host.vms && (
-        <button type="button" class="danger-text" onClick={() => removeHost(host)}>
-          {t.remove}
-        </button>
-      )}
-    </>
-  );
-}
+    ))}
+    <MenuButton name={host.name} open={(at) => openHostMenu([host], at)} />
+  </>
+);

@@ -1,13 +1,20 @@
 // All hosts, with their state and allocation.
+import { useState } from "preact/hooks";
+import { HOST_VERBS } from "../../act/host-verbs";
+import { hasHostMenu, openHostMenu } from "../../act/menus";
+import { whyNot } from "../../act/verb";
 import type { Host } from "../../api/schema";
+import { hasRole } from "../../api/session";
 import { hosts, useHostsWithAllocation } from "../../live/cluster";
-import { urlPath, useQuery } from "../../nav/route";
-import { text } from "../../text";
+import { useQuery } from "../../nav/route";
+import { text } from "../../text/more";
 import { Command, novacron } from "../../ui/command";
 import { Labels } from "../../ui/facts";
 import { Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
+import { HostName } from "../../ui/host-name";
 import { Bar } from "../../ui/meter";
+import { ActionGroup } from "../../ui/outdated";
 import { type Names, selector } from "../../ui/selector";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
@@ -35,7 +42,7 @@ const memory = (host: Host) => share(host.usedMemoryMib, host.memoryMib);
 const disk = (host: Host) => share(host.usedDiskMib, host.diskMib);
 
 const COLUMNS: Column<Host>[] = [
-  { id: "name", name: c.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => <a href={urlPath`/hosts/${name}`}>{name}</a> },
+  { id: "name", name: c.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => <HostName name={name} /> },
   { id: "state", name: c.state, share: 1.2, sortKey: hostState, cell: (row) => <State state={hostState(row)} /> },
   { id: "cpu", name: c.cpus, share: 1.2, sortKey: cpu, cell: (row) => <AllocationBar host={row} share={cpu(row)} of={t.of(Number(row.usedCpuMillicores ?? 0) / 1000, Number(row.cpuMillicores ?? 0) / 1000)} /> },
   { id: "memory", name: c.memory, share: 1.2, wide: true, sortKey: memory, cell: (row) => <AllocationBar host={row} share={memory(row)} of={text.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib))} /> },
@@ -55,20 +62,46 @@ export function Hosts() {
   const parts = parse(useQuery("q"));
   const rows = all.filter((host) =>
     matchesFilter(parts, {
-      words: [host.name, hostState(host), host.node, host.driver, t.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
+      words: [host.name, hostState(host), host.node, host.driver, host.description, t.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
       labels: host.labels,
       fields: { state: hostState(host), node: host.node, driver: host.driver },
     }),
   );
   const selected = selector(parts, NAMES, all, rows);
+  const [chosen, choose] = useState<Set<string>>(new Set());
+  const picked = rows.filter(({ id }) => chosen.has(id));
   return (
     <>
       <Heading title={text.pages.hosts ?? ""}>{hosts.complete && t.count(rows.length, all.length)}</Heading>
-      <div class="toolbar">
+      <div class={`toolbar ${picked.length ? "selecting" : ""}`}>
         <Filter label={t.filter} />
+        {picked.length > 0 && <Selected hosts={picked} clear={() => choose(new Set())} />}
         {selected !== undefined && <Command line={novacron("host list", [], { selector: selected })} />}
       </div>
-      <Table name={text.pages.hosts ?? ""} columns={COLUMNS} rows={rows} id={({ id = "" }) => id} order="name" empty={<p>{all.length ? text.vms.none : hosts.complete ? t.none : text.vms.loading}</p>} />
+      <Table
+        name={text.pages.hosts ?? ""}
+        columns={COLUMNS}
+        rows={rows}
+        id={({ id = "" }) => id}
+        order="name"
+        selection={hasRole("admin", "cluster") ? { chosen, choose } : undefined}
+        menu={hasHostMenu() ? openHostMenu : undefined}
+        empty={<p>{all.length ? text.vms.none : hosts.complete ? t.none : text.vms.loading}</p>}
+      />
     </>
   );
 }
+
+const Selected = ({ hosts, clear }: { hosts: Host[]; clear: () => void }) => (
+  <ActionGroup class="selected" label={text.vms.selected(hosts.length)}>
+    <b>{text.vms.selected(hosts.length)}</b>
+    {HOST_VERBS.filter((verb) => verb.many && !whyNot(verb, hosts)).map((verb) => (
+      <button key={verb.id} type="button" onClick={() => verb.run(hosts)}>
+        {verb.label}
+      </button>
+    ))}
+    <button type="button" class="quiet" onClick={clear}>
+      {text.vms.clear}
+    </button>
+  </ActionGroup>
+);

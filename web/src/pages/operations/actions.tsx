@@ -3,6 +3,7 @@ import { abandon, cancel, resume, retry } from "../../act/operation";
 import type { Operation } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { text } from "../../text";
+import { canRetry } from "./line";
 
 const t = text.operations;
 
@@ -13,7 +14,7 @@ export function OperationActions({ operation, small }: { operation: Operation; s
   const style = small ? "small" : "";
   return (
     <span class="actions">
-      {stuck && (
+      {canRetry(operation) && (
         <>
           <button type="button" class={style} onClick={() => void retry(operation)}>
             {t.retry}
@@ -23,10 +24,12 @@ export function OperationActions({ operation, small }: { operation: Operation; s
               {t.resume}
             </button>
           )}
-          <button type="button" class={`danger-text ${style}`} onClick={() => abandon(operation)}>
-            {t.abandon}
-          </button>
         </>
+      )}
+      {stuck && (
+        <button type="button" class={`danger-text ${style}`} onClick={() => abandon(operation)}>
+          {t.abandon}
+        </button>
       )}
       {!stuck && operation.status !== "unwinding" && (
         <button type="button" class={style} onClick={() => cancel(operation)}>

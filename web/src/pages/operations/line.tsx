@@ -1,5 +1,6 @@
 // A one-line summary of an operation: kind, subject and progress.
 import type { Operation } from "../../api/schema";
+import { operations } from "../../live/cluster";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text";
 import { HostName } from "../../ui/host-name";
@@ -10,8 +11,17 @@ import { percent } from "../../ui/units";
 /** Maps `running` to `underway`, because a running VM has another icon. */
 export const operationState = ({ status }: Operation) => (status === "running" ? "underway" : (status ?? ""));
 
+/** Whether the operation is stuck and can continue. One that consists of others cannot: its parts are retried. */
+export const canRetry = ({ status, kind }: Operation) => status === "stuck" && !["batch", "drain", "restore"].includes(kind);
+
+/** The operation's kind. A batch is named after its parts, if one of them is cached. */
+export function kindName({ id, kind }: Operation): string {
+  const part = kind === "batch" ? operations.list().find(({ parent }) => parent === id) : undefined;
+  return part ? text.operations.batch(kindName(part)) : (text.kinds[kind] ?? kind);
+}
+
 /** The operation's kind and subject. */
-export const operationName = ({ kind, vm, host, volume, store }: Operation) => [text.kinds[kind] ?? kind, vm || host || volume || store].filter(Boolean).join(" ");
+export const operationName = (operation: Operation) => [kindName(operation), operation.vm || operation.host || operation.volume || operation.store].filter(Boolean).join(" ");
 
 /** The operation's VM, store or host, as a link if the user may open it. */
 export function Subject({ operation }: { operation: Operation }) {
@@ -29,7 +39,7 @@ export function Progress({ operation: { done, progress } }: { operation: Operati
 export const OperationLine = ({ operation }: { operation: Operation }) => (
   <span class="operation-line">
     <StateIcon state={operationState(operation)} />
-    <a href={urlPath`/operations/${operation.id}`}>{text.kinds[operation.kind ?? ""] ?? operation.kind}</a>
+    <a href={urlPath`/operations/${operation.id}`}>{kindName(operation)}</a>
     <Subject operation={operation} />
     <small>
       {text.states[operationState(operation)]} <Progress operation={operation} /> <Time at={operation.endedAt || operation.createdAt} />

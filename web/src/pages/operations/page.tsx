@@ -17,7 +17,7 @@ import { formatDuration, Time } from "../../ui/time";
 import { count } from "../../ui/units";
 import { parse, matchesFilter, toggle } from "../vms/filter";
 import { OperationActions } from "./actions";
-import { operationName, operationState, OperationState, Progress, Subject } from "./line";
+import { kindName, operationName, operationState, OperationState, Progress, Subject } from "./line";
 
 const t = text.operations;
 const STATES = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back"];
@@ -25,7 +25,7 @@ const STATES = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back
 const took = ({ createdAt = "", endedAt }: Operation) => (endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0);
 
 export const COLUMNS: Column<Operation>[] = [
-  { id: "kind", name: t.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => <a href={urlPath`/operations/${row.id}`}>{text.kinds[row.kind ?? ""] ?? row.kind}</a> },
+  { id: "kind", name: t.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => <a href={urlPath`/operations/${row.id}`}>{kindName(row)}</a> },
   { id: "of", name: t.of, share: 1.6, sortKey: ({ vm, host, store }) => vm || host || store || "", cell: (row) => <Subject operation={row} /> },
   { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => <OperationState operation={row} /> },
   {

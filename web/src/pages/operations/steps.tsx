@@ -1,22 +1,8 @@
 // An operation with its steps and how long each took.
 import type { Operation } from "../../api/schema";
-import { urlPath } from "../../nav/route";
 import { useCell } from "../../live/cell";
-import { text } from "../../text";
-import { now, formatDuration, Time } from "../../ui/time";
-import { OperationState, Progress } from "./line";
-
-export const Steps = ({ operation }: { operation: Operation }) => (
-  <article class="operation">
-    <h3>
-      <a href={urlPath`/operations/${operation.id}`}>{text.kinds[operation.kind ?? ""] ?? operation.kind}</a> <OperationState operation={operation} />
-      <small>
-        <Time at={operation.createdAt} />
-      </small>
-    </h3>
-    <StepList operation={operation} />
-  </article>
-);
+import { now, formatDuration } from "../../ui/time";
+import { Progress } from "./line";
 
 /** An operation's steps so far, its message and its progress. */
 export function StepList({ operation }: { operation: Operation }) {

@@ -1,13 +1,11 @@
 // One problem, with its actions.
 import { useState } from "preact/hooks";
 import { hasRole } from "../../api/session";
-import { acknowledge } from "../../act/alert";
-import { confirmDead } from "../../act/host";
-import { retry } from "../../act/operation";
 import { text } from "../../text";
 import { ActionGroup } from "../../ui/outdated";
 import { formatMessage } from "../../ui/message";
 import { StateIcon } from "../../ui/state";
+import { withMore } from "../lazy";
 import type { Problem } from "./problems";
 
 export function ProblemRow({ problem }: { problem: Problem }) {
@@ -22,17 +20,17 @@ export function ProblemRow({ problem }: { problem: Problem }) {
       </div>
       <ActionGroup>
         {confirm && hasRole("admin", "cluster") && (
-          <button type="button" onClick={() => confirmDead(confirm)}>
+          <button type="button" onClick={() => withMore((more) => more.confirmDead(confirm))}>
             {text.hosts.confirm}
           </button>
         )}
         {Boolean(stuck?.length) && hasRole("operator") && (
-          <button type="button" onClick={() => void retry(...(stuck ?? []))}>
+          <button type="button" onClick={() => withMore((more) => void more.retry(...(stuck ?? [])))}>
             {text.operations.retry}
           </button>
         )}
         {alert && hasRole("operator", "cluster") && (
-          <button type="button" onClick={() => acknowledge(alert)}>
+          <button type="button" onClick={() => withMore((more) => more.acknowledge(alert))}>
             {text.alerts.acknowledge}
           </button>
         )}

@@ -6,6 +6,7 @@ import { urlPath } from "../../nav/route";
 import { text } from "../../text";
 import { needsAttention } from "../alerts/state";
 import { isUnfenced } from "../hosts/load";
+import { canRetry, kindName } from "../operations/line";
 
 export interface Problem {
   id: string;
@@ -59,7 +60,7 @@ export function problems(state: ClusterState): Problem[] {
   const guests = vmProblems(state.vms, stuck);
   const covered = new Set(guests.flatMap((problem) => problem.stuck ?? []));
   const others = operationProblems(stuck.filter((operation) => !covered.has(operation)));
-  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...backupProblems(state.backups)];
+  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...backupProblems(state.backups), ...receiverProblems(state.cluster)];
   const broken = new Set(state.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
   const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken));
   return [...found, ...alertProblems(rest)].sort((a, b) => rank(a) - rank(b));
@@ -133,10 +134,10 @@ function operationProblems(stuck: Operation[]): Problem[] {
   return stuck.map((operation) => ({
     id: `operation ${operation.id}`,
     level: "critical",
-    title: t.stuck(text.kinds[operation.kind ?? ""] ?? "", operation.vm || operation.host || operation.store || ""),
+    title: t.stuck(kindName(operation), operation.vm || operation.host || operation.store || ""),
     advice: operation.message || t.noReason,
     link: [t.open, urlPath`/operations/${operation.id}`],
-    stuck: [operation],
+    stuck: [operation].filter(canRetry),
   }));
 }
 
@@ -157,6 +158,9 @@ function backupProblems({ statuses = [], counts }: ListBackupStatusesResponse = 
   const names = statuses.slice(0, count).map(({ vm = "" }) => vm);
   return count ? [{ id: "backups", level: "warning", title: t.unsafe(count, names[0] ?? ""), advice: t.unsafeAdvice(names, count), link: list("/backups") }] : [];
 }
+
+const receiverProblems = (cluster?: Cluster): Problem[] =>
+  Object.entries(cluster?.receiverFailures ?? {}).map(([name, advice]) => ({ id: `receiver ${name}`, level: "warning", title: t.receiver(name), advice, link: list("/alerts") }));
 
 const CLUSTER_RULES = ["quorum-at-risk", "node-silent", "operation-stuck"];
 const BROKEN = ["pending", "failed", "unknown"];

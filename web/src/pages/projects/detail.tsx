@@ -1,7 +1,9 @@
 // One project: usage, quota, offers and credentials.
+import { editProjectNotes } from "../../act/notes";
 import { change } from "../../api/call";
 import type { ListCredentialsResponse, Project, Quota, Usage } from "../../api/schema";
 import { hasRole } from "../../api/session";
+import { SharedUsage } from "../../chart/usage";
 import type { PageProps } from "../../nav/pages";
 import { navigate, urlPath } from "../../nav/route";
 import { text } from "../../text/more";
@@ -12,6 +14,7 @@ import { openDialog } from "../../ui/dialog";
 import { Facts } from "../../ui/facts";
 import { Heading } from "../../ui/heading";
 import { Meter } from "../../ui/meter";
+import { Notes } from "../../ui/notes";
 import { placeholderText } from "../../ui/errors";
 import { count, mib, perHour } from "../../ui/units";
 import { CredentialTable, createCredential } from "../access/credentials";
@@ -63,6 +66,7 @@ export function ProjectPage({ names: [name = ""] }: PageProps) {
       <Heading title={name} within={within} actions={actions}>
         <a href={`/vms?q=${encodeURIComponent(`project:${name}`)}`}>{text.hosts.vms(project.vms ?? 0)}</a>
       </Heading>
+      <Notes notes={project.description} edit={hasRole("admin", "cluster") ? () => editProjectNotes(project) : undefined} />
       <div class="two">
         <section>
           <h2>{t.uses}</h2>
@@ -96,6 +100,7 @@ export function ProjectPage({ names: [name = ""] }: PageProps) {
           <CredentialTable rows={own} />
         </section>
       )}
+      <SharedUsage query={{ project: name }} />
       <Locks project={name} />
       <Command line={novacron("project get", [name])} />
     </>

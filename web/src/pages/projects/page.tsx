@@ -9,6 +9,7 @@ import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
 import { Heading } from "../../ui/heading";
+import { firstLine } from "../../ui/host-name";
 import { type Column, Table } from "../../ui/table";
 import { count, mib } from "../../ui/units";
 
@@ -18,7 +19,7 @@ const t = text.projects;
 const of = (used: string, limit?: string) => (limit ? text.overview.of(used, limit) : used);
 
 const COLUMNS: Column<Project>[] = [
-  { id: "name", name: text.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => <a href={urlPath`/projects/${name}`}>{name}</a> },
+  { id: "name", name: text.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name, description }) => <a href={urlPath`/projects/${name}`} title={firstLine(description)}>{name}</a> },
   { id: "vms", name: text.pages.vms ?? "", number: true, sortKey: ({ vms = 0 }) => vms, cell: ({ usage, quota }) => of(count(usage?.vms), quota?.vms && count(quota.vms)) },
   { id: "cpus", name: text.columns.cpus, number: true, sortKey: ({ usage }) => Number(usage?.vcpus ?? 0), cell: ({ usage, quota }) => of(count(usage?.vcpus), quota?.vcpus && count(quota.vcpus)) },
   { id: "memory", name: text.columns.memory, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.memoryMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.memoryMib), quota?.memoryMib && mib(quota.memoryMib)) },

@@ -9,12 +9,13 @@ import { ActionDialog } from "../../ui/action-dialog";
 import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
+import type { FieldSpec } from "../../ui/field";
 import { Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
 import { type Column, Table } from "../../ui/table";
 import { Tabs } from "../../ui/tabs";
 import { formatDuration, toMs, durationInput } from "../../ui/time";
-import { count } from "../../ui/units";
+import { count, mib, percent, sizeInput, toMib } from "../../ui/units";
 import { parse, matchesFilter } from "../vms/filter";
 import { Nodes } from "./nodes";
 import { Places } from "./places";
@@ -36,24 +37,43 @@ export function Settings({ names: [part = "settings"] }: PageProps) {
   );
 }
 
-/** Formats a setting's value. Settings whose names end in `-ms` are durations. */
-const readable = ({ name = "", value = "0" }: Setting) => (name.endsWith("-ms") ? formatDuration(Number(value)) : count(value));
+interface Unit {
+  field: Pick<FieldSpec, "kind" | "options" | "format">;
+  show: (value: number) => string;
+  /** Formats a value for the input field, and reads it from there. */
+  input: (value: number) => string;
+  parse: (typed: string) => number;
+}
+
+const PLAIN: Unit = { field: { kind: "number" }, show: count, input: String, parse: Number };
+const DURATION: Unit = { field: { kind: "duration" }, show: formatDuration, input: durationInput, parse: toMs };
+const SIZE: Unit = { field: { kind: "size" }, show: mib, input: sizeInput, parse: toMib };
+const PERCENT: Unit = { field: { format: [/^\d+ ?%?$/, t.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
+const SWITCH: Unit = { ...PLAIN, field: { kind: "select", options: [["1", text.merge.on], ["0", text.merge.off]] }, show: (value) => (value ? text.merge.on : text.merge.off) };
+
+/** A setting's name says its unit. A setting whose maximum is 1 is a switch. */
+function unitOf({ name, max }: Setting): Unit {
+  if (/-ms(-|$)/.test(name)) return DURATION;
+  return name.endsWith("-mib") ? SIZE : name.endsWith("-percent") ? PERCENT : max === "1" ? SWITCH : PLAIN;
+}
+
+const readable = (setting: Setting) => unitOf(setting).show(Number(setting.value ?? 0));
 
 const changed = ({ value = "0", defaultValue = "0" }: Setting) => value !== defaultValue;
 
 function set(setting: Setting): void {
-  const { name = "", value, defaultValue, min = "0", max = "0" } = setting;
-  const isTime = name.endsWith("-ms");
-  const shown = (value = "0") => (isTime ? durationInput(Number(value)) : value);
-  const sent = (typed = "") => (isTime && typed ? String(toMs(typed)) : typed);
-  const command = (typed = "") => (typed ? novacron("setting set", [name, typed]) : novacron("setting reset", [name]));
+  const { name, value, defaultValue, min, max } = setting;
+  const unit = unitOf(setting);
+  const shown = (value = "0") => unit.input(Number(value));
+  const sent = (typed = "") => typed.trim() && String(unit.parse(typed));
+  const hint = unit === SWITCH ? t.usual(readable({ ...setting, value: defaultValue })) : t.bounds(shown(min), shown(max), shown(defaultValue));
   openDialog(
     <ActionDialog
       title={name}
       verb={text.form.save}
-      fields={[{ name: "value", label: t.value, kind: isTime ? "duration" : "number", value: shown(value), hint: t.bounds(shown(min), shown(max), shown(defaultValue)) }]}
-      command={({ value }) => command(sent(value))}
-      run={({ value }) => change("PUT", urlPath`/v1/settings/${name}`, value ? { value: sent(value) } : {})}
+      fields={[{ name: "value", label: t.value, ...unit.field, value: shown(value), hint }]}
+      command={({ value }) => (sent(value) ? novacron("setting set", [name, sent(value)]) : novacron("setting reset", [name]))}
+      run={({ value }) => change("PUT", urlPath`/v1/settings/${name}`, sent(value) ? { value: sent(value) } : {})}
     >
       <p>{setting.meaning}</p>
     </ActionDialog>,

@@ -1,11 +1,11 @@
 // The dialog to change a VM's spec.
 import { useState } from "preact/hooks";
+import { vmPath } from "../../act/vm";
 import { change as send, get } from "../../api/call";
 import type { ListProvidersResponse, Vm, VmSpec } from "../../api/schema";
 import { session } from "../../api/session";
 import { hosts } from "../../live/cluster";
 import { useRows } from "../../live/rows";
-import { urlPath } from "../../nav/route";
 import { text } from "../../text";
 import { ActionDialog } from "../../ui/action-dialog";
 import { useFetch } from "../../ui/fetch";
@@ -19,7 +19,7 @@ import { type FormOptions, groups, toSpec } from "../create/fields";
 import { fromLines, toLines, words } from "../create/pairs";
 
 /** Fields that are immutable, or are changed elsewhere. */
-const FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool"];
+const FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool", "description"];
 
 const valuesOf = (spec: Partial<VmSpec>): Values => ({
   vcpus: String(spec.vcpus ?? 1),
@@ -38,6 +38,7 @@ const valuesOf = (spec: Partial<VmSpec>): Values => ({
   hostLabels: toLines(spec.placement?.hostLabels),
   near: toLines(spec.placement?.near),
   apartFrom: toLines(spec.placement?.apartFrom),
+  preferApartFrom: toLines(spec.placement?.preferApartFrom),
   countries: spec.placement?.countries?.join(" ") ?? "",
   attested: spec.placement?.attested?.join(" ") ?? "",
   latency: toLines(spec.placement?.latencyMs),
@@ -49,7 +50,7 @@ const valuesOf = (spec: Partial<VmSpec>): Values => ({
   region: spec.rent?.region ?? "",
 });
 
-const HINTS: Record<string, string> = { vcpus: text.vm.nextStart, memory: text.vm.nextStart, rootDisk: text.vm.grows, network: text.create.fields.networkHint };
+const HINTS: Record<string, string> = { vcpus: text.vm.nextStart, memory: text.vm.nextStart, rootDisk: text.vm.grows };
 
 /** The groups of the form for a new VM, filled with this VM's values. */
 function groupsOf(options: FormOptions, spec: Partial<VmSpec> = {}): Group[] {
@@ -61,14 +62,17 @@ function groupsOf(options: FormOptions, spec: Partial<VmSpec> = {}): Group[] {
   return all.filter(({ fields }) => fields.length);
 }
 
+/** The fields of the dialog with the values of a spec. */
+export const fieldsOf = (spec: Partial<VmSpec>) => groupsOf({}, spec).flatMap(({ fields }) => fields);
+
 /** Merges the form into the spec. An update sends the whole spec, so fields that the form lacks must be kept. */
 function changed(spec: Partial<VmSpec>, values: Values): Partial<VmSpec> {
-  const { image: _, pool: __, disks: ___, userData: ____, nics, rent, ...own } = toSpec(values);
+  const { image: _, pool: __, disks: ___, userData: ____, description: _____, nics, rent, ...own } = toSpec(values);
   return { ...spec, ...own, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
 }
 
 /** Whether the spec has fields that an update removes only with `exact`. Older nodes refuse that flag. */
-const needsExact = ({ until, placement }: Partial<VmSpec> = {}) => (until || placement?.countries || placement?.attested || placement?.latencyMs ? true : undefined);
+const needsExact = ({ until, placement }: Partial<VmSpec> = {}) => (until || placement?.countries || placement?.attested || placement?.latencyMs || placement?.preferApartFrom ? true : undefined);
 
 /** Labels as the CLI changes them: `KEY=VALUE` sets one, `KEY-` removes it. */
 function labels(before: Record<string, string> = {}, typed?: string): string[] {
@@ -101,6 +105,7 @@ function command(vm: Vm, v: Values): string {
     "host-label": labels(spec.placement?.hostLabels, v.hostLabels),
     near: labels(spec.placement?.near, v.near),
     "apart-from": labels(spec.placement?.apartFrom, v.apartFrom),
+    "prefer-apart-from": labels(spec.placement?.preferApartFrom, v.preferApartFrom),
     where: list("countries"),
     attested: list("attested"),
     latency: labels(fromLines(before.latency), words(v.latency).join()),
@@ -113,13 +118,13 @@ function command(vm: Vm, v: Values): string {
   });
 }
 
-function Change({ vm }: { vm: Vm }) {
+function Change({ vm, preset }: { vm: Vm; preset?: Values }) {
   const clusterWide = !session.get()?.project;
   const machines = useRows(hosts);
   const providers = useFetch<ListProvidersResponse>(clusterWide ? "/v1/providers" : undefined).value?.providers ?? [];
-  const options: FormOptions = { projects: [], images: [], hosts: machines, providers, project: "", image: "" };
+  const options: FormOptions = { hosts: machines, providers };
   const [first, ...more] = groupsOf(options, vm.spec);
-  const path = urlPath`/v1/projects/${vm.project}/vms/${vm.name}`;
+  const path = vmPath(vm);
   // Created once, because it remembers concurrent changes between attempts.
   const [save] = useState(() =>
     saveWithMerge<Vm>({
@@ -129,8 +134,8 @@ function Change({ vm }: { vm: Vm }) {
       send: ({ spec, etag }, values) => send("PATCH", path, { spec: changed(spec ?? {}, values), etag, exact: needsExact(spec) }),
     }),
   );
-  return <ActionDialog title={text.vm.changeTitle(vm.name ?? "")} verb={text.form.save} fields={first?.fields} groups={more} command={(values) => command(vm, values)} run={save} />;
+  return <ActionDialog title={text.vm.changeTitle(vm.name ?? "")} verb={text.form.save} fields={first?.fields} groups={more} preset={preset} command={(values) => command(vm, values)} run={save} />;
 }
 
-/** Opens the dialog to change the VM's spec. */
-export const changeVm = (vm: Vm) => openDialog(<Change vm={vm} />);
+/** Opens the dialog to change the VM's spec. `preset` has values to propose, by the names of their fields. */
+export const changeVm = (vm: Vm, preset?: Values) => openDialog(<Change vm={vm} preset={preset} />);

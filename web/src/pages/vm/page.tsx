@@ -1,26 +1,36 @@
 // One VM: its state, actions and tabs.
+import { useEffect, useRef } from "preact/hooks";
+import { openVmMenu } from "../../act/menus";
 import { VM_ACTIONS, actOn, isAvailable } from "../../act/vm";
 import type { Vm } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import type { PageProps } from "../../nav/pages";
-import { urlPath } from "../../nav/route";
-import { text } from "../../text";
+import { replacePath, urlPath } from "../../nav/route";
+import { text } from "../../text/more";
 import { useFetch } from "../../ui/fetch";
 import { Heading } from "../../ui/heading";
 import { HostName } from "../../ui/host-name";
 import { placeholderText } from "../../ui/errors";
+import { MenuButton } from "../../ui/menu";
 import { formatMessage } from "../../ui/message";
 import { State } from "../../ui/state";
 import { Tabs } from "../../ui/tabs";
-import { changeVm } from "../lazy";
+import { changeVm } from "./change";
 import { TABS } from "./tabs";
 
 const t = text.vm;
 
 export function VmPage({ names: [project = "", name = "", part = "summary"] }: PageProps) {
-  const live = useRows(vms).find((vm) => vm.name === name && vm.project === project);
+  const named = useRows(vms).find((vm) => vm.name === name && vm.project === project);
+  // The page follows its VM through a rename.
+  const shownId = useRef("");
+  const live = vms.get(shownId.current) ?? named;
+  shownId.current = live?.id ?? "";
+  useEffect(() => {
+    if (live && live.name !== name) replacePath(urlPath`/vms/${project}/${live.name}` + (part === "summary" ? "" : urlPath`/${part}`));
+  }, [live?.name]);
   // The VM may be missing from the cache, whose size is limited.
   const fetched = useFetch<Vm>(live || !vms.complete ? undefined : urlPath`/v1/projects/${project}/vms/${name}`, { showsError: true });
   const vm = live ?? fetched.value;
@@ -61,12 +71,13 @@ function Actions({ vm }: { vm: Vm }) {
           {text.vmActions.verbs[action]}
         </button>
       ))}
-      <button type="button" onClick={() => void changeVm(vm)}>
+      <button type="button" onClick={() => changeVm(vm)}>
         {t.change}
       </button>
       <button type="button" class="danger-text" disabled={!isAvailable("delete", vm)} onClick={() => actOn("delete", vm)}>
         {text.vmActions.verbs.delete}
       </button>
+      <MenuButton name={vm.name} open={(at) => openVmMenu([vm], at)} />
     </>
   );
 }

@@ -8,7 +8,7 @@ import { errorMessage } from "../../ui/errors";
 import { useFetch } from "../../ui/fetch";
 import { Command, inProject, novacron } from "../../ui/command";
 import { Candidates, useCandidates } from "../../ui/candidates";
-import { changeVm } from "../lazy";
+import { changeVm } from "./change";
 
 export function Placement({ vm }: { vm: Vm }) {
   const { value, error } = useFetch<ExplainVmResponse>(urlPath`/v1/projects/${vm.project}/vms/${vm.name}` + ":explain", { kinds: ["host"], pollMs: 15_000, showsError: true });
@@ -19,7 +19,7 @@ export function Placement({ vm }: { vm: Vm }) {
       <Candidates hosts={useCandidates(value?.hosts ?? [], Boolean(vm.spec?.rent))} />
       {hasRole("operator") && (
         <ActionGroup>
-          <button type="button" onClick={() => void changeVm(vm)}>
+          <button type="button" onClick={() => changeVm(vm)}>
             {text.vm.changeRules}
           </button>
         </ActionGroup>

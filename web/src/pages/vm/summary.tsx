@@ -1,13 +1,16 @@
 // A VM's usage, configuration and latest operations.
+import { editVmNotes } from "../../act/notes";
 import type { ListOperationsResponse, Vm } from "../../api/schema";
+import { hasRole } from "../../api/session";
+import { UsageCharts } from "../../chart/usage";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text";
 import { useFetch } from "../../ui/fetch";
 import { Command, inProject, novacron } from "../../ui/command";
 import { Facts, Labels } from "../../ui/facts";
+import { Notes } from "../../ui/notes";
 import { Time } from "../../ui/time";
 import { mib, monthly, perHour, roundTrips } from "../../ui/units";
-import { UsageCharts } from "../../ui/usage";
 import { OperationLine } from "../operations/line";
 
 const t = text.vm;
@@ -20,11 +23,12 @@ export function Summary({ vm }: { vm: Vm }) {
   // The cache has only the cluster's latest operations, which on a busy cluster cover a few minutes.
   const fetched = useFetch<ListOperationsResponse>(`/v1/operations?page.pageSize=${RECENT_MAX}&page.orderBy=created_at%20desc&page.filter=${filter}`, { kinds: ["operation"] });
   const recent = fetched.value?.operations;
-  const rules = [...Object.entries(spec.placement?.hostLabels ?? {}), ...Object.entries(spec.placement?.near ?? {}), ...Object.entries(spec.placement?.apartFrom ?? {})];
+  const rules = [spec.placement?.hostLabels, spec.placement?.near, spec.placement?.apartFrom, spec.placement?.preferApartFrom].flatMap((labels = {}) => Object.entries(labels));
   return (
     <div class="two">
-      <UsageCharts path={urlPath`/v1/projects/${vm.project}/vms/${vm.name}`} cpus={spec.vcpus} memoryBytes={(spec.memoryMib ?? 0) * 1024 * 1024} />
+      <UsageCharts path={urlPath`/v1/projects/${vm.project}/vms/${vm.id}`} id={vm.id} cpus={spec.vcpus} memoryBytes={(spec.memoryMib ?? 0) * 1024 * 1024} />
       <div>
+        <Notes notes={spec.description} edit={hasRole("operator") ? () => editVmNotes(vm) : undefined} />
         <section>
           <h2>{t.what}</h2>
           <Facts

@@ -4,7 +4,8 @@ import { supports } from "../../act/vm";
 import type { Vm } from "../../api/schema";
 import { hasRole, session } from "../../api/session";
 import { text } from "../../text";
-import { lazyTab } from "../lazy";
+import { VmBackups } from "./backups";
+import { Disks } from "./disks";
 import { Console, Screen } from "./guest";
 import { History } from "./history";
 import { Placement } from "./placement";
@@ -22,8 +23,8 @@ export const TABS: Tab[] = [
   { id: "summary", name: text.vm.summary, view: Summary },
   { id: "console", name: text.vm.console, view: Console, allowed: () => hasRole("operator") },
   { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => hasRole("operator") && supports(vm, "screen") },
-  { id: "disks", name: text.vm.disks, view: lazyTab("Disks") },
-  { id: "backups", name: text.pages.backups ?? "", view: lazyTab("VmBackups") },
+  { id: "disks", name: text.vm.disks, view: Disks },
+  { id: "backups", name: text.pages.backups ?? "", view: VmBackups },
   { id: "placement", name: text.vm.placement, view: Placement, allowed: () => !session.get()?.project },
   { id: "history", name: text.vm.history, view: History },
 ];

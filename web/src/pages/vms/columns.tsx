@@ -1,15 +1,22 @@
 // The columns of the table of VMs.
-import type { Sample, Use, Vm } from "../../api/schema";
+import type { Sample, Vm } from "../../api/schema";
 import { urlPath } from "../../nav/route";
-import { text } from "../../text";
-import { HostName } from "../../ui/host-name";
+import { text } from "../../text/more";
+import { Labels } from "../../ui/facts";
+import { HostName, firstLine } from "../../ui/host-name";
 import { Bar } from "../../ui/meter";
 import { State } from "../../ui/state";
 import type { Column } from "../../ui/table";
-import { mib, monthly, percent } from "../../ui/units";
-import type { SearchData } from "./filter";
+import { Time } from "../../ui/time";
+import { bytes, mib, monthly, percent } from "../../ui/units";
+import { type Extras, cpuShare, diskMib, keyOf } from "./matching";
 
 const t = text.columns;
+const f = text.filters.columns;
+
+export const DEFAULT_COLUMNS = ["name", "state", "host", "project", "use", "cpus", "memory", "cost", "image", "address"];
+/** The prefix of the id of a column that shows one label. */
+export const LABEL = "label.";
 
 /** The VM's host, or the reason why it has none. */
 function HostCell({ vm }: { vm: Vm }) {
@@ -21,64 +28,71 @@ function HostCell({ vm }: { vm: Vm }) {
   );
 }
 
-/** The current usage of VMs, by `PROJECT/NAME`. */
-export type UsageByVm = Map<string, Sample>;
-
-/** The API returns the usage of all VMs at once, so with more VMs than this tables omit it. */
-export const USAGE_VMS_MAX = 2000;
-
-export const usageByVm = (uses: Use[] = []): UsageByVm => new Map(uses.map(({ project, name, sample = {} }) => [`${project}/${name}`, sample]));
-
-/** CPU usage as a share of the vCPUs. Capped at 1, because it includes the hypervisor's overhead. */
-const cpuShare = (vm: Vm, uses: UsageByVm) => Math.min(1, (uses.get(`${vm.project}/${vm.name}`)?.cpus ?? 0) / (vm.spec?.vcpus || 1));
-
-export const CpuUse = ({ vm, uses }: { vm: Vm; uses: UsageByVm }) =>
-  vm.phase === "running" ? (
+export const CpuUse = ({ share }: { share?: number }) =>
+  share === undefined ? null : (
     <span class="full-of">
-      <Bar neutral share={cpuShare(vm, uses)} />
-      <span>{percent(cpuShare(vm, uses), 1)}</span>
+      <Bar neutral share={share} />
+      <span>{percent(share, 1)}</span>
     </span>
-  ) : null;
+  );
 
-/** The columns, including CPU usage. */
-export const withUsage = (uses: UsageByVm): Column<Vm>[] => [
-  ...COLUMNS.slice(0, 4),
-  {
-    id: "use",
-    name: t.use,
-    share: 1.1,
-    wide: true,
-    sortKey: (vm) => cpuShare(vm, uses),
-    cell: (vm) => <CpuUse vm={vm} uses={uses} />,
-  },
-  ...COLUMNS.slice(4),
-];
+const textColumn = (id: string, name: string, value: (vm: Vm) => string | undefined, share = 1): Column<Vm> => ({
+  id,
+  name,
+  share,
+  wide: true,
+  sortKey: (vm) => value(vm) ?? "",
+  cell: (vm) => <span title={value(vm)}>{value(vm)}</span>,
+});
 
-export const COLUMNS: Column<Vm>[] = [
-  { id: "name", name: t.name, share: 2.1, sortKey: ({ name = "" }) => name, cell: (vm) => <a href={urlPath`/vms/${vm.project}/${vm.name}`}>{vm.name}</a> },
-  { id: "state", name: t.state, share: 1.3, sortKey: ({ phase = "" }) => phase, cell: (vm) => <State state={vm.phase} /> },
-  { id: "host", name: t.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => <HostCell vm={vm} /> },
-  { id: "project", name: t.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "cpus", name: t.cpus, share: 0.7, number: true, wide: true, sortKey: ({ spec }) => spec?.vcpus ?? 0, cell: ({ spec }) => spec?.vcpus },
-  { id: "memory", name: t.memory, share: 0.9, number: true, wide: true, sortKey: ({ spec }) => spec?.memoryMib ?? 0, cell: ({ spec }) => mib(spec?.memoryMib) },
-  { id: "cost", name: t.month, share: 1.1, number: true, wide: true, sortKey: (vm) => Number(vm.costMicrosPerHour ?? -1), cell: (vm) => vm.costMicrosPerHour && monthly(vm.costMicrosPerHour) },
-  { id: "image", name: t.image, share: 1.7, wide: true, sortKey: ({ spec }) => spec?.image ?? "", cell: ({ spec }) => spec?.image },
-  { id: "address", name: t.address, share: 1.4, wide: true, sortKey: ({ addresses }) => addresses?.[0] ?? "", cell: ({ addresses }) => <span title={addresses?.join(", ")}>{addresses?.[0]}</span> },
-];
+function numberColumn(id: string, name: string, value: (vm: Vm) => number | undefined, format: (value: number) => string, share = 1): Column<Vm> {
+  const cell = (vm: Vm) => {
+    const number = value(vm);
+    return number !== undefined && format(number);
+  };
+  return { id, name, share, wide: true, number: true, descending: true, sortKey: (vm) => value(vm) ?? -1, cell };
+}
 
-/** `debian` for `debian-13`, so that a filter can match all versions. */
-const family = (image = "") => image.replace(/(-\d+)+$/, "");
+const timeColumn = (id: string, name: string, value: (vm: Vm) => string | undefined): Column<Vm> => ({ ...textColumn(id, name, value, 1.2), cell: (vm) => <Time at={value(vm)} /> });
 
-const cache = new WeakMap<Vm, SearchData>();
+/** All columns except those of single labels, in display order. */
+export function allColumns({ uses, backups }: Extras = {}): Column<Vm>[] {
+  const measured = (value: (sample: Sample) => number) => (vm: Vm) => {
+    const sample = vm.phase === "running" ? uses?.get(keyOf(vm)) : undefined;
+    return sample && Math.round(value(sample));
+  };
+  const rate = (value: number) => `${bytes(value)}/s`;
+  const link = (vm: Vm) => (
+    <a href={urlPath`/vms/${vm.project}/${vm.name}`} title={firstLine(vm.spec.description)}>
+      {vm.name}
+    </a>
+  );
+  return [
+    { id: "name", name: t.name, share: 2.1, sortKey: ({ name }) => name, cell: link },
+    { id: "state", name: t.state, share: 1.3, sortKey: ({ phase }) => phase, cell: (vm) => <State state={vm.phase} /> },
+    { id: "host", name: t.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => <HostCell vm={vm} /> },
+    textColumn("project", t.project, ({ project }) => project),
+    { id: "use", name: t.use, share: 1.2, wide: true, descending: true, sortKey: (vm) => cpuShare(vm, uses) ?? -1, cell: (vm) => <CpuUse share={cpuShare(vm, uses)} /> },
+    numberColumn("memoryUse", f.memoryUse, measured(({ memoryBytes = 0 }) => memoryBytes), bytes, 1.4),
+    numberColumn("diskUse", f.diskUse, measured(({ diskReadBytesPerSecond = 0, diskWrittenBytesPerSecond = 0 }) => diskReadBytesPerSecond + diskWrittenBytesPerSecond), rate, 1.2),
+    numberColumn("networkUse", f.networkUse, measured(({ receivedBytesPerSecond = 0, sentBytesPerSecond = 0 }) => receivedBytesPerSecond + sentBytesPerSecond), rate, 1.5),
+    numberColumn("cpus", t.cpus, ({ spec }) => spec.vcpus, String, 0.7),
+    numberColumn("memory", t.memory, ({ spec }) => spec.memoryMib, mib, 0.9),
+    numberColumn("disk", f.disks, (vm) => diskMib(vm) || undefined, mib),
+    numberColumn("cost", t.month, ({ costMicrosPerHour }) => (costMicrosPerHour ? Number(costMicrosPerHour) : undefined), monthly, 1.1),
+    textColumn("image", t.image, ({ spec }) => spec.image, 1.7),
+    textColumn("address", t.address, ({ addresses }) => addresses?.join(", "), 1.4),
+    textColumn("network", text.create.fields.network, ({ spec }) => spec.nics?.map(({ network }) => network).join(" "), 1.2),
+    timeColumn("created", t.created, ({ createdAt }) => createdAt),
+    timeColumn("backup", f.backup, (vm) => backups?.get(keyOf(vm))),
+    { id: "labels", name: t.labels, share: 2, wide: true, cell: ({ spec }) => <Labels labels={spec.labels} /> },
+    textColumn("notes", text.notes.title, ({ spec }) => firstLine(spec.description), 2.2),
+  ];
+}
 
-/** A VM's searchable data. It can be cached, because a changed VM is a new object. */
-export function searchData(vm: Vm): SearchData {
-  const before = cache.get(vm);
-  if (before) return before;
-  const labels = vm.spec?.labels;
-  const pairs = Object.entries(labels ?? {}).map(([key, value]) => `${key}=${value}`);
-  const words = [vm.name, vm.phase, vm.host || vm.message, vm.project, vm.spec?.image, ...(vm.addresses ?? []), vm.id, ...pairs].join(" ").toLowerCase();
-  const result = { words, labels, fields: { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, image: [vm.spec?.image ?? "", family(vm.spec?.image)] } };
-  cache.set(vm, result);
-  return result;
+/** Returns the columns with these ids. The name is always one of them. */
+export function columnsOf(ids: string[], extras?: Extras): Column<Vm>[] {
+  const keys = ids.filter((id) => id.startsWith(LABEL)).map((id) => id.slice(LABEL.length));
+  const labels = keys.map((key) => textColumn(LABEL + key, key, ({ spec: { labels = {} } }) => (Object.hasOwn(labels, key) ? labels[key] : undefined)));
+  return [...allColumns(extras).filter(({ id }) => id === "name" || ids.includes(id)), ...labels];
 }

@@ -1,28 +1,31 @@
 // All VMs in a live table, with filter, sorting and bulk actions.
-import { useMemo, useState } from "preact/hooks";
+import { useCallback, useMemo, useState } from "preact/hooks";
+import { hasVmMenu, openVmMenu } from "../../act/menus";
 import { VM_ACTIONS, actOnMany, isAvailable } from "../../act/vm";
-import type { ListUseResponse, ListVmsResponse, Vm } from "../../api/schema";
+import type { ListVmsResponse, Vm } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
-import { setQuery, useQuery } from "../../nav/route";
-import { text } from "../../text";
+import { setQuery, urlPath, useQuery } from "../../nav/route";
+import { text } from "../../text/more";
 import { useFetch } from "../../ui/fetch";
 import { Command, allProjects, novacron } from "../../ui/command";
 import { Choices, Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
+import { MenuButton } from "../../ui/menu";
 import { State } from "../../ui/state";
 import { ActionGroup } from "../../ui/outdated";
-import { type Names, selector, terms } from "../../ui/selector";
+import { selector, terms } from "../../ui/selector";
 import { Table } from "../../ui/table";
 import { count } from "../../ui/units";
-import { COLUMNS, USAGE_VMS_MAX, searchData, usageByVm, withUsage } from "./columns";
-import { type Term, parse, matchesFilter, toggle } from "./filter";
+import { columnsOf } from "./columns";
+import { type Term, parse, toggle } from "./filter";
+import { type Extras, NAMES, matching, needsExtras, useExtras } from "./matching";
+import { suggest } from "./suggest";
+import { ColumnsButton, ViewButton, useColumnIds } from "./views";
 
 const t = text.vms;
 const id = ({ id = "" }: Vm) => id;
-/** The API's name for each filter field. */
-const NAMES: Names = { name: "name", state: "phase", host: "host", project: "project", image: "spec.image" };
 
 /** Builds a server-side search from the words and the terms that the API supports. */
 function search(parts: Term[]): string {
@@ -31,30 +34,34 @@ function search(parts: Term[]): string {
   return `/v1/projects/-/vms?${new URLSearchParams({ "page.pageSize": "1000", query: words.map(({ values }) => values[0]).join(" "), "page.filter": found.join(" AND ") })}`;
 }
 
-const matching = (vms: Vm[], parts: Term[]) => (parts.length ? vms.filter((vm) => matchesFilter(parts, searchData(vm))) : vms);
-
 export function Vms() {
   const cached = useRows(vms);
-  const filter = useQuery("q");
+  const [filter, order, columnIds] = [useQuery("q"), useQuery("order"), useColumnIds()];
   const parts = useMemo(() => parse(filter), [filter]);
   // If the cache does not hold all VMs, search on the server.
-  const searched = useFetch<ListVmsResponse>(vms.truncated && parts.length ? search(parts) : undefined, { pollMs: 10_000 }).value?.vms;
-  const rows = useMemo(() => matching(searched ?? cached, parts), [cached, parts, searched]);
-  const selected = useMemo(() => (vms.truncated && parts.length ? undefined : selector(parts, NAMES, cached, rows)), [cached, parts, rows]);
-  const showsUsage = cached.length <= USAGE_VMS_MAX;
-  const use = useFetch<ListUseResponse>(vms.complete && showsUsage ? "/v1/use/vms" : undefined, { pollMs: 10_000 }).value?.uses;
-  const columns = useMemo(() => (showsUsage ? withUsage(usageByVm(use)) : COLUMNS), [showsUsage, use]);
+  const onServer = vms.truncated && parts.length > 0;
+  const searched = useFetch<ListVmsResponse>(onServer ? search(parts) : undefined, { pollMs: 10_000 }).value?.vms;
+  // No selector has the terms that need more than the VMs, so these rows suffice to find it.
+  const plain = useMemo(() => matching(searched ?? cached, parts), [cached, parts, searched]);
+  const selected = useMemo(() => (onServer ? undefined : selector(parts, NAMES, cached, plain)), [cached, parts, plain]);
+  const extras = useExtras(parts, columnIds, order, selected);
+  const rows = useMemo(() => (needsExtras(parts) ? matching(searched ?? cached, parts, extras) : plain), [plain, parts, extras]);
+  const columns = useMemo(() => columnsOf(columnIds, extras), [columnIds, extras]);
   const [chosen, choose] = useState<Set<string>>(new Set());
   const picked = chosen.size ? rows.filter((vm) => chosen.has(id(vm))) : [];
+  const suggestions = useCallback((term: string, before: string) => suggest(matching(cached, parse(before), extras), term), [cached, extras]);
+  const ready = vms.complete && !extras.pending;
   return (
     <>
       <Heading title={text.pages.vms ?? ""} actions={hasRole("operator") && <NewVm />}>
-        <span>{vms.truncated ? t.truncated(vms.size) : vms.complete && t.count(rows.length, cached.length)}</span>
+        <span>{vms.truncated ? t.truncated(vms.size) : ready && t.count(rows.length, cached.length)}</span>
+        {selected !== undefined && <a href={selected ? urlPath`/vms/usage?selector=${selected}` : "/vms/usage"}>{text.charts.title}</a>}
         <a href="/vms/deleted">{t.deleted}</a>
       </Heading>
       <div class={`toolbar ${picked.length ? "selecting" : ""}`}>
-        <Filter label={t.filter} />
-        {picked.length ? <Selected vms={picked} clear={() => choose(new Set())} /> : <States vms={cached} filter={filter} />}
+        <Filter label={t.filter} suggest={suggestions} />
+        <ViewButton />
+        {picked.length ? <Selected vms={picked} selector={picked.length === rows.length ? selected : undefined} clear={() => choose(new Set())} /> : <States vms={cached} filter={filter} extras={extras} />}
         {selected !== undefined && <Command line={novacron(allProjects("vm list"), [], { selector: selected })} />}
       </div>
       <Table
@@ -64,7 +71,9 @@ export function Vms() {
         id={id}
         order="name"
         selection={hasRole("operator") ? { chosen, choose } : undefined}
-        empty={vms.complete ? <EmptyState filtered={cached.length > 0} /> : <p>{t.loading}</p>}
+        menu={hasVmMenu() ? openVmMenu : undefined}
+        corner={<ColumnsButton />}
+        empty={ready ? <EmptyState filtered={cached.length > 0} /> : <p>{t.loading}</p>}
       />
     </>
   );
@@ -89,13 +98,13 @@ function EmptyState({ filtered }: { filtered: boolean }) {
 }
 
 /** A button for each phase, with the number of its VMs that match the rest of the filter. */
-function States({ vms, filter }: { vms: Vm[]; filter: string }) {
+function States({ vms, filter, extras }: { vms: Vm[]; filter: string; extras: Extras }) {
   const rest = toggle(filter, "state", "");
   const counts = useMemo(() => {
     const counts = new Map<string, number>();
-    for (const vm of matching(vms, parse(rest))) counts.set(vm.phase ?? "", (counts.get(vm.phase ?? "") ?? 0) + 1);
+    for (const vm of matching(vms, parse(rest), extras)) counts.set(vm.phase ?? "", (counts.get(vm.phase ?? "") ?? 0) + 1);
     return [...counts].sort(([, a], [, b]) => b - a);
-  }, [vms, rest]);
+  }, [vms, rest, extras]);
   const current = /(?:^|\s)state:(\S+)/.exec(filter)?.[1] ?? "";
   const choices = counts.map(([phase, part]) => ({
     value: phase,
@@ -108,15 +117,16 @@ function States({ vms, filter }: { vms: Vm[]; filter: string }) {
   return <Choices name={text.columns.state} choices={choices} current={current} choose={(phase) => setQuery({ q: toggle(filter, "state", phase) })} />;
 }
 
-function Selected({ vms, clear }: { vms: Vm[]; clear: () => void }) {
+function Selected({ vms, selector, clear }: { vms: Vm[]; selector?: string; clear: () => void }) {
   return (
     <ActionGroup class="selected" label={t.selected(vms.length)}>
       <b>{t.selected(vms.length)}</b>
       {VM_ACTIONS.filter((action) => vms.some((vm) => isAvailable(action, vm))).map((action) => (
-        <button key={action} type="button" class={action === "delete" ? "danger-text" : ""} onClick={() => actOnMany(action, vms, clear)}>
+        <button key={action} type="button" class={action === "delete" ? "danger-text" : ""} onClick={() => actOnMany(action, vms, selector)}>
           {text.vmActions.verbs[action]}
         </button>
       ))}
+      <MenuButton name={text.verbs.vms(vms)} open={(at) => openVmMenu(vms, at)} />
       <button type="button" class="quiet" onClick={clear}>
         {t.clear}
       </button>

@@ -97,6 +97,45 @@ impl ImportedVm {
         self.record_imported(key, given, becomes);
     }
 
+    /// Records the fields that options have changed since the spec was `original`, and marks the settings that they
+    /// replace.
+    pub(super) fn record_overrides(&mut self, original: &v1::VmSpec) {
+        let fields = |spec: &v1::VmSpec| {
+            let nics: Vec<&str> = spec.nics.iter().map(|nic| nic.network.as_str()).collect();
+            // The option, its value, and how the results that it replaces begin.
+            [
+                ("--vcpus", spec.vcpus.to_string(), &["vcpus "][..]),
+                ("--memory", format!("{} MiB", spec.memory_mib), &["memory "]),
+                ("--nic", nics.join(","), &["a NIC on ", "the NIC is on "]),
+                ("--cpu", spec.cpu.clone(), &["cpu ", "the VM gets x86"]),
+                ("--firmware", spec.firmware.clone(), &["firmware ", "BIOS"]),
+                ("--tpm", spec.tpm.to_string(), &["a new TPM"]),
+                ("--disk-bus", spec.disk_bus.clone(), &["disks on "]),
+                ("--deletion-protection", spec.deletion_protection.to_string(), &["deletion "]),
+                ("--description", spec.description.clone(), &["the VM's description"]),
+            ]
+        };
+        for ((option, new, starts), (_, old, _)) in
+            fields(&self.spec).into_iter().zip(fields(original))
+        {
+            if new == old {
+                continue;
+            }
+            for setting in &mut self.settings {
+                if starts.iter().any(|start| setting.becomes.starts_with(start)) {
+                    (setting.taken_over, setting.becomes) =
+                        (false, format!("replaced by {option}"));
+                }
+            }
+            let value = if new.is_empty() { "none" } else { &new };
+            self.record_imported(
+                option,
+                value,
+                format!("{} {value}", option.trim_start_matches('-')),
+            );
+        }
+    }
+
     pub(super) fn add_nic(&mut self, network: String) {
         self.spec.nics.push(v1::Nic { network });
     }
@@ -104,12 +143,24 @@ impl ImportedVm {
 
 /// Turns a text into a valid name; empty if nothing is left.
 pub(crate) fn sanitize_name(text: &str) -> String {
-    let text = text.trim().to_lowercase();
+    let text: String = text.trim().to_lowercase().chars().map(without_accent).collect();
     let words = text.split(|letter: char| !letter.is_ascii_alphanumeric());
     let mut name = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-");
     // Shorten until the name is valid. The cut may leave a trailing '-'.
     while Name::new(&name).is_err() && name.pop().is_some() {}
     name.trim_end_matches('-').to_owned()
+}
+
+/// Returns a lower-case Latin letter without its accent, and nothing for an accent that is a character of its own.
+fn without_accent(letter: char) -> String {
+    const LETTERS: &str = "a:àáâãäåāăą c:çćč d:ďđð e:èéêëēėęě g:ğģ i:ìíîïīįı k:ķ l:ĺļľł n:ñńņň o:òóôõöøōő r:ŕř \
+                           s:śşšș t:ţťț u:ùúûüūůűų y:ýÿ z:źżž ae:æ oe:œ ss:ß th:þ";
+    let mut groups = LETTERS.split(' ').filter_map(|group| group.split_once(':'));
+    match groups.find(|(_, accented)| accented.contains(letter)) {
+        Some((plain, _)) => plain.to_owned(),
+        None if ('\u{300}'..='\u{36f}').contains(&letter) => String::new(),
+        None => letter.to_string(),
+    }
 }
 
 #[cfg(test)]
@@ -122,7 +173,8 @@ mod tests {
         let table = [
             ("web", "web"),
             ("Web_01.Example.com", "web-01-example-com"),
-            ("  --Büro PC (alt)", "b-ro-pc-alt"),
+            ("  --Büro PC (alt)", "buro-pc-alt"),
+            ("Server fu\u{308}r Ko\u{308}ln, Straße", "server-fur-koln-strasse"),
             ("东京", ""),
             ("", ""),
             (&long, &long[..63]),

@@ -34,6 +34,10 @@ pub(super) fn read(file: &str) -> Result<ImportedVm, String> {
     let root = tree.root();
     let systems: Vec<Node<'_, '_>> = descendants_named(root, "VirtualSystem").collect();
     let system = match systems.as_slice() {
+        [] if tree.root_element().tag_name().name() == "VirtualBox" => {
+            let remedy = "run `VBoxManage export NAME -o NAME.ova`, and give that file";
+            return Err(format!("is a configuration of VirtualBox (vbox); {remedy}"));
+        }
         [] => return Err("describes no VM in the Open Virtualization Format (ovf)".to_owned()),
         [system] => *system,
         many => return Err(format!("describes {} VMs; export each of them by itself", many.len())),
@@ -54,8 +58,11 @@ pub(super) fn read(file: &str) -> Result<ImportedVm, String> {
     let items = hardware.into_iter().flat_map(|hardware| hardware.children());
     let items: Vec<Node<'_, '_>> =
         items.filter(|item| item.tag_name().name().ends_with("Item")).filter(is_selected).collect();
+    let mut boot_disk = None;
     for item in &items {
         import_item(&mut machine, root, *item)?;
+        // Several disks may have the same name, so the device itself is kept.
+        boot_disk = boot_disk.or((!machine.disks.is_empty()).then_some(*item));
     }
     if machine.spec.vcpus == 0 || machine.spec.memory_mib == 0 {
         return Err(
@@ -64,7 +71,7 @@ pub(super) fn read(file: &str) -> Result<ImportedVm, String> {
     }
     import_firmware(&mut machine, system);
     if let Some(Disk { key, location, .. }) = machine.disks.first().cloned()
-        && is_ide_or_sata(&items, &key)
+        && boot_disk.is_some_and(|disk| is_ide_or_sata(&items, disk))
     {
         machine.add_device(&key, &location, Device::SataDisk);
     }
@@ -185,10 +192,18 @@ fn import_disk(
     Ok(())
 }
 
-fn is_ide_or_sata(items: &[Node<'_, '_>], disk: &str) -> bool {
-    let parent = items.iter().find(|item| key(**item) == disk).map(|item| text(*item, "Parent"));
-    let parent = items.iter().find(|item| Some(text(**item, "InstanceID")) == parent);
-    parent.is_some_and(|parent| ["5", "20"].contains(&text(*parent, "ResourceType")))
+/// Whether a disk's controller is IDE (type 5) or SATA. Type 20 is "other storage": only its subtype distinguishes SATA
+/// from NVMe and VirtIO SCSI.
+fn is_ide_or_sata(items: &[Node<'_, '_>], disk: Node<'_, '_>) -> bool {
+    let parent = text(disk, "Parent");
+    let controller = items.iter().find(|item| text(**item, "InstanceID") == parent);
+    controller.is_some_and(|controller| {
+        let subtype = text(*controller, "ResourceSubType").to_lowercase();
+        match text(*controller, "ResourceType") {
+            "20" => !subtype.contains("nvme") && !subtype.contains("scsi"),
+            kind => kind == "5",
+        }
+    })
 }
 
 /// Imports firmware and TPM. VMware and VirtualBox use different elements for them.

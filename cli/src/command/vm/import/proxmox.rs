@@ -1,6 +1,6 @@
 //! VMs of Proxmox VE: the files in `/etc/pve/qemu-server`, and what `qm config` prints. qm.conf(5) describes them.
 
-use domain::name::Name;
+use domain::{limit::DESCRIPTION_BYTES_MAX, vm::BridgeName};
 use percent_encoding::percent_decode_str;
 
 use super::machine::{Device, Disk, ImportedVm};
@@ -169,13 +169,7 @@ pub(super) fn read(text: &str, id: &str) -> Result<ImportedVm, String> {
     {
         machine.add_device(&key, &location, Device::SataDisk);
     }
-    if !config.description.is_empty() {
-        machine.record_skipped(
-            "description",
-            config.description.trim(),
-            "VMs have no description; use --label KEY=VALUE",
-        );
-    }
+    import_description(&mut machine, config.description.trim());
     for section in config.sections {
         let reason = match section.to_lowercase() {
             name if name == "pending" => {
@@ -235,6 +229,27 @@ fn import_setting(machine: &mut ImportedVm, config: &Config<'_>, key: &str, valu
     }
 }
 
+fn import_description(machine: &mut ImportedVm, text: &str) {
+    if text.len() > DESCRIPTION_BYTES_MAX {
+        let reason = format!("has more than {DESCRIPTION_BYTES_MAX} bytes; use --description");
+        machine.record_skipped("description", text, reason);
+    } else if !text.is_empty() {
+        text.clone_into(&mut machine.spec.description);
+        machine.record_imported("description", text, "the VM's description");
+    }
+}
+
+/// Records the parts of a setting that have no equivalent. `parts` has the start of each name, and the reason.
+fn record_lost_parts(machine: &mut ImportedVm, key: &str, value: &str, parts: &[(&str, &str)]) {
+    for (name, set) in value.split(',').filter_map(|part| part.split_once('=')) {
+        let (name, set) = (name.trim().to_lowercase(), set.trim());
+        let lost = parts.iter().find(|(start, _)| name.starts_with(start) && set != "0");
+        if let Some((_, reason)) = lost {
+            machine.record_skipped(&format!("{key} {name}"), set, *reason);
+        }
+    }
+}
+
 fn import_cpu(machine: &mut ImportedVm, key: &str, value: &str) {
     let model = property(value, "cputype").or(value.split(',').next()).unwrap_or_default();
     let model = model.to_lowercase();
@@ -250,6 +265,7 @@ fn import_cpu(machine: &mut ImportedVm, key: &str, value: &str) {
             machine.record_skipped(key, value, "the VM gets x86-64-v2; use --cpu for another model")
         }
     }
+    record_lost_parts(machine, key, value, &[("flags", "CPUs have only the flags of their model")]);
 }
 
 fn import_nic(machine: &mut ImportedVm, key: &str, value: &str) {
@@ -263,7 +279,7 @@ fn import_nic(machine: &mut ImportedVm, key: &str, value: &str) {
                 "the NIC was disconnected; use --nic to have one",
             );
         }
-        (Some(bridge), None) if Name::new(bridge).is_ok() => {
+        (Some(bridge), None) if BridgeName::new(bridge).is_ok() => {
             machine.add_nic(format!("bridge:{bridge}"));
             let becomes = format!(
                 "a NIC on bridge:{bridge}, which hosts need under this name. It gets a new MAC address"
@@ -287,12 +303,13 @@ fn import_nic(machine: &mut ImportedVm, key: &str, value: &str) {
             );
         }
     }
-    for (name, what) in [("firewall", "firewall"), ("rate", "rate limit"), ("trunks", "VLAN trunk")]
-    {
-        if let Some(set) = property(value, name).filter(|set| *set != "0") {
-            machine.record_skipped(&format!("{key} {name}"), set, format!("NICs have no {what}"));
-        }
-    }
+    let lost = [
+        ("firewall", "NICs have no firewall"),
+        ("rate", "NICs have no rate limit"),
+        ("trunks", "NICs have no VLAN trunk"),
+        ("mtu", "set the MTU on the bridge and in the guest"),
+    ];
+    record_lost_parts(machine, key, value, &lost);
 }
 
 fn import_drive(machine: &mut ImportedVm, key: &str, value: &str) {
@@ -303,6 +320,8 @@ fn import_drive(machine: &mut ImportedVm, key: &str, value: &str) {
         // `vma extract` writes the second name when it unpacks a backup.
         let files = vec![file.to_owned(), format!("disk-drive-{key}.raw")];
         machine.disks.push(Disk { key: key.to_owned(), location: location.to_owned(), files });
+        let limits = ["iops", "mbps", "bps"].map(|name| (name, "disks have no rate limit"));
+        record_lost_parts(machine, key, value, &limits);
     } else if file.contains("cloudinit") {
         machine.record_skipped(key, value, CLOUD_INIT);
     } else if location == "none" {

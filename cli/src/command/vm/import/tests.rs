@@ -61,3 +61,21 @@ fn boot_disk_is_found_and_skipping_disks_needs_a_flag() {
         }
     }
 }
+
+#[test]
+fn options_replace_settings_in_the_list() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    write(&file, "name: web\ncores: 2\nmemory: 512\nnet0: virtio,bridge=vmbr0\n").unwrap();
+    let line = ["import", file.path().to_str().unwrap(), "--vcpus=8", "--nic=bridge:br_lan"];
+    let plan = ImportPlan::of(&Flags::parse_from(line).import).unwrap();
+    let rows = plan.machine.settings.iter().map(|it| format!("{}: {}", it.key, it.becomes));
+    let expected = [
+        "cores: replaced by --vcpus",
+        "net0: replaced by --nic",
+        "name: name web",
+        "memory: memory 512 MiB",
+        "--vcpus: vcpus 8",
+        "--nic: nic bridge:br_lan",
+    ];
+    assert_eq!(rows.collect::<Vec<_>>(), expected);
+}

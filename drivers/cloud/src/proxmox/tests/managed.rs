@@ -90,3 +90,14 @@ async fn node_that_hangs_does_not_hide_the_vms_of_others() {
         assert_eq!(found.map_err(|error| error.kind), expected, "{status}");
     }
 }
+
+#[tokio::test]
+async fn clone_is_connected_to_the_bridge_of_the_options() {
+    let config =
+        json!({ "description": initial_notes(&wanted()), "net0": "e1000=AA,bridge=vmbr0" });
+    let mock = MockApi::start(&[(&config_path(), config)]).await;
+    let options = crate::Options { network: Some("vmbr1".to_owned()), ..Default::default() };
+    let cloud = open(&Credentials::default(), &mock.url, "prod", &options).unwrap();
+    cloud.create(&wanted()).await.unwrap();
+    assert_eq!(config_updates(&mock)[0]["net0"], "e1000=AA,bridge=vmbr1");
+}

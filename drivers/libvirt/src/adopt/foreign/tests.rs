@@ -43,7 +43,7 @@ fn supported_domain_converts_without_lost_settings() {
         "<interface type='network'><mac address='52:54:00:aa:00:01'/><source network='default'/>\
          <model type='virtio'/></interface>"
             .to_owned(),
-        "<interface type='bridge'><mac address='52:54:00:aa:00:02'/><source bridge='br0'/>\
+        "<interface type='bridge'><mac address='52:54:00:aa:00:02'/><source bridge='br_LAN.10'/>\
          <model type='virtio'/></interface>"
             .to_owned(),
     ];
@@ -56,11 +56,11 @@ fn supported_domain_converts_without_lost_settings() {
     );
     let macs: Vec<String> = adoptable.macs.iter().map(ToString::to_string).collect();
     assert_eq!(macs, ["52:54:00:aa:00:01", "52:54:00:aa:00:02"]);
-    let bridge = |name| Nic { network: Network::Bridge(Name::new(name).unwrap()) };
+    let bridge = |name| Nic { network: Network::Bridge(BridgeName::new(name).unwrap()) };
     let expected = VmSpec {
         root_disk_mib: 20,
         disks: vec![Disk { size_mib: 20 }],
-        nics: vec![bridge("virbr0"), bridge("br0")],
+        nics: vec![bridge("virbr0"), bridge("br_LAN.10")],
         ..VmSpec::new(Name::new("adopted").unwrap(), 2, 1_025)
     };
     assert_eq!((&*adoptable.name, adoptable.spec), ("Old Web", expected));

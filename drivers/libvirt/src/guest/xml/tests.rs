@@ -14,7 +14,8 @@ use super::*;
 fn definition(change: fn(&mut VmSpec, &mut InstanceFiles)) -> String {
     let name = |text: &str| Name::new(text).unwrap();
     let mut spec = VmSpec::new(name("disk"), 1, 64);
-    spec.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0")) }];
+    spec.nics =
+        vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0").into()) }];
     let mut files = InstanceFiles {
         kernel: None,
         initrd: None,

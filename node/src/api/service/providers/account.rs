@@ -1,19 +1,28 @@
 //! Verifies credentials with the cloud before the cluster stores them, so that the caller sees problems at once.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
-use cloud::{Credentials, Kind, Machine, State};
+use cloud::{Credentials, ImageFilter, Kind, Machine, Options, State};
 use domain::{
+    Feature,
     id::ClusterId,
     limit,
     rejected::{Reason, Rejected},
 };
 use drivers::{DriverError, ErrorKind};
 use futures_util::future;
-use proto::convert::invalid;
+use proto::{convert::invalid, v1};
 use tonic::{Code, Status};
 
-use crate::api::errors;
+use super::{find_provider, regions_of};
+use crate::{
+    api::{Api, errors},
+    clouds,
+    sealing::Sealer,
+};
 
 /// Timeout for a request to the cloud, during which the API's caller waits.
 const TIMEOUT: Duration = Duration::from_secs(15);
@@ -23,13 +32,14 @@ pub(super) struct AccountParams<'a> {
     pub(super) kind: Kind,
     /// This cluster's id. A provider can be a NovaCron cluster, and a cluster must not rent from itself.
     pub(super) cluster: ClusterId,
-    /// The credentials file, in the vendor's format.
-    pub(super) file: &'a [u8],
-    pub(super) profile: &'a str,
+    pub(super) credentials: Credentials,
     /// The cloud's API endpoint. Empty: the one in the credentials file, or else the vendor's default.
     pub(super) endpoint: &'a str,
     /// Empty: the region in the credentials file.
     pub(super) regions: BTreeSet<String>,
+    pub(super) options: BTreeMap<String, String>,
+    /// Whether to check the options at the cloud. A renamed network must not keep credentials from being replaced.
+    pub(super) has_new_options: bool,
 }
 
 /// An account whose credentials were accepted.
@@ -38,6 +48,7 @@ pub(super) struct Account {
     pub(super) id: String,
     pub(super) endpoint: String,
     pub(super) credentials: Credentials,
+    pub(super) options: BTreeMap<String, String>,
     /// Region and name of each zone.
     pub(super) zones: Vec<(String, String)>,
 }
@@ -45,8 +56,7 @@ pub(super) struct Account {
 impl AccountParams<'_> {
     /// Fetches the account's id and zones from each region.
     pub(super) async fn verify(self) -> Result<Account, Status> {
-        let credentials = cloud::read(self.kind, self.file, self.profile)
-            .map_err(|problem| errors::rejected(invalid("credentials", problem)))?;
+        let (kind, credentials, options) = (self.kind, self.credentials, self.options);
         let endpoint = match self.endpoint {
             "" => credentials.endpoint.clone().unwrap_or_default(),
             endpoint => endpoint.to_owned(),
@@ -59,9 +69,22 @@ impl AccountParams<'_> {
             let message = format!("name 1 to {} regions", limit::REGIONS_MAX);
             return Err(errors::rejected(invalid("regions", message)));
         }
-        let call =
-            regions.iter().map(|region| fetch_account(self.kind, &credentials, &endpoint, region));
-        let accounts = future::try_join_all(call).await?;
+        if let Some(region) = options
+            .keys()
+            .filter_map(|key| Options::split(key).0)
+            .find(|region| !regions.contains(*region))
+        {
+            let message = format!("the provider has no region {region}");
+            return Err(errors::rejected(invalid("options", message)));
+        }
+        let parse = |region: &String| Options::parse(kind, &options, region, &credentials);
+        let parsed: Result<Vec<_>, _> = regions.iter().map(parse).collect();
+        let parsed = parsed.map_err(|problem| errors::rejected(invalid("options", problem)))?;
+        let has_new_options = self.has_new_options;
+        let calls = regions.iter().zip(&parsed).map(|(region, options)| {
+            fetch_account(kind, &credentials, &endpoint, region, options, has_new_options)
+        });
+        let accounts = future::try_join_all(calls).await?;
         for account in &accounts {
             cloud::check_other_cluster(account, self.cluster)
                 .map_err(|problem| errors::rejected(invalid("credentials", problem)))?;
@@ -71,7 +94,7 @@ impl AccountParams<'_> {
             account.zones.into_iter().map(move |zone| (region.clone(), zone))
         });
         let zones = zones.collect();
-        Ok(Account { id, endpoint, credentials, zones })
+        Ok(Account { id, endpoint, credentials, options, zones })
     }
 }
 
@@ -80,42 +103,70 @@ async fn fetch_account(
     credentials: &Credentials,
     endpoint: &str,
     region: &str,
+    options: &Options,
+    has_new_options: bool,
 ) -> Result<cloud::Account, Status> {
-    let call = async { cloud::open(kind, credentials, endpoint, region)?.account().await };
+    let call = async {
+        let cloud = cloud::open(kind, credentials, endpoint, region, options)?;
+        let account = cloud.account().await?;
+        if has_new_options {
+            cloud.check_options().await?;
+        }
+        Ok(account)
+    };
+    with_timeout(call).await.map_err(|error| to_status(kind, region, &error))
+}
+
+async fn with_timeout<T>(
+    call: impl Future<Output = Result<T, DriverError>>,
+) -> Result<T, DriverError> {
     let timed_out = |_| {
         let message = format!("no response within {} s", TIMEOUT.as_secs());
         Err(DriverError::new(ErrorKind::Transient, message))
     };
-    let response = tokio::time::timeout(TIMEOUT, call).await.unwrap_or_else(timed_out);
-    response.map_err(|error| to_status(kind, region, &error))
+    tokio::time::timeout(TIMEOUT, call).await.unwrap_or_else(timed_out)
 }
 
-/// Counts a cluster's remaining machines in these regions. `None` if the cloud fails or does not respond.
-pub(super) async fn count_machines(
-    cluster: ClusterId,
-    kind: Kind,
-    credentials: &Credentials,
-    endpoint: &str,
-    regions: &BTreeSet<String>,
-) -> Option<usize> {
-    let region_machines =
-        regions.iter().map(|region| list_machines(kind, credentials, endpoint, region));
-    let region_machines =
-        tokio::time::timeout(TIMEOUT, future::try_join_all(region_machines)).await.ok()?.ok()?;
-    let is_ours = |it: &&Machine| {
-        let is_ours = it.key.is_some_and(|key| key.cluster == cluster);
-        is_ours && it.state != State::Ended && !it.is_copy()
-    };
-    Some(region_machines.iter().flatten().filter(is_ours).count())
-}
+impl Api {
+    /// Refuses a mapping whose filter is malformed, or finds no image at the cloud.
+    pub(super) async fn check_image_filter(
+        &self,
+        message: &v1::MapImageRequest,
+    ) -> Result<(), Status> {
+        let refused = |reason: String| errors::rejected(invalid("called", reason));
+        let filter = ImageFilter::parse(&message.called).map_err(|error| refused(error.message))?;
+        let Some(filter) = filter else { return Ok(()) };
+        let view = self.view(None).await?;
+        let (state, row) = (view.full_state()?, find_provider(&view, &message.provider)?);
+        // An older node would take the filter for the name of an image.
+        state.ensure_protocol(Feature::ProviderOptions.protocol()).map_err(errors::rejected)?;
+        // The state machine refuses an unknown region.
+        if !regions_of(state, row.id).contains(&message.region) {
+            return Ok(());
+        }
+        let sealer = Sealer::new(&self.files.authority);
+        let cloud = clouds::open(&sealer, state, row, &message.region).map_err(refused)?;
+        let newest = with_timeout(cloud.newest_image(&filter)).await;
+        newest.map(drop).map_err(|error| refused(error.message))
+    }
 
-async fn list_machines(
-    kind: Kind,
-    credentials: &Credentials,
-    endpoint: &str,
-    region: &str,
-) -> Result<Vec<Machine>, DriverError> {
-    cloud::open(kind, credentials, endpoint, region)?.machines().await
+    /// Counts this cluster's remaining machines at a provider. `None` if the cloud fails or does not respond.
+    pub(super) async fn count_machines(
+        &self,
+        state: &domain::State,
+        row: &domain::provider::Provider,
+    ) -> Option<usize> {
+        let sealer = Sealer::new(&self.files.authority);
+        let open = |region: &String| clouds::open(&sealer, state, row, region).ok();
+        let regions: Vec<_> = regions_of(state, row.id).iter().map(open).collect::<Option<_>>()?;
+        let listings = future::try_join_all(regions.iter().map(|cloud| cloud.machines()));
+        let listings = with_timeout(listings).await.ok()?;
+        let is_ours = |it: &&Machine| {
+            let is_ours = it.key.is_some_and(|key| key.cluster == self.files.node.cluster);
+            is_ours && it.state != State::Ended && !it.is_copy()
+        };
+        Some(listings.iter().flatten().filter(is_ours).count())
+    }
 }
 
 /// Converts a cloud's error to a status, with advice.

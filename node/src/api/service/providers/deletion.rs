@@ -1,6 +1,5 @@
 //! Checks before a provider is deleted. Afterwards nothing would delete the machines that are left in its account.
 
-use cloud::Credentials;
 use domain::{
     State,
     provider::Provider,
@@ -9,11 +8,8 @@ use domain::{
 use proto::v1;
 use tonic::Status;
 
-use super::{account, find_provider, read_kind, regions_of};
-use crate::{
-    api::{Api, errors},
-    sealing::Sealer,
-};
+use super::find_provider;
+use crate::api::{Api, errors};
 
 impl Api {
     /// Refuses the deletion while the cloud lists machines of this cluster. Returns whether to abandon unreleased
@@ -58,11 +54,6 @@ impl Api {
         if row.is_on_hold(state) {
             return None;
         }
-        let sealer = Sealer::new(&self.files.authority);
-        let opened = sealer.open(state, &row.credentials, &row.id.to_string()).ok()?;
-        let credentials = Credentials::from_bytes(&opened).ok()?;
-        let (kind, regions) = (read_kind(row.kind.as_str()).ok()?, regions_of(state, row.id));
-        let cluster = self.files.node.cluster;
-        account::count_machines(cluster, kind, &credentials, &row.endpoint, &regions).await
+        self.count_machines(state, row).await
     }
 }

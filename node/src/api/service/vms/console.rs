@@ -1,4 +1,4 @@
-//! Guests' serial consoles and screens: logs, screenshots and connections.
+//! Guests' serial consoles, screens and SSH servers: logs, screenshots and connections.
 
 use std::time::Duration;
 
@@ -84,6 +84,7 @@ type GuestInput = Streaming<v1::AttachConsoleRequest>;
 impl Consoles for Api {
     type AttachConsoleStream = GuestOutput;
     type AttachScreenStream = GuestOutput;
+    type AttachSshStream = GuestOutput;
 
     async fn attach_console(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
         self.attach(GuestPort::Console, request).await
@@ -91,5 +92,9 @@ impl Consoles for Api {
 
     async fn attach_screen(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
         self.attach(GuestPort::Screen, request).await
+    }
+
+    async fn attach_ssh(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
+        self.attach(GuestPort::Ssh, request).await
     }
 }

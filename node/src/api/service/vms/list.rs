@@ -34,6 +34,7 @@ fn list_vm_page(
     view: &CallerView,
     message: v1::ListVmsRequest,
 ) -> Result<v1::ListVmsResponse, Status> {
+    view.check_list(&message.project, message.page.as_ref())?;
     let projects = view.projects_of(&message.project)?;
     let terms = SearchTerms::parse("query", &message.query).map_err(errors::rejected)?;
     let matching_vms = |project, first| {

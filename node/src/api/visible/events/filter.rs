@@ -1,12 +1,13 @@
 //! The filter for lists of events.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, ops::RangeInclusive};
 
 use domain::{
     backup::Backup,
     backup_store::BackupStore,
     event::{Change, Event},
     host::Host,
+    name::Name,
     operation::{Operation, Subject},
     principal::{Principal, Role},
     rejected::Rejected,
@@ -29,7 +30,11 @@ use crate::api::visible::CallerView;
 /// A caller's filter, combined with its rights. An empty field matches everything.
 pub(super) struct EventFilter<'a> {
     view: &'a CallerView,
-    since_wall_ms: u64,
+    /// Unix milliseconds.
+    period_ms: RangeInclusive<u64>,
+    until_revision: u64,
+    project: Option<Name>,
+    object: String,
     kinds: Vec<String>,
     name: String,
     authors: Option<BTreeSet<Principal>>,
@@ -40,14 +45,11 @@ impl<'a> EventFilter<'a> {
         view: &'a CallerView,
         request: &v1::ListEventsRequest,
     ) -> Result<EventFilter<'a>, Rejected> {
-        let since = match request.since.as_str() {
-            "" => 0,
-            text => {
-                let instant = text.parse::<jiff::Timestamp>().map_err(|_| {
-                    invalid("since", "is not a time; use the format 2026-12-19T14:00:00Z")
-                })?;
-                u64::try_from(instant.as_millisecond()).unwrap_or(0)
-            }
+        let since_ms = read_time_ms("since", &request.since)?.unwrap_or(0);
+        let until_ms = read_time_ms("until", &request.until)?.unwrap_or(u64::MAX);
+        let project = match request.project.as_str() {
+            "" | "-" => None,
+            text => Some(view.project(text)?),
         };
         let is_known = |kind: &str| known_kinds().any(|known| known == kind);
         if let Some(kind) = request.kinds.iter().find(|kind| !is_known(kind)) {
@@ -57,7 +59,10 @@ impl<'a> EventFilter<'a> {
         }
         Ok(EventFilter {
             view,
-            since_wall_ms: since,
+            period_ms: since_ms..=until_ms,
+            until_revision: request.until_revision,
+            project,
+            object: request.object.clone(),
             kinds: request.kinds.clone(),
             name: request.name.clone(),
             authors: (!request.by.is_empty()).then(|| authors(view, &request.by)),
@@ -71,7 +76,10 @@ impl<'a> EventFilter<'a> {
         limit: u32,
     ) -> Vec<&'e Event> {
         let limit = usize::try_from(limit).unwrap_or(usize::MAX);
-        let events = events.filter(|event| event.wall_ms >= self.since_wall_ms);
+        let events = events.filter(|event| {
+            self.period_ms.contains(&event.wall_ms)
+                && (self.until_revision == 0 || event.revision.as_u64() <= self.until_revision)
+        });
         // A request that changed nothing has an event too.
         let is_shown = |change: &Change| !is_bookkeeping(change.kind());
         let events =
@@ -95,7 +103,9 @@ impl<'a> EventFilter<'a> {
 
     fn matches_all(&self) -> bool {
         let sees_all = self.view.caller_project().is_none() && self.view.role() == Role::Admin;
-        sees_all && self.kinds.is_empty() && self.name.is_empty() && self.authors.is_none()
+        let is_any_object =
+            self.project.is_none() && self.object.is_empty() && self.name.is_empty();
+        sees_all && is_any_object && self.kinds.is_empty() && self.authors.is_none()
     }
 
     pub(super) fn matches(&self, names: &DeletedNames, event: &Event, change: &Change) -> bool {
@@ -109,7 +119,44 @@ impl<'a> EventFilter<'a> {
             && (self.kinds.is_empty() || self.kinds.iter().any(is_kind))
             && self.authors.as_ref().is_none_or(|all| all.contains(author_of(event, change)))
             && (self.name.is_empty() || name == self.name)
+            && self.project.as_ref().is_none_or(|wanted| wanted.as_str() == project)
+            && (self.object.is_empty() || concerns(change, &self.object))
     }
+}
+
+/// Reads an RFC 3339 time as Unix milliseconds. An empty text gives `None`.
+fn read_time_ms(field: &str, text: &str) -> Result<Option<u64>, Rejected> {
+    if text.is_empty() {
+        return Ok(None);
+    }
+    let instant = text
+        .parse::<jiff::Timestamp>()
+        .map_err(|_| invalid(field, "is not a time; use the format 2026-12-19T14:00:00Z"))?;
+    Ok(Some(u64::try_from(instant.as_millisecond()).unwrap_or(0)))
+}
+
+/// Whether a change is about the object with this id, or about something that belongs to it.
+fn concerns(change: &Change, object: &str) -> bool {
+    if let Change::Instance(Row::Put(instance)) = change {
+        return object.parse().ok() == Some(instance.vm);
+    }
+    if let Change::Operation(Row::Put(row)) = change {
+        let subject = match &row.subject {
+            Subject::Vm { id, .. } => id.to_string(),
+            Subject::Host { id, .. } => id.to_string(),
+            Subject::Volume { id, .. } => id.to_string(),
+            Subject::Backup { id, .. } => id.to_string(),
+            Subject::Store { name } => name.to_string(),
+            Subject::Vms { .. } | Subject::Cluster | Subject::Alerts { .. } => String::new(),
+        };
+        if subject == object {
+            return true;
+        }
+    }
+    // The ids of snapshots and alerts contain that of their subject.
+    let id = change.id_text();
+    let is_compound = matches!(change, Change::Snapshot(_) | Change::Alert(_));
+    id == object || (is_compound && id.split('/').any(|part| part == object))
 }
 
 /// Returns a change's kind and, for an operation, also the kind of its subject.

@@ -124,11 +124,26 @@ fn exported_files_become_specs_and_disks() {
 }
 
 #[test]
+fn only_ide_and_sata_disks_become_sata_disks() {
+    for (subtype, bus) in [
+        ("AHCI", "sata"),
+        ("vmware.sata.ahci", "sata"),
+        ("VirtioSCSI", ""),
+        ("vmware.nvme.controller", ""),
+    ] {
+        assert_eq!(read(&VIRTUALBOX.replace("AHCI", subtype)).unwrap().spec.disk_bus, bus);
+    }
+    let same_names = VIRTUALBOX.replace("1 virtual CPU", "disk1");
+    assert_eq!(read(&same_names).unwrap().spec.disk_bus, "sata");
+}
+
+#[test]
 fn invalid_files_are_refused() {
     let end = VMWARE.find("<VirtualSystem").unwrap();
     let twice = VMWARE.replace("</Envelope>", &VMWARE[end..]);
     let table = [
         ("<domain type='kvm'><name>web</name></domain>", "describes no VM"),
+        ("<VirtualBox><Machine/></VirtualBox>", "VBoxManage export"),
         ("<Envelope>", "is not well-formed XML"),
         (&twice, "describes 2 VMs"),
         (

@@ -25,13 +25,13 @@ ide2: none,media=cdrom
 memory: 4096
 meta: creation-qemu=9.0.2,ctime=1724158113
 name: web-01
-net0: virtio=BC:24:11:2E:9D:01,bridge=vmbr0,firewall=1
+net0: virtio=BC:24:11:2E:9D:01,bridge=vmbr0.100,firewall=1,mtu=9000
 net1: virtio=BC:24:11:2E:9D:02,bridge=vmbr1,tag=5
 numa: 0
 onboot: 1
 ostype: l26
 parent: before-upgrade
-scsi0: local-lvm:vm-100-disk-0,discard=on,iothread=1,size=32G
+scsi0: local-lvm:vm-100-disk-0,discard=on,iothread=1,mbps_wr=50,size=32G
 scsi1: local:100/vm-100-disk-1.qcow2,size=100G
 scsihw: virtio-scsi-single
 smbios1: uuid=3e1a4b52-7b1c-4d02-9c7e-0f4b3a6d2e11
@@ -89,14 +89,15 @@ fn configurations_become_specs_and_disks() {
             name: "web-01",
             size: (4, 4096),
             cpu: "x86-64-v2",
-            nics: &["bridge:vmbr0", "nat"],
+            nics: &["bridge:vmbr0.100", "nat"],
             disks: &["scsi0 local-lvm:vm-100-disk-0", "scsi1 local:100/vm-100-disk-1.qcow2"],
             skipped: &[
                 "net0 firewall",
+                "net0 mtu",
                 "net1",
+                "scsi0 mbps_wr",
                 "smbios1",
                 "tags",
-                "description",
                 "[PENDING]",
                 "[before-upgrade]",
             ],
@@ -108,7 +109,7 @@ fn configurations_become_specs_and_disks() {
             cpu: "host",
             nics: &[],
             disks: &["sata0 local-lvm:vm-201-disk-1"],
-            skipped: &["efidisk0", "net0", "ostype"],
+            skipped: &["cpu flags", "efidisk0", "net0", "ostype"],
         },
         Case {
             text: OLD,
@@ -146,8 +147,7 @@ fn configurations_become_specs_and_disks() {
 #[test]
 fn description_and_disk_file_names_are_parsed() {
     let machine = read(LINUX, "100").unwrap();
-    let description = machine.settings.iter().find(|setting| setting.key == "description");
-    assert_eq!(description.unwrap().value, "Web server: *production*\ncall +49 30 1234 first");
+    assert_eq!(machine.spec.description, "Web server: *production*\ncall +49 30 1234 first");
     assert_eq!(machine.disks[0].files, ["vm-100-disk-0", "disk-drive-scsi0.raw"]);
     assert_eq!(machine.disks[1].files, ["vm-100-disk-1.qcow2", "disk-drive-scsi1.raw"]);
 }

@@ -1,20 +1,22 @@
 // Keys that work on every page.
+import { withMore } from "../pages/lazy";
 import { openDialog } from "../ui/dialog";
 import { showExactTimes } from "../ui/time";
 import { navEntries } from "./pages";
+import { Palette } from "./palette";
 import { navigate } from "./route";
 
 /** How long `g` waits for the key of a page. */
 const WAIT_MS = 1500;
 
-/** Installs the global shortcuts. `palette` and `help` create the dialogs for Ctrl K and `?`. */
-export function listenForKeys(palette: () => preact.VNode, help: () => preact.VNode): void {
+/** Installs the global shortcuts. */
+export function listenForKeys(): void {
   let prefixPressedAt = 0;
   addEventListener("keydown", (event) => {
     const noDialog = !document.querySelector("dialog[open]");
     if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k") {
       event.preventDefault();
-      if (noDialog) openDialog(palette());
+      if (noDialog) openDialog(<Palette />);
       return;
     }
     // Ignore shortcuts on a page with a console: keys typed before it connects are meant for the guest too.
@@ -28,7 +30,7 @@ export function listenForKeys(palette: () => preact.VNode, help: () => preact.VN
     }
     if (event.key === "g") prefixPressedAt = Date.now();
     else if (event.key === "t") showExactTimes.set(!showExactTimes.get());
-    else if (event.key === "?") openDialog(help());
+    else if (event.key === "?") withMore(({ Help }) => openDialog(<Help />));
     else if (event.key === "/") {
       event.preventDefault();
       document.querySelector<HTMLInputElement>("main input[type=search]")?.focus();

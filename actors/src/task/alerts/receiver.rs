@@ -1,0 +1,175 @@
+//! Requests to the receivers of alerts.
+
+use std::{net::IpAddr, sync::PoisonError, time::Duration};
+
+use domain::{State, limit::truncate_to};
+use reqwest::{Response, Url};
+use serde_json::Value;
+
+use super::payload::Payload;
+use crate::context::{AlertReceiver, ReceiverKind, wall_ms};
+
+/// Timeout of a request, with its response.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// How much of a refusal's body is shown.
+const QUOTE_BYTES_MAX: usize = 160;
+/// A longer body is a web page, and is not shown.
+const BODY_BYTES_MAX: usize = 4_096;
+
+impl AlertReceiver {
+    /// Sends an alert of the rule `test`, which is not in the state.
+    ///
+    /// # Errors
+    /// If the receiver is unreachable, or does not accept it.
+    pub async fn send_test(&self, state: &State) -> Result<(), String> {
+        self.send(&Payload::test(state, wall_ms()), None).await
+    }
+
+    /// Returns why it did not accept this node's last notification.
+    #[must_use]
+    pub fn last_failure(&self) -> Option<String> {
+        self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(super) fn set_failure(&self, failure: Option<String>) {
+        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = failure;
+    }
+
+    /// Sends a payload and records the result. `key` is the idempotency key, which is the same for a retry.
+    pub(super) async fn send(&self, payload: &Payload, key: Option<String>) -> Result<(), String> {
+        let result = self.post(payload, key).await;
+        self.set_failure(result.clone().err());
+        result
+    }
+
+    async fn post(&self, payload: &Payload, key: Option<String>) -> Result<(), String> {
+        let (url, body) = match self.kind {
+            ReceiverKind::Alertmanager => {
+                let url = format!("{}/api/v2/alerts", self.url.trim_end_matches('/'));
+                (url, Value::Array(payload.for_alertmanager(wall_ms())))
+            }
+            ReceiverKind::Webhook => (self.url.clone(), payload.for_webhook()),
+        };
+        let request = self.client().map_err(describe)?.post(url);
+        let mut request = request.header("content-type", "application/json").body(body.to_string());
+        if let Some(key) = key {
+            request = request.header("idempotency-key", key);
+        }
+        if let Some(bearer) = &self.bearer_token {
+            request = request.bearer_auth(bearer);
+        }
+        let response = request.send().await.map_err(describe)?;
+        let status = response.status();
+        if status.is_success() {
+            return Ok(());
+        }
+        let body = read_short_body(response).await;
+        let quote = body.and_then(|body| quote(&body, &self.url, self.bearer_token.as_deref()));
+        let quote = quote.map(|quote| format!(": {quote}")).unwrap_or_default();
+        Err(format!("the receiver responded with {status}{quote}"))
+    }
+
+    fn client(&self) -> Result<reqwest::Client, reqwest::Error> {
+        // An error only means that rustls has its crypto provider already.
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        // A redirect counts as a failed delivery.
+        let redirect = reqwest::redirect::Policy::none();
+        let mut builder = reqwest::Client::builder().timeout(TIMEOUT).redirect(redirect);
+        // A proxy would connect to its own machine.
+        if is_loopback(&self.url) {
+            builder = builder.no_proxy();
+        }
+        if let Some(authority) = &self.ca_pem {
+            let authority = reqwest::Certificate::from_pem(authority.as_bytes())?;
+            builder = builder.tls_certs_only([authority]);
+        }
+        builder.build()
+    }
+}
+
+/// Formats an error with its causes, but without the URL, which may contain a secret.
+fn describe(error: reqwest::Error) -> String {
+    let reason = error.without_url();
+    let mut text = reason.to_string();
+    let mut cause = std::error::Error::source(&reason);
+    while let Some(error) = cause {
+        text = format!("{text}: {error}");
+        cause = error.source();
+    }
+    text
+}
+
+fn is_loopback(url: &str) -> bool {
+    let Ok(url) = Url::parse(url) else { return false };
+    let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
+    host == "localhost" || host.parse().is_ok_and(|address: IpAddr| address.is_loopback())
+}
+
+async fn read_short_body(mut response: Response) -> Option<String> {
+    let mut body = Vec::new();
+    while let Some(chunk) = response.chunk().await.ok()? {
+        body.extend_from_slice(&chunk);
+        if body.len() > BODY_BYTES_MAX {
+            return None;
+        }
+    }
+    String::from_utf8(body).ok()
+}
+
+/// Returns the start of a refusal's body as one line. `None` if it may repeat a secret of the request, since every
+/// viewer of the cluster can read the result. Secrets are compared word by word, because a body may escape them.
+fn quote(body: &str, url: &str, bearer_token: Option<&str>) -> Option<String> {
+    /// Shorter words of a URL are taken for parts of its route, such as `api` or `hooks`.
+    const SECRET_BYTES_MIN: usize = 6;
+    let url = Url::parse(url).ok()?;
+    let words = |text: &str| -> Vec<String> {
+        let words = text.split(|letter: char| !letter.is_ascii_alphanumeric());
+        words.filter(|word| !word.is_empty()).map(str::to_owned).collect()
+    };
+    let mut secrets = [words(url.path()), words(url.query().unwrap_or_default())].concat();
+    secrets.retain(|word| word.len() >= SECRET_BYTES_MIN);
+    let token_words = words(bearer_token.unwrap_or_default());
+    secrets.extend(token_words.into_iter().max_by_key(String::len));
+    // A login in the URL is sent in Base64, which the comparison would miss.
+    let has_login = !url.username().is_empty() || url.password().is_some();
+    if has_login || secrets.iter().any(|secret| body.contains(secret)) {
+        return None;
+    }
+    let parts = body.split(|letter: char| letter.is_whitespace() || letter.is_control());
+    let line = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
+    (!line.is_empty()).then(|| truncate_to(&line, QUOTE_BYTES_MAX))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn refusal_is_quoted_unless_it_repeats_a_secret() {
+        const HOOK: &str = "https://chat.example/hooks/T0/k3yk3yk3y";
+        for (body, url, token, expected) in [
+            ("no_text", HOOK, Some("t0ken-t0ken"), Some("no_text")),
+            ("unknown\n\u{1b} hooks\n", HOOK, None, Some("unknown hooks")),
+            ("", HOOK, None, None),
+            (r#"{"path": "\/hooks\/T0\/k3yk3yk3y"}"#, HOOK, None, None),
+            ("bad key s3cr3t", "https://chat.example/?key=s3cr3t", None, None),
+            ("got Bearer abc%2Bd", HOOK, Some("abc+d"), None),
+            ("got Basic YTpi", "https://a:b@chat.example/", None, None),
+        ] {
+            assert_eq!(quote(body, url, token).as_deref(), expected, "{body}");
+        }
+    }
+
+    #[test]
+    fn only_receivers_on_this_machine_bypass_the_proxy() {
+        for (url, expected) in [
+            ("http://127.0.0.1:9093", true),
+            ("http://[::1]:9093/", true),
+            ("http://localhost/hook", true),
+            ("https://localhost.example/", false),
+            ("http://192.0.2.1:9093", false),
+        ] {
+            assert_eq!(is_loopback(url), expected, "{url}");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! `host drain`.
+
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
+
+use anyhow::Result;
+use client::v1::{self, hosts_client::HostsClient};
+use indicatif::ProgressBar;
+
+use crate::{
+    Session, call,
+    exit::Exit,
+    output::{Column, at, column, count, plain},
+};
+
+const COLUMNS: &[Column] = &[
+    column("PROJECT", |row| at(row, "project")),
+    column("VM", |row| at(row, "vm")),
+    column("FATE", |row| at(row, "fate")),
+    column("HOST", |row| at(row, "host")),
+    column("REASON", |row| at(row, "reason")),
+];
+
+/// Shows where each VM would go.
+pub(super) async fn dry_run(session: &Session, host: &str) -> Result<()> {
+    session.output.rows(&preview(session, host).await?, COLUMNS)
+}
+
+async fn preview(session: &Session, host: &str) -> Result<Vec<v1::DrainRow>> {
+    let request = v1::PreviewDrainRequest { host: host.to_owned() };
+    Ok(call!(session, HostsClient<_>, preview_drain, request).await?.vms)
+}
+
+/// Drains a host, waits until all VMs that can leave have left, and lists the others.
+pub(super) async fn run(session: &Session, name: &str) -> Result<()> {
+    const POLL_INTERVAL: Duration = Duration::from_millis(500);
+    let mutation = session.client.new_mutation().await?;
+    let request = v1::ScheduleHostRequest { mutation, host: name.to_owned() };
+    let outcome = call!(session, HostsClient<_>, drain_host, request).await?;
+    session.client.record_revision(outcome.revision);
+    if session.no_wait {
+        return session.print_accepted(&outcome.operation, &outcome);
+    }
+    let hint = format!(
+        "The drain continues: `novacron host drain {name}` follows it, `novacron host uncordon {name}` stops it"
+    );
+    session.pending.add(&outcome.operation, format!("host {name} is not drained yet\n{hint}"));
+    let started = Instant::now();
+    let bar = ProgressBar::new_spinner();
+    bar.enable_steady_tick(Duration::from_millis(100));
+    let (mut reported, mut total) = (BTreeMap::new(), 0);
+    loop {
+        let remaining = preview(session, name).await?;
+        for row in remaining.iter().filter(|row| row.fate != "stays" && !row.reason.is_empty()) {
+            let (vm, reason) = ((row.project.clone(), row.vm.clone()), row.reason.clone());
+            if reported.insert(vm, reason).as_ref() != Some(&row.reason) {
+                let (vm, reason) = (&row.vm, plain(&row.reason));
+                if !session.output.is_structured() {
+                    bar.suspend(|| eprintln!("VM {vm} is still on the host: {reason}"));
+                }
+            }
+        }
+        let request = v1::GetHostRequest { host: name.to_owned(), freshness: None };
+        let host = call!(session, HostsClient<_>, get_host, request).await?;
+        if !host.schedule.starts_with("drain") {
+            anyhow::bail!("the drain of host {name} was stopped: it is {} now", host.schedule);
+        }
+        let unmovable: Vec<_> =
+            remaining.iter().filter(|row| row.fate == "stays").cloned().collect();
+        if unmovable.len() == remaining.len() {
+            bar.finish_and_clear();
+            if unmovable.is_empty() {
+                let took = started.elapsed().as_secs_f64();
+                let mut result = serde_json::to_value(&outcome)?;
+                result["status"] = "done".into();
+                return session.report(&format!("host {name} drained in {took:.1} s"), result);
+            }
+            session.output.rows(&unmovable, COLUMNS)?;
+            let text =
+                format!("host {name} is not empty: {} cannot leave", count(unmovable.len(), "VM"));
+            return Err(Exit::Stuck(text).into());
+        }
+        let waiting = remaining.len() - unmovable.len();
+        total = total.max(waiting);
+        bar.set_message(format!(
+            "host {name}: {} of {} left so far",
+            total - waiting,
+            count(total, "VM")
+        ));
+        if started.elapsed() > session.timeout {
+            bar.finish_and_clear();
+            session.output.rows(&remaining, COLUMNS)?;
+            let text = format!(
+                "host {name} is not drained yet: it still has {}\n{hint}",
+                count(waiting, "VM")
+            );
+            return Err(Exit::Timeout(text).into());
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}

@@ -1,0 +1,67 @@
+//! Parses the command line, and corrects the parts of clap's errors that mislead.
+
+use std::ffi::OsString;
+
+use clap::{
+    Command, Error, Parser,
+    builder::StyledStr,
+    error::{ContextKind, ContextValue, ErrorKind},
+};
+
+/// Verbs that other tools have for VMs, and the commands to use instead.
+const VM_VERBS: &[(&[&str], &str)] = &[
+    (&["edit", "set", "resize"], "vm update NAME"),
+    (&["snapshot", "snapshots"], "snapshot create VM"),
+    (&["backup"], "backup create VM"),
+    (&["copy"], "vm clone NAME NEW_NAME"),
+    (&["move"], "vm migrate NAME"),
+    (&["launch", "new"], "vm create NAME"),
+    (&["destroy", "remove"], "vm delete NAME"),
+    (&["shutdown"], "vm stop NAME"),
+];
+
+/// Parses the program's arguments. On an error or `--help` it prints the text and exits.
+#[must_use]
+pub fn parse<P: Parser>() -> P {
+    let arguments: Vec<OsString> = std::env::args_os().collect();
+    P::try_parse_from(&arguments)
+        .unwrap_or_else(|error| improve(error, P::command(), &arguments).exit())
+}
+
+fn improve(error: Error, command: Command, arguments: &[OsString]) -> Error {
+    if !error.use_stderr() {
+        return error;
+    }
+    // clap counts an option from the environment as typed: it lists it in the usage, and prints no help for a command
+    // without arguments.
+    let typed = without_environment(command).try_get_matches_from(arguments).err();
+    let is_same = |typed: &Error| {
+        typed.kind() == error.kind()
+            || typed.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
+    };
+    let mut error = typed.filter(is_same).unwrap_or(error);
+    let text = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
+    let (verb, usage) = (text(ContextKind::InvalidSubcommand), text(ContextKind::Usage));
+    let mut tips = match error.remove(ContextKind::Suggested) {
+        Some(ContextValue::StyledStrs(tips)) => tips,
+        _ => Vec::new(),
+    };
+    // Only the arguments of another program can begin with a dash.
+    let runs_program =
+        arguments.iter().any(|it| ["ssh", "exec", "run"].iter().any(|verb| it == verb));
+    tips.retain(|tip| runs_program || !tip.to_string().starts_with("to pass"));
+    if let Some((_, instead)) = VM_VERBS.iter().find(|(verbs, _)| verbs.contains(&verb.as_str()))
+        && usage.contains(" vm ")
+    {
+        error.remove(ContextKind::SuggestedSubcommand);
+        tips.push(StyledStr::from(format!("use 'novacron {instead}'")));
+    }
+    if !tips.is_empty() {
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
+    }
+    error
+}
+
+fn without_environment(command: Command) -> Command {
+    command.mut_args(|argument| argument.env(None)).mut_subcommands(without_environment)
+}

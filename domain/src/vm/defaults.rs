@@ -1,0 +1,31 @@
+//! The values that the command line and the dashboard propose for a new VM. API calls and manifests do not get them.
+
+use super::{Failover, Network, Nic};
+use crate::{State, name::Name, setting::Key};
+
+/// The values for a new VM that its user has not chosen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VmDefaults {
+    /// Virtual CPUs.
+    pub vcpus: u32,
+    /// Memory, MiB.
+    pub memory_mib: u32,
+    /// The NICs, on networks that every member of the project may use.
+    pub nics: Vec<Nic>,
+    /// The failover of a VM whose disks are in a pool, unless it is pinned to a host or has a TPM.
+    pub failover_in_pool: Failover,
+}
+
+impl State {
+    /// The defaults for a new VM. They are the same in all projects, since each may use `nat`.
+    #[must_use]
+    pub fn vm_defaults(&self, _project: &Name) -> VmDefaults {
+        let fails_over = self.setting(Key::FailoverByDefault) == 1;
+        VmDefaults {
+            vcpus: 1,
+            memory_mib: 1_024,
+            nics: vec![Nic { network: Network::Nat }],
+            failover_in_pool: if fails_over { Failover::Restart } else { Failover::Stay },
+        }
+    }
+}

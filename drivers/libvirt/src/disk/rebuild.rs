@@ -1,0 +1,82 @@
+//! Creates the layer of a rebuild: a copy of an image that hides all layers below it.
+
+use std::{fs::File, path::Path, process::Command};
+
+use drivers::{DriverError, ErrorKind, LaunchSpec};
+
+use super::{finalize, partial_path, qcow2, qemu_format, qemu_img_create, run_command, size_mib};
+use crate::libvirt::error::io;
+
+/// Creates a layer at `path` that reads as the new image, followed by zeros. It is backed by `backing`, like every
+/// layer, and does not refer to the image's file.
+pub(super) fn create_layer(
+    launch: &LaunchSpec,
+    backing: &Path,
+    path: &Path,
+) -> Result<(), DriverError> {
+    let Some((image, kind)) = &launch.rebuild_from else {
+        let message = "the image of the rebuild is not on this host yet";
+        return Err(DriverError::new(ErrorKind::Transient, message));
+    };
+    let below = File::open(backing).and_then(|file| qcow2::size_bytes(&file));
+    let wanted_mib = size_mib(image, *kind)?.max(launch.spec.root_disk_mib);
+    let size = below.map_err(io("the VM's disk"))?.max(u64::from(wanted_mib) << 20).to_string();
+    let partial = partial_path(launch, path);
+    // An overlay of the full size makes `convert` write the zeros behind the image too.
+    let padded = partial.with_extension("padded.partial");
+    let fill = || {
+        let mut create = qemu_img_create();
+        create.args(["-F", qemu_format(*kind), "-b"]).arg(image).arg(&padded).arg(&size);
+        run_command(create)?;
+        let mut create = qemu_img_create();
+        let backing = backing.file_name().unwrap_or_default();
+        create.args(["-F", "qcow2", "-b"]).arg(backing).arg(&partial).arg(&size);
+        run_command(create)?;
+        let mut convert = Command::new("qemu-img");
+        convert.args(["convert", "-q", "-n", "-f", "qcow2", "-O", "qcow2"]);
+        convert.arg(&padded).arg(&partial);
+        run_command(convert)?;
+        finalize(&partial, path)
+    };
+    let filled = fill();
+    for temporary in [&padded, &partial] {
+        let _ = std::fs::remove_file(temporary);
+    }
+    filled
+}
+
+#[cfg(test)]
+mod tests {
+    use domain::{Fence, image::FileKind};
+
+    use super::*;
+
+    #[test]
+    fn layer_reads_as_the_image_and_hides_the_old_data() {
+        if Command::new("qemu-img").arg("--version").output().is_err() {
+            return;
+        }
+        let directory = tempfile::tempdir().unwrap();
+        let file = |name: &str| directory.path().join(name);
+        let qemu_img = |arguments: &str| {
+            let mut command = Command::new("qemu-img");
+            command.args(arguments.split(' ')).current_dir(directory.path());
+            run_command(command).unwrap();
+        };
+        std::fs::write(file("old"), vec![7; 4 << 20]).unwrap();
+        qemu_img("convert -f raw -O qcow2 old root.qcow2");
+        let mut expected = vec![0; 1 << 20];
+        expected[1..512].fill(0xfe);
+        std::fs::write(file("image"), &expected).unwrap();
+
+        let mut launch = drivers::conformance::launch_spec(1, Fence::new(1, 1));
+        create_layer(&launch, &file("root.qcow2"), &file("root.5.qcow2")).unwrap_err();
+        launch.rebuild_from = Some((file("image"), FileKind::Raw));
+        create_layer(&launch, &file("root.qcow2"), &file("root.5.qcow2")).unwrap();
+        std::fs::remove_file(file("image")).unwrap();
+        assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 3);
+        qemu_img("convert -f qcow2 -O raw root.5.qcow2 new");
+        expected.resize(4 << 20, 0);
+        assert!(std::fs::read(file("new")).unwrap() == expected);
+    }
+}

@@ -1,0 +1,54 @@
+// The verbs for VMs, in the order of every menu.
+import type { Vm } from "../api/schema";
+import { hasRole } from "../api/session";
+import { navigate, urlPath } from "../nav/route";
+import { changeVm } from "../pages/vm/change";
+import { text } from "../text/more";
+import { silence } from "./alert";
+import { takeSnapshot } from "./disk";
+import { editVmNotes } from "./notes";
+import { type Verb, one } from "./verb";
+import { VM_ACTIONS, type VmAction, actOn, actOnMany, obstacle, supports } from "./vm";
+import { clone, rebuild, rename } from "./vm-copy";
+import { editFailover, editLabels, editProtection, takeSnapshots } from "./vm-edits";
+
+const t = text.verbs;
+const why = text.obstacles;
+const allowed = () => hasRole("operator");
+
+const power = (id: VmAction): Verb<Vm> => ({
+  id,
+  label: text.vmActions.verbs[id],
+  allowed,
+  many: true,
+  danger: id === "delete",
+  obstacle: (vm) => obstacle(id, vm),
+  run: (vms) => (vms.length === 1 && vms[0] ? actOn(id, vms[0]) : actOnMany(id, vms)),
+});
+
+const needs = (capability: string) => (vm: Vm) => (!vm.host ? why.noHost : !supports(vm, capability) && why.unsupported(Boolean(vm.rental)));
+const busy = ({ operation }: Vm) => Boolean(operation) && why.busy;
+const noSnapshot = (vm: Vm) => needs("disks")(vm) || busy(vm);
+
+export const VM_VERBS: Verb<Vm>[] = [
+  ...VM_ACTIONS.filter((id) => id !== "delete").map(power),
+  { id: "console", label: text.vm.console, allowed, obstacle: ({ host }) => !host && why.noHost, run: one((vm) => navigate(urlPath`/vms/${vm.project}/${vm.name}/console`)) },
+  { id: "change", label: text.vm.change, allowed, run: one((vm) => changeVm(vm)) },
+  { id: "label", label: text.columns.labels, allowed, many: true, run: editLabels },
+  { id: "notes", label: text.notes.title, allowed, run: one(editVmNotes) },
+  { id: "protect", label: t.protect, allowed, many: true, run: editProtection },
+  { id: "failover", label: text.vm.failover, allowed, many: true, run: editFailover },
+  { id: "snapshot", label: t.snapshot, allowed, many: true, obstacle: noSnapshot, run: (vms) => (vms.length === 1 && vms[0] ? takeSnapshot(vms[0]) : takeSnapshots(vms)) },
+  { id: "silence", label: text.alerts.silence, allowed: () => hasRole("operator", "cluster"), run: one(({ name, project }) => silence({ name, project })) },
+  { id: "rename", label: t.rename, allowed, obstacle: busy, run: one(rename) },
+  { id: "clone", label: t.clone, allowed, obstacle: noSnapshot, run: one(clone) },
+  {
+    id: "rebuild",
+    label: t.rebuild,
+    allowed,
+    danger: true,
+    obstacle: (vm) => (vm.spec.deletionProtection && why.protected) || (vm.adopted && why.adopted) || needs("rebuild")(vm) || busy(vm),
+    run: one(rebuild),
+  },
+  power("delete"),
+];

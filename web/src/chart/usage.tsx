@@ -1,0 +1,132 @@
+// Usage charts of a VM, a host, or many VMs. The period is stored in the URL.
+import { get } from "../api/call";
+import type { ListEventsResponse, Sample, Series, UsageHistory } from "../api/schema";
+import { navigate, setQuery, urlPath, useQuery } from "../nav/route";
+import { describe, entries } from "../pages/events/entries";
+import { operationState } from "../pages/operations/line";
+import { text } from "../text/more";
+import { errorMessage } from "../ui/errors";
+import { useFetch } from "../ui/fetch";
+import { Choices } from "../ui/filter";
+import { clockTime } from "../ui/time";
+import { bytes, decimal } from "../ui/units";
+import type { ChartData, Line } from "./chart";
+import { Charts, type Mark } from "./charts";
+
+const t = text.charts;
+const HOUR = "3600";
+/** The periods, each with its refresh interval in ms. */
+const PERIODS: [seconds: string, name: string, every: number][] = [
+  [HOUR, t.hour, 10_000],
+  ["86400", t.day, 60_000],
+  ["2592000", t.month, 600_000],
+];
+/** Marks and the usage of many VMs take a node longer to read. */
+const SLOW_POLL_MS = 60_000;
+const PARTS_MAX = 5;
+const MARKS_MAX = 40;
+
+type Field = Exclude<keyof Sample, "at">;
+const rate = (value: number) => `${bytes(Math.round(value))}/s`;
+const RESOURCES: (Pick<ChartData, "label" | "format" | "binary"> & { fields: [field: Field, name: string][] })[] = [
+  { label: t.cpus, format: decimal, fields: [["cpus", ""]] },
+  { label: t.memory, format: bytes, binary: true, fields: [["memoryBytes", ""]] },
+  { label: t.disk, format: rate, binary: true, fields: [["diskReadBytesPerSecond", t.read], ["diskWrittenBytesPerSecond", t.written]] },
+  { label: t.network, format: rate, binary: true, fields: [["receivedBytesPerSecond", t.received], ["sentBytesPerSecond", t.sent]] },
+];
+
+/** The period in the URL: the last `seconds`, or a fixed one after zooming. */
+function useSpan() {
+  const [from, until, requested] = [Number(useQuery("from")), Number(useQuery("until")), useQuery("period")];
+  if (from > 0 && until > from && Number.isSafeInteger(from) && until < 2 ** 32) return { seconds: until - from, fixed: { from: String(from), until: String(Math.round(until)) }, pollMs: 0 };
+  const [seconds = HOUR, , pollMs = 0] = PERIODS.find(([seconds]) => seconds === (requested || HOUR)) ?? [];
+  return { seconds: Number(seconds), fixed: undefined, pollMs };
+}
+
+type Span = ReturnType<typeof useSpan>;
+const startOf = ({ fixed, seconds }: Span) => Number(fixed?.from ?? Math.floor(Date.now() / 1000) - seconds);
+
+/** Adds a history entry, so that Back zooms out. */
+const zoom = (from: number, until: number) => navigate(`${location.pathname}?${new URLSearchParams({ ...Object.fromEntries(new URLSearchParams(location.search)), from: String(from), until: String(until) })}`);
+
+interface Props {
+  span: Span;
+  series?: Series;
+  error?: unknown;
+  charts: ChartData[];
+  marks?: Mark[];
+}
+
+function Usage({ span: { seconds, fixed }, series, error, charts, marks }: Props) {
+  const until = Number(series?.until ?? 0);
+  const times = series?.samples?.map(({ at }) => Number(at)) ?? [];
+  const period = { from: Math.min(Number(fixed?.from ?? until - seconds), times[0] ?? Infinity), until, step: series?.stepSeconds ?? 10, times };
+  const zoomed = fixed ? [{ value: "", label: t.between(clockTime(1000 * Number(fixed.from)), clockTime(1000 * Number(fixed.until))) }] : [];
+  const choose = (period: string) => setQuery({ period: period === HOUR ? "" : period, from: "", until: "" });
+  return (
+    <section class="use">
+      <header>
+        <h2>{t.title}</h2>
+        <Choices name={t.period} current={fixed ? "" : String(seconds)} choices={[...PERIODS.map(([value, label]) => ({ value, label })), ...zoomed]} choose={choose} />
+        {times.length > 0 && <small class="wide">{t.help}</small>}
+      </header>
+      {times.length ? (
+        <Charts charts={charts} period={period} marks={marks} zoom={zoom} />
+      ) : (
+        <p class="hint">{series ? (series.silent?.length ? "" : t.nothing) : error ? errorMessage(error) : text.footer.connecting}</p>
+      )}
+      {series?.silent?.length ? <p class="hint">{t.silent(series.silent)}</p> : null}
+    </section>
+  );
+}
+
+/** The operations, changes and alerts of an object in the period. */
+function useMarks(object: string, span: Span): Mark[] {
+  const time = (seconds: number) => new Date(1000 * seconds).toISOString();
+  const query = new URLSearchParams({ object, before: "true", limit: "500", ...(span.fixed && { until: time(Number(span.fixed.until)) }) });
+  // The fragment makes the path differ by period; the start is computed at each read.
+  const read = (_: string, signal: AbortSignal) => get<ListEventsResponse>(`/v1/events?${query}&since=${time(startOf(span))}`, signal);
+  const events = useFetch(`/v1/events?${query}#${span.seconds}`, { read, kinds: ["operation", "alert"], minIntervalMs: SLOW_POLL_MS, pollMs: span.fixed ? 0 : SLOW_POLL_MS }).value?.events;
+  const marks = entries(events).flatMap((entry): Mark[] => {
+    const { operation, alert, kind, project, name } = entry.change;
+    const mark = { at: Date.parse(entry.at) / 1000, label: describe(entry) };
+    if (operation) return [{ ...mark, state: operationState(operation), address: urlPath`/operations/${operation.id}` }];
+    if (alert) return alert.state === "firing" ? [{ ...mark, state: alert.severity, address: urlPath`/alerts?q=${alert.rule}` }] : [];
+    return kind === "vm" ? [{ ...mark, state: "info", address: urlPath`/vms/${project}/${name}/history` }] : [];
+  });
+  return marks.slice(-MARKS_MAX);
+}
+
+/** The usage of one VM or host. `path` is its path in the API. */
+export function UsageCharts({ path, id, cpus, memoryBytes }: { path: string; id: string; cpus?: number; memoryBytes?: number }) {
+  const span = useSpan();
+  const { value, error } = useFetch<Series>(`${path}/metrics?${new URLSearchParams(span.fixed ?? { sinceSeconds: String(span.seconds) })}`, { pollMs: span.pollMs, showsError: true });
+  const charts = RESOURCES.map(({ fields, ...resource }, index) => ({
+    ...resource,
+    limit: [cpus, memoryBytes][index],
+    lines: fields.map(([field, name], second) => ({ name, style: second ? "second" : "first", values: value?.samples?.map((sample) => Number(sample[field] ?? 0)) ?? [] })),
+  }));
+  return <Usage span={span} series={value} error={error} charts={charts} marks={useMarks(id, span)} />;
+}
+
+/** The areas of the five largest parts, and of the rest. */
+function areas({ total, parts = [], partCount = 0 }: UsageHistory, valueOf: (sample?: Sample) => number): Line[] {
+  const samples = total?.samples ?? [];
+  const largest = [...parts].sort((a, b) => valueOf(b.mean) - valueOf(a.mean)).slice(0, PARTS_MAX);
+  const lines = largest.map(({ name, samples: own = [] }, index) => {
+    const byTime = new Map(own.map((sample) => [sample.at, sample]));
+    return { name, style: `part-${index + 1}`, values: samples.map(({ at }) => valueOf(byTime.get(at))) };
+  });
+  const rest = samples.map((sample, index) => Math.max(0, lines.reduce((left, { values }) => left - (values[index] ?? 0), valueOf(sample))));
+  return partCount > lines.length ? [...lines, { name: t.rest(partCount - lines.length), style: "rest", values: rest }] : lines;
+}
+
+/** The usage of the VMs that `query` selects at `/v1/usage`. */
+export function SharedUsage({ query }: { query: Record<string, string> }) {
+  const span = useSpan();
+  const path = `/v1/usage?${new URLSearchParams({ ...query, until: span.fixed?.until ?? "0" })}`;
+  const read = (_: string, signal: AbortSignal) => get<UsageHistory>(`${path}&from=${startOf(span)}`, signal);
+  const { value = {}, error } = useFetch<UsageHistory>(`${path}#${span.seconds}`, { read, pollMs: span.pollMs && Math.max(span.pollMs, SLOW_POLL_MS), showsError: true });
+  const charts = RESOURCES.map(({ fields, ...resource }) => ({ ...resource, stacked: true, lines: areas(value, (sample) => fields.reduce((sum, [field]) => sum + (sample?.[field] ?? 0), 0)) }));
+  return <Usage span={span} series={value.total} error={error} charts={charts} />;
+}

@@ -1,0 +1,53 @@
+// Texts of histories, events and charts.
+import { n } from "./count";
+
+type Options = [value: string, label: string][];
+
+export const historyTexts = {
+  history: {
+    none: "No events match.",
+    more: (count: number) => ` and ${n(count)} more`,
+    name: "Name of a VM, host…",
+    by: "Requested by",
+    anybody: "By anybody",
+    kind: "Kind",
+    kinds: [["", "All"], ["changed", "Changed"], ["happened", "Happened"]] as Options,
+    periods: [["1h", "1 h"], ["1d", "1 day"], ["7d", "7 days"], ["", "All"]] as Options,
+    older: "Older events",
+    keptSince: (time: string) => `Changes are known since ${time}.`,
+    arrow: (before = "", after = "") => `${before} → ${after}`,
+    on: (host: string) => `on ${host}`,
+    edited: (label: string) => `${label} edited`,
+    alert: (rule: string, state: string) => `Alert ${rule} ${state}`,
+    changeBack: "Change back",
+    createAgain: "Create again",
+  },
+  charts: {
+    title: "Usage",
+    ofVms: "Usage of VMs",
+    period: "Period",
+    hour: "1 h",
+    day: "1 day",
+    month: "30 days",
+    between: (from: string, until: string) => `${from} to ${until}`,
+    help: "Drag to zoom · ← → to read",
+    cursor: "Time in the charts; Enter zooms in",
+    highest: (value: string, time: string) => `highest ${value} at ${time}`,
+    of: (whole: string) => `of ${whole}`,
+    cpus: "CPUs",
+    memory: "Memory",
+    disk: "Disk",
+    network: "Network",
+    read: "read",
+    written: "written",
+    received: "received",
+    sent: "sent",
+    rest: (count: number) => (count === 1 ? "1 other" : `${n(count)} others`),
+    marks: "What happened",
+    mark: (what: string, time: string) => `${what}, ${time}`,
+    asTable: "Show as a table",
+    meanFrom: "Mean from",
+    nothing: "Nothing was measured in this period yet.",
+    silent: (nodes: string[]) => `Without the values of ${nodes.join(", ")}, which did not answer.`,
+  },
+};

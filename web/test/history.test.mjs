@@ -1,0 +1,171 @@
+// Notes, the defaults of a new VM, histories, and charts.
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { start } from "../dev/cluster.mjs";
+import { call } from "./api.mjs";
+import { audit } from "./axe.mjs";
+import { open } from "./browser.mjs";
+
+let cluster;
+let browser;
+const path = (name) => `/v1/projects/default/vms/${name}`;
+const read = (name) => call(cluster, "GET", path(name));
+const settle = ({ operation }) => operation && call(cluster, "POST", `/v1/operations/${operation}:wait`, {});
+
+async function patch(name, change) {
+  const { spec, etag } = await read(name);
+  await call(cluster, "PATCH", path(name), { spec: { ...spec, ...change }, etag });
+}
+
+before(async () => {
+  cluster = await start("--nodes", "1", "--hosts", "3", "--seed-vms", "8");
+  browser = await open(cluster);
+});
+after(() => browser.end());
+
+const NOTES = "Ask <b>Maria</b>\nSee https://wiki.example.com/a?b=c, not javascript:alert(1)";
+
+for (const [address, list, name] of [["/vms/default/seed-00001", "/vms", "seed-00001"], ["/hosts/host-0001", "/hosts", "host-0001"], ["/projects/default", "/projects", "default"]]) {
+  test(`the notes of ${address} stay text, link only to the web, are its tooltip, and can be removed`, async () => {
+    const page = await browser.visit(address);
+    const save = async (button, notes) => {
+      await page.getByRole("button", { name: button }).click();
+      await page.getByRole("dialog").getByRole("textbox").fill(notes);
+      await page.getByRole("button", { name: "Save" }).click();
+    };
+    await save("Add notes", NOTES);
+    assert.equal(await page.locator(".notes p").innerText(), NOTES);
+    assert.deepEqual(await page.locator(".notes a").evaluateAll((links) => links.map(({ href }) => href)), ["https://wiki.example.com/a?b=c"]);
+    await page.goto(browser.address + list);
+    await page.getByTitle("Ask <b>Maria</b>", { exact: true }).filter({ hasText: name }).first().click();
+    await save("Edit notes", "");
+    await page.getByRole("button", { name: "Add notes" }).waitFor();
+    await page.context().close();
+  });
+}
+
+test("a new VM has the cluster's defaults, and the next one has the same SSH keys", async () => {
+  const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIExampleExampleExampleExample me@example";
+  await call(cluster, "PUT", "/v1/settings/failover-by-default", { value: "1" });
+  const { spec: defaults } = await call(cluster, "GET", "/v1/projects/default/vmDefaults");
+  const page = await browser.visit("/vms/new");
+  await page.route("**/v1/hosts?*", async (route) => {
+    const body = await (await route.fetch()).json();
+    await route.fulfill({ json: { ...body, hosts: body.hosts.map((host) => ({ ...host, bridges: ["br_lan"] })) } });
+  });
+  const create = async (name, fields) => {
+    await page.goto(`${browser.address}/vms/new`);
+    await page.locator("datalist option[value='bridge:br_lan']").waitFor({ state: "attached" });
+    await page.getByText("It would run on").waitFor();
+    await page.locator("details").evaluateAll((groups) => groups.forEach((group) => (group.open = true)));
+    for (const [label, value] of Object.entries({ Name: name, ...fields })) await (label === "Storage pool" ? page.getByLabel(label).selectOption(value) : page.getByLabel(label).fill(value));
+    await page.getByRole("button", { name: "Create", exact: true }).click();
+    await page.getByRole("heading", { name, level: 1 }).waitFor();
+    return (await read(name)).spec;
+  };
+  const first = await create("first", { "SSH keys": key });
+  assert.deepEqual([first.vcpus, first.memoryMib, first.nics, first.failover], [defaults.vcpus, defaults.memoryMib, defaults.nics, "stay"]);
+  const second = await create("second", { "Storage pool": "shared", "If possible, apart": "app=web", Networks: "", Notes: "Try" });
+  assert.ok(second.userData.includes(key));
+  assert.deepEqual([second.failover, second.placement.preferApartFrom, second.nics, second.description], ["restart", { app: "web" }, undefined, "Try"]);
+  await page.context().close();
+});
+
+test("a VM's history says what was changed and what happened, under any name, and a change is taken back", async () => {
+  const { host, spec } = await read("seed-00002");
+  await patch("seed-00002", { memoryMib: 3072, labels: { ...spec.labels, tier: "gold" } });
+  await settle(await call(cluster, "POST", `${path("seed-00002")}:migrate`, {}));
+  await settle(await call(cluster, "POST", `${path("seed-00002")}/snapshots`, { name: "monday" }));
+  await call(cluster, "POST", `${path("seed-00002")}:rename`, { newName: "wiki" });
+  const page = await browser.visit("/vms/default/wiki/history", { bypassCSP: true });
+  const entries = page.locator(".events > li");
+  const expect = async (patterns) => {
+    await entries.nth(patterns.length).waitFor({ state: "detached" });
+    for (const [index, pattern] of patterns.entries()) await entries.nth(index).filter({ hasText: pattern }).waitFor();
+  };
+  const changed = ["Name seed-00002 → wiki", /Memory .* → 3 GiB; Labels .* → .*tier=gold.*admin/];
+  const happened = ["Snapshot monday", `Migrate ${host} → ${(await read("wiki")).host}`, `Create on ${host}`];
+  await expect([changed[0], happened[0], happened[1], changed[1], happened[2]]);
+  assert.deepEqual(await audit(page), []);
+  await page.getByRole("button", { name: "Happened" }).click();
+  await expect(happened);
+  await page.getByRole("button", { name: "Changed" }).click();
+  await page.getByLabel("Requested by").selectOption("admin");
+  await expect(changed);
+
+  await page.getByRole("button", { name: "Change back" }).click();
+  await page.getByRole("button", { name: "Save" }).click();
+  await entries.first().filter({ hasText: "Memory 3 GiB →" }).waitFor();
+  const now = (await read("wiki")).spec;
+  assert.deepEqual([now.memoryMib, now.labels], [spec.memoryMib, spec.labels]);
+  await page.context().close();
+});
+
+test("the events hide sessions until asked, and create a deleted VM again with its last spec", async () => {
+  await patch("seed-00003", { vcpus: 3, description: "Needed after all" });
+  const { spec, id } = await read("seed-00003");
+  await settle(await call(cluster, "DELETE", `${path("seed-00003")}?now=true`));
+  const page = await browser.visit("/events?period=1h");
+  await page.getByText(/CPUs \d → 3; Notes edited/).waitFor();
+  const sessions = page.locator(".events li", { hasText: "session" });
+  assert.equal(await sessions.count(), 0);
+  await page.getByRole("button", { name: "session" }).click();
+  await sessions.first().waitFor();
+  await page.getByRole("button", { name: "vm", exact: true }).click();
+  await page.getByRole("button", { name: "Create again" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Create", exact: true }).click();
+  await page.getByText("Needed after all").waitFor();
+  const again = await read("seed-00003");
+  assert.deepEqual(again.spec, spec);
+  assert.notEqual(again.id, id);
+});
+
+test("charts are read by keys and mouse, zoom into the URL, mark operations, and have a table", async () => {
+  const { operation } = await call(cluster, "POST", `${path("seed-00004")}:reboot`, {});
+  await settle({ operation });
+  const page = await browser.visit("/", { bypassCSP: true });
+  // Simulated guests have no traffic, and no hour of samples yet.
+  const now = Math.ceil(Date.now() / 10_000) * 10;
+  const all = Array.from({ length: 360 }, (_, index) => ({ at: String(now - 3590 + 10 * index), cpus: index === 358 ? 0.9 : 0.2, diskReadBytesPerSecond: 2048, diskWrittenBytesPerSecond: 3 * 1024 ** 2 }));
+  await page.route("**/metrics?*", (route) => {
+    const { from = 0, until = now } = Object.fromEntries(new URL(route.request().url()).searchParams);
+    return route.fulfill({ json: { stepSeconds: 10, until: String(until), samples: all.filter(({ at }) => Number(at) >= Number(from) && Number(at) <= Number(until)) } });
+  });
+  await page.goto(`${browser.address}/vms/default/seed-00004`);
+  const charts = page.getByRole("slider");
+  await page.getByText(/^highest 0\.9 at \d/).waitFor();
+  assert.equal(await page.getByRole("list", { name: "What happened" }).getByRole("link", { name: /^Reboot/ }).getAttribute("href"), `/operations/${operation}`);
+  for (const key of ["End", "ArrowLeft"]) await charts.press(key);
+  assert.match(await charts.getAttribute("aria-valuetext"), /CPUs 0\.9, Memory 0 B, Disk 2 KiB\/s read · 3 MiB\/s written/);
+  await page.getByText("Show as a table").click();
+  await page.locator(".values tbody tr").nth(9).waitFor();
+  assert.deepEqual(await audit(page), []);
+
+  const { x, y, width } = await page.locator(".plot svg").first().boundingBox();
+  await page.mouse.move(x + width / 4, y + 10);
+  await page.mouse.down();
+  await page.mouse.move(x + width / 2, y + 10);
+  await page.mouse.up();
+  const query = new URL(page.url()).searchParams;
+  for (const [name, expected] of [["from", now - 2700], ["until", now - 1800]]) assert.ok(Math.abs(query.get(name) - expected) < 20, `${name} in ${query}`);
+  await page.getByText(/^highest 0\.2 at/).waitFor();
+  await page.getByRole("button", { name: "1 h" }).click();
+  await page.getByText(/^highest 0\.9 at/).waitFor();
+  await page.context().close();
+});
+
+test("the usage of a filter's VMs is stacked: the five largest and the rest", async () => {
+  const page = await browser.visit("/vms?q=image:seed");
+  const asked = page.waitForResponse((response) => response.url().includes("/v1/usage?"));
+  await page.getByRole("link", { name: "Usage" }).click();
+  const response = await asked;
+  assert.deepEqual([response.status(), new URL(response.url()).searchParams.get("filter")], [200, "spec.image=seed"]);
+  // The cluster is too young to have sums.
+  const samples = (cpus) => [{ at: "1800000000", cpus }];
+  const parts = [1, 2, 3, 4, 5, 6].map((cpus) => ({ name: `default/vm-${cpus}`, mean: { cpus }, samples: samples(cpus) }));
+  await page.route("**/v1/usage?*", (route) => route.fulfill({ json: { total: { stepSeconds: 10, until: "1800000000", samples: samples(23) }, parts, partCount: 8 } }));
+  await page.reload();
+  const cpus = page.locator(".chart", { hasText: "CPUs" });
+  assert.equal(await cpus.locator("b").innerText(), "23");
+  assert.deepEqual(await cpus.locator(".line-name").allInnerTexts(), [...[6, 5, 4, 3, 2].map((number) => `default/vm-${number} ${number}`), "3 others 3"]);
+});
