@@ -112,7 +112,7 @@ pub(super) fn abandon(draft: &mut Draft, id: OperationId) -> Result<(), Rejected
 /// Marks a create as done that got stuck without a host, once its VM is ready after all. Placement continues without the
 /// operation, so there is nothing left for a user to decide.
 pub(super) fn finish_late_create(draft: &mut Draft, vm: VmId) {
-    /// Ids are in order of time, so the create is the first unless clocks differed. A VM may have thousands more.
+    /// Ids are in order of time, so the create is the first unless clocks differed. The limit bounds the scan.
     const OLDEST: usize = 4;
     let state = draft.state();
     if state.indexes.operations_stuck.is_empty() || !state.has(Feature::LateCreates) {

@@ -358,7 +358,7 @@ fn undelete_is_admitted_like_a_new_vm() {
 }
 
 #[test]
-fn snapshot_no_longer_includes_a_volume_whose_layers_may_have_been_merged() {
+fn undelete_drops_reused_volumes_from_snapshots() {
     #[track_caller]
     fn check(expected: &[RollbackCoverage], meanwhile: fn(&mut World)) {
         let mut world = add_running_vms(with_vm(&spec()), &[(2, 1)], &spec());

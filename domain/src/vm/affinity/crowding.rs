@@ -23,7 +23,7 @@ pub struct Crowding {
 impl Crowding {
     /// Evaluates the VM's `prefer_apart_from`. `planned` has the placements that the current plan has made so far.
     ///
-    /// Of a large group it counts only the [`limit::PREFER_APART_VMS_MAX`] VMs that were created last before this one,
+    /// For a large group, counts only the [`limit::PREFER_APART_VMS_MAX`] VMs that were created last before this one,
     /// so the group still takes the domains in turn.
     #[must_use]
     pub fn of(state: &State, vm: &Vm, planned: &[(VmId, HostId)]) -> Crowding {

@@ -105,7 +105,7 @@ fn summer_time_neither_skips_nor_repeats_a_backup() {
 }
 
 #[test]
-fn clock_that_goes_back_neither_stops_backups_nor_multiplies_them() {
+fn backups_stay_on_schedule_when_the_clock_goes_back() {
     check(24, "", "", "+01-05T00:00 +12-01T00:00 +01-06T09:00 01-06T10:00 +01-07T00:00");
     check(
         1,
