@@ -56,8 +56,8 @@ pub struct Restore {
     pub mode: Mode,
     /// For each of the VM's disks that is written, the disk in the backup.
     pub disks: BTreeMap<DiskId, DiskId>,
-    /// Whether it is from before a recovery or restore of the cluster, and has not been retried since. It may have
-    /// finished in the lost part of the log, so the disks may hold newer data and are not undone.
+    /// Whether it is from before a recovery or restore of the cluster, and has not been retried since. Such a restore
+    /// may have finished in the lost part of the log, so the disks may hold newer data and are not rolled back.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub on_hold: bool,
 }

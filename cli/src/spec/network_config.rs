@@ -1,5 +1,5 @@
-//! Reads a cloud-init network configuration and checks it. A guest with a wrong one has no network, so nobody can log
-//! in to find the mistake.
+//! Reads a cloud-init network configuration and checks it. A guest with a wrong one has no network, so the user cannot
+//! log in to find the mistake.
 
 use std::path::Path;
 

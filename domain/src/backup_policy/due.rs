@@ -34,8 +34,8 @@ struct Attempt {
     has_failed: bool,
 }
 
-/// Returns the VMs that may get a backup or a snapshot now, those with the oldest first. `attended` has the start of the
-/// last window of each policy in which the cluster was seen working.
+/// Returns the VMs that may get a backup or a snapshot now, those with the oldest first. For each policy,
+/// `attended` has the start of the last window that did not pass while the cluster was down.
 pub(super) fn due_vms<'a>(state: &'a State, attended: &mut BTreeMap<Name, u64>) -> Vec<Due<'a>> {
     attended.retain(|name, _| state.backup_policies.contains_key(name));
     let mut periods = BTreeMap::new();

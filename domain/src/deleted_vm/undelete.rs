@@ -128,8 +128,8 @@ fn restore_volumes(
     Ok(())
 }
 
-/// Whether a volume that outlived the VM still has the layers of the VM's snapshots. They were not protected, so any VM
-/// that has had the volume since the deletion may have merged them.
+/// Whether a volume that outlived the VM still has the layers of the VM's snapshots. The layers are
+/// unprotected after the deletion, so a VM that attaches the volume can merge them.
 fn has_kept_layers(row: &DeletedVm, volume: &Volume) -> bool {
     row.stage == Stage::Retained && volume.attached.is_none() && volume.revision <= row.deleted
 }
@@ -146,7 +146,7 @@ fn restore_snapshots(draft: &mut Draft, row: &DeletedVm) -> Result<(), Rejected>
                 Some((*id, volume.name.clone()))
             }
             Some(volume) if !volume.deleting => None,
-            // Another deleted VM has it, and may bring it back with merged layers.
+            // The volume belongs to another deleted VM, which may have merged the layers.
             None if state.indexes.deleted_vms.by_volume.contains_key(id) => None,
             Some(_) | None => Some((*id, name.clone())),
         };

@@ -93,8 +93,9 @@ pub(crate) fn failed(draft: &mut Draft, operation: &Operation, message: String) 
     operation::end(draft, operation.id, status, message);
 }
 
-/// Holds all restores after the cluster's state was restored or recovered. One may have finished in the lost part of
-/// the log, and repeating it would overwrite what the guest has written since. Also ends uploads and prunes.
+/// Holds all restores after the cluster's state was restored or recovered. A restore may have finished in the lost
+/// part of the log, and repeating it would overwrite what the guest has written since. Also ends uploads and
+/// prunes.
 pub(crate) fn hold_all(draft: &mut Draft) {
     backup::fail_uploads(draft);
     backup_store::cancel_prunes(draft);

@@ -67,8 +67,8 @@ impl<'a> Guest<'a> {
         Ok(Guest { session, vm, login: route.login.clone(), agent_problem: None })
     }
 
-    /// Succeeds if the error says that the agent is missing. Nothing has happened in the guest then, so SSH may be
-    /// tried.
+    /// Succeeds if the error says that the agent is missing. The guest is unchanged then, so the caller can
+    /// try SSH.
     pub(super) fn fall_back(&mut self, error: anyhow::Error) -> Result<()> {
         let Some(refusal) = error.downcast_ref::<client::Error>() else { return Err(error) };
         self.agent_problem = Some(match refusal.reason().as_str() {
