@@ -663,6 +663,8 @@ var verbTexts = {
     cloning: (original, clone2) => `Clone ${original} to ${clone2}`,
     takingSnapshot: "taking a snapshot",
     creating: "creating the clone",
+    needsHost: "A clone starts on the original's host. Free capacity there, or give the clone another size, other labels or other rules with novacron vm clone",
+    needsPool: "A clone needs a host with the original's pool. Free capacity there, or give the clone another size, other labels or other rules with novacron vm clone",
     leftover: (snapshot, reason2) => `The snapshot ${snapshot} is left: ${reason2}`,
     taken: "is the name of another VM in the project",
     rebuildEffect: "The guest is powered off, and its root disk gets the content of the image. Other disks, volumes and addresses stay. A snapshot keeps the old disks for a day.",
@@ -1706,10 +1708,10 @@ var toDevices = ({ firmware, diskBus, tpm }) => ({ firmware, diskBus, tpm: tpm =
 
 // src/pages/create/fields.ts
 var f = text2.create.fields;
-var defaultValues = ({ spec, failoverInPool }, { pool, host, tpm }) => ({
-  vcpus: String(spec.vcpus),
-  memory: sizeInput(spec.memoryMib),
-  network: spec.nics?.map(({ network }) => network).join(" ") ?? "",
+var defaultValues = ({ vcpus, memoryMib, nics, failoverInPool }, { pool, host, tpm }) => ({
+  vcpus: String(vcpus),
+  memory: sizeInput(memoryMib),
+  network: nics?.map(({ network }) => network).join(" ") ?? "",
   failover: pool && !host && !tpm ? failoverInPool : "stay"
 });
 var named = (rows) => rows.map(({ name = "" }) => [name, name]);
@@ -2082,6 +2084,7 @@ var v = text2.verbs;
 var title = text2.vmActions.title;
 var METRICS_ADDRESS = "metrics-address";
 var create = (project, body) => change("POST", urlPath`/v1/projects/${project}/vms`, body);
+var plan = async (wanted) => (await post("/v1/vms:plan", { vms: [wanted] })).vms?.[0];
 var stopped = { name: "stopped", label: text2.create.fields.stopped, kind: "check" };
 function nextName({ project, name }) {
   const [, stem = `${name}-`, digits = "1"] = /^(.*\D)(\d{1,9})$/.exec(name) ?? [];
@@ -2118,7 +2121,10 @@ async function finishClone(vm, name, snapshot, taken2, isStopped) {
     task.progress(t11.takingSnapshot);
     await completion(taken2);
     task.progress(t11.creating);
-    await completion(await create(vm.project, { name, spec: cloneSpec(vm.spec), stopped: isStopped, from: { vm: vm.id, snapshot } }));
+    const wanted = { name, spec: cloneSpec(vm.spec), from: { vm: vm.id, snapshot } };
+    const planned = await plan({ ...wanted, project: vm.project });
+    if (planned?.action === "create" && planned.message) errors.push(planned.message, vm.spec.pool ? t11.needsPool : t11.needsHost);
+    else await completion(await create(vm.project, { ...wanted, stopped: isStopped }));
   } catch (error) {
     errors.push(errorMessage(error));
   }
@@ -2153,7 +2159,7 @@ function clone(vm) {
 }
 async function checkPlan(project, name, spec) {
   if (vmNamed(project, name)) throw ApiError.invalid("name", t11.taken);
-  const [planned] = (await post("/v1/vms:plan", { vms: [{ name, project, spec }] })).vms ?? [];
+  const planned = await plan({ name, project, spec });
   if (planned?.action === "refused") throw new ApiError(400, planned.message ?? "");
 }
 function Rebuild({ vm }) {
@@ -4756,7 +4762,7 @@ function toPlan(vm) {
   return vm?.violations?.length ? { error: new ApiError(400, vm.message ?? "", [{ fieldViolations: vm.violations }]) } : { vm };
 }
 function usePlan(values) {
-  const [plan, setPlan] = s({});
+  const [plan2, setPlan] = s({});
   y(() => {
     if (!values.image) return setPlan({});
     const end = new AbortController();
@@ -4771,7 +4777,7 @@ function usePlan(values) {
       end.abort();
     };
   }, [JSON.stringify(values)]);
-  return plan;
+  return plan2;
 }
 function PlanPanel({ plan: { vm, error }, image, rents: rents2, budget }) {
   const hosts3 = useCandidates(vm?.hosts ?? [], rents2);
@@ -4833,11 +4839,11 @@ function CreateVm() {
     setDefaultImage(mostUsed ?? "");
     set3({ name: "image" }, "");
   }, [mostUsed, project]);
-  const plan = usePlan(defaults ? values : {});
+  const plan2 = usePlan(defaults ? values : {});
   const [submitError, setSubmitError] = s();
   const [busy2, setBusy] = s(false);
   const blocker = useBlocker();
-  const error = submitError ?? plan.error;
+  const error = submitError ?? plan2.error;
   const submit = async (event) => {
     event.preventDefault();
     if (!allValid(fields5, values)) return;
@@ -4876,7 +4882,7 @@ function CreateVm() {
         a(Command, { line: createCommand2(values, initial) })
       ] }),
       a("div", { children: [
-        a(PlanPanel, { plan, image: values.image, rents: Boolean(values.price), budget: chosen?.budget }),
+        a(PlanPanel, { plan: plan2, image: values.image, rents: Boolean(values.price), budget: chosen?.budget }),
         a("section", { class: "import", children: [
           a("h2", { children: t47.import }),
           a("p", { class: "hint", children: t47.importHint }),

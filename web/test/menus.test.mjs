@@ -138,6 +138,14 @@ test("a VM is renamed under its open page, cloned and rebuilt", async () => {
   assert.equal((await read("mail-2")).phase, "running");
   assert.equal((await call(cluster, "GET", `${path("mail-1")}/snapshots`)).snapshots, undefined);
 
+  const { spec } = await read("mail-1");
+  const labels = { app: "mail" };
+  await call(cluster, "PATCH", path("mail-1"), { spec: { ...spec, labels, placement: { apartFrom: labels } } });
+  await page.reload();
+  await act(page, "mail-1", "Clone");
+  await page.getByText("A clone starts on the original's host").first().waitFor();
+  assert.equal((await call(cluster, "GET", `${path("mail-1")}/snapshots`)).snapshots, undefined);
+
   await act(page, "mail-1", "Rebuild", { Image: "fresh", confirm: "mail-1" });
   await result(page, "Rebuild mail-1: done");
   const rebuilt = await read("mail-1");

@@ -65,7 +65,7 @@ impl DesiredVm {
 
     fn wanted(&self) -> v1::WantedVm {
         let (project, name) = (self.project.clone(), self.name.clone());
-        v1::WantedVm { project, name, spec: Some(self.spec.clone()) }
+        v1::WantedVm { project, name, spec: Some(self.spec.clone()), from: None }
     }
 }
 
@@ -308,6 +308,7 @@ mod tests {
                 project: "default".to_owned(),
                 name: "web".to_owned(),
                 spec: Some(v1::VmSpec { user_data: "x".repeat(bytes), ..Default::default() }),
+                from: None,
             };
             match (batches(std::iter::repeat_n(vm, count)), expected) {
                 (Ok(batches), Ok(expected)) => {

@@ -5,13 +5,7 @@ use serde_json::Value;
 /// Checks a message and all nested messages.
 pub fn check(message: &str, value: &Value) {
     let document: Value = serde_json::from_str(proto::OPENAPI).unwrap();
-    let mut value = value.clone();
-    // The defaults are the only spec without an image.
-    if message == "VmDefaults" {
-        assert!(value["spec"]["image"].is_null(), "{value}");
-        value["spec"]["image"] = "".into();
-    }
-    check_at(&document["components"]["schemas"], &format!("novacron.v1.{message}"), &value);
+    check_at(&document["components"]["schemas"], &format!("novacron.v1.{message}"), value);
 }
 
 fn check_at(schemas: &Value, name: &str, value: &Value) {

@@ -62,11 +62,10 @@ async fn vm_keeps_its_identity_through_renames_rebuilds_and_updates() {
 /// Returns the default spec.
 async fn defaults(lab: &Lab) -> Value {
     let path = "/v1/projects/default/vmDefaults";
-    let Value::Object(mut defaults) = get(lab, path).await else { panic!("{path}") };
-    assert_eq!(defaults["failoverInPool"], "stay");
-    let spec = defaults.remove("spec").unwrap();
-    let expected = json!([1, 1024, [{"network": "nat"}]]);
-    assert_eq!(json!([spec["vcpus"], spec["memoryMib"], spec["nics"]]), expected);
+    let spec = json!({"vcpus": 1, "memoryMib": 1024, "nics": [{"network": "nat"}]});
+    let mut expected = spec.clone();
+    expected["failoverInPool"] = "stay".into();
+    assert_eq!(get(lab, path).await, expected);
     change(lab, Method::PUT, "/v1/settings/failover-by-default", json!({"value": "1"})).await;
     assert_eq!(get(lab, path).await["failoverInPool"], "restart");
     spec

@@ -148,3 +148,39 @@ async fn vms_are_cloned_renamed_rebuilt_and_described() {
     assert_eq!(new.spec.unwrap().user_data, cloud_config(&[CI]));
     lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn clone_that_no_host_can_take_is_refused_and_leaves_nothing() {
+    let (lab, shell) = start().await;
+    let apart = |app: &str| format!("--image tiny --label app={app} --apart-from app={app}");
+    shell.check(&[
+        (&format!("vm create web {}", apart("web")), 0, ""),
+        ("vm clone web x", 3, "excluded by anti-affinity to VM web"),
+        ("vm clone web x --stopped", 3, "add `--apart-from app- --label app-`"),
+        ("vm clone web x --apart-from app-", 3, "add `--label app-`"),
+        ("vm clone web x --label app- --apart-from app- --host-label a=b", 3, "without label a=b"),
+        ("vm clone web x --label app- --apart-from app- --memory 1T", 3, "without enough memory"),
+        ("snapshot list web", 0, "nothing found"),
+        ("vm get x", 4, ""),
+        // The remedy works.
+        ("vm clone web web2 --apart-from app- --label app-", 0, "VM web2 created"),
+        ("vm migrate web2", 0, ""),
+        ("vm update web2 --apart-from app=web --label app=web", 0, ""),
+        // With a pool, the rule holds until the hosts run out.
+        (&format!("vm create db {} --pool shared", apart("db")), 0, ""),
+        ("vm clone db db2", 0, "VM db2 created"),
+        ("vm clone db x", 3, "needs a host with pool shared"),
+        ("snapshot list db", 0, "nothing found"),
+        ("project create red", 0, ""),
+        ("credential create ci --role operator -p red --access-out ci.json", 0, ""),
+        (&format!("vm create red {} --access ci.json", apart("red")), 0, ""),
+        ("snapshot create red one --access ci.json", 0, ""),
+        ("vm create x --from red/one --dry-run -p red", 3, "without the snapshot"),
+        ("vm create x --from red/one --dry-run --access ci.json", 3, ""),
+    ]);
+    let member = shell.run("vm clone red x --access ci.json");
+    assert_eq!(member.code, Some(3), "{}", member.err);
+    assert!(member.err.contains("--label app-"), "{}", member.err);
+    assert!(!member.err.contains("excluded by"), "members do not see hosts: {}", member.err);
+    lab.cluster.stop().await;
+}

@@ -8,7 +8,6 @@ use domain::{
     State,
     instance::Instance,
     limit::{DOWNTIME_MS_MAX, PRIORITY_MAX},
-    name::Name,
     operation::{CopyOverrides, Status},
     rejected::Rejected,
     rental::{Rental, RentalPolicy},
@@ -163,10 +162,10 @@ pub fn spec(spec: &VmSpec) -> v1::VmSpec {
 /// The defaults for new VMs as the API shows them.
 #[must_use]
 pub fn defaults(defaults: &VmDefaults) -> v1::VmDefaults {
-    let sized = VmSpec::new(Name::default_project(), defaults.vcpus, defaults.memory_mib);
-    let nics = defaults.nics.iter().map(nic).collect();
     v1::VmDefaults {
-        spec: Some(v1::VmSpec { image: String::new(), nics, ..spec(&sized) }),
+        vcpus: defaults.vcpus,
+        memory_mib: defaults.memory_mib,
+        nics: defaults.nics.iter().map(nic).collect(),
         failover_in_pool: defaults.failover_in_pool.as_str().to_owned(),
     }
 }

@@ -20,6 +20,7 @@ const title = text.vmActions.title;
 const METRICS_ADDRESS = "metrics-address";
 
 const create = (project: string, body: object) => change<Outcome>("POST", urlPath`/v1/projects/${project}/vms`, body);
+const plan = async (wanted: object) => (await post<PlanVmsResponse>("/v1/vms:plan", { vms: [wanted] })).vms?.[0];
 const stopped: FieldSpec = { name: "stopped", label: text.create.fields.stopped, kind: "check" };
 
 /** The name with the next free number: `web-3` after `web-2`, `web-2` after `web`. */
@@ -62,7 +63,11 @@ async function finishClone(vm: Vm, name: string, snapshot: string, taken: Outcom
     task.progress(t.takingSnapshot);
     await completion(taken);
     task.progress(t.creating);
-    await completion(await create(vm.project, { name, spec: cloneSpec(vm.spec), stopped: isStopped, from: { vm: vm.id, snapshot } }));
+    const wanted = { name, spec: cloneSpec(vm.spec), from: { vm: vm.id, snapshot } };
+    // A pending clone would keep the snapshot.
+    const planned = await plan({ ...wanted, project: vm.project });
+    if (planned?.action === "create" && planned.message) errors.push(planned.message, vm.spec.pool ? t.needsPool : t.needsHost);
+    else await completion(await create(vm.project, { ...wanted, stopped: isStopped }));
   } catch (error) {
     errors.push(errorMessage(error));
   }
@@ -99,7 +104,7 @@ export function clone(vm: Vm): void {
 /** Throws if the cluster would not create this VM. */
 async function checkPlan(project: string, name: string, spec: VmSpec): Promise<void> {
   if (vmNamed(project, name)) throw ApiError.invalid("name", t.taken);
-  const [planned] = (await post<PlanVmsResponse>("/v1/vms:plan", { vms: [{ name, project, spec }] })).vms ?? [];
+  const planned = await plan({ name, project, spec });
   if (planned?.action === "refused") throw new ApiError(400, planned.message ?? "");
 }
 

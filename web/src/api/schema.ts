@@ -3368,8 +3368,18 @@ export interface components {
              * @enum {string}
              */
             failoverInPool: "stay" | "restart";
-            /** @description A spec without an image. */
-            spec: components["schemas"]["VmSpec"];
+            /**
+             * Format: uint32
+             * @description Memory, MiB.
+             */
+            memoryMib: number;
+            /** @description Network interfaces, on networks that every member of the project may use. */
+            nics?: components["schemas"]["Nic"][];
+            /**
+             * Format: uint32
+             * @description Virtual CPUs.
+             */
+            vcpus: number;
         };
         /** @description The configuration of a VM. */
         VmSpec: {
@@ -3511,6 +3521,8 @@ export interface components {
         };
         /** @description A VM to plan. */
         WantedVm: {
+            /** @description As in CreateVmRequest: plans a new VM as a clone of this snapshot. If no host can take the clone, the result's message says so to members of the project too. */
+            from?: components["schemas"]["SnapshotOfVm"];
             name?: string;
             /** @description Empty for `default` or, with the credential of a project, for that one. */
             project?: string;

@@ -50,6 +50,8 @@ export const verbTexts = {
     cloning: (original: string, clone: string) => `Clone ${original} to ${clone}`,
     takingSnapshot: "taking a snapshot",
     creating: "creating the clone",
+    needsHost: "A clone starts on the original's host. Free capacity there, or give the clone another size, other labels or other rules with novacron vm clone",
+    needsPool: "A clone needs a host with the original's pool. Free capacity there, or give the clone another size, other labels or other rules with novacron vm clone",
     leftover: (snapshot: string, reason: string) => `The snapshot ${snapshot} is left: ${reason}`,
     taken: "is the name of another VM in the project",
     rebuildEffect: "The guest is powered off, and its root disk gets the content of the image. Other disks, volumes and addresses stay. A snapshot keeps the old disks for a day.",

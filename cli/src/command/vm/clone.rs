@@ -5,11 +5,12 @@ use clap::Args;
 use client::v1::{self, snapshots_client::SnapshotsClient};
 use jiff::Timestamp;
 
-use super::{Project, create, ensure_name_free, get, identity};
+use super::{Project, create, ensure_name_free, get, identity, placement};
 use crate::{
     Session, call,
     command::snapshot,
     exit::Exit,
+    output::plain,
     spec::{SpecFlags, place},
 };
 
@@ -38,7 +39,7 @@ pub(super) async fn run(session: &Session, options: CloneVm) -> Result<()> {
     }
     let CloneVm { name, new_name, project, stopped, spec: flags } = options;
     let project = project.resolve(session);
-    let vm = get(session, &project, &name).await?.name;
+    let v1::Vm { name: vm, spec: source, .. } = get(session, &project, &name).await?;
     ensure_name_free(session, &project, &new_name, "").await?;
     let snapshot = format!("clone-{}", Timestamp::now().as_millisecond());
     let temporary = v1::SnapshotRequest { mutation: None, project, vm, snapshot };
@@ -61,6 +62,15 @@ pub(super) async fn run(session: &Session, options: CloneVm) -> Result<()> {
         identity::warn_of_duplicates(session, &[(project.as_str(), new_name.as_str(), &spec)])
             .await?;
         let from = Some((vm.clone(), snapshot.clone()));
+        let planned =
+            placement::plan(session, project.clone(), new_name.clone(), spec.clone(), from.clone())
+                .await?;
+        // A pending clone would keep the snapshot. `create` reports all other refusals.
+        if let Some(row) = planned.filter(|row| row.action == "create" && !row.message.is_empty()) {
+            let remedy = remedy(vm, &source.unwrap_or_default(), &spec);
+            let text = format!("VM {vm} was not cloned: {}; {remedy}", plain(&row.message));
+            return Err(Exit::Stuck(text).into());
+        }
         create(session, new_name, project.clone(), spec, from, stopped).await
     }
     .await;
@@ -70,6 +80,31 @@ pub(super) async fn run(session: &Session, options: CloneVm) -> Result<()> {
     }
     session.pending.remove(snapshot);
     cloned
+}
+
+/// Returns what the user can do about a clone that no host can take.
+fn remedy(vm: &str, source: &v1::VmSpec, clone: &v1::VmSpec) -> String {
+    const GENERAL: &str = "free capacity there, or change the clone's size or rules with options \
+                           such as --memory and --host-label";
+    if !source.pool.is_empty() {
+        return format!("a clone needs a host with pool {}: {GENERAL}", source.pool);
+    }
+    // Anti-affinity is symmetric: the clone must lose its rule, and a label that the source's rule selects.
+    let options = [("--apart-from", clone, source), ("--label", source, clone)];
+    let mut removals = Vec::new();
+    for (option, owner, other) in options {
+        let rule = owner.placement.clone().unwrap_or_default().apart_from;
+        if rule.iter().all(|(key, value)| other.labels.get(key) == Some(value)) {
+            removals.extend(rule.keys().map(|key| format!("{option} {}-", plain(key))));
+        }
+    }
+    let advice = match removals.join(" ").as_str() {
+        "" => GENERAL.to_owned(),
+        removals => format!(
+            "add `{removals}`; once you have migrated the clone, `vm update` can set them again"
+        ),
+    };
+    format!("a clone starts on the host of VM {vm}, which has the disks: {advice}")
 }
 
 async fn delete_snapshot(session: &Session, mut request: v1::SnapshotRequest) -> Result<()> {

@@ -64,7 +64,7 @@ pub(super) async fn run(session: &Session, options: Create) -> Result<()> {
     }
     identity::warn_of_duplicates(session, &[(&project, &name, &spec)]).await?;
     if dry_run {
-        return placement::dry_run(session, project, name, spec).await;
+        return placement::dry_run(session, project, name, spec, from).await;
     }
     let has_no_keys = wants_keys && spec.user_data.is_empty();
     super::create(session, name, project, spec, from, stopped).await?;
@@ -95,7 +95,8 @@ async fn new_spec(session: &Session, project: &str, flags: SpecFlags) -> Result<
         defaults => defaults?,
     };
     let wants_restart = defaults.failover_in_pool == "restart" && !flags.sets_failover();
-    let mut spec = defaults.spec.unwrap_or_default();
+    let v1::VmDefaults { vcpus, memory_mib, nics, failover_in_pool } = defaults;
+    let mut spec = v1::VmSpec { vcpus, memory_mib, nics, ..Default::default() };
     flags.apply_to(&mut spec)?;
     if spec.image.is_empty() {
         let text = "a VM needs an image: name one with --image; `novacron image list` shows all";
@@ -103,7 +104,7 @@ async fn new_spec(session: &Session, project: &str, flags: SpecFlags) -> Result<
     }
     if wants_restart {
         match failover_obstacle(&spec) {
-            None => spec.failover = defaults.failover_in_pool,
+            None => spec.failover = failover_in_pool,
             Some(reason) => session.hint(&format!("the VM does not fail over: {reason}")),
         }
     }
@@ -113,8 +114,7 @@ async fn new_spec(session: &Session, project: &str, flags: SpecFlags) -> Result<
 /// Returns the defaults for a node that does not have `GetVmDefaults`.
 fn defaults_of_older_nodes() -> v1::VmDefaults {
     let nics = vec![v1::Nic { network: "nat".to_owned() }];
-    let spec = v1::VmSpec { vcpus: 1, memory_mib: 1024, nics, ..Default::default() };
-    v1::VmDefaults { spec: Some(spec), failover_in_pool: "stay".to_owned() }
+    v1::VmDefaults { vcpus: 1, memory_mib: 1024, nics, failover_in_pool: "stay".to_owned() }
 }
 
 /// Returns why a VM cannot restart on another host with its disks.

@@ -89,19 +89,31 @@ pub(super) async fn explain(
     show(session, &response.hosts, is_restricted)
 }
 
+/// Plans a new VM, or a clone of the snapshot `from`, without creating it.
+pub(super) async fn plan(
+    session: &Session,
+    project: String,
+    name: String,
+    spec: v1::VmSpec,
+    from: Option<(String, String)>,
+) -> Result<Option<v1::PlannedVm>> {
+    session.ensure_spec_options(&[&spec]).await?;
+    let from = from.map(|(vm, snapshot)| v1::SnapshotOfVm { vm, snapshot });
+    let vm = v1::WantedVm { project, name, spec: Some(spec), from };
+    let request = v1::PlanVmsRequest { vms: vec![vm], freshness: None, exact: true };
+    Ok(call!(session, VmsClient<_>, plan_vms, request).await?.vms.into_iter().next())
+}
+
 /// Explains the placement of a new VM without creating it.
 pub(super) async fn dry_run(
     session: &Session,
     project: String,
     name: String,
     spec: v1::VmSpec,
+    from: Option<(String, String)>,
 ) -> Result<()> {
-    session.ensure_spec_options(&[&spec]).await?;
     let is_restricted = has_rules(&spec);
-    let vm = v1::WantedVm { project, name, spec: Some(spec) };
-    let request = v1::PlanVmsRequest { vms: vec![vm], freshness: None, exact: true };
-    let planned = call!(session, VmsClient<_>, plan_vms, request).await?.vms;
-    let Some(row) = planned.into_iter().next() else { return Ok(()) };
+    let Some(row) = plan(session, project, name, spec, from).await? else { return Ok(()) };
     match row.action.as_str() {
         "create" => {}
         "refused" => return Err(Exit::Usage(row.message).into()),
@@ -113,6 +125,9 @@ pub(super) async fn dry_run(
     match choice(&row.hosts) {
         Some(choice) => eprintln!("{choice}"),
         None if session.own_project.is_some() => {
+            if !row.message.is_empty() {
+                return Err(Exit::Stuck(plain(&row.message)).into());
+            }
             eprintln!(
                 "the VM can be created; where it would run is shown only to credentials for the whole cluster"
             );

@@ -30,6 +30,7 @@ use crate::api::{
     change::{etag, new_id, not_found},
     errors,
     relay::{HostLocation, call_driver, forward},
+    visible::CallerView,
 };
 
 const MESSAGE: &str = "novacron.v1.Vm";
@@ -39,38 +40,7 @@ impl Vms for Api {
     async fn create_vm(&self, request: Request<v1::CreateVmRequest>) -> Reply {
         let id: VmId = new_id();
         self.change(request, |message, view, operation| {
-            let (project, start) = (view.project(&message.project)?, !message.stopped);
-            let Some(from) = &message.from else {
-                let (name, spec) =
-                    view.read_name_and_spec(&project, &message.name, message.spec.clone())?;
-                let (vm, spec) = (id, spec.into());
-                return Ok(Command::Vm(VmCommand::Create {
-                    vm,
-                    project,
-                    name,
-                    spec,
-                    start,
-                    operation,
-                }));
-            };
-            let source = view.vm(&message.project, &from.vm)?;
-            let snapshot = view.snapshot(source, &from.snapshot)?;
-            let desired = message.spec.clone().unwrap_or_else(|| clone_spec(&snapshot.spec));
-            let (name, mut spec) =
-                view.read_name_and_spec(&project, &message.name, Some(desired))?;
-            // The clone has the source's data, so the source's current rules for places apply.
-            spec.placement.inherit_demands(&source.spec.placement);
-            let of = (source.id, snapshot.name.clone());
-            let (vm, spec) = (id, spec.into());
-            Ok(Command::Vm(VmCommand::Clone {
-                vm,
-                snapshot: of,
-                project,
-                name,
-                spec,
-                start,
-                operation,
-            }))
+            create_command(message, view, id, operation).map(Command::Vm)
         })
         .await
     }
@@ -294,6 +264,29 @@ impl Api {
         )
         .await
     }
+}
+
+/// Builds the command that creates a VM from an image or from a snapshot.
+fn create_command(
+    message: &v1::CreateVmRequest,
+    view: &CallerView,
+    vm: VmId,
+    operation: OperationId,
+) -> Result<VmCommand, Rejected> {
+    let (project, start) = (view.project(&message.project)?, !message.stopped);
+    let Some(from) = &message.from else {
+        let (name, spec) =
+            view.read_name_and_spec(&project, &message.name, message.spec.clone())?;
+        return Ok(VmCommand::Create { vm, project, name, spec: spec.into(), start, operation });
+    };
+    let source = view.vm(&message.project, &from.vm)?;
+    let snapshot = view.snapshot(source, &from.snapshot)?;
+    let desired = message.spec.clone().unwrap_or_else(|| clone_spec(&snapshot.spec));
+    let (name, mut spec) = view.read_name_and_spec(&project, &message.name, Some(desired))?;
+    // The clone has the source's data, so the source's current rules for places apply.
+    spec.placement.inherit_demands(&source.spec.placement);
+    let snapshot = (source.id, snapshot.name.clone());
+    Ok(VmCommand::Clone { vm, snapshot, project, name, spec: spec.into(), start, operation })
 }
 
 /// The spec that a clone inherits from a snapshot, without the end and without the rules for places of that time.

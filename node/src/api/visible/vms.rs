@@ -7,8 +7,9 @@ use domain::{
     name::Name,
     principal::Role,
     rejected::Rejected,
-    vm::{Phase, Vm, VmSpec},
+    vm::{Phase, Vm, VmSpec, redact_hosts},
 };
+use planner::place::Placement;
 use proto::{convert, v1};
 
 use super::CallerView;
@@ -108,6 +109,14 @@ impl CallerView {
 
     pub(in crate::api) fn vm_defaults(&self, project: &str) -> Result<v1::VmDefaults, Refused> {
         Ok(convert::vm::defaults(&self.state().vm_defaults(&self.existing_project(project)?)))
+    }
+
+    /// Plans the pending VMs. Returns only the unplaceable ones, with the messages that a project's members get.
+    pub(in crate::api) fn redacted_placement(&self) -> Placement {
+        let all = planner::place::place(self.state(), usize::MAX).unplaceable.into_iter();
+        let visible = all.filter(|(vm, _)| self.vm_by_id(*vm).is_some());
+        let unplaceable = visible.map(|(vm, reason)| (vm, redact_hosts(&reason).into())).collect();
+        Placement { placed: Vec::new(), unplaceable }
     }
 
     /// Reads the spec in a request. Every caller may name the territories.

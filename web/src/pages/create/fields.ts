@@ -23,10 +23,10 @@ export interface FormOptions {
 }
 
 /** The cluster's defaults as values of the form. Failover depends on what else was typed. */
-export const defaultValues = ({ spec, failoverInPool }: VmDefaults, { pool, host, tpm }: Values): Values => ({
-  vcpus: String(spec.vcpus),
-  memory: sizeInput(spec.memoryMib),
-  network: spec.nics?.map(({ network }) => network).join(" ") ?? "",
+export const defaultValues = ({ vcpus, memoryMib, nics, failoverInPool }: VmDefaults, { pool, host, tpm }: Values): Values => ({
+  vcpus: String(vcpus),
+  memory: sizeInput(memoryMib),
+  network: nics?.map(({ network }) => network).join(" ") ?? "",
   failover: pool && !host && !tpm ? failoverInPool : "stay",
 });
 

@@ -7,14 +7,13 @@ use domain::{
     envelope::Command,
     id::VmId,
     limit,
-    name::Name,
     rejected::Rejected,
     vm::{FIELDS, TakesEffect, VmCommand, VmSpec},
 };
 use proto::{convert, v1};
 use tonic::Status;
 
-use super::{explain::show_host_fit, update};
+use super::{create_command, explain::show_host_fit, update};
 use crate::api::{Api, change::new_id, errors, filter::camel_case, visible::CallerView};
 
 /// Most VMs in one plan.
@@ -29,6 +28,7 @@ struct Plan {
     rows: Vec<v1::PlannedVm>,
     /// Each VM's index in `rows`.
     row_indexes: BTreeMap<VmId, usize>,
+    has_clones: bool,
 }
 
 impl Api {
@@ -43,7 +43,8 @@ impl Api {
         let view = self.view(message.freshness.as_ref()).await?;
         let revision = view.revision();
         let planned = tokio::task::spawn_blocking(move || {
-            let mut plan = Plan { view, rows: Vec::new(), row_indexes: BTreeMap::new() };
+            let mut plan =
+                Plan { view, rows: Vec::new(), row_indexes: BTreeMap::new(), has_clones: false };
             for (index, desired) in message.vms.into_iter().enumerate() {
                 plan.add_vm(index, desired, message.exact);
             }
@@ -91,37 +92,14 @@ fn describe_update(row: &mut v1::PlannedVm, old: &VmSpec, new: &VmSpec) {
 
 impl Plan {
     fn add_vm(&mut self, index: usize, desired: v1::WantedVm, is_exact: bool) {
-        let project = self.view.project(&desired.project);
+        let v1::WantedVm { project, name, spec, from } = desired;
         let mut row = v1::PlannedVm {
-            project: project.as_ref().map_or(desired.project, ToString::to_string),
-            name: desired.name,
+            project: self.view.project(&project).map_or(project.clone(), |it| it.to_string()),
+            name: name.clone(),
             ..Default::default()
         };
-        let read = || -> Result<(Name, Name, VmSpec), Rejected> {
-            let project = project?;
-            let (name, spec) = self.view.read_name_and_spec(&project, &row.name, desired.spec)?;
-            Ok((project, name, spec))
-        };
-        let decided = read().and_then(|(project, name, spec)| {
-            let Some(vm) = self.view.vm_named(&project, &name).cloned() else {
-                let (vm, operation) = (new_id(), new_id());
-                let create = VmCommand::Create {
-                    vm,
-                    project,
-                    name,
-                    spec: spec.into(),
-                    start: true,
-                    operation,
-                };
-                self.apply(create)?;
-                "create".clone_into(&mut row.action);
-                return Ok(vm);
-            };
-            let patch = update::patch(&self.view, spec, is_exact);
-            describe_update(&mut row, &vm.spec, &patch.clone().apply(&vm.spec));
-            self.apply(VmCommand::Update { vm: vm.id, patch: Box::new(patch), etag: None })?;
-            Ok(vm.id)
-        });
+        let request = v1::CreateVmRequest { project, name, spec, from, ..Default::default() };
+        let decided = self.create_or_update(&request, &mut row, is_exact);
         match decided {
             Ok(vm) => drop(self.row_indexes.insert(vm, index)),
             Err(rejected) => {
@@ -137,16 +115,40 @@ impl Plan {
         self.rows.push(row);
     }
 
+    /// Creates the VM, or updates the one that has its name. A clone is always new.
+    fn create_or_update(
+        &mut self,
+        request: &v1::CreateVmRequest,
+        row: &mut v1::PlannedVm,
+        is_exact: bool,
+    ) -> Result<VmId, Rejected> {
+        let id = new_id();
+        let command = create_command(request, &self.view, id, new_id())?;
+        if let VmCommand::Create { project, name, spec, .. } = &command
+            && let Some(vm) = self.view.vm_named(project, name).cloned()
+        {
+            let patch = update::patch(&self.view, VmSpec::clone(spec), is_exact);
+            describe_update(row, &vm.spec, &patch.clone().apply(&vm.spec));
+            self.apply(VmCommand::Update { vm: vm.id, patch: Box::new(patch), etag: None })?;
+            return Ok(vm.id);
+        }
+        self.apply(command)?;
+        "create".clone_into(&mut row.action);
+        self.has_clones |= request.from.is_some();
+        Ok(id)
+    }
+
     fn apply(&mut self, command: VmCommand) -> Result<(), Rejected> {
         self.view.dry_run(None, Command::Vm(command)).map(drop)
     }
 
     /// Fills in each VM's current or planned host. Only callers with a cluster role see planned hosts, their prices,
-    /// and why a VM is unplaceable.
+    /// and why a VM is unplaceable. A project's members learn only that a VM is, and only in a plan with clones.
     fn place(&mut self) {
         let state = self.view.full_state().ok();
         let placement = state.map(|state| planner::place::place(state, usize::MAX));
-        let placement = placement.unwrap_or_default();
+        let redacted = || self.has_clones.then(|| self.view.redacted_placement());
+        let placement = placement.or_else(redacted).unwrap_or_default();
         let planned: BTreeMap<_, _> = placement.placed.into_iter().collect();
         for (vm, index) in &self.row_indexes {
             let row = &mut self.rows[*index];
