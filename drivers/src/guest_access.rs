@@ -110,7 +110,8 @@ mod tests {
     use super::*;
 
     /// Runs the steps of an upload to `path` in a directory with the file `old` and the link `link`. Each step has its
-    /// kind, offset, data and announced length. `expected` has the name, mode and content of each regular file.
+    /// kind, offset, data and announced length. `expected` has the name, mode and content of each regular file,
+    /// and of the upload's directory.
     #[track_caller]
     fn check(path: &str, steps: &[(&str, u64, &str, u64)], succeeds: bool, expected: &[&str]) {
         let (directory, input) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
@@ -131,11 +132,12 @@ mod tests {
         assert_eq!(steps.iter().all(run), succeeds);
         let describe = |entry: fs::DirEntry| {
             let mode = entry.metadata().unwrap().permissions().mode() & 0o7777;
-            let content = fs::read_to_string(entry.path()).unwrap();
+            let file = if entry.path().is_dir() { entry.path().join(path) } else { entry.path() };
+            let content = fs::read_to_string(file).unwrap();
             format!("{} {mode:o} {content}", entry.file_name().display())
         };
         let entries = fs::read_dir(root).unwrap().map(Result::unwrap);
-        let files = entries.filter(|entry| entry.file_type().unwrap().is_file());
+        let files = entries.filter(|entry| !entry.file_type().unwrap().is_symlink());
         let mut found: Vec<_> = files.map(describe).collect();
         found.sort();
         assert_eq!(found, expected);
@@ -149,12 +151,29 @@ mod tests {
         check("", &both, true, &["name 750 abc", old]);
         check("old", &both, true, &["old 604 abc"]);
         check("old", &[("commit", 0, "", 0)], true, &["old 604 "]);
-        check("old", &[first], true, &[".novacron-0000000000000000 600 ab", old]);
+        check("old", &[first], true, &[".novacron-0000000000000000 700 ab", old]);
         check("old", &[first, ("discard", 0, "", 0)], true, &[old]);
         check("old", &[("commit", 0, "ab", 3)], false, &[old]);
         check("old", &[first, ("commit", 4, "c", 1)], false, &[old]);
         check("old", &[("commit", 2, "c", 1)], false, &[old]);
         check("link", &both, false, &[old]);
         check("missing/new", &both, false, &[old]);
+    }
+
+    #[test]
+    fn upload_fails_if_its_directory_is_replaced_by_a_link() {
+        let (root, elsewhere) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let (private, other) =
+            (root.path().join(".novacron-0000000000000000"), elsewhere.path().join("new"));
+        fs::write(&other, "ab").unwrap();
+        std::os::unix::fs::symlink(elsewhere.path(), private).unwrap();
+        for (step, offset) in [("commit", 0), ("commit", 2), ("discard", 2)] {
+            let (path, step) = (format!("{}/new", root.path().display()), step.to_owned());
+            let command = write_command(&WriteFile { path, offset, step, ..Default::default() }, 0);
+            let output = Command::new(&command[0]).args(&command[1..]).output().unwrap();
+            assert!(!output.status.success(), "{output:?}");
+            assert_eq!(fs::read_to_string(&other).unwrap(), "ab");
+            assert!(!root.path().join("new").exists());
+        }
     }
 }

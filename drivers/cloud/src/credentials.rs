@@ -46,6 +46,9 @@ impl Credentials {
     pub const NODE_ROLE: &str = "node-role";
     /// The field with the `--profile` that was given with the node's role; may be empty.
     pub const PROFILE: &str = "profile";
+    /// The field with an OpenStack cloud's own CA certificates. Older releases stored a path in the field
+    /// `cacert`.
+    pub const CA_CERTIFICATES: &str = "ca_certificates";
     /// The field with the password of the provider's proxy.
     pub const PROXY_PASSWORD: &str = "proxy_password";
 

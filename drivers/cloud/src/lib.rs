@@ -11,6 +11,7 @@
 mod adoption;
 #[cfg(test)]
 mod api_model;
+mod authorities;
 mod aws;
 mod azure;
 mod credentials;
@@ -148,8 +149,9 @@ pub trait Cloud: Send + Sync + 'static {
         Ok(())
     }
 
-    /// Deletes the ports and addresses that outlive a machine that was deleted at the cloud. Its disks stay.
-    async fn delete_addresses(&self, _key: &Key) -> Result<(), DriverError> {
+    /// Deletes the ports and addresses that outlive a machine that was deleted at the cloud. Its disks stay. Those
+    /// that are attached to a machine other than `id` stay too.
+    async fn delete_addresses(&self, _key: &Key, _id: Option<&str>) -> Result<(), DriverError> {
         Ok(())
     }
 

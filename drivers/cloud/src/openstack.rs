@@ -351,8 +351,8 @@ impl Cloud for OpenStack {
         self.delete_volumes(key).await
     }
 
-    async fn delete_addresses(&self, key: &Key) -> Result<(), DriverError> {
-        self.delete_ports(key, None).await
+    async fn delete_addresses(&self, key: &Key, id: Option<&str>) -> Result<(), DriverError> {
+        self.delete_ports(key, id).await
     }
 
     async fn console_log(&self, id: &str) -> Result<Vec<u8>, DriverError> {

@@ -30,7 +30,7 @@ use drivers::{
     PriceReading, ReleaseRequest, Usage,
 };
 use newtype_uuid::GenericUuid;
-use tokio::sync::broadcast;
+use tokio::sync::{Mutex, broadcast};
 
 use crate::{Cloud, Machine, RentedRegion, State};
 use cache::{Cache, MachineStatus};
@@ -47,6 +47,8 @@ pub struct ZoneDriver {
     cluster: ClusterId,
     lease_left: Arc<dyn Fn() -> Duration + Send + Sync>,
     cache: Cache,
+    /// Held while addresses are deleted. Otherwise a slow deletion could remove those of a key's next machine.
+    deleting_addresses: Mutex<()>,
     /// Never fires: clouds send no events, so changes show up in the next listing.
     changes: broadcast::Sender<VmId>,
 }
@@ -64,7 +66,8 @@ impl ZoneDriver {
         // Invalidate the cached listing: another node may have rented something since.
         drop(region.begin_change());
         let (cache, changes) = (Cache::default(), broadcast::Sender::new(1));
-        ZoneDriver { region, zone, cluster, lease_left, cache, changes }
+        let deleting_addresses = Mutex::default();
+        ZoneDriver { region, zone, cluster, lease_left, cache, deleting_addresses, changes }
     }
 
     fn cloud(&self) -> &dyn Cloud {

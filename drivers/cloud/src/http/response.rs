@@ -175,7 +175,7 @@ pub(super) fn transport_error(error: reqwest::Error, mutates: bool) -> DriverErr
         return unknown_outcome(mutates, format!("no complete response from the cloud: {reason}"));
     }
     let remedy = if reason.contains("certificate") {
-        "; if the cloud has its own CA, add it to this machine's trusted certificates"
+        "; if the cloud has its own CA, add it to this machine's trusted certificates, or for OpenStack and Proxmox VE append it to the credentials file"
     } else {
         ""
     };

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use rustls::{ClientConfig, crypto::ring};
 use serde::Deserialize;
 
 use super::openrc;
-use crate::{Credentials, InputError, Secret};
+use crate::{Credentials, InputError, Secret, authorities};
 
 /// The field with the name or id of the network for new machines. If it is empty, nova chooses.
 pub(super) const NETWORK_FIELD: &str = "network";
@@ -50,8 +51,10 @@ struct Network {
     default_interface: bool,
 }
 
-/// Reads one cloud of a file: the one called `profile`, or the only one.
+/// Reads one cloud of a file: the one called `profile`, or the only one. The cloud's CA certificates may follow it,
+/// since nodes lack the file that `cacert` names.
 pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError> {
+    let (text, pem) = text.split_at(text.find("\n-----BEGIN ").unwrap_or(text.len()));
     let mut parsed = if openrc::is_openrc(text) {
         openrc::read(text)?
     } else {
@@ -59,12 +62,35 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
     };
     normalize(&mut parsed.fields);
     check(&parsed)?;
+    if !pem.is_empty() {
+        let is_valid = |field: &String| authorities::roots(field).is_some_and(|it| !it.is_empty());
+        let field = authorities::from_pem(pem).filter(is_valid).ok_or_else(invalid_certificate)?;
+        parsed.fields.insert(Credentials::CA_CERTIFICATES.to_owned(), field);
+    }
     let secret = |(name, value)| (name, Secret::new(value));
     Ok(Credentials {
         endpoint: parsed.fields.get("auth_url").cloned(),
         region: parsed.region,
         fields: parsed.fields.into_iter().map(secret).collect(),
     })
+}
+
+fn invalid_certificate() -> InputError {
+    let message = "the file does not end in valid certificates: append the file that cacert names";
+    InputError(message.to_owned())
+}
+
+/// Builds a TLS configuration that trusts only the cloud's own CAs, as `cacert` does; none to use the system's.
+pub(super) fn tls_config(credentials: &Credentials) -> Result<Option<ClientConfig>, InputError> {
+    let roots = authorities::roots(credentials.field(Credentials::CA_CERTIFICATES));
+    let roots = roots.ok_or_else(invalid_certificate)?;
+    if roots.is_empty() {
+        return Ok(None);
+    }
+    let config = ClientConfig::builder_with_provider(ring::default_provider().into())
+        .with_safe_default_protocol_versions()
+        .map_err(|error| InputError(format!("cannot prepare TLS: {error}")))?;
+    Ok(Some(config.with_root_certificates(roots).with_no_client_auth()))
 }
 
 fn read_clouds_yaml(text: &str, profile: &str) -> Result<Parsed, InputError> {
@@ -182,6 +208,7 @@ mod tests {
     const ONE: &str = "clouds:\n  one:\n    auth:\n      auth_url: https://one.example/v3\n      username: ann\n      password: PASSWORD\n      project_name: shop\n    region_name: north\n";
     const TOKEN: &str =
         "clouds: {a: {auth_type: v3token, auth: {auth_url: 'https://a', token: hunter2}}}";
+    const DAMAGED: &str = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
     const OPENRC: &str = "#!/usr/bin/env bash\n# hunter2\nexport OS_AUTH_URL=https://one.example/v3\nexport OS_PROJECT_NAME=\"shop\"\nif [ -z \"$OS_REGION_NAME\" ]; then unset OS_REGION_NAME; fi\nexport OS_USERNAME='ann'   # a comment\nexport OS_PASSWORD=PASSWORD\nexport OS_REGION_NAME=\"north\"\n";
 
     /// Checks the parsed password or the error, with both LF and CRLF.
@@ -223,6 +250,8 @@ mod tests {
             (&ONE.replace("project_name", "project"), "", Err("project_name is missing")),
             ("clouds: {a: {profile: ovh}}", "", Err("profile is not supported")),
             (&ONE.replace("      project_name", "    project_name"), "", Ok("PASSWORD")),
+            (&format!("{ONE}{DAMAGED}"), "", Err("append the file that cacert names")),
+            (&format!("{OPENRC}export OS_CACERT=$HOME/ca.pem\n"), "", Ok("PASSWORD")),
             (TOKEN, "", Err("auth_type must be")),
             ("clouds: {}", "", Err("no cloud below")),
             ("clouds:\n  one:\n    auth: hunter2\n", "", Err("see line 3")),

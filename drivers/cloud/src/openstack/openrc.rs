@@ -13,7 +13,9 @@ pub(super) fn is_openrc(text: &str) -> bool {
 /// Reads all variables.
 pub(super) fn read(text: &str) -> Result<Parsed, InputError> {
     let mut fields = BTreeMap::new();
-    for (name, value) in text.lines().filter_map(parse_assignment) {
+    let assignments = text.lines().filter_map(parse_assignment);
+    // The path is unused, and may need a shell: `$HOME/ca.pem`.
+    for (name, value) in assignments.filter(|(name, _)| *name != "CACERT") {
         // Projects were called tenants.
         let field = name.to_ascii_lowercase().replace("tenant_", "project_");
         let value = unquote(value)

@@ -7,7 +7,7 @@ use http::Method;
 
 use super::{
     call::{Call, Service},
-    credentials::INTERFACE_FIELD,
+    credentials::{INTERFACE_FIELD, tls_config},
     login, response,
 };
 use crate::{
@@ -52,8 +52,10 @@ impl Session {
     ) -> Result<Session, DriverError> {
         let url = if endpoint.is_empty() { credentials.field("auth_url") } else { endpoint };
         let url = url.trim_end_matches('/').trim_end_matches("/v3").trim_end_matches("/v2.0");
+        let tls = tls_config(credentials)
+            .map_err(|problem| DriverError::new(ErrorKind::Permanent, problem.0))?;
         Ok(Session {
-            http: Http::new(Kind::OpenStack, region, options)?,
+            http: Http::with_tls(Kind::OpenStack, region, options, tls)?,
             credentials: credentials.clone(),
             keystone: format!("{url}/v3"),
             region: region.to_owned(),

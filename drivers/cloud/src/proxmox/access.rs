@@ -5,13 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use base64::{Engine, engine::general_purpose::STANDARD};
 use domain::id::Digest;
 use reqwest::Url;
-use rustls::pki_types::{CertificateDer, pem::PemObject};
 use uuid::Uuid;
 
-use crate::{Credentials, InputError, Secret};
+use crate::{Credentials, InputError, Secret, authorities};
 
 /// The field with the token: `USER@REALM!TOKENID=UUID`.
 pub(super) const TOKEN_FIELD: &str = "token";
@@ -25,9 +23,7 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
     if !profile.is_empty() {
         return Err(InputError("the file has no profiles; leave out the profile".to_owned()));
     }
-    let authorities =
-        CertificateDer::pem_slice_iter(text.as_bytes()).collect::<Result<Vec<_>, _>>();
-    let authorities = authorities.map_err(|_| {
+    let authorities = authorities::from_pem(text).ok_or_else(|| {
         InputError(
             "a certificate in the file is damaged; copy /etc/pve/pve-root-ca.pem again".into(),
         )
@@ -39,10 +35,9 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
     let uuid = only(all(is_uuid), "the secret of the API token, a UUID")?;
     let fingerprints: Vec<String> =
         words.iter().filter_map(|word| parse_fingerprint(word)).map(|it| it.to_string()).collect();
-    let authorities: Vec<String> = authorities.iter().map(|it| STANDARD.encode(it)).collect();
     let fields = [
         (TOKEN_FIELD, format!("{name}={uuid}")),
-        (AUTHORITIES_FIELD, authorities.join(" ")),
+        (AUTHORITIES_FIELD, authorities),
         (FINGERPRINTS_FIELD, fingerprints.join(" ")),
     ];
     Ok(Credentials {

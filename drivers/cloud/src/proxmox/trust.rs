@@ -3,23 +3,22 @@
 
 use std::sync::Arc;
 
-use base64::{Engine, engine::general_purpose::STANDARD};
 use domain::id::Digest;
 use rustls::{
-    ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
+    ClientConfig, DigitallySignedStruct, Error, SignatureScheme,
     client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
     crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature},
     pki_types::{CertificateDer, ServerName, UnixTime},
 };
 
 use super::access::{AUTHORITIES_FIELD, FINGERPRINTS_FIELD};
-use crate::{Credentials, InputError};
+use crate::{Credentials, InputError, authorities};
 
 /// Builds the TLS configuration from the credentials; none to use the system's trusted certificates.
 pub(super) fn tls_config(credentials: &Credentials) -> Result<Option<ClientConfig>, InputError> {
     let words = |name| credentials.field(name).split_whitespace();
     let pinned: Vec<Digest> = words(FINGERPRINTS_FIELD).filter_map(Digest::from_hex).collect();
-    let authorities: Vec<&str> = words(AUTHORITIES_FIELD).collect();
+    let authorities = credentials.field(AUTHORITIES_FIELD);
     if pinned.is_empty() && authorities.is_empty() {
         return Ok(None);
     }
@@ -33,14 +32,9 @@ pub(super) fn tls_config(credentials: &Credentials) -> Result<Option<ClientConfi
         let config = config.dangerous().with_custom_certificate_verifier(verifier);
         return Ok(Some(config.with_no_client_auth()));
     }
-    let mut roots = RootCertStore::empty();
-    for authority in authorities {
-        let damaged = || {
-            InputError("a certificate is not a valid CA certificate: use pve-root-ca.pem".into())
-        };
-        let certificate = STANDARD.decode(authority).map_err(|_| damaged())?;
-        roots.add(CertificateDer::from(certificate)).map_err(|_| damaged())?;
-    }
+    let roots = authorities::roots(authorities).ok_or_else(|| {
+        InputError("a certificate is not a valid CA certificate: use pve-root-ca.pem".into())
+    })?;
     Ok(Some(config.with_root_certificates(roots).with_no_client_auth()))
 }
 

@@ -57,6 +57,8 @@ pub(super) struct VmEntry {
     /// [`Key::since`] of its current machine: the log entry that placed the VM here.
     pub(super) since: Option<Fence>,
     pub(super) status: MachineStatus,
+    /// A machine that has ended or was never found, until its addresses are deleted.
+    pub(super) ended: Option<ExpectedMachine>,
     /// Whether its machine was preempted.
     pub(super) preempted: bool,
     /// Machines whose [`Key::since`] is at most this are kept as orphans.
@@ -145,6 +147,7 @@ impl VmEntry {
             given_up_fence: None,
             since: None,
             status: MachineStatus::Unconfirmed(None),
+            ended: None,
             preempted: false,
             orphaned_up_to: None,
             released_since: None,
@@ -286,6 +289,7 @@ impl Cache {
             match entry.since {
                 Some(since) if since == key.since => {
                     entry.status = MachineStatus::Exists(machine.id.clone(), at);
+                    entry.ended = None;
                 }
                 Some(_) => {}
                 // The next lookup chooses among the VM's machines.
@@ -294,11 +298,12 @@ impl Cache {
         }
     }
 
-    /// Returns the VMs that may have a machine but are not in `listed`.
+    /// Returns the VMs that may have a machine or its addresses but are not in `listed`.
     pub(super) fn expected(&self, listed: &BTreeSet<VmId>) -> Vec<VmId> {
         let entries = self.lock();
         let is_expected = |vm: &VmId, entry: &VmEntry| {
-            !listed.contains(vm) && !matches!(entry.status, MachineStatus::Absent(_))
+            let is_absent = matches!(entry.status, MachineStatus::Absent(_));
+            !listed.contains(vm) && (!is_absent || entry.ended.is_some())
         };
         let expected = entries.by_vm.iter().filter(|(vm, entry)| is_expected(vm, entry));
         expected.map(|(vm, _)| *vm).collect()

@@ -15,7 +15,7 @@ use std::{
 
 use domain::{disk::Layer, id::VmId, instance::ObservedState, rental::MachineRecord};
 use drivers::{
-    DriverError, ErrorKind, HostObservation, ORPHANS_MAX, Observation, Orphan,
+    DriverError, ErrorKind, ExpectedMachine, HostObservation, ORPHANS_MAX, Observation, Orphan,
     owner::{NOT_PLACED, orphan_id},
 };
 
@@ -47,8 +47,17 @@ pub(super) fn unconfirmed_error(vm: VmId) -> DriverError {
 }
 
 impl ZoneDriver {
-    /// Looks up a VM's machine: by the cloud's id if known, else in a listing.
+    /// Looks up a VM's machine. It is absent only once its addresses are deleted.
     pub(super) async fn lookup(&self, vm: VmId) -> Result<Lookup, DriverError> {
+        let found = self.find(vm).await?;
+        if matches!(found, Lookup::Absent(_)) {
+            self.delete_addresses(vm).await?;
+        }
+        Ok(found)
+    }
+
+    /// Finds a VM's machine: by the cloud's id if known, else in a listing.
+    async fn find(&self, vm: VmId) -> Result<Lookup, DriverError> {
         match self.cache.with_entry(vm, |entry| entry.status.clone()) {
             MachineStatus::Absent(cause) => Ok(Lookup::Absent(cause)),
             MachineStatus::Unconfirmed(_) => {
@@ -67,25 +76,29 @@ impl ZoneDriver {
                 Err(error) if error.kind != ErrorKind::NotFound => Err(error),
                 // A cloud may not know its own new machine yet.
                 Err(_) if learned_at.elapsed() < LISTING_LAG_MAX => Ok(Lookup::Unconfirmed),
-                response => {
-                    self.delete_addresses(vm, &id).await?;
-                    Ok(self.record_end(vm, &id, response.ok().as_ref()))
-                }
+                response => Ok(self.record_end(vm, &id, response.ok().as_ref())),
             },
         }
     }
 
-    /// Deletes the addresses of a machine that has ended. Its VM gets a new key, so nothing would find them later.
-    async fn delete_addresses(&self, vm: VmId, id: &str) -> Result<(), DriverError> {
-        let since = self.cache.with_entry(vm, |entry| {
-            // The VM may have another machine by now.
-            let is_current = matches!(&entry.status, MachineStatus::Exists(it, _) if it == id);
-            entry.since.filter(|_| is_current)
-        });
-        let Some(since) = since else { return Ok(()) };
-        let key = self.key(vm, since);
+    /// Deletes the addresses of a machine that has ended. Its VM may get a new key, so nothing would find them later.
+    async fn delete_addresses(&self, vm: VmId) -> Result<(), DriverError> {
+        let pending = || self.cache.with_entry(vm, |entry| entry.ended.clone());
+        if pending().is_none() {
+            return Ok(());
+        }
+        let request = async {
+            let _deleting = self.deleting_addresses.lock().await;
+            let Some(ended) = pending() else { return Ok(()) };
+            let key = self.key(vm, ended.since);
+            match self.cloud().delete_addresses(&key, ended.id.as_deref()).await {
+                Err(error) if error.kind != ErrorKind::NotFound => return Err(error),
+                Ok(()) | Err(_) => {}
+            }
+            self.cache.with_entry(vm, |entry| entry.ended.take_if(|it| it.since == ended.since));
+            Ok(())
+        };
         // Deletion must end with the lease: afterwards another node may rent under this key.
-        let request = self.cloud().delete_addresses(&key);
         let deleted = tokio::time::timeout((self.lease_left)(), request).await;
         let timed_out = || DriverError::new(ErrorKind::Ambiguous, "the zone's lease has expired");
         match deleted.unwrap_or_else(|_| Err(timed_out())) {
@@ -93,8 +106,7 @@ impl ZoneDriver {
             Err(error) if error.kind == ErrorKind::Permanent => {
                 Err(DriverError::new(ErrorKind::Transient, error.message))
             }
-            Err(error) if error.kind != ErrorKind::NotFound => Err(error),
-            Ok(()) | Err(_) => Ok(()),
+            deleted => deleted,
         }
     }
 
@@ -120,6 +132,7 @@ impl ZoneDriver {
         // others were never used.
         let all = all.into_iter().filter(|machine| machine.key == newest);
         let found = all.min_by_key(|machine| (machine.is_gone(), machine.is_leftover()));
+        let expected = since.or_else(|| Some(self.cache.expected_machine(vm)?.since));
         self.cache.with_entry(vm, |entry| {
             let MachineStatus::Unconfirmed(missing) = &mut entry.status else {
                 return Lookup::Unconfirmed;
@@ -130,6 +143,7 @@ impl ZoneDriver {
                 if listing.requested_at.duration_since(missing) < LISTING_LAG_MAX {
                     return Lookup::Unconfirmed;
                 }
+                entry.ended = expected.map(|since| ExpectedMachine { since, id: None });
                 entry.status = MachineStatus::Absent(None);
                 return Lookup::Absent(None);
             };
@@ -368,6 +382,7 @@ impl VmEntry {
             },
             launch_error,
         );
+        self.ended = self.since.map(|since| ExpectedMachine { since, id: Some(id.to_owned()) });
         self.preempted = machine.is_some_and(|it| it.preempted);
         self.status = MachineStatus::Absent(Some(cause.clone()));
         Lookup::Absent(Some(cause))

@@ -15,7 +15,8 @@ use domain::{instance::ObservedState, rental::Rental};
 use drivers::{Driver, DriverError, ErrorKind, ExpectedMachine, LaunchSpec, Market};
 use futures_util::future;
 use serde_json::{Value, json};
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpStream};
+use tokio_rustls::TlsAcceptor;
 
 use super::node::{ZONE, driver_with_lease, launch_spec};
 
@@ -35,6 +36,8 @@ struct World {
     has_short_tokens: bool,
     /// The status and message for the next request for a server. With 500 the server is created nevertheless.
     refusal: Option<(u16, &'static str)>,
+    /// Whether neutron refuses to delete ports.
+    keeps_ports: bool,
 }
 
 impl World {
@@ -79,6 +82,7 @@ impl World {
                 self.all("servers")[0]["status"] = "ACTIVE".into();
                 (202, Value::Null)
             }
+            ("DELETE", ["ports", _]) if self.keeps_ports => (400, Value::Null),
             ("POST", [_, _, _]) => (409, json!({ "error": { "message": "is not ready" } })),
             ("POST", [collection]) => self.create(collection, body),
             ("GET", [collection] | [collection, "detail"]) => {
@@ -234,18 +238,94 @@ async fn port_address_and_volume_end_with_the_rental_and_the_users_network_stays
 
 #[tokio::test]
 async fn port_and_address_end_with_a_server_that_is_deleted_at_the_cloud() {
-    let (mock, order) = (Mock::start().await, launch_spec(1, 2, 1));
-    let node = mock.driver(&Options {
+    let options = Options {
         subnets: vec!["second".to_owned()],
         floating_network: Some("outside".to_owned()),
         ..Options::default()
+    };
+    // Columns: whether another node takes over, whether nova still shows the server.
+    for case @ (is_taken_over, is_shown) in [(false, true), (true, true), (true, false)] {
+        let (mock, order) = (Mock::start().await, launch_spec(1, 2, 1));
+        let mut node = mock.driver(&options);
+        rent(&node, &order).await.unwrap();
+        assert_eq!(mock.world().all("floatingips").len(), 1);
+        let id = mock.fields("servers", "id")[0].as_str().map(str::to_owned);
+        if is_shown {
+            mock.world().all("servers")[0]["status"] = "SOFT_DELETED".into();
+            mock.world().all("ports")[0]["device_id"] = json!(id);
+        } else {
+            mock.world().all("servers").clear();
+        }
+        if is_taken_over {
+            node = mock.driver(&options);
+            node.expect_machines([(order.vm, ExpectedMachine { since: order.fence, id })].into());
+        }
+        if !is_shown {
+            assert_eq!(node.observe(order.vm).await.unwrap_err().kind, ErrorKind::Ambiguous);
+            tokio::time::pause();
+            tokio::time::advance(Duration::from_secs(61)).await;
+            tokio::time::resume();
+        }
+        // The cluster forgets the key once it learns that the machine is absent.
+        mock.world().keeps_ports = true;
+        assert_eq!(node.observe(order.vm).await.unwrap_err().kind, ErrorKind::Transient);
+        assert!(node.observe_all().await.unwrap().errors.contains_key(&order.vm), "{case:?}");
+        mock.world().keeps_ports = false;
+        assert_eq!(node.observe(order.vm).await.unwrap().observed, ObservedState::Absent);
+        for collection in ["ports", "floatingips"] {
+            assert_eq!(mock.fields(collection, "id"), json!([]), "{collection} {case:?}");
+        }
+    }
+}
+
+/// Puts TLS in front of a mock. Returns the certificate of a new CA, which has signed that of the server.
+async fn add_tls(mock: &Mock) -> String {
+    let mut ca = rcgen::CertificateParams::default();
+    ca.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    let ca = rcgen::CertifiedIssuer::self_signed(ca, rcgen::KeyPair::generate().unwrap()).unwrap();
+    let (key, names) = (rcgen::KeyPair::generate().unwrap(), ["127.0.0.1".to_owned()]);
+    let certificate = rcgen::CertificateParams::new(names).unwrap().signed_by(&key, &ca).unwrap();
+    let config = rustls::ServerConfig::builder_with_provider(
+        rustls::crypto::ring::default_provider().into(),
+    )
+    .with_safe_default_protocol_versions()
+    .unwrap()
+    .with_no_client_auth()
+    .with_single_cert(vec![certificate.into()], key.serialize_der().try_into().unwrap());
+    let acceptor = TlsAcceptor::from(Arc::new(config.unwrap()));
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("https://{}", listener.local_addr().unwrap());
+    let plain = std::mem::replace(&mut mock.world().url, url).replace("http://", "");
+    tokio::spawn(async move {
+        while let Ok((stream, _)) = listener.accept().await {
+            let Ok(mut front) = acceptor.accept(stream).await else { continue };
+            let mut back = TcpStream::connect(&plain).await.unwrap();
+            tokio::spawn(async move { tokio::io::copy_bidirectional(&mut front, &mut back).await });
+        }
     });
-    rent(&node, &order).await.unwrap();
-    assert_eq!(mock.world().all("floatingips").len(), 1);
-    mock.world().all("servers")[0]["status"] = "DELETED".into();
-    node.observe(order.vm).await.unwrap();
-    for collection in ["ports", "floatingips"] {
-        assert_eq!(mock.fields(collection, "id"), json!([]), "{collection}");
+    ca.pem()
+}
+
+#[tokio::test]
+async fn cloud_with_its_own_ca_is_trusted_if_the_credentials_end_in_it() {
+    let mock = Mock::start().await;
+    let (own, other) = (add_tls(&mock).await, add_tls(&Mock::start().await).await);
+    let url = mock.world().url.clone();
+    let auth = format!("auth_url: '{url}', username: a, password: b, project_name: c");
+    let yaml = format!("clouds: {{one: {{cacert: ca.pem, auth: {{{auth}}}}}}}\n");
+    let openrc = format!("OS_AUTH_URL={url}\nOS_USERNAME=a\nOS_PASSWORD=b\nOS_PROJECT_NAME=c\n");
+    for (file, is_trusted) in [
+        (format!("{yaml}{own}"), true),
+        (format!("{openrc}{other}{own}"), true),
+        (format!("{yaml}{other}"), false),
+        (yaml, false),
+    ] {
+        let read = cloud::read(Kind::OpenStack, file.as_bytes(), "").unwrap();
+        let stored = Credentials::from_bytes(&read.to_bytes()).unwrap();
+        let cloud = cloud::open(Kind::OpenStack, &stored, "", "north", &Options::default());
+        let refusal = cloud.unwrap().machines().await.err();
+        assert_eq!(refusal.is_none(), is_trusted, "{refusal:?} for {file}");
+        assert!(refusal.is_none_or(|error| error.message.contains("append it")), "{file}");
     }
 }
 

@@ -104,8 +104,9 @@ impl AccessChange {
         };
         credentials.fields.remove(Credentials::PROXY_PASSWORD);
         credentials.fields.extend(password.map(|it| (Credentials::PROXY_PASSWORD.to_owned(), it)));
-        // An older node would ignore these, and rent in another account or network.
-        if !options.is_empty() || !credentials.field(Credentials::LOGIN).is_empty() {
+        // An older node would ignore these, and rent in another account or network, or not reach the cloud.
+        let new_fields = [Credentials::LOGIN, Credentials::CA_CERTIFICATES];
+        if !options.is_empty() || new_fields.iter().any(|it| !credentials.field(it).is_empty()) {
             state.ensure_protocol(Feature::ProviderOptions.protocol())?;
         }
         Ok((credentials, options))
