@@ -1,6 +1,6 @@
 //! The leader's work in one store, one thing at a time: the store's job if it has one, else removals and copies.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use backup_job::{HEARTBEAT_TIMEOUT, Task};
@@ -36,7 +36,7 @@ const DELAYS: ExponentialBuilder = ExponentialBuilder::new()
     .with_jitter();
 
 /// A change that makes the store match the catalogue. It has no operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Update {
     /// Remove a batch of deleted backups.
     Remove,
@@ -146,8 +146,8 @@ impl StoreWorker {
     /// Returns the next update. Those that have failed come last, so that they block no other.
     fn next_update(&mut self, state: &State) -> Option<Update> {
         self.failed.retain(|(update, _)| update.is_pending(state, &self.store));
-        let is_untried = |update: &Update| self.failed.iter().all(|(failed, _)| failed != update);
-        let untried = Update::pending(state, &self.store).find(is_untried);
+        let failed: BTreeSet<_> = self.failed.iter().map(|(update, _)| *update).collect();
+        let untried = Update::pending(state, &self.store).find(|it| !failed.contains(it));
         untried.or_else(|| self.failed.first().map(|(update, _)| *update))
     }
 

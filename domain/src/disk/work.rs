@@ -38,6 +38,7 @@ impl State {
     /// Returns the copies that `host` has to remove: its local ones, and those in pools where it is its turn.
     pub fn files_to_remove(&self, host: HostId) -> impl Iterator<Item = DiskFiles> {
         let local = self.indexes.file_work.removals_in(DiskPlace::Host(host), None);
+        let local = local.filter(|(owner, copy)| !self.may_be_last_copy(*owner, *copy));
         let local = local.map(|(owner, copy)| DiskFiles { owner, copy, pool: None });
         let pools = self.hosts.get(&host).into_iter().flat_map(|row| row.pools());
         let pooled = pools.flat_map(move |(name, id)| {
@@ -49,6 +50,14 @@ impl State {
             ours.map(|(owner, copy)| DiskFiles { owner, copy, pool: Some((name.clone(), *id)) })
         });
         local.chain(pooled).take(limit::BATCH_MAX)
+    }
+
+    /// Whether a volume has left this copy behind when it migrated to a host that is now lost.
+    fn may_be_last_copy(&self, owner: DiskOwner, copy: u64) -> bool {
+        let DiskOwner::Volume(id) = owner else { return false };
+        let row = self.volumes.get(&id).filter(|row| !row.deleting && row.copies.current == copy);
+        let host = row.and_then(|row| self.hosts.get(&row.place?.host()?));
+        host.is_some_and(|host| !host.is_guest_state_known())
     }
 
     /// The host that removes files from a pool now. Reachable hosts with the pool take turns, so one that fails blocks

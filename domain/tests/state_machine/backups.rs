@@ -5,6 +5,7 @@
 
 mod boot_tests;
 mod formats;
+mod many_vms;
 mod renames;
 mod restores;
 mod retention;

@@ -1,12 +1,12 @@
-//! VMs migrate with their snapshots and the volumes on their host. Of a volume's two copies, only the one that is not
-//! current is removed, and only with the instance beside it.
+//! VMs migrate with their snapshots and the volumes on their host. A migrating volume has two copies. Only the copy
+//! that is not current is removed, together with the instance on its host.
 //!
 //! VM 1 runs on host 1 with snapshot `s` and volume 1, which has 10 MiB. Hosts have 10,000 MiB of disk.
 
 use novacron_domain::{
     disk::{DiskOwner, DiskPlace, disk_refusal},
     envelope::Command,
-    host::Capability,
+    host::{Capability, HostCommand},
     id::OperationId,
     instance::{
         Action, EndReason, InstanceCommand, Liveness, MigrationEndpoint, ObservedState,
@@ -24,7 +24,7 @@ use crate::{
     undelete::{
         add_volume, capable_cluster, complete_changes, on_host, removals, remove_files, set_opt_ins,
     },
-    world::{World, id, name, spec},
+    world::{World, grant, id, name, spec},
 };
 
 fn with_layers() -> World {
@@ -67,10 +67,14 @@ fn copy(world: &mut World, from: u128, to: u128) {
     report_on(world, to, ObservedState::Arrived, |_| {});
 }
 
-/// Takes a migration from the switch to the release of the source.
-fn validate_and_retire(world: &mut World, from: u128, to: u128) {
+fn validate(world: &mut World, to: u128) {
     report_on(world, to, ObservedState::Running, |_| {});
     report_on(world, to, ObservedState::Running, |report| report.liveness = Some(Liveness::Alive));
+}
+
+/// Takes a migration from the switch to the release of the source.
+fn validate_and_retire(world: &mut World, from: u128, to: u128) {
+    validate(world, to);
     report_on(world, from, ObservedState::Absent, |_| {});
 }
 
@@ -130,6 +134,41 @@ fn copy_on_an_abandoned_target_is_removed_after_its_instance() {
         let expected = vec![on_host(DiskOwner::Volume(id(1)))];
         assert_eq!([1, 2].map(|host| removals(&world, host)), [vec![], expected]);
     }
+}
+
+/// Advances the time until host 2 is lost. Host 1 renews its lease.
+fn lose_new_host(world: &mut World) {
+    while world.state.hosts[&id(2)].is_guest_state_known() {
+        let renew = HostCommand::Renew(vec![(id(1), world.state.hosts[&id(1)].fence)]);
+        world.apply_as_node(Command::Host(renew)).unwrap();
+        world.tick(5_000);
+    }
+}
+
+#[test]
+fn old_copy_is_kept_if_the_new_host_is_lost_before_the_source_is_released() {
+    let mut world = with_layers();
+    migrate(&mut world).unwrap();
+    assert!(reserve(&mut world, 2));
+    copy(&mut world, 1, 2);
+    validate(&mut world, 2);
+    lose_new_host(&mut world);
+    let source = world.state.secondary_of(id(1)).unwrap();
+    assert!(matches!(world.state.next_action(source), Action::Wait(_)));
+
+    // The release had begun before the loss.
+    report_on(&mut world, 1, ObservedState::Absent, |_| {});
+    check_volume(&world, 2, [0, 10]);
+    assert_eq!(world.state.volumes[&id(1)].copies.unused.len(), 0);
+}
+
+#[test]
+fn removal_of_the_old_copy_waits_while_the_new_host_is_lost() {
+    let mut world = after_migration();
+    lose_new_host(&mut world);
+    assert_eq!(removals(&world, 1), []);
+    world.apply_as_node(grant(2)).unwrap();
+    assert_eq!(removals(&world, 1), [on_host(DiskOwner::Volume(id(1)))]);
 }
 
 #[test]

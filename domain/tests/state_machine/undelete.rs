@@ -10,7 +10,7 @@ use novacron_domain::{
     host::{Capability, DiskUsage, FileSystemUsage, HostCommand, Schedule},
     id::OperationId,
     image::ImageCommand,
-    instance::{Action, InstanceCommand, ObservedState, Report},
+    instance::{Action, EndReason, InstanceCommand, ObservedState, Report, StrayAction},
     limit::DELETED_VM_RETENTION_MS,
     operation::{OperationCommand, Status},
     project::{ProjectCommand, Quota},
@@ -477,4 +477,20 @@ fn after_a_restore_only_a_user_purges() {
         purge(&mut world);
         assert_eq!(remove_files(&mut world), [on_host(DiskOwner::Vm(id(1)))]);
     }
+}
+
+#[test]
+fn files_of_a_deleted_vm_on_hold_are_not_orphaned() {
+    let mut world = with_vm(&with_disk(100));
+    delete(&mut world, 1, false);
+    let check = |world: &World, expected| {
+        for stray in [ObservedState::Ready, ObservedState::Stopped(EndReason::Shutdown)] {
+            assert_eq!(world.state.stray_action(id(1), stray), expected, "{stray:?}");
+        }
+    };
+    check(&world, StrayAction::ReleaseKeepingDisks);
+    let mut world = after_restore(world);
+    check(&world, StrayAction::Keep);
+    purge(&mut world);
+    check(&world, StrayAction::ReleaseKeepingDisks);
 }

@@ -285,10 +285,32 @@ fn members_see_their_own_backups_and_no_address() {
     machine.ok(&member("backup create db --async"));
     until("the error", || machine.ok("operation list -o json").contains(&url));
     assert!(machine.ok(&member("operation list -o json")).contains("store nas: a job failed"));
-    for line in ["operation list", "event list", "backup list", "backup status"] {
+    // This rule fires before the VM is overdue, with the reason why it has no backup.
+    machine.ok(&member("vm create new --image disk --memory 64"));
+    until("the failure", || machine.ok("backup status -A -o json").contains(&url));
+    machine.ok("alert-rule set early vm-backup-overdue --below 1");
+    until("the alert", || machine.ok("alert list -o json").contains(&url));
+    assert!(machine.ok(&member("alert list -o json")).contains("store nas: a job failed"));
+    for line in ["operation list", "event list", "backup list", "backup status", "alert list"] {
         let text = machine.ok(&member(&format!("{line} -o json")));
         assert!(!text.contains(&url) && !text.contains(&foreign), "{line}: {text}");
     }
+}
+
+#[test]
+fn policy_copies_to_a_second_store_which_outlives_the_first() {
+    let ((first, url), (_second, far)) = (store_directory(), store_directory());
+    let Some(machine) = Machine::with_vm(&url) else { return };
+    machine.write("other", "its own password");
+    machine.ok(&format!("store create far {far} --password-file other --no-cluster-backups"));
+    machine.ok("backup-policy set daily --store nas --copy-to far");
+    until("the copy", || {
+        let copies = &machine.json("backup list")[0]["copies"];
+        [0, 1].iter().all(|at| copies[at]["state"] == "complete")
+    });
+    drop(first);
+    machine.ok("backup restore web --from far --name copy");
+    assert_eq!(machine.json("vm get copy")["phase"], "running");
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use novacron_domain::{
     backup_policy::Hours,
     backup_store::{Job, PendingJob},
+    label::Labels,
     limit,
     vm::Failover,
 };
@@ -213,6 +214,56 @@ fn stopped_vm_gets_one_more_scheduled_snapshot() {
         jump(&mut world, DAY_MS);
         assert_eq!(begin_due(&mut world, &mut scheduler).len(), expected, "day {day}");
         finish_all(&mut world);
+    }
+}
+
+#[test]
+fn scheduled_snapshots_leave_ten_places_for_those_of_users() {
+    let (mut world, mut scheduler) = (cluster(), Scheduler::default());
+    set_policy(&mut world, Rules { store: None, keep: Retention::SNAPSHOTS, ..daily() });
+    // Nothing expires here, as in a cluster whose clocks disagree.
+    for day in 0..=limit::AUTOMATIC_SNAPSHOTS_MAX {
+        let expected = usize::from(day < limit::AUTOMATIC_SNAPSHOTS_MAX);
+        assert_eq!(begin_due(&mut world, &mut scheduler).len(), expected, "day {day}");
+        finish_all(&mut world);
+        jump(&mut world, DAY_MS);
+    }
+    for n in 0..10 {
+        crate::disks::snapshot(&mut world, 1, &format!("own{n}")).unwrap();
+        run_hosts(&mut world);
+    }
+}
+
+#[test]
+fn policy_takes_no_snapshot_that_would_keep_a_vm_on_its_host() {
+    for store in [Some(name("vault")), None] {
+        let (mut world, mut scheduler) = (cluster(), Scheduler::default());
+        set_policy(&mut world, Rules { store, keep: Retention::SNAPSHOTS, ..daily() });
+        let has = [Capability::Backup, Capability::MigrateLayers];
+        for (has, expected) in [(&has[..1], 0), (&has[..], 1)] {
+            crate::undelete::set_opt_ins(&mut world, 1, has);
+            assert_eq!(begin_due(&mut world, &mut scheduler).len(), expected, "{has:?}");
+        }
+    }
+}
+
+#[test]
+fn most_specific_policy_applies() {
+    let tier = |tier: &str| Labels::from([(name("tier").into(), tier.to_owned())]);
+    let mut world = cluster_with(&[(1, 1)], &VmSpec { labels: tier("gold"), ..vm_spec() });
+    // Each policy is added to the earlier ones. The last column has the one that then applies.
+    for (policy, project, labels, expected) in [
+        ("all", None, Labels::new(), "all"),
+        ("silver", None, tier("silver"), "all"),
+        ("project", Some("default"), Labels::new(), "project"),
+        ("gold", None, tier("gold"), "gold"),
+        ("later", None, tier("gold"), "gold"),
+    ] {
+        let (project, rules) = (project.map(name), Box::new(daily()));
+        let set = BackupPolicyCommand::Set { name: name(policy), project, labels, rules };
+        send(&mut world, Command::BackupPolicy(set)).unwrap();
+        let chosen = world.state.backup_policy_of(&world.state.vms[&id(1)]).unwrap();
+        assert_eq!(chosen.name, name(expected));
     }
 }
 

@@ -242,3 +242,24 @@ fn members_use_only_their_own_backups_and_the_store_of_their_policy() {
     let expire = Command::Backup(BackupCommand::Expire(vec![backup]));
     assert_eq!(send_as_member(&mut world, "default", expire), denied);
 }
+
+#[test]
+fn policy_can_require_a_freeze_and_the_manifest_records_it() {
+    for is_frozen in [false, true] {
+        let mut world = cluster();
+        set_policy(&mut world, Rules { must_freeze: is_frozen, ..daily() });
+        let (backup, _) = begin_backup(&mut world);
+        let (vm, row) = (&world.state.vms[&id(1)], world.state.instance_of(id(1)).unwrap());
+        assert_eq!(world.state.disks_of(vm).must_freeze, is_frozen);
+        assert_eq!(world.state.upload_tasks(id(1)), [], "the snapshot is not taken yet");
+
+        let frozen =
+            if is_frozen { world.state.backups[&backup].manifest.layer } else { row.frozen };
+        let running = Report::new(row.id, row.fence, ObservedState::Running);
+        let report = Report { frozen, changes: vm.changes, starts: row.starts, ..running };
+        send(&mut world, Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+        assert_eq!(world.state.upload_tasks(id(1))[0].manifest.frozen, is_frozen);
+        report_upload(&mut world, backup);
+        assert_eq!(world.state.backups[&backup].manifest.frozen, is_frozen);
+    }
+}

@@ -43,3 +43,24 @@ impl Drop for Removal {
         lock(&self.all.0).remove(&self.files);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use domain::{disk::DiskOwner, id::VolumeId};
+
+    use super::*;
+
+    #[test]
+    fn copy_has_one_removal_at_a_time() {
+        let files = DiskFiles { owner: DiskOwner::Volume(VolumeId::nil()), copy: 0, pool: None };
+        let removals = Removals::default();
+        let stalled = removals.begin(&files).unwrap();
+        // A refusal must not end the removal that caused it.
+        for _ in 0..2 {
+            assert_eq!(removals.clone().begin(&files).unwrap_err().kind, ErrorKind::Transient);
+        }
+        removals.begin(&DiskFiles { copy: 1, ..files.clone() }).unwrap();
+        drop(stalled);
+        removals.begin(&files).unwrap();
+    }
+}
