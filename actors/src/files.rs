@@ -184,6 +184,11 @@ impl ImageFiles {
         Ok(())
     }
 
+    /// Whether a file of the image is being downloaded.
+    pub(crate) fn is_fetching(&self, image: &Image) -> bool {
+        image.files.iter().any(|file| self.fetch_lock(file.sha256).try_lock().is_err())
+    }
+
     fn fetch_lock(&self, file: Digest) -> Arc<tokio::sync::Mutex<()>> {
         let mut locks = self.locks.lock().unwrap_or_else(PoisonError::into_inner);
         locks.entry(file).or_default().clone()

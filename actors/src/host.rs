@@ -288,6 +288,7 @@ impl HostState {
                 | Action::Send
                 | Action::Abort
                 | Action::Reconfigure
+                | Action::FetchImage
                 | Action::Validate => {}
             }
             self.spawn_action(me, state, instance, Some(action)).await;

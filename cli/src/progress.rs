@@ -101,6 +101,13 @@ fn failure_text(what: &str, ended: &v1::Operation) -> String {
         return text;
     }
     let id = &ended.id;
+    // A restore cannot be retried, only requested again.
+    if ended.kind == "restore" {
+        return format!(
+            "{text}\nThe other VMs were not held up. `novacron operation list` shows why each migration failed; repeat \
+             this command when that is resolved"
+        );
+    }
     // A deletion cannot be abandoned.
     if ended.kind == "delete" {
         return format!(

@@ -61,6 +61,8 @@ pub(crate) use label_index::LabelIndex;
 pub use mac::{InvalidMac, Mac};
 pub use mutability::{FIELDS, TakesEffect};
 pub use phase::Phase;
+pub use rebuild::PendingRebuild;
+pub(crate) use rebuild::{continue_rebuild, rebuild_ended, rebuild_outcome};
 pub(crate) use reference::Reference;
 pub(crate) use restore_desired::{ensure_undoable, restore_desired};
 pub(crate) use selector::Selector;
@@ -222,6 +224,9 @@ pub struct Vm {
     /// The image of its last rebuild, if that is not `image`. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rebuilt_from: Option<ImageId>,
+    /// The rebuild that waits for its image. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pending_rebuild: Option<Arc<PendingRebuild>>,
     /// Why no host takes it, when none does.
     #[serde(default)]
     pub placement_failure: Option<String>,
@@ -271,7 +276,8 @@ impl Resource for Vm {
         Some(&self.project)
     }
     fn text_bytes(&self) -> usize {
-        self.spec.text_bytes()
+        let pending = self.pending_rebuild.as_ref();
+        self.spec.text_bytes() + pending.map_or(0, |it| it.user_data.as_bytes().len())
     }
     fn rows_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Vm>> {
         state.vms_in(project)

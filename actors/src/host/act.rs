@@ -19,6 +19,7 @@ impl InstanceTask {
                 Action::Idle
                 | Action::Wait(_)
                 | Action::Observe
+                | Action::FetchImage
                 | Action::Send
                 | Action::Validate => {}
                 Action::Prepare => driver.prepare(&self.launch_spec).await?,

@@ -184,6 +184,7 @@ impl InstanceTask {
             Some(Action::Send) => return self.send().await,
             Some(Action::Observe) => return self.observe_arrival().await,
             Some(Action::Validate) => return self.validate().await,
+            Some(Action::FetchImage) => return self.fetch_rebuild_image().await,
             Some(_) | None => {}
         }
         let mut delays = ExponentialBuilder::default()
@@ -239,6 +240,30 @@ impl InstanceTask {
             Ok(seen) => self.report(&seen, Some(error), ReportDetails::default()).await,
             Err(error) => Err(format!("cannot observe the instance: {error}")),
         }
+    }
+
+    /// Fetches the image of a pending rebuild. The report that follows lets the rebuild continue.
+    async fn fetch_rebuild_image(&self) -> Result<(), String> {
+        let HostContext { store, images, .. } = &self.context;
+        let awaited =
+            || store.view().state.vms.get(&self.row.vm)?.waiting_rebuild().map(|it| it.image);
+        let image = awaited().and_then(|image| store.view().state.images.get(&image).cloned());
+        let mut failure = None;
+        if let Some(image) = image
+            && let Err(error) = images.fetch_missing(store, &image).await
+        {
+            // A running download must not use up the retries, and no error may mark the instance as failed.
+            let is_running = images.is_fetching(&image);
+            let kind = if is_running { ErrorKind::Locked } else { ErrorKind::Transient };
+            failure = Some(DriverError::new(kind, error.message));
+        }
+        let seen = with_timeout(self.driver().observe(self.row.vm)).await;
+        let seen = seen.map_err(|error| format!("cannot observe the instance: {error}"))?;
+        if awaited().is_none() {
+            return Ok(());
+        }
+        let details = ReportDetails { force: failure.is_none(), ..ReportDetails::default() };
+        self.report(&seen, failure, details).await
     }
 
     /// Returns the reason if a guest is still paused after it was resumed.

@@ -54,6 +54,8 @@ pub enum Action {
     Reconfigure,
     /// End the guest and remove the instance, but retain its files so that the VM can be undeleted.
     ReleaseRetaining,
+    /// Fetch the image of the VM's pending rebuild, and report the instance.
+    FetchImage,
 }
 
 impl State {
@@ -120,7 +122,11 @@ impl State {
         let should_reconfigure = next == Action::Idle
             && has_pending_changes
             && (instance.phase.has_disks() || releases_volume);
-        if should_reconfigure { Action::Reconfigure } else { next }
+        match next {
+            _ if should_reconfigure => Action::Reconfigure,
+            Action::Idle if vm.waiting_rebuild().is_some() => Action::FetchImage,
+            _ => next,
+        }
     }
 
     fn next_for_deleting(&self, instance: &Instance, vm: &Vm) -> Action {

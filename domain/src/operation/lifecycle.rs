@@ -19,6 +19,7 @@ use crate::{
 
 /// Ends the VM's operation if it has reached its goal or finished rolling back. Otherwise updates its step and message.
 pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
+    vm::continue_rebuild(draft, id);
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).cloned() else { return };
     let Some(operation) = unfinished_operation(state, &vm).cloned() else {
@@ -298,7 +299,8 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) -> Result<(), Rejected>
         return Ok(());
     }
     let is_restoring = state.restores().any(|(_, restore)| restore.operation == id);
-    if is_restoring || matches!(operation.kind, Kind::Backup | Kind::StoreJob) {
+    let is_job = matches!(operation.kind, Kind::Backup | Kind::StoreJob);
+    if is_restoring || is_job || state.is_pending_rebuild(&operation) {
         end(draft, id, Status::RolledBack, "cancelled".to_owned());
         draft.reply_operation(id);
         return Ok(());
@@ -329,7 +331,8 @@ fn unfinished_operation<'a>(state: &'a State, vm: &Vm) -> Option<&'a Arc<Operati
 /// Ends an operation and frees its VM for the next.
 pub(crate) fn end(draft: &mut Draft, id: OperationId, status: Status, message: String) {
     let Some(operation) = draft.state().operations.get(&id).cloned() else { return };
-    let (status, message) = migration::final_outcome(draft.state(), &operation, status, message);
+    let outcome = migration::final_outcome(draft.state(), &operation, status, message);
+    let (status, message) = vm::rebuild_outcome(draft.state(), &operation, outcome);
     debug_assert!(operation.status.may_become(status), "{:?} -> {status:?}", operation.status);
     let ended_wall_ms = draft.wall_ms();
     let ended = Operation { status, message, ended_wall_ms, ..Operation::clone(&operation) };
@@ -351,6 +354,9 @@ pub(crate) fn release_subject(draft: &mut Draft, ended: &Operation) {
             vm.migration_failed_ms = if is_done { 0 } else { draft.state().now_ms };
         }
         draft.put(vm);
+    }
+    if ended.kind == Kind::Rebuild {
+        vm::rebuild_ended(draft, ended);
     }
     if ended.kind == Kind::Notify {
         alert::notification_ended(draft, ended.id, ended.status);

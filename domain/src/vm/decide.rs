@@ -166,6 +166,7 @@ pub(crate) fn create_from(
         expiry_on_hold: false,
         first_name: None,
         rebuilt_from: None,
+        pending_rebuild: None,
         placement_failure: None,
         created_wall_ms: wall,
         revision: Revision::ZERO,

@@ -31,7 +31,7 @@ fn world() -> World {
 }
 
 /// Joins a node that supports protocols up to `protocol_max`. Returns its id.
-fn join_node(world: &mut World, n: u128, protocol_max: u32) -> Result<u64, Reason> {
+pub fn join_node(world: &mut World, n: u128, protocol_max: u32) -> Result<u64, Reason> {
     let secret_sha256 = Digest::sha256(&n.to_be_bytes());
     let token = id(n);
     let create =

@@ -518,6 +518,8 @@ impl RandomCluster {
                     Desired::Stopped | Desired::Killed => ObservedState::Ready,
                 })
             },
+            // Only rebuilds from an image with files wait for it.
+            Action::FetchImage => return None,
             Action::Reconfigure => {
                 let seen = seen(match instance.phase {
                     Phase::Paused => ObservedState::Paused,

@@ -1,27 +1,32 @@
 //! Rebuilds. VM 1 runs on host 1, from the disk image `old` (image 2, 100 MiB). `new` (3) has the same size, and `large`
-//! (4) has 300 MiB. `tiny` is a kernel.
+//! (4) has 300 MiB. `tiny` is a kernel. Only another node has `remote` (5), which has 300 MiB.
 
 use novacron_domain::{
+    cluster::PROTOCOL_VERSION,
     envelope::Command,
     host::{Capability, HostCommand},
     id::{Digest, OperationId},
     image::{File, FileKind, ImageCommand},
-    instance::{Action, EndReason, InstanceCommand, ObservedState},
+    instance::{Action, EndReason, Failure, InstanceCommand, ObservedState, Report},
     limit,
-    operation::Status,
+    operation::{OperationCommand, Status},
     rejected::{Reason, Rejected},
     vm::{Desired, Failover, UserData, VmCommand, VmSpec},
 };
 
 use crate::{
     disks::{add_running_vms, next_action, report, roll_back},
+    protocol::join_node,
     undelete::set_opt_ins,
     world::{World, id, name},
 };
 
 fn cluster(change: impl FnOnce(&mut VmSpec)) -> World {
     let mut world = World::new();
-    for (n, image, disk_mib) in [(2, "old", 100), (3, "new", 100), (4, "large", 300)] {
+    let other = join_node(&mut world, 2, PROTOCOL_VERSION).unwrap();
+    for (n, image, disk_mib) in
+        [(2, "old", 100), (3, "new", 100), (4, "large", 300), (5, "remote", 300)]
+    {
         let sha256 = Digest::sha256(image.as_bytes());
         let create = ImageCommand::Create {
             image: id(n),
@@ -30,7 +35,7 @@ fn cluster(change: impl FnOnce(&mut VmSpec)) -> World {
             files: vec![File { kind: FileKind::Qcow2, sha256, size_bytes: 1 }],
             disk_mib,
             origin: String::new(),
-            holder: Some(1),
+            holder: Some(if image == "remote" { other } else { 1 }),
         };
         world.apply_as_admin(Command::Image(create)).unwrap();
     }
@@ -84,6 +89,76 @@ fn rebuild_keeps_the_old_disks_for_a_day() {
     assert!(world.state.snapshots.contains_key(&kept));
     world.tick(2);
     assert!(world.state.snapshots.is_empty());
+}
+
+/// Reports that the host's node has fetched `remote`.
+fn fetch_remote(world: &mut World) {
+    world.apply_as_node(Command::Image(ImageCommand::Held { image: id(5) })).unwrap();
+    report(world, id(1), ObservedState::Running, 0);
+}
+
+fn fail_download(world: &mut World) {
+    let row = world.state.instance_of(id(1)).unwrap();
+    let failure = Failure { permanent: false, message: "no copy".to_owned(), refused: false };
+    let report =
+        Report { failure: Some(failure), ..Report::new(row.id, row.fence, ObservedState::Running) };
+    world.apply_as_node(Command::Instance(InstanceCommand::Report(vec![report]))).unwrap();
+}
+
+#[test]
+fn guest_runs_until_its_host_has_the_image() {
+    let mut world = cluster(|_| {});
+    let before = world.state.disks_of(&world.state.vms[&id(1)]);
+    let operation = rebuild(&mut world, "remote").unwrap();
+    fail_download(&mut world);
+    assert_eq!(next_action(&world, 1), Action::FetchImage);
+    assert_eq!(world.state.operations[&operation].message, "no copy");
+    assert_eq!(world.state.disks_of(&world.state.vms[&id(1)]), before);
+
+    fetch_remote(&mut world);
+    let cancel = Command::Operation(OperationCommand::Cancel { operation });
+    assert_eq!(world.apply_as_admin(cancel).unwrap_err().reason, Reason::NotCancellable);
+    finish(&mut world);
+    let (vm, ended) = (&world.state.vms[&id(1)], &world.state.operations[&operation]);
+    assert_eq!((ended.status, &vm.pending_rebuild), (Status::Done, &None));
+    assert_eq!((vm.spec.image.as_str(), vm.spec.user_data.as_bytes()), ("remote", &b"new"[..]));
+    assert_eq!(world.state.allocated_on(id(1)).disk_mib, 300);
+}
+
+#[test]
+fn rebuild_that_ends_before_the_image_arrives_changes_nothing() {
+    let check = |expected: &str, action: Action, end: &dyn Fn(&mut World, OperationId)| {
+        let mut world = cluster(|_| {});
+        let before = world.state.vms[&id(1)].spec.clone();
+        let operation = rebuild(&mut world, "remote").unwrap();
+        fail_download(&mut world);
+        end(&mut world, operation);
+        let ended = world.state.operations[&operation].clone();
+        assert_eq!(ended.status, Status::RolledBack, "{expected}");
+        assert!(ended.message.contains(expected), "{}", ended.message);
+        assert_eq!(world.state.instance_of(id(1)).unwrap().failure, None, "{expected}");
+        if world.state.images.contains_key(&id(5)) {
+            fetch_remote(&mut world);
+        }
+        let vm = &world.state.vms[&id(1)];
+        assert_eq!((&vm.spec, vm.changes, &vm.pending_rebuild), (&before, 0, &None), "{expected}");
+        assert!(world.state.snapshots.is_empty(), "{expected}");
+        assert_eq!(next_action(&world, 1), action, "{expected}");
+    };
+    check("unchanged: gave up after 11 failures: no copy", Action::Idle, &|world, _| {
+        (0..10).for_each(|_| fail_download(world));
+    });
+    check("cancelled", Action::Idle, &|world, operation| {
+        world.apply_as_admin(Command::Operation(OperationCommand::Cancel { operation })).unwrap();
+    });
+    check("unchanged: the image was deleted", Action::Idle, &|world, _| {
+        delete_image(world, 5).unwrap();
+        fail_download(world);
+    });
+    check("overtaken", Action::Kill, &|world, _| {
+        let kill = VmCommand::Stop { vm: id(1), force: true, operation: id(900) };
+        world.apply_as_admin(Command::Vm(kill)).unwrap();
+    });
 }
 
 #[test]

@@ -143,7 +143,8 @@ impl CallContext {
         let observed = self.inspect(vm, &mut record)?;
         if observed == ObservedState::Arrived {
             // QEMU has not opened the disks yet, and before 9.2 it crashes if asked to send them.
-            let message = "the guest arrived paused; resume it first, then migrate it";
+            let message = "the guest has been paused since its last migration, and QEMU cannot send it; \
+                           resume it first with `novacron vm resume`, then migrate it";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
         let can_send = match observed {

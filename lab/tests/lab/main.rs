@@ -32,5 +32,6 @@ mod snapshots;
 mod tally;
 mod ticking_guest;
 mod traces;
+mod vm_changes;
 mod volumes;
 mod watchdog;

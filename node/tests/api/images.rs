@@ -15,11 +15,15 @@ use std::{
 
 use client::{Client, Code, Error, Upload, v1};
 use domain::id::Digest;
+use http::Method;
+use serde_json::json;
 use v1::images_client::ImagesClient;
 
 use crate::{
     harness::{Lab, client, create_vm, get_vm, spec, wait_done},
     isolation::project,
+    transports::rest,
+    vm_changes::change,
 };
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -140,6 +144,43 @@ async fn an_image_survives_its_first_holder_and_reaches_every_host() {
     }
     assert_eq!(await_holders(&admin, "disk", 3).await.len(), 3);
     assert_eq!(intact_copies(lab.directory(), &file), [true; 3]);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn rebuild_changes_the_vm_only_when_its_host_has_the_image() {
+    let lab = Lab::start(2, 2, 0).await;
+    lab.await_voters(2).await;
+    let (admin, directory) = (lab.client(), tempfile::tempdir().unwrap());
+    let [old, new] = [(); 2].map(|()| file(directory.path(), 100_000));
+    let holder = admin.upload(std::slice::from_ref(&old), |_| ()).await.unwrap();
+    create_image(&admin, "old", &old, &holder).await.unwrap();
+    let holder = admin.upload(std::slice::from_ref(&new), |_| ()).await.unwrap();
+    let stored = lab.directory().join(&holder).join("images").join(&new.sha256);
+    // The only copy is damaged, so the other node cannot fetch it.
+    std::fs::copy(&old.path, &stored).unwrap();
+    create_image(&admin, "new", &new, &holder).await.unwrap();
+    let state = lab.cluster.daemons[0].as_ref().unwrap().store.view().state.clone();
+    let host = state.hosts.values().find(|host| state.nodes[&host.node].name.as_str() != holder);
+    let on = v1::VmSpec { image: "old".to_owned(), host: host.unwrap().name.to_string(), ..spec() };
+    wait_done(&admin, &create_vm(&admin, "web", on).await.unwrap()).await;
+    change(&lab, Method::PUT, "/v1/settings/operation-retries", json!({"value": "0"})).await;
+
+    let rebuild = async || {
+        let path = "/v1/projects/default/vms/web:rebuild";
+        let (_, outcome) = rest(&lab, Method::POST, path, Some(json!({"image": "new"}))).await;
+        let ended = admin.wait(outcome["operation"].as_str().unwrap(), TIMEOUT, |_| ()).await;
+        let vm = get_vm(&admin, "web").await.unwrap();
+        assert_eq!((vm.phase.as_str(), vm.message.as_str()), ("running", ""));
+        (ended.unwrap(), vm.spec.unwrap().image)
+    };
+    let (ended, image) = rebuild().await;
+    assert_eq!((ended.status.as_str(), image.as_str()), ("rolled_back", "old"));
+    assert!(ended.message.contains("image new cannot be fetched"), "{}", ended.message);
+    std::fs::copy(&new.path, &stored).unwrap();
+    change(&lab, Method::PUT, "/v1/settings/operation-retries", json!({"value": "10"})).await;
+    let (ended, image) = rebuild().await;
+    assert_eq!((ended.status.as_str(), image.as_str()), ("done", "new"), "{}", ended.message);
     lab.cluster.stop().await;
 }
 

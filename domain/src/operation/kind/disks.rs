@@ -5,6 +5,7 @@
 //! | reconfigure | the VM's next disk change is applied | none: the guest may have written since | the instance's change count has caught up |
 //!
 //! A rollback or rebuild stops the guest first, and starts it again if it was running.
+//! Before that, a rebuild waits until the host has the image. Until then it can be cancelled, and a failure rolls it back.
 //! A volume that the guest does not release stays attached: the operation becomes stuck, and the detach completes when
 //! the guest stops. A snapshot that was not taken by the end of its operation is abandoned, and the operation is rolled back.
 
@@ -20,7 +21,13 @@ pub(super) const ROLLBACK: KindDefinition = KindDefinition {
     },
     ..CHANGE
 };
-pub(super) const REBUILD: KindDefinition = KindDefinition { name: "rebuild", ..ROLLBACK };
+pub(super) const REBUILD: KindDefinition = KindDefinition {
+    name: "rebuild",
+    is_goal_reached: |operation, vm, instance| {
+        vm.waiting_rebuild().is_none() && (ROLLBACK.is_goal_reached)(operation, vm, instance)
+    },
+    ..CHANGE
+};
 
 const CHANGE: KindDefinition = KindDefinition {
     steps: &[StepName::Reconfigure],
