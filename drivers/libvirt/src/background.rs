@@ -68,6 +68,13 @@ impl BackgroundTasks {
         due.into_iter().map(|(_, vm)| vm).take(CONCURRENCY_MAX).collect()
     }
 
+    /// Returns the VMs that are due, but wait behind those in `running`.
+    fn waiting(&self, now: Instant, running: &[VmId]) -> Vec<VmId> {
+        let tasks = lock(&self.due);
+        let waiting = tasks.iter().filter(|(vm, at)| **at <= now && !running.contains(*vm));
+        waiting.map(|(vm, _)| *vm).collect()
+    }
+
     /// Schedules the next check of a VM, unless the VM was added again after `checked_at`.
     fn reschedule(&self, vm: VmId, checked_at: Instant, next: Recheck) {
         let mut tasks = lock(&self.due);
@@ -93,6 +100,10 @@ impl LibvirtHost {
         }
         loop {
             let due = self.host.background.due(Instant::now());
+            // Long merges stay first in the queue, and a frozen guest cannot wait for them.
+            for vm in self.host.background.waiting(Instant::now(), &due) {
+                self.spawn_resume_task(vm);
+            }
             futures_util::future::join_all(due.iter().map(|vm| self.run_cleanup(*vm))).await;
             due.into_iter().for_each(|vm| self.spawn_resume_task(vm));
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -166,6 +177,7 @@ mod tests {
         tasks.reschedule(vms[1], later, Recheck::Later);
         tasks.reschedule(vms[2], later, Recheck::Never);
         assert_eq!(tasks.due(later), [vms[0], vms[3], vms[4], vms[5]]);
+        assert_eq!(tasks.waiting(later, &[vms[0], vms[3]]), [vms[4], vms[5]]);
         assert!(tasks.due(later + RECHECK_DELAY).contains(&vms[3]));
         assert_eq!(lock(&tasks.due).len(), 5);
         // A VM that changed during its check is checked again.

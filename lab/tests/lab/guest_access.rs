@@ -1,10 +1,14 @@
-//! `vm ssh`, `vm exec` and `vm cp` in a real guest, with the real agent and an SSH server (`lab/guest/build-access`).
+//! `vm ssh`, `vm exec`, `vm cp` and freezes in a real guest, with the real agent and an SSH server
+//! (`lab/guest/build-access`).
+
+mod freeze;
 
 use std::{
     fs,
     os::unix::fs::PermissionsExt,
     path::Path,
     process::Command,
+    sync::Once,
     time::{Duration, Instant},
 };
 
@@ -77,17 +81,25 @@ impl User<'_> {
     }
 }
 
+/// Creates the image `access`.
+fn import_image(cluster: &Cluster) {
+    static BUILD: Once = Once::new();
+    let directory = guest().initrd.parent().unwrap();
+    BUILD.call_once(|| {
+        let build = Path::new(env!("CARGO_MANIFEST_DIR")).join("guest/build-access");
+        assert!(Command::new(build).arg(directory).status().unwrap().success());
+    });
+    let access = Guest { initrd: directory.join("initrd-access.cpio"), ..guest().clone() };
+    access.import(cluster, "access").unwrap();
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn guest_is_reached_by_agent_and_ssh_also_after_a_migration() {
     if !can_run("access to a guest") {
         return;
     }
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
-    let directory = guest().initrd.parent().unwrap();
-    let build = Path::new(env!("CARGO_MANIFEST_DIR")).join("guest/build-access");
-    assert!(Command::new(build).arg(directory).status().unwrap().success());
-    let access = Guest { initrd: directory.join("initrd-access.cpio"), ..guest().clone() };
-    access.import(&cluster, "access").unwrap();
+    import_image(&cluster);
     // Without KVM, QEMU sometimes corrupts a migrating guest.
     for attempt in 0..ATTEMPTS {
         if reach(&cluster, &format!("web{attempt}")).await {

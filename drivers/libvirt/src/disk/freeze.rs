@@ -20,6 +20,8 @@ const FREEZE_DURATION_MAX: Duration = Duration::from_secs(10);
 const TIMEOUT_S: i32 = 4;
 const FREEZE: &str = r#"{"execute":"guest-fsfreeze-freeze"}"#;
 const THAW: &str = r#"{"execute":"guest-fsfreeze-thaw"}"#;
+/// The agent's errors for a command that it lacks or that `--block-rpcs` names.
+const UNSUPPORTED: [&str; 2] = ["has not been found", "has been disabled"];
 
 /// A guest whose file systems are frozen.
 pub(crate) struct FrozenGuest {
@@ -32,21 +34,18 @@ pub(crate) struct FrozenGuest {
 pub(crate) struct ThawResult {
     /// Whether the guest stayed frozen until the caller thawed it.
     pub(crate) stayed_frozen: bool,
-    /// Whether the agent confirmed the thaw.
+    /// False if the thaw must be repeated.
     pub(crate) is_thawed: bool,
 }
 
 impl CallContext {
-    /// Freezes a guest's file systems. Returns `None` if there is no agent or it does not freeze them. After an error
-    /// the guest may be frozen.
+    /// Freezes the file systems of a guest that has an agent. Returns `None` if the agent does not freeze them. After an
+    /// error the guest may be frozen.
     pub(crate) fn freeze(
         &self,
         vm: VmId,
         domain: &Domain,
     ) -> Result<Option<FrozenGuest>, DriverError> {
-        if !self.has_agent(domain)? {
-            return Ok(None);
-        }
         // Thawing uses a separate connection, because the snapshot may block the call's own for a long time.
         let connect = self.connections.open()?;
         let thaw_domain = connect.lookup_domain_by_uuid_string(&vm.to_string());
@@ -76,11 +75,10 @@ impl FrozenGuest {
     }
 }
 
-/// Thaws a guest's file systems, no matter which process froze them. Returns whether the agent confirmed it.
+/// Thaws a guest's file systems, no matter which process froze them. Returns false if it must be repeated.
 pub(crate) fn thaw(domain: &Domain) -> bool {
-    let thawed = domain.qemu_agent_command(THAW, TIMEOUT_S, 0);
-    if let Err(error) = &thawed {
-        tracing::warn!(%error, "the guest agent failed to thaw the file systems");
-    }
-    thawed.is_ok()
+    let Err(error) = domain.qemu_agent_command(THAW, TIMEOUT_S, 0) else { return true };
+    tracing::warn!(%error, "the guest agent failed to thaw the file systems");
+    // Such an agent never confirms a thaw, and waiting for it would keep the guest's layers from being merged.
+    UNSUPPORTED.iter().any(|words| error.message().contains(words))
 }

@@ -178,7 +178,8 @@ impl CallContext {
         policy: FreezePolicy,
     ) -> Result<(), DriverError> {
         let take = || self.take_snapshot(domain, snapshot_xml);
-        if !policy.is_running {
+        // `held` must stay as it is then: an earlier freeze may be waiting for the agent's return.
+        if !policy.is_running || !self.has_agent(domain)? {
             return if policy.is_required { Err(not_frozen_error()) } else { take() };
         }
         record.held = Some(HoldReason::Frozen);
