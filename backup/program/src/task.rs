@@ -12,7 +12,7 @@ use backup_job::{Entry, Job, Output, Task};
 use rustic_core::{FileType, repofile::BlobType};
 
 use crate::{
-    failure::{Result, catch_damage, damaged},
+    failure::{Result, catch_damage, damaged, permanent},
     parallel::{self, REQUEST_THREADS},
     process,
     repository::{
@@ -22,6 +22,9 @@ use crate::{
         tree::{self, MANIFEST},
     },
 };
+
+/// The longest message that a node reads: `LINE_BYTES_MAX` in `actors/src/backup_program.rs`.
+const LIST_BYTES_MAX: usize = 256 << 20;
 
 pub fn run(Job { store, task, work_directory, bandwidth_mib_s }: Job) -> Result<Output> {
     let open = |access| Repository::open(access, &work_directory, bandwidth_mib_s);
@@ -63,8 +66,21 @@ fn list(repository: &Repository) -> Result<Output> {
     } else {
         all.into_iter().map(|backup| backup.entry).collect()
     };
+    check_list_size(&backups, LIST_BYTES_MAX)?;
     let (used_bytes, free_bytes) = (repository.used_bytes()?, repository.storage.free_bytes());
     Ok(Output::Listed { backups, used_bytes, free_bytes })
+}
+
+fn check_list_size(backups: &[Entry], bytes_max: usize) -> Result<()> {
+    let bytes = |entry: &Entry| serde_json::to_vec(entry).map_or(0, |json| json.len() + 1);
+    if backups.iter().map(bytes).sum::<usize>() <= bytes_max {
+        return Ok(());
+    }
+    let (count, mib) = (backups.len(), bytes_max >> 20);
+    Err(permanent(format!(
+        "the list of the store's {count} backups is larger than {mib} MiB; delete old backups, and back up some \
+         VMs to a second store"
+    )))
 }
 
 /// Reads the manifest from the backup's file if the snapshot lacks it, as after `restic tag` or `restic copy`.
@@ -89,4 +105,29 @@ fn forget(repository: &Repository, backups: &[String]) -> Result<Output> {
         repository.storage.remove(&repository::path(FileType::Snapshot, &backup.file))
     })?;
     Ok(Output::Done)
+}
+
+#[cfg(test)]
+mod tests {
+    use backup_job::{FailureKind, Kind};
+
+    use super::*;
+
+    #[test]
+    fn list_is_measured_as_json_and_refused_with_the_remedy() {
+        let entry = Entry {
+            backup: "1".into(),
+            kind: Kind::Vm,
+            name: "default/web".into(),
+            taken_wall_ms: 0,
+            // JSON doubles it.
+            manifest: "\"".repeat(300_000),
+            added_bytes: 0,
+        };
+        let backups = [entry.clone(), entry];
+        assert_eq!(check_list_size(&backups[..1], 1 << 20), Ok(()));
+        let failure = check_list_size(&backups, 1 << 20).unwrap_err();
+        assert_eq!(failure.kind, FailureKind::Permanent);
+        assert!(failure.message.contains("second store"), "{failure:?}");
+    }
 }
