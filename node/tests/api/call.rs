@@ -4,7 +4,7 @@ use client::{Client, Error};
 use http::{Method, StatusCode};
 use prost_reflect::{
     DescriptorPool, DynamicMessage, MessageDescriptor, MethodDescriptor, ReflectMessage,
-    SerializeOptions, prost::Message,
+    prost::Message,
 };
 use serde_json::{Map, Value};
 use tonic::{
@@ -57,11 +57,9 @@ impl Call {
         });
         match result.await {
             Ok(response) => {
-                let options = SerializeOptions::new();
-                let json = response
-                    .serialize_with_options(serde_json::value::Serializer, &options)
-                    .unwrap();
-                Reply::Done(json)
+                // Convert through text, as REST does: a `Value` would widen a float and give it more digits.
+                let text = serde_json::to_string(&response).unwrap();
+                Reply::Done(serde_json::from_str(&text).unwrap())
             }
             Err(Error::Refused(status)) => {
                 let code = status.code() as i64;
