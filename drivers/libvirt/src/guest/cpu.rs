@@ -99,10 +99,18 @@ struct Modes {
 struct Mode {
     #[serde(rename = "@name")]
     name: String,
-    #[serde(default)]
-    model: Vec<HostModel>,
-    #[serde(default)]
-    feature: Vec<HostFeature>,
+    /// One list for all elements, because newer versions of libvirt put `blockers` between the models.
+    #[serde(rename = "$value", default)]
+    elements: Vec<ModeElement>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum ModeElement {
+    Model(HostModel),
+    Feature(HostFeature),
+    #[serde(other)]
+    Other,
 }
 
 #[derive(Deserialize)]
@@ -167,21 +175,23 @@ fn parse_cpu_models(capabilities: &str) -> Result<Cpus, DriverError> {
         quick_xml::de::from_str(capabilities).map_err(|error| parse_error(&error))?;
     let mut cpus = Cpus::default();
     for mode in all.cpu.mode {
+        let (mut models, mut features) = (Vec::new(), Vec::new());
+        for element in mode.elements {
+            match element {
+                ModeElement::Model(model) => models.push(model),
+                ModeElement::Feature(it) => features.push(format!("{}={}\n", it.name, it.policy)),
+                ModeElement::Other => {}
+            }
+        }
         match mode.name.as_str() {
             "host-model" => {
-                let Some(model) = mode.model.first() else { continue };
-                let features = mode
-                    .feature
-                    .iter()
-                    .map(|feature| format!("{}={}\n", feature.name, feature.policy));
-                let mut features: Vec<String> = features.collect();
+                let Some(model) = models.first() else { continue };
                 features.sort();
                 let digest = Digest::sha256(features.concat().as_bytes()).to_string();
                 cpus.own = format!("{}-{}", model.name, &digest[..8]);
             }
             "custom" => {
-                let usable =
-                    mode.model.into_iter().filter(|it| it.usable.as_deref() == Some("yes"));
+                let usable = models.into_iter().filter(|it| it.usable.as_deref() == Some("yes"));
                 cpus.models.extend(usable.map(|model| model.name));
             }
             _ => {}
@@ -230,7 +240,9 @@ mod tests {
                  <mode name='maximum' supported='yes'><enum name='maximumMigratable'><value>on</value></enum></mode>\
                  <mode name='host-model' supported='yes'><model fallback='forbid'>EPYC</model><vendor>AMD</vendor>\
                  <feature policy='require' name='{feature}'/></mode><mode name='custom' supported='yes'>\
-                 <model usable='yes' vendor='Intel'>Nehalem</model><model usable='no' vendor='AMD'>phenom</model>\
+                 <model usable='no' vendor='AMD'>phenom</model>\
+                 <blockers model='phenom'><feature name='3dnow'/></blockers>\
+                 <model usable='yes' vendor='Intel'>Nehalem</model>\
                  </mode></cpu></domainCapabilities>"
             )
         };
