@@ -122,10 +122,12 @@ impl State {
         let should_reconfigure = next == Action::Idle
             && has_pending_changes
             && (instance.phase.has_disks() || releases_volume);
-        match next {
-            _ if should_reconfigure => Action::Reconfigure,
-            Action::Idle if vm.waiting_rebuild().is_some() => Action::FetchImage,
-            _ => next,
+        if should_reconfigure {
+            Action::Reconfigure
+        } else if next == Action::Idle && vm.waiting_rebuild().is_some() {
+            Action::FetchImage
+        } else {
+            next
         }
     }
 
