@@ -149,8 +149,8 @@ pub trait Cloud: Send + Sync + 'static {
         Ok(())
     }
 
-    /// Deletes the ports and addresses that outlive a machine that was deleted at the cloud. Its disks stay. Those
-    /// that are attached to a machine other than `id` stay too.
+    /// Deletes the ports and addresses that outlive a machine that was deleted at the cloud. Keeps the machine's disks,
+    /// and any port or address that is attached to a machine other than `id`.
     async fn delete_addresses(&self, _key: &Key, _id: Option<&str>) -> Result<(), DriverError> {
         Ok(())
     }

@@ -48,7 +48,7 @@ fn large_cluster(hosts: u128) -> Applier {
 #[test]
 fn five_hundred_vms_due_at_once_get_one_backup_each() {
     let (mut applier, mut scheduler) = (large_cluster(50), Scheduler::default());
-    // Each round keeps every host as busy as it may be.
+    // Each round starts the maximum number of uploads on every host.
     for _ in 0..10 / limit::UPLOADS_PER_HOST_MAX {
         for expected in [64, 36, 0] {
             let commands = scheduler.plan(applier.state(), new_uuid);

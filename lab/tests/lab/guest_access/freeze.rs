@@ -88,7 +88,7 @@ fn snapshot_has_unsynced_data(user: &User, files: &Path) {
     assert!(!has_text(&base, "after the snapshot"));
 }
 
-/// The snapshot is complete before the guest freezes, so only the driver's record tells that a thaw is due.
+/// The snapshot is complete before the guest freezes, so only the driver's record shows that a thaw is due.
 fn late_freeze_is_thawed_by_the_next_driver(user: &User) {
     before_freeze(user, "until [ -e /run/continue ]; do sleep 0.2; done");
     snapshot(user, "late", "no");
