@@ -41,6 +41,9 @@ pub mod snapshot;
 pub mod vm;
 pub mod volume;
 
+// These resources connect VMs.
+pub mod network;
+
 // These resources keep copies of disks, and bring them back.
 pub mod backup;
 pub mod backup_policy;

@@ -17,6 +17,24 @@ const PREFIX: u8 = 0x62;
 pub struct Mac(#[serde(with = "serde_bytes")] [u8; 6]);
 
 impl Mac {
+    /// Wraps the six bytes.
+    #[must_use]
+    pub const fn from_bytes(bytes: [u8; 6]) -> Mac {
+        Mac(bytes)
+    }
+
+    /// The six bytes.
+    #[must_use]
+    pub const fn bytes(self) -> [u8; 6] {
+        self.0
+    }
+
+    /// The name of the host's device for a NIC on a network that spans hosts: `nvt` and 12 hexadecimal digits.
+    #[must_use]
+    pub fn tap_name(self) -> String {
+        format!("nvt{}", self.to_string().replace(':', ""))
+    }
+
     /// Derives the address of a NIC for a VM from before protocol 5, which has no stored addresses.
     #[must_use]
     pub fn legacy(vm: VmId, number: u8) -> Mac {

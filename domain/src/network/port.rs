@@ -1,0 +1,89 @@
+//! Protocols and ports, as firewalls and published ports name them.
+
+use serde::{Deserialize, Serialize};
+
+/// A protocol above IP.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[derive(strum::Display, strum::EnumString)]
+#[strum(serialize_all = "snake_case")]
+pub enum Protocol {
+    /// TCP.
+    Tcp,
+    /// UDP.
+    Udp,
+    /// ICMP and ICMPv6, which have no ports.
+    Icmp,
+}
+
+/// A range of ports, written as `443`, `53/udp`, `8000-8100` or `icmp`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Ports {
+    /// TCP, unless the text names another.
+    pub protocol: Protocol,
+    /// The lowest port. 0 for ICMP.
+    pub first: u16,
+    /// The highest port. 0 for ICMP.
+    pub last: u16,
+}
+
+/// The error for a string that does not name ports.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0:?} names no ports: write 443, 53/udp, 8000-8100 or icmp")]
+pub struct InvalidPorts(String);
+
+impl Ports {
+    /// All of ICMP.
+    pub const ICMP: Ports = Ports::one(Protocol::Icmp, 0);
+
+    /// A single port.
+    #[must_use]
+    pub const fn one(protocol: Protocol, port: u16) -> Ports {
+        Ports { protocol, first: port, last: port }
+    }
+
+    /// Whether it has every port of `other`.
+    #[must_use]
+    pub fn contains(self, other: Ports) -> bool {
+        self.protocol == other.protocol && self.first <= other.first && other.last <= self.last
+    }
+
+    pub(crate) fn is_valid(self) -> bool {
+        match self.protocol {
+            Protocol::Tcp | Protocol::Udp => (1..=self.last).contains(&self.first),
+            Protocol::Icmp => self == Ports::ICMP,
+        }
+    }
+}
+
+impl std::str::FromStr for Ports {
+    type Err = InvalidPorts;
+
+    fn from_str(text: &str) -> Result<Ports, InvalidPorts> {
+        let parse = || {
+            let (range, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
+            let (first, last) = range.split_once('-').unwrap_or((range, range));
+            let (first, last) = (first.parse().ok()?, last.parse().ok()?);
+            Some(Ports { protocol: protocol.parse().ok()?, first, last })
+        };
+        let ports = if text == "icmp" { Some(Ports::ICMP) } else { parse() };
+        let ports = ports.filter(|ports| ports.is_valid());
+        ports.ok_or_else(|| InvalidPorts(text.chars().take(64).collect()))
+    }
+}
+
+impl std::fmt::Display for Ports {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let suffix = match self.protocol {
+            Protocol::Icmp => return f.write_str("icmp"),
+            Protocol::Tcp => "",
+            Protocol::Udp => "/udp",
+        };
+        if self.first == self.last {
+            write!(f, "{}{suffix}", self.first)
+        } else {
+            write!(f, "{}-{}{suffix}", self.first, self.last)
+        }
+    }
+}

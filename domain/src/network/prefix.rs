@@ -1,0 +1,122 @@
+//! IPv4 and IPv6 prefixes.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
+use ipnet::IpNet;
+use serde::{Deserialize, Serialize};
+
+/// A prefix without host bits, such as `10.192.1.0/24`. A single address is written without a length. Prefixes sort by
+/// family, address and length, so each comes directly before those that it contains.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct Prefix(IpNet);
+
+/// The error for a string that is not a valid [`Prefix`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0:?} is not an address, or a prefix without host bits such as 10.192.1.0/24")]
+pub struct InvalidPrefix(String);
+
+impl Prefix {
+    /// Returns the prefix of `length` bits that contains `address`. A length beyond the family's gives the address.
+    #[must_use]
+    pub fn around(address: impl Into<IpAddr>, length: u8) -> Prefix {
+        let address = address.into();
+        Prefix(IpNet::new(address, length).map_or(address.into(), |net| net.trunc()))
+    }
+
+    /// The lowest address.
+    #[must_use]
+    pub fn first(self) -> IpAddr {
+        self.0.addr()
+    }
+
+    /// The highest address.
+    #[must_use]
+    pub fn last(self) -> IpAddr {
+        self.0.broadcast()
+    }
+
+    /// The number of leading bits that its addresses share.
+    #[must_use]
+    pub fn length(self) -> u8 {
+        self.0.prefix_len()
+    }
+
+    /// Whether it is an IPv4 prefix.
+    #[must_use]
+    pub const fn is_ipv4(self) -> bool {
+        matches!(self.0, IpNet::V4(_))
+    }
+
+    /// Whether it has only one address.
+    #[must_use]
+    pub fn is_single(self) -> bool {
+        self.0.prefix_len() == self.0.max_prefix_len()
+    }
+
+    /// Whether it has every address of `other`.
+    #[must_use]
+    pub fn contains(self, other: impl Into<Prefix>) -> bool {
+        self.0.contains(&other.into().0)
+    }
+
+    /// Whether both have an address in common.
+    #[must_use]
+    pub fn overlaps(self, other: Prefix) -> bool {
+        self.contains(other) || other.contains(self)
+    }
+}
+
+impl From<IpAddr> for Prefix {
+    fn from(address: IpAddr) -> Prefix {
+        Prefix(address.into())
+    }
+}
+
+impl From<Ipv4Addr> for Prefix {
+    fn from(address: Ipv4Addr) -> Prefix {
+        IpAddr::V4(address).into()
+    }
+}
+
+impl From<Ipv6Addr> for Prefix {
+    fn from(address: Ipv6Addr) -> Prefix {
+        IpAddr::V6(address).into()
+    }
+}
+
+impl std::str::FromStr for Prefix {
+    type Err = InvalidPrefix;
+
+    fn from_str(text: &str) -> Result<Prefix, InvalidPrefix> {
+        let net = text.parse().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from));
+        let net = net.filter(|net| *net == net.trunc());
+        net.map(Prefix).ok_or_else(|| InvalidPrefix(text.chars().take(64).collect()))
+    }
+}
+
+impl TryFrom<String> for Prefix {
+    type Error = InvalidPrefix;
+
+    fn try_from(text: String) -> Result<Prefix, InvalidPrefix> {
+        text.parse()
+    }
+}
+
+impl From<Prefix> for String {
+    fn from(prefix: Prefix) -> String {
+        prefix.to_string()
+    }
+}
+
+impl std::fmt::Display for Prefix {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if self.is_single() { write!(f, "{}", self.first()) } else { write!(f, "{}", self.0) }
+    }
+}
+
+impl std::fmt::Debug for Prefix {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{self}")
+    }
+}
