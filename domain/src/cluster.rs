@@ -233,7 +233,8 @@ fn create(draft: &mut Draft, init: ClusterInit) -> Result<(), Rejected> {
     }
     let wall_ms = draft.wall_ms();
     draft.init_cluster(init.cluster.clone(), init.protocol_version);
-    draft.put(Project::new(Name::default_project(), false));
+    let nat_spans_hosts = draft.state().has(Feature::Networks);
+    draft.put(Project { nat_spans_hosts, ..Project::new(Name::default_project(), false) });
     draft.put(init.first_node(wall_ms));
     draft.put(init.admin_credential(admin_name()));
     init.join_tokens().for_each(|token| draft.put(token));

@@ -140,7 +140,9 @@ impl Resource for DeletedVm {
             let removals = row.into_iter().flat_map(|row| &row.removals);
             removals.map(|(owner, location)| (*owner, location.clone())).collect()
         }));
-        replace(&mut indexes.macs, [old, new], |row| {
+        let [was, is] = [old, new].map(|row| row.filter(|row| row.can_be_undeleted()));
+        indexes.networks.update_retained(was.map(|row| &*row.vm), is.map(|row| &*row.vm));
+        replace(&mut indexes.retained_macs, [old, new], |row| {
             let macs = row.vm.macs.iter().filter(|_| row.can_be_undeleted());
             macs.map(|mac| (*mac, row.vm.id)).collect()
         });

@@ -65,6 +65,7 @@ use crate::{
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
     name::Name,
+    network::Prefix,
     project,
     reconcile::{Recheck, RecheckQueue},
     rental::{MachineRecord, Rental},
@@ -236,6 +237,13 @@ pub struct Instance {
     /// The rented machine, once a driver has seen it. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<Arc<MachineRecord>>,
+    /// The other hosts on which its guest has run since it was started, latest first. They have the NAT state of its
+    /// older connections. Only for a VM on a network that spans hosts. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub came_from: Vec<HostId>,
+    /// The allowed addresses that its guest has announced, each with the entry that recorded it. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub claims: Vec<(Revision, Prefix)>,
     /// The entry that changed it last.
     pub revision: Revision,
 }

@@ -1,10 +1,12 @@
 //! Invariants that hold in every state, after any sequence of commands; one file each. Property tests and fault tests
 //! check them, and so do debug builds after every entry.
 
+mod addresses_unique;
 mod alert_has_rule;
 mod capacity_kept;
 mod current_copy_kept;
 mod index_consistent;
+mod networks_apart;
 mod one_instance;
 mod operation_has_vm;
 mod revision_bounded;
@@ -32,6 +34,8 @@ pub const ALL: &[(&str, Check)] = &[
     ("index-consistent", index_consistent::check),
     ("alert-has-rule", alert_has_rule::check),
     ("current-copy-kept", current_copy_kept::check),
+    ("networks-apart", networks_apart::check),
+    ("addresses-unique", addresses_unique::check),
 ];
 
 /// Checks all invariants. Takes time in proportion to the size of the state.

@@ -236,6 +236,37 @@ pub const OPERATIONS_KEPT_MAX: usize = 20_000;
 /// Most unfinished operations.
 pub const OPERATIONS_OPEN_MAX: usize = 200_000;
 
+/// Networks in a cluster.
+pub const NETWORKS_MAX: usize = 10_000;
+/// IPv4 prefixes to which one network can grow. Each has at least 253 addresses for NICs.
+pub const NETWORK_PREFIXES_MAX: usize = 64;
+/// Routed prefixes of one network.
+pub const ROUTED_PREFIXES_MAX: usize = 16;
+/// Networks that are joined to one network.
+pub const JOINED_NETWORKS_MAX: usize = 64;
+/// IPv4 addresses in a project's networks, beyond which its own credentials cannot choose further prefixes.
+pub const PROJECT_IPV4_ADDRESSES_MAX: u64 = 262_144;
+/// Allowed addresses and prefixes of one NIC.
+pub const ALLOWED_PREFIXES_MAX: usize = 16;
+/// Highest bandwidth limit of a NIC, Mbit/s.
+pub const BANDWIDTH_MBIT_MAX: u32 = 400_000;
+/// Firewalls in a cluster.
+pub const FIREWALLS_MAX: usize = 10_000;
+/// Port ranges of one firewall, and its source prefixes.
+pub const FIREWALL_ITEMS_MAX: usize = 64;
+/// Published ports in a cluster.
+pub const PUBLISHED_PORTS_MAX: usize = 10_000;
+/// Published ports of one VM.
+pub const VM_PUBLISHED_PORTS_MAX: usize = 64;
+/// External addresses in a cluster.
+pub const EXTERNAL_ADDRESSES_MAX: usize = 10_000;
+/// Address pools in a cluster.
+pub const ADDRESS_POOLS_MAX: usize = 100;
+/// Addresses that one host reports as its own, and as many prefixes and ports.
+pub const LINK_ITEMS_MAX: usize = 1_024;
+/// Hosts that a guest has left live, and that keep forwarding its older connections to the outside.
+pub const EARLIER_HOSTS_MAX: usize = 4;
+
 /// Virtual CPUs of one VM.
 pub const VCPUS_MAX: u32 = 512;
 /// Memory of one VM, MiB (4 TiB).

@@ -238,6 +238,7 @@ fn switch(draft: &mut Draft, source: &Instance, target: &Instance) {
         spec: source.spec.clone(),
         generation: source.generation,
         reboots: source.reboots,
+        claims: source.claims.clone(),
         ..Instance::clone(target)
     });
     volume::switch(draft, source.vm, source.host);

@@ -58,6 +58,9 @@ pub struct Project {
     /// Notes for its members. Since protocol 6.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
+    /// Whether `nat` is a network that spans hosts for its new VMs. Since protocol 6.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub nat_spans_hosts: bool,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -82,6 +85,7 @@ impl Project {
             budget_micros,
             cost_label,
             description: String::new(),
+            nat_spans_hosts: false,
             revision,
         }
     }
@@ -124,7 +128,8 @@ pub(crate) fn create(draft: &mut Draft, name: Name) -> Result<(), Rejected> {
     draft.ensure_below_limit("projects", state.projects.len(), limit::PROJECTS_MAX)?;
     let isolated = state.has(Feature::Tenants);
     let created_revision = if isolated { draft.revision() } else { Revision::ZERO };
-    draft.put(Project { created_revision, ..Project::new(name, isolated) });
+    let nat_spans_hosts = state.has(Feature::Networks);
+    draft.put(Project { created_revision, nat_spans_hosts, ..Project::new(name, isolated) });
     Ok(())
 }
 

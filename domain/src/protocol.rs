@@ -156,6 +156,8 @@ features! {
         LateCreates,
         /// Instances record their rented machine, and keep the rental of a missing one.
         MachineRecords,
+        /// Networks span hosts, with firewalls, published ports and external addresses.
+        Networks,
         /// A node can register an admin credential that ends with its membership.
         NodeCredentials,
         /// Offers record the size of their disk.

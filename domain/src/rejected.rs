@@ -206,6 +206,9 @@ reasons! {
     /// NovaCron failed while deciding about the request. Nothing was changed.
     /// Please report it, with the output of `novacron debug bundle`.
     Bug = "BUG", Bug;
+    /// VMs use the network, or projects have addresses of the address pool.
+    /// The message names one of them. Remove that NIC or address first.
+    NetworkInUse = "NETWORK_IN_USE", Precondition;
 }
 
 /// One problem of a request.

@@ -11,7 +11,7 @@ use crate::{
     credential, data_key, deleted_vm, host, image, instance, issuer, location, lock, member,
     migration_policy,
     name::Name,
-    node, operation,
+    network, node, operation,
     principal::Access,
     project, provider, region,
     rejected::Rejected,
@@ -184,6 +184,11 @@ resources! {
     backup_policies: BackupPolicy(backup_policy::BackupPolicy) = 31,
     backups: Backup(backup::Backup) = 32,
     deleted_vms: DeletedVm(deleted_vm::DeletedVm) = 33,
+    networks: Network(network::Network) = 34,
+    host_links: HostLink(network::HostLink) = 35,
+    firewalls: Firewall(network::Firewall) = 36,
+    address_pools: AddressPool(network::AddressPool) = 37,
+    addresses: Address(network::Address) = 38,
 }
 
 // `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.
@@ -205,8 +210,8 @@ commands! {
     Provider(provider::ProviderCommand) since 5 writes [provider::Provider, region::Region, provider::Currency],
     Host(host::HostCommand) since 4 writes [host::Host],
     Image(image::ImageCommand) since 4 writes [image::Image],
-    // A rebuild keeps the old disks in a snapshot.
-    Vm(vm::VmCommand) since 4 writes [vm::Vm, snapshot::Snapshot],
+    // A rebuild keeps the old disks in a snapshot. A NIC can need a new prefix at once, or `nat` itself.
+    Vm(vm::VmCommand) since 4 writes [vm::Vm, snapshot::Snapshot, network::Network],
     Volume(volume::VolumeCommand) since 5 writes [volume::Volume],
     Snapshot(snapshot::SnapshotCommand) since 5 writes [snapshot::Snapshot],
     Instance(instance::InstanceCommand) since 4 writes [instance::Instance],
@@ -223,12 +228,19 @@ commands! {
     Backup(backup::BackupCommand) since 6 writes [backup::Backup, snapshot::Snapshot],
     // A restore has no rows of its own. It creates the rows in the backup, and admission can refuse each.
     Restore(restore::RestoreCommand) since 6 writes [
-        vm::Vm, volume::Volume, image::Image, snapshot::Snapshot, backup::Backup
+        vm::Vm, volume::Volume, image::Image, snapshot::Snapshot, backup::Backup, network::Network
     ],
     // An undelete admits each row that the deleted VM has kept.
     DeletedVm(deleted_vm::DeletedVmCommand) since 6 writes [
-        deleted_vm::DeletedVm, vm::Vm, volume::Volume, snapshot::Snapshot
+        deleted_vm::DeletedVm, vm::Vm, volume::Volume, snapshot::Snapshot, network::Network
     ],
+    // A conversion gives addresses to VMs, and can be refused for each.
+    Network(network::NetworkCommand) since 6 writes [network::Network, vm::Vm, project::Project],
+    // A claim belongs to the guest that made it.
+    Link(network::LinkCommand) since 6 writes [network::HostLink, instance::Instance],
+    Firewall(network::FirewallCommand) since 6 writes [network::Firewall],
+    AddressPool(network::AddressPoolCommand) since 6 writes [network::AddressPool],
+    Address(network::AddressCommand) since 6 writes [network::Address],
 }
 
 fn rows_of<'a, R>(state: &'a State) -> impl Iterator<Item = Change> + Send + 'a

@@ -86,6 +86,7 @@ settings! {
     DiskFullPercent = "disk-full-percent", 50 ..= 99, 90, "The usage of a node's data disk, in percent, from which requests that add data are refused.";
     CpuOvercommitPercent = "cpu-overcommit-percent", 100 ..= 2_000, 100, "How many vCPUs can be booked on one of the cluster's own hosts, in percent of its CPUs. One VM never gets more vCPUs than the host has CPUs. What is booked already stays.";
     FailoverByDefault = "failover-by-default", 0 ..= 1, 0, "Whether the command line and the dashboard give a new VM the failover restart if its disks are in a pool: 1 for yes. Existing VMs, manifests and API calls are not affected.";
+    NetworkEncryption = "network-encryption", 0 ..= 1, 1, "Whether guests' packets are encrypted between hosts: 1 for yes; 0 only for a wire that nobody else can use. Packets are lost until all hosts have applied a change, and guests learn the new MTU at their next start.";
 }
 
 /// A setting that is not at its default.
@@ -169,6 +170,7 @@ impl ResourceCommand for SettingCommand {
             .needs_if(*key == Key::PoolOvercommitPercent, Feature::DiskSpace)
             .needs_if(*key == Key::CpuOvercommitPercent, Feature::CpuOvercommit)
             .needs_if(*key == Key::FailoverByDefault, Feature::FailoverByDefault)
+            .needs_if(*key == Key::NetworkEncryption, Feature::Networks)
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {

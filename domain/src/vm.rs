@@ -22,6 +22,7 @@ mod host_shutdown;
 mod label_index;
 mod mac;
 mod mutability;
+mod nic;
 mod phase;
 mod rebuild;
 mod reference;
@@ -60,13 +61,14 @@ pub(crate) use host_shutdown::shut_down_with_host;
 pub(crate) use label_index::LabelIndex;
 pub use mac::{InvalidMac, Mac};
 pub use mutability::{FIELDS, TakesEffect};
+pub use nic::{Network, Nic};
 pub use phase::Phase;
 pub use rebuild::PendingRebuild;
 pub(crate) use rebuild::{continue_rebuild, rebuild_ended, rebuild_outcome};
 pub(crate) use reference::Reference;
 pub(crate) use restore_desired::{ensure_undoable, restore_desired};
 pub(crate) use selector::Selector;
-pub use spec::{Disk, Failover, Network, Nic, RunPolicy, VmSpec, default_priority};
+pub use spec::{Disk, Failover, RunPolicy, VmSpec, default_priority};
 pub use unplaceable::{redact_hosts, unplaceable_message};
 pub use user_data::UserData;
 
@@ -81,6 +83,7 @@ use crate::{
     host::Capacity,
     id::{HostId, ImageId, OperationId, PoolId, VmId},
     name::Name,
+    network::NicAddress,
     project,
     reconcile::{Recheck, RecheckQueue},
     restore::Restore,
@@ -190,6 +193,9 @@ pub struct Vm {
     /// The allocated MAC addresses of its NICs; see [`Vm::nic_macs`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub macs: Vec<Mac>,
+    /// The addresses of its NICs on networks that span hosts, in the order of the NICs. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub addresses: Vec<NicAddress>,
     /// Whether its guest always gets a cloud-init seed, even without user data. False for adopted VMs and those from
     /// before protocol 5, since a first seed would make cloud-init set the guest up again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -332,6 +338,7 @@ impl Resource for Vm {
             new.and_then(deleting_in_pool),
         );
         state.indexes.vm_labels.update(old, new);
+        state.indexes.networks.update_vm(old, new);
         let demands = |vm: &Vm| (vm.spec.placement.has_demands() && !vm.deleting).then_some(vm.id);
         shift(&mut state.indexes.vms_with_demands, old.and_then(demands), new.and_then(demands));
         let expiry = |vm: &Vm| vm.expires_wall_ms().filter(|_| !vm.deleting).map(|at| (at, vm.id));

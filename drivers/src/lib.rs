@@ -226,6 +226,7 @@ pub trait Driver: Send + Sync + 'static {
             Capability::MigrateLayers => !self.migration().is_ok_and(Migration::sends_layers),
             Capability::Rebuild => !self.reconfiguring().is_ok_and(Reconfigure::rebuilds),
             Capability::GuestAccess => self.guest_access().is_err(),
+            Capability::Networks => true,
             // These depend on the host's software, not on the driver.
             Capability::Uefi | Capability::Tpm => false,
             // A driver that cannot adopt refuses in `adoptable`.

@@ -13,7 +13,7 @@ mod storage;
 pub use client::RemoteDriver;
 pub use server::serve;
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use domain::{
     Fence, codec,
@@ -24,7 +24,7 @@ use domain::{
     label::Labels,
     name::Name,
     operation::CopyPolicy,
-    vm::{PlacementRules, VmSpec},
+    vm::{Nic, PlacementRules, VmSpec},
 };
 use proto::driver as pb;
 use tonic::Status;
@@ -127,6 +127,8 @@ fn write_launch(launch: &LaunchSpec) -> pb::Order {
         rent: None,
         until_wall_ms: None,
         description: String::new(),
+        nics: launch.spec.nics.iter().map(|nic| Nic::on(nic.network.clone())).collect(),
+        publish: BTreeSet::new(),
         ..VmSpec::clone(&launch.spec)
     };
     let image = Image { disk_mib: 0, project: None, ..Image::clone(&launch.image) };

@@ -155,8 +155,9 @@ impl<'a> PlacementRequest<'a> {
     }
 }
 
-/// The size, pinned host and NICs of a VM without other constraints. VMs with equal values fit on the same hosts.
-type PlacementClass<'a> = (Capacity, Option<&'a Name>, &'a [Nic]);
+/// The size, pinned host and NICs of a VM without other constraints. VMs with equal values fit on the same hosts. The
+/// project gives the names of networks their meaning, and the number of addresses says which `nat` is meant.
+type PlacementClass<'a> = (Capacity, Option<&'a Name>, &'a [Nic], &'a Name, usize);
 
 /// Plans hosts for the VMs that have no instance, until `limit` are placed or their affinity rules cover
 /// [`PLAN_RELATED_VMS_MAX`] VMs. Unplaceable VMs do not block others.
@@ -180,7 +181,9 @@ pub fn place(state: &State, limit: usize) -> Placement {
         }
         let request =
             PlacementRequest::of(state, vm, &placement.placed).with_reserve(state, vm, &hosts);
-        let class = (request.allocation, request.pinned_host, vm.spec.nics.as_slice());
+        let nics = vm.spec.nics.as_slice();
+        let class =
+            (request.allocation, request.pinned_host, nics, &vm.project, vm.addresses.len());
         let is_unconstrained = request.is_unconstrained();
         if is_unconstrained && let Some(reason) = unplaceable.get(&class) {
             placement.unplaceable.insert(vm.id, reason.clone());

@@ -12,12 +12,13 @@ use domain::{
     cluster::{Cluster, ClusterCommand, ClusterInit, PROTOCOL_VERSION},
     cost::{CostCommand, HostPricePatch, Tariff},
     envelope::{Command, Envelope},
-    host::{Capacity, Grant, HostCommand},
+    host::{Capability, Capacity, Grant, HostCommand},
     id::{Digest, HostId, VmId},
     image::ImageCommand,
     instance::{InstanceCommand, ObservedState, PlacementProposal, Report},
     label::LabelKey,
     name::Name,
+    network::{LinkCommand, LinkReport, PublicKey},
     operation::CopyOverrides,
     principal::Principal,
     project::{Offers, ProjectCommand},
@@ -309,9 +310,7 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
                 ("+", rest) => rules.near.extend([pair(rest)]),
                 ("-", rest) => rules.apart_from.extend([pair(rest)]),
                 ("~", rest) => rules.prefer_apart_from.extend([pair(rest)]),
-                ("&", rest) => {
-                    spec.nics.push(Nic { network: Network::Bridge(rest.parse().unwrap()) })
-                }
+                ("&", rest) => spec.nics.push(Nic::on(Network::Bridge(rest.parse().unwrap()))),
                 ("@", rest) => rules.host_labels.extend([pair(rest)]),
                 ("%", rest) => rules.domain = Some(name(rest).into()),
                 ("*", rest) => rest.clone_into(&mut spec.cpu),
@@ -581,6 +580,39 @@ fn vms_go_to_hosts_with_their_bridges() {
     );
     // A host that does not report its bridges may have any.
     check_rules(&["&br0", ""], &["&br9"], &["&br9: h2"]);
+}
+
+#[test]
+fn vms_on_networks_go_to_hosts_that_can_connect_them() {
+    // VM 3 got its NIC while no host could connect networks, so it is on its host's NAT.
+    let mut state = build_state(&["8/8000", "1/100"], &["1/100", "1/100", "1/100"]);
+    let add_nic = |state: &mut State, n| {
+        let patch = SpecPatch { nics: Some(vec![Nic::on(Network::Nat)]), ..SpecPatch::default() };
+        let update = VmCommand::Update { vm: id(n), patch: Box::new(patch), etag: None };
+        apply(state, Principal::Credential(id(1)), Command::Vm(update));
+    };
+    add_nic(&mut state, 3);
+    let (host, fence) = (id(2), state.hosts[&id(2)].fence);
+    let (addresses, prefixes, ports) = Default::default();
+    let report = LinkReport {
+        key: PublicKey([2; 32]),
+        endpoint: None,
+        mtu: 1_500,
+        addresses,
+        prefixes,
+        ports,
+    };
+    for command in [
+        Command::Host(HostCommand::OptIns { host, fence, has: [Capability::Networks].into() }),
+        Command::Link(LinkCommand::Report { host, fence, report: Box::new(report) }),
+    ] {
+        apply(&mut state, Principal::Node(1), command);
+    }
+    (1..=2).for_each(|n| add_nic(&mut state, n));
+    let placement = place(&state, 10);
+    assert_eq!(placement.placed, [(id(1), id(2)), (id(3), id(1))]);
+    let reason = &placement.unplaceable[&id(2)];
+    assert!(reason.contains("1 with a driver that has no networks across hosts"), "{reason}");
 }
 
 /// Checks the result of each host for the first VM, which runs on host `on` if that is given. An expected line has the

@@ -3,7 +3,7 @@
 use crate::{
     Feature, State, limit,
     rejected::Violation,
-    vm::{DiskBus, Failover, Firmware, Network, VmSpec},
+    vm::{DiskBus, Failover, Firmware, Network, Nic, VmSpec},
 };
 
 pub(super) fn check_ranges(spec: &VmSpec, violations: &mut Vec<Violation>) {
@@ -126,7 +126,12 @@ fn check_rental_policy(spec: &VmSpec, violations: &mut Vec<Violation>) {
         (spec.tpm, "a TPM"),
         (spec.disk_bus != DiskBus::default(), "a non-default disk bus"),
         (!spec.network_config.is_empty(), "a network configuration"),
-        (spec.nics.iter().any(|nic| nic.network != Network::Nat), "a bridge"),
+        (spec.nics.iter().any(|nic| nic.bridge().is_some()), "a bridge"),
+        (
+            spec.nics.iter().any(|nic| *nic != Nic::on(Network::Nat)),
+            "a network or address of the cluster",
+        ),
+        (!spec.publish.is_empty(), "published ports"),
     ];
     if let Some((_, what)) = own_host_features.iter().find(|(is_used, _)| *is_used) {
         let message = format!("a VM with {what} cannot be rented; leave out one of them");

@@ -2,6 +2,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    net::Ipv4Addr,
     sync::Arc,
 };
 
@@ -40,6 +41,9 @@ pub struct Manifest {
     pub spec: Arc<VmSpec>,
     /// The MAC addresses of its NICs.
     pub macs: Vec<Mac>,
+    /// The IPv4 addresses of its NICs on networks that span hosts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub addresses: Vec<Ipv4Addr>,
     /// See [`Vm::seeded`].
     pub seeded: bool,
     /// See [`Vm::adopted`].
@@ -101,6 +105,7 @@ impl Manifest {
             frozen: false,
             spec,
             macs: vm.nic_macs(),
+            addresses: vm.addresses.iter().map(|address| address.ipv4).collect(),
             seeded: vm.seeded,
             adopted: vm.adopted,
             image: ImageManifest {
@@ -144,6 +149,7 @@ impl Manifest {
         spec.deletion_protection = false;
         if !with_network {
             spec.nics.clear();
+            spec.publish.clear();
             spec.network_config.clear();
         }
         spec

@@ -46,7 +46,7 @@ pub(super) fn begin(
         return Err(refuse("unable to undelete VMs"));
     }
     let start = !stopped && matches!(old.desired, Desired::Running | Desired::Paused);
-    let (names, spec) = ((old.project.clone(), name), spec_without_past_end(draft, old));
+    let (names, spec) = ((old.project.clone(), name), spec_for_undelete(draft, old));
     vm::create_from(draft, old.id, names, spec, start, (operation, Kind::Create), Some(old))?;
     let vm = with_old_disks(vm::find_vm(draft, old.id, None)?, row);
     // The row stays until here, so that its own disks count as free space.
@@ -66,17 +66,16 @@ pub(super) fn begin(
     Ok(())
 }
 
-/// Drops an end that has passed, which would delete the VM again at once.
-fn spec_without_past_end(draft: &Draft, vm: &Vm) -> Arc<VmSpec> {
-    match vm.spec.until_wall_ms {
-        Some(end) if end <= draft.wall_ms() => {
-            Arc::new(VmSpec { until_wall_ms: None, ..VmSpec::clone(&vm.spec) })
-        }
-        Some(_) | None => vm.spec.clone(),
-    }
+/// Drops an end that has passed, which would delete the VM again at once. Also drops the published ports that were taken
+/// since: they may be another project's, and must not keep the user from the disks.
+fn spec_for_undelete(draft: &Draft, vm: &Vm) -> Arc<VmSpec> {
+    let mut spec = VmSpec::clone(&vm.spec);
+    spec.until_wall_ms = spec.until_wall_ms.filter(|end| *end > draft.wall_ms());
+    spec.publish.retain(|publish| !draft.state().is_port_taken(*publish));
+    Arc::new(spec)
 }
 
-/// Returns the deleted VM's row with the name, spec, desired state and operation of the newly admitted one.
+/// Returns the deleted VM's row with the name, spec, addresses, desired state and operation of the newly admitted one.
 fn with_old_disks(new: Vm, row: &DeletedVm) -> Vm {
     let old = &*row.vm;
     // The driver may still know the last count, and must apply the volumes as they are now.
@@ -85,6 +84,8 @@ fn with_old_disks(new: Vm, row: &DeletedVm) -> Vm {
     Vm {
         name: new.name,
         spec: new.spec,
+        macs: new.macs,
+        addresses: new.addresses,
         desired: new.desired,
         desired_since_ms: new.desired_since_ms,
         operation: new.operation,

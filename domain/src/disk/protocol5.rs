@@ -77,6 +77,8 @@ pub(crate) fn place_cleanup_instance(draft: &mut Draft, id: VmId, last: Option<H
         rental: None,
         lost_rental: None,
         machine: None,
+        came_from: Vec::new(),
+        claims: Vec::new(),
         revision: fence,
     };
     draft.put(instance);

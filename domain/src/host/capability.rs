@@ -47,6 +47,8 @@ pub enum Capability {
     Rebuild,
     /// Connect users to a guest's SSH server and agent.
     GuestAccess,
+    /// Give a NIC a device for a network that spans hosts, or a VLAN.
+    Networks,
 }
 
 variants!(Capability: as_str, ALL);
@@ -62,6 +64,7 @@ impl Capability {
                 | Capability::MigrateLayers
                 | Capability::Rebuild
                 | Capability::GuestAccess
+                | Capability::Networks
         )
     }
 
@@ -86,6 +89,7 @@ impl Capability {
             Capability::Adopt => "cannot adopt VMs; create a new one, and copy the data",
             Capability::Backup => "cannot back up or restore disks; use a backup tool in the guest",
             Capability::GuestAccess => "reaches neither the agent nor the SSH server of guests",
+            Capability::Networks => "has neither networks across hosts nor VLANs; use a bridge",
             Capability::Rebuild => "cannot rebuild VMs; create a new one",
             Capability::Undelete => "cannot keep the disks of deleted VMs",
             Capability::MigrateLayers => {

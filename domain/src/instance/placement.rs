@@ -10,6 +10,8 @@ use crate::{
     disk::{Layer, disk_refusal, pool_refusal},
     host::{Capability, FailoverReserve, Host, ReserveShare, migration_refusal},
     id::{HostId, InstanceId, VmId},
+    limit,
+    network::network_refusal,
     operation::{Class, Status},
     reconcile::Effect,
     rental::Rental,
@@ -88,6 +90,8 @@ fn create_instance(
         rental,
         lost_rental: None,
         machine: None,
+        came_from: Vec::new(),
+        claims: Vec::new(),
         revision: fence,
     });
     draft.add_effect(Effect::Placed(vm.id));
@@ -116,6 +120,7 @@ pub(crate) fn placement_refusal(state: &State, vm: &Vm, host: &Host) -> Option<S
         .or_else(|| pool_refusal(vm, host))
         .or_else(|| disk_refusal(state, vm, host))
         .or_else(|| Affinity::of(state, vm, &[]).refusal(host))
+        .or_else(|| network_refusal(state, vm, host))
         .or_else(|| hardware_refusal(&vm.spec, None, host))
         .or_else(|| shortage.map(|shortage| format!("without enough {shortage}")));
     Some(reason.unwrap_or_else(|| "with no free capacity beyond the failover reserve".to_owned()))
@@ -188,12 +193,13 @@ fn keeps_reserve(state: &State, vm: &Vm, host: &Host) -> bool {
         .is_none_or(|reserve| reserve.allows(host.id, vm.required_capacity(), movable))
 }
 
-/// Whether the VM's host labels, demands and disks, and the affinity rules of this and other VMs, allow the host.
+/// Whether the VM's host labels, demands, disks and networks, and the affinity rules of this and other VMs, allow the host.
 fn is_allowed_on(state: &State, vm: &Vm, host: &Host) -> bool {
     label_refusal(&vm.spec.placement, host).is_none()
         && vm_demand_refusal(state, vm, host).is_none()
         && pool_refusal(vm, host).is_none()
         && disk_refusal(state, vm, host).is_none()
+        && network_refusal(state, vm, host).is_none()
         && Affinity::of(state, vm, &[]).refusal(host).is_none()
 }
 
@@ -224,6 +230,11 @@ pub(super) fn reserve(draft: &mut Draft, row: PlacementProposal) {
     // The target merges the layers of deleted snapshots only once it is reconfigured.
     let gets_layers = [from, host].iter().all(|host| host.supports(Capability::MigrateLayers))
         && (vm.pool.is_none() || state.local_volumes(vm.id, source.host).next().is_some());
+    // The target must know them before its NICs are up: one packet through the wrong NAT resets its connection.
+    let has_connections = !vm.addresses.is_empty() && source.phase.is_in_memory();
+    let earlier = [&source.host].into_iter().chain(&source.came_from).copied();
+    let earlier = earlier.filter(|earlier| has_connections && *earlier != host.id);
+    let came_from = earlier.take(limit::EARLIER_HOSTS_MAX).collect();
     let (source, fence) = (source.clone(), draft.revision());
     draft.put(Instance {
         id: row.instance,
@@ -236,6 +247,7 @@ pub(super) fn reserve(draft: &mut Draft, row: PlacementProposal) {
         ended: None,
         failure: None,
         endpoint: None,
+        came_from,
         ..Instance::clone(&source)
     });
     draft.add_effect(Effect::TargetReserved(row.vm));

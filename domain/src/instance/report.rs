@@ -282,6 +282,10 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
     if started_since || !new.phase.is_in_memory() {
         new.addresses.clear();
     }
+    if new.phase.is_powered_off() {
+        new.came_from.clear();
+        new.claims.clear();
+    }
     let ended = match (old.phase, new.phase) {
         (Phase::Stopped, Phase::Stopped) if !started_since => None,
         // The guest never ran here.

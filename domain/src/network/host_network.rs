@@ -47,7 +47,7 @@ pub struct HostNetwork {
     pub host_addresses: BTreeSet<IpAddr>,
     /// [`SHARED`], and the private networks that this host needs, by number. The key is also the VXLAN id.
     pub namespaces: BTreeMap<NetworkNumber, Namespace>,
-    /// The ports of every host that lead to guests in the shared namespace.
+    /// This host's ports that lead to guests in the shared namespace.
     pub published: BTreeSet<PublishedPort>,
     /// The external addresses of NICs on this host.
     pub external: BTreeMap<Ipv4Addr, ExternalAddress>,
@@ -76,12 +76,16 @@ pub struct Namespace {
     pub nics: BTreeMap<Mac, LocalNic>,
     /// The location of every guest's addresses. The longest prefix wins.
     pub routes: BTreeMap<Prefix, Via>,
-    /// Source and destination prefixes of guests that may talk, if the destination's network has a NIC here.
+    /// Source and destination prefixes of guests that may talk, if one of the two networks has a NIC here. The hosts of
+    /// both guests check them, because one may lag.
     pub pairs: BTreeSet<(Prefix, Prefix)>,
     /// The sources that [`Allow`] refers to. The members of one group do not overlap.
     pub groups: BTreeMap<GroupId, BTreeSet<Prefix>>,
     /// The names on each network that a NIC here can reach, sorted.
     pub names: BTreeMap<NetworkNumber, Vec<NameRecord>>,
+    /// [`LocalNic::came_from`] for guests that have left this host live. A connection that it has not seen either is
+    /// older still, and belongs to that host or an earlier one.
+    pub came_from: BTreeMap<Ipv4Addr, HostNumber>,
 }
 
 /// The next hop of a route.
@@ -105,13 +109,13 @@ pub struct LocalNic {
     pub project: Name,
     /// The networks whose names it resolves: its own, then the joined ones.
     pub networks: Vec<NetworkNumber>,
-    /// Its IPv4 address.
+    /// The address that DHCP offers.
     pub ipv4: Ipv4Addr,
     /// The prefix length that DHCP announces.
     pub ipv4_length: u8,
     /// The address of its gateway, DHCP server and DNS server.
     pub gateway: Ipv4Addr,
-    /// Its IPv6 address.
+    /// The address that DHCPv6 offers.
     pub ipv6: Ipv6Addr,
     /// Whether the guest gets its default routes through this NIC.
     pub default_route: bool,

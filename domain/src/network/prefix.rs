@@ -1,6 +1,10 @@
 //! IPv4 and IPv6 prefixes.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::{
+    collections::BTreeSet,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr},
+    ops::RangeInclusive,
+};
 
 use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
@@ -65,6 +69,42 @@ impl Prefix {
     pub fn overlaps(self, other: Prefix) -> bool {
         self.contains(other) || other.contains(self)
     }
+
+    /// The gateway of a network's IPv4 prefix: its second address.
+    #[must_use]
+    pub fn gateway(self) -> Ipv4Addr {
+        Ipv4Addr::from_bits(self.ipv4_bits().start().saturating_add(1))
+    }
+
+    /// Its IPv4 addresses as numbers. Only 0 for an IPv6 prefix.
+    pub(super) fn ipv4_bits(self) -> RangeInclusive<u32> {
+        match self.0 {
+            IpNet::V4(net) => net.addr().to_bits()..=net.broadcast().to_bits(),
+            IpNet::V6(_) => 0..=0,
+        }
+    }
+
+    /// The addresses of a network's IPv4 prefix that NICs can have: all but the first, the gateway's and the last.
+    pub(super) fn nic_bits(self) -> RangeInclusive<u32> {
+        let (first, last) = self.ipv4_bits().into_inner();
+        first.saturating_add(2)..=last.saturating_sub(1)
+    }
+
+    /// The number of its IPv4 addresses.
+    pub(super) fn ipv4_count(self) -> u64 {
+        if self.is_ipv4() { 1 << (32 - self.length()) } else { 0 }
+    }
+}
+
+/// Drops the prefixes that another one contains.
+pub(super) fn outermost(mut prefixes: BTreeSet<Prefix>) -> BTreeSet<Prefix> {
+    let mut kept: Option<Prefix> = None;
+    prefixes.retain(|prefix| {
+        let is_outermost = kept.is_none_or(|kept| !kept.contains(*prefix));
+        kept = if is_outermost { Some(*prefix) } else { kept };
+        is_outermost
+    });
+    prefixes
 }
 
 impl From<IpAddr> for Prefix {

@@ -15,6 +15,7 @@ use crate::{
     member::{self, MemberKey},
     migration,
     name::Name,
+    network,
     operation::{self, Operation, Progress},
     project,
     provider::{self, NewZone},
@@ -183,6 +184,7 @@ impl Effect {
                 volume::forget_project(draft, &name);
                 cost::forget_project(draft, &name);
                 deleted_vm::project_deleted(draft, &name);
+                network::project_deleted(draft, &name);
             }
             Effect::ImageDeleted(id) => {
                 provider::forget_image(draft, id);
@@ -257,6 +259,7 @@ impl Effect {
             Effect::HostRemoved(id, drain) => {
                 operation::host_removed(draft, id, drain);
                 cost::host_removed(draft, id);
+                draft.delete::<network::HostLink>(id);
                 location::forget_removed_origins(draft);
             }
             Effect::BeginOperation(operation) => operation::accept(draft, *operation),

@@ -14,10 +14,11 @@ use crate::{
     label::LabelKey,
     limit,
     name::Name,
+    network::{self, Previous},
     operation::Kind,
     project,
     rejected::{Rejected, Violation},
-    vm::{self, Failover, RunPolicy, Vm, VmSpec},
+    vm::{self, Failover, Mac, Nic, RunPolicy, Vm, VmSpec},
     volume,
 };
 
@@ -67,10 +68,16 @@ fn create_vm(
     let state = draft.state();
     let vm = Vm::clone(state.vms.get(&id).ok_or_else(|| Rejected::not_found("VM", id))?);
     // Guests bind their network configuration to MAC addresses, so a replacement gets those of the original.
-    let are_free = || !manifest.macs.iter().any(|mac| state.has_mac(*mac));
-    let keeps_macs = vm.spec.nics.len() == manifest.macs.len() && are_free();
+    let are_free = || manifest.macs.iter().all(|mac| vm.macs.contains(mac) || !state.has_mac(*mac));
+    let is_wanted = |(nic, mac): (&Nic, &Mac)| nic.mac.is_none_or(|fixed| fixed == *mac);
+    let keeps_macs = vm.spec.nics.len() == manifest.macs.len()
+        && vm.spec.nics.iter().zip(&manifest.macs).all(is_wanted)
+        && are_free();
     let macs = if keeps_macs { manifest.macs.clone() } else { vm.macs };
-    Ok(Vm { macs, seeded: manifest.seeded, adopted: manifest.adopted, restored: true, ..vm })
+    let mut vm =
+        Vm { macs, seeded: manifest.seeded, adopted: manifest.adopted, restored: true, ..vm };
+    network::assign(draft, &mut vm, Previous::Backup(&manifest.addresses))?;
+    Ok(vm)
 }
 
 /// Creates the backup's volumes, changed by `adapt`, and stores the restore in the VM.

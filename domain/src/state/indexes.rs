@@ -12,6 +12,7 @@ use crate::{
     id::{BackupId, HostId, ImageId, InstanceId, OperationId, ProviderId, VmId, VolumeId},
     lock::LockKey,
     name::Name,
+    network::NetworkIndex,
     operation::{Class, Queue},
     pool,
     project::Usage,
@@ -35,6 +36,9 @@ pub(crate) struct Indexes {
     pub(crate) deleting_in_pools: OrdSet<VmId>,
     /// The allocated MAC addresses.
     pub(crate) macs: OrdSet<(Mac, VmId)>,
+    /// The MAC addresses of VMs that can be undeleted.
+    pub(crate) retained_macs: OrdSet<(Mac, VmId)>,
+    pub(crate) networks: NetworkIndex,
     /// Clones whose disks are not created yet, by source VM and snapshot layer.
     pub(crate) pending_clones: OrdSet<(VmId, Layer, VmId)>,
     pub(crate) volume_names: ByName<(Name, Name), VolumeId>,

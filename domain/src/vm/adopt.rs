@@ -10,7 +10,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Desired, Failover, Mac, Vm, VmSpec,
+    Desired, Failover, Mac, Nic, Vm, VmSpec,
     decide::{create, find_vm},
 };
 use crate::{
@@ -59,8 +59,8 @@ pub(super) fn adopt(draft: &mut Draft, adoption: Adoption) -> Result<(), Rejecte
     create(draft, id, project, name, spec, desired != Desired::Stopped, operation)?;
     let vm = find_vm(draft, id, None)?;
     let macs = if machine_type.is_some() { vm.macs.clone() } else { macs };
-    // No seed: cloud-init would set the guest up again.
-    let vm = Vm { macs, desired, adopted: true, seeded: false, ..vm };
+    // No seed: cloud-init would set the guest up again. No addresses: the guest stays on its host's NAT.
+    let vm = Vm { macs, addresses: Vec::new(), desired, adopted: true, seeded: false, ..vm };
     let state = draft.state();
     let target = state.hosts.get(&host).ok_or_else(|| Rejected::not_found(Host::KIND, host))?;
     let unfit_error = |reason: String| {
@@ -129,6 +129,11 @@ fn check(draft: &Draft, adoption: &Adoption) -> Result<(), Rejected> {
         is_rented || adoption.macs.len() == spec.nics.len(),
         "macs",
         "must be one for each network card".to_owned(),
+    );
+    require(
+        spec.publish.is_empty() && !spec.nics.iter().any(Nic::needs_networks),
+        "spec.nics",
+        "must be those of the guest; change its networks after the adoption".to_owned(),
     );
     if let Some(taken) = adoption.macs.iter().find(|mac| state.has_mac(**mac)) {
         require(false, "macs", format!("{taken} is the address of another VM's NIC; change one"));

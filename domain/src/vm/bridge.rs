@@ -60,11 +60,11 @@ impl From<Name> for BridgeName {
 checked_text!(BridgeName, InvalidBridgeName, "a name");
 
 impl Nic {
-    /// The bridge that it is plugged into; `None` for `nat`.
+    /// The bridge that it is plugged into, if it names one.
     #[must_use]
     pub const fn bridge(&self) -> Option<&BridgeName> {
         match &self.network {
-            Network::Nat => None,
+            Network::Nat | Network::Named(_) => None,
             Network::Bridge(name) => Some(name),
         }
     }

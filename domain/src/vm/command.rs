@@ -1,18 +1,19 @@
 //! Commands about VMs.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Adoption, BatchAction, Failover, Nic, RunPolicy, UserData, VmSpec, decide,
-    spec::has_new_bridge_name,
-};
+use super::{Adoption, BatchAction, Failover, Nic, RunPolicy, UserData, VmSpec, decide, nic};
 use crate::{
     Draft, Feature, Revision, State,
     id::{HostId, OperationId, VmId},
     label::{self, Labels},
     name::Name,
+    network::Publish,
     operation::CopyOverrides,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
@@ -196,10 +197,8 @@ impl ResourceCommand for VmCommand {
                 let labels = patch.labels.iter().flat_map(Labels::keys);
                 let facts = Facts::OPERATOR
                     .needs(label::required_feature(labels))
-                    .needs_if(
-                        patch.nics.as_deref().is_some_and(has_new_bridge_name),
-                        Feature::Bridges,
-                    )
+                    .needs(patch.nics.as_deref().and_then(nic::required_feature))
+                    .needs_if(patch.publish.is_some(), Feature::Networks)
                     .needs_if(patch.keep_omitted, Feature::Costs);
                 patch
                     .full_spec
@@ -283,11 +282,14 @@ pub struct SpecPatch {
     /// The whole spec, as `apply` sends it. The other fields must then be absent.
     #[serde(rename = "whole")]
     pub full_spec: Option<Box<VmSpec>>,
-    /// Whether the VM keeps its end, description, `prefer_apart_from` and rules for places where `full_spec` has none.
-    /// Older clients do not know these fields, and drop them from a spec that they read and write back. Since
-    /// protocol 6.
+    /// Whether the VM keeps its end, description, `prefer_apart_from`, rules for places, published ports and the choices
+    /// of its NICs where the new spec has none. Older clients do not know these fields, and drop them from a spec that
+    /// they read and write back. Since protocol 6.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keep_omitted: bool,
+    /// See [`VmSpec::publish`]. Since protocol 6.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub publish: Option<BTreeSet<Publish>>,
 }
 
 impl SpecPatch {
@@ -319,7 +321,19 @@ impl SpecPatch {
             if new.placement.prefer_apart_from.is_empty() {
                 new.placement.prefer_apart_from.clone_from(&old.placement.prefer_apart_from);
             }
+            if new.publish.is_empty() {
+                new.publish.clone_from(&old.publish);
+            }
+            let mut previous = old.nics.clone();
+            for nic in &mut new.nics {
+                let same = previous.iter().position(|old| old.network == nic.network);
+                if let Some(old) = same.map(|at| previous.remove(at)).filter(|_| !nic.has_choices())
+                {
+                    *nic = old;
+                }
+            }
         }
+        set(&mut new.publish, self.publish);
         new
     }
 }

@@ -17,6 +17,7 @@ use crate::{
     instance::{Phase as InstancePhase, ensure_machine_exists, ensure_stoppable},
     limit,
     name::Name,
+    network::{self, Previous},
     operation::{self, Kind},
     pool::ensure_pool_capacity_for_vm,
     project,
@@ -120,17 +121,22 @@ pub(crate) fn create_from(
             "is set, and a spot machine cannot be stopped; start the VM when you create it";
         return Rejected::check_violations(vec![Violation::new("spec.rent.spot", message)]);
     }
+    let undeleted = source.filter(|source| source.id == id);
     // Only the source's image counts as already admitted. Everything else in the spec is checked.
     let image_only_spec = || Arc::new(VmSpec::new(spec.image.clone(), 0, 0));
     let source = source.map(|source| Vm { spec: image_only_spec(), ..source.clone() });
     let image = admission::admit(state, &project, offers, &spec, source.as_ref())?;
     let seeded = state.has(Feature::StoredMacs);
-    let macs = if seeded { mac::allocate(state, id, None, &spec.nics) } else { Vec::new() };
+    let macs = match undeleted {
+        Some(old) => mac::allocate_again(state, old),
+        None if seeded => mac::allocate(state, id, None, &spec.nics),
+        None => Vec::new(),
+    };
     let image_with_disk = state.images.get(&image).filter(|_| spec.uses_image_disk_size());
     let image_disk_mib = image_with_disk.map_or(0, |image| image.disk_mib);
     let (now, wall) = (state.now_ms, draft.wall_ms());
     let desired = if start { Desired::Running } else { Desired::Stopped };
-    let vm = Vm {
+    let mut vm = Vm {
         id,
         project,
         name,
@@ -155,6 +161,7 @@ pub(crate) fn create_from(
         disks_created: false,
         copies: Copies::default(),
         macs,
+        addresses: Vec::new(),
         seeded,
         changes: 0,
         rollback: None,
@@ -173,6 +180,7 @@ pub(crate) fn create_from(
     };
     project::check_vm_quota(state, &vm)?;
     ensure_pool_capacity_for_vm(state, &vm)?;
+    network::assign(draft, &mut vm, undeleted.map_or(Previous::None, Previous::Row))?;
     let opened = operation::open(draft, operation, kind, &vm)?;
     draft.put(Vm { operation: Some(operation), ..vm });
     draft.add_effect(Effect::BeginOperation(Box::new(opened)));

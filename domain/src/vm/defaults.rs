@@ -24,7 +24,7 @@ impl State {
         VmDefaults {
             vcpus: 1,
             memory_mib: 1_024,
-            nics: vec![Nic { network: Network::Nat }],
+            nics: vec![Nic::on(Network::Nat)],
             failover_in_pool: if fails_over { Failover::Restart } else { Failover::Stay },
         }
     }

@@ -18,6 +18,7 @@ use crate::{
     host::Evidence,
     id::{OperationId, VmId},
     instance::{self, Instance, RemovalProof},
+    network,
     operation::{self, Kind, Status},
     rejected::{Reason, Rejected},
     snapshot, volume,
@@ -87,6 +88,7 @@ pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
     deleted_vm::record(draft, &vm);
     snapshot::remove_all(draft, id);
     volume::vm_deleted(draft, id);
+    network::vm_deleted(draft, id);
     operation::vm_deleted(draft, id, vm.operation);
 }
 

@@ -69,7 +69,7 @@ impl LabelIndex {
     }
 
     /// The VMs of a project that have the rarest label of a selector. They include all VMs that match it.
-    pub(super) fn candidates(&self, project: &Name, selector: &Labels) -> Vec<VmId> {
+    pub(crate) fn candidates(&self, project: &Name, selector: &Labels) -> Vec<VmId> {
         let vms_with = |label: Label| {
             let found = self.labels.range((project.clone(), label.clone(), first_id())..);
             found

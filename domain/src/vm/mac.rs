@@ -1,5 +1,6 @@
 //! MAC addresses of NICs. The state machine allocates them, so they are unique in the cluster.
 
+use imbl::OrdSet;
 use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
@@ -27,6 +28,11 @@ impl Mac {
     #[must_use]
     pub const fn bytes(self) -> [u8; 6] {
         self.0
+    }
+
+    /// Whether a NIC can have it: it is neither zero nor a multicast address.
+    pub(crate) fn is_unicast(self) -> bool {
+        self.0[0] & 1 == 0 && self.0 != [0; 6]
     }
 
     /// The name of the host's device for a NIC on a network that spans hosts: `nvt` and 12 hexadecimal digits.
@@ -107,15 +113,31 @@ pub(super) fn allocate(state: &State, id: VmId, vm: Option<&Vm>, nics: &[Nic]) -
     assign(id, previous.unwrap_or_default(), nics, is_taken)
 }
 
+/// Allocates addresses for a VM that is undeleted. It keeps those that no other VM has asked for since.
+pub(super) fn allocate_again(state: &State, old: &Vm) -> Vec<Mac> {
+    let unless_taken = |(nic, mac): (&Nic, Mac)| {
+        let kept =
+            Some(mac).filter(|mac| old.macs.is_empty() || !state.is_mac_of_other_vm(*mac, old.id));
+        Nic { mac: nic.mac.or(kept), ..nic.clone() }
+    };
+    let nics: Vec<Nic> = old.spec.nics.iter().zip(old.nic_macs()).map(unless_taken).collect();
+    allocate(state, old.id, None, &nics)
+}
+
 fn assign(
     id: VmId,
     mut previous: Vec<(Network, Mac)>,
     nics: &[Nic],
     is_taken: impl Fn(Mac) -> bool,
 ) -> Vec<Mac> {
+    let held: Vec<Mac> = previous.iter().map(|(_, mac)| *mac).collect();
+    previous.retain(|(_, mac)| nics.iter().all(|nic| nic.mac != Some(*mac)));
     let same = nics.iter().map(|nic| {
-        let at = previous.iter().position(|(network, _)| *network == nic.network)?;
-        Some(previous.remove(at).1)
+        if nic.mac.is_some_and(|mac| held.contains(&mac)) {
+            return nic.mac;
+        }
+        let at = previous.iter().position(|(network, _)| *network == nic.network);
+        nic.mac.or(at.map(|at| previous.remove(at).1))
     });
     let same: Vec<Option<Mac>> = same.collect();
     // A NIC that moved to another network keeps its address.
@@ -128,9 +150,22 @@ fn assign(
 impl State {
     /// Whether this address is allocated to a NIC.
     pub(crate) fn has_mac(&self, mac: Mac) -> bool {
-        let from = (mac, VmId::from_untyped_uuid(uuid::Uuid::nil()));
-        self.indexes.macs.range(from..).next().is_some_and(|(taken, _)| *taken == mac)
+        self.vms_with_mac(mac).chain(holders(&self.indexes.retained_macs, mac)).next().is_some()
     }
+
+    /// Whether a VM other than `vm` has this address. A deleted VM does not count.
+    pub(crate) fn is_mac_of_other_vm(&self, mac: Mac, vm: VmId) -> bool {
+        self.vms_with_mac(mac).any(|holder| holder != vm)
+    }
+
+    pub(crate) fn vms_with_mac(&self, mac: Mac) -> impl Iterator<Item = VmId> {
+        holders(&self.indexes.macs, mac)
+    }
+}
+
+fn holders(index: &OrdSet<(Mac, VmId)>, mac: Mac) -> impl Iterator<Item = VmId> {
+    let from = (mac, VmId::from_untyped_uuid(uuid::Uuid::nil()));
+    index.range(from..).take_while(move |(taken, _)| *taken == mac).map(|(_, vm)| *vm)
 }
 
 #[cfg(test)]
@@ -143,7 +178,7 @@ mod tests {
             "nat" => Network::Nat,
             bridge => Network::Bridge(Name::new(bridge).unwrap().into()),
         };
-        networks.iter().map(|name| Nic { network: network(name) }).collect()
+        networks.iter().map(|name| Nic::on(network(name))).collect()
     }
 
     fn previous(networks: &[&str], macs: &[Mac]) -> Vec<(Network, Mac)> {

@@ -1,6 +1,6 @@
 //! Which fields of a VM's spec can change, and when a change takes effect.
 
-use super::{Vm, VmSpec};
+use super::{Nic, Vm, VmSpec};
 use crate::rejected::{Reason, Rejected, Violation};
 
 /// When a changed field takes effect.
@@ -28,7 +28,9 @@ pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
     ("root_disk_mib", TakesEffect::Reconfigure, |a, b| a.root_disk_mib != b.root_disk_mib),
     ("disks", TakesEffect::Reconfigure, |a, b| a.disks != b.disks),
     ("pool", TakesEffect::Never, |a, b| a.pool != b.pool),
-    ("nics", TakesEffect::Reconfigure, |a, b| a.nics != b.nics),
+    ("nics", TakesEffect::Reconfigure, |a, b| {
+        a.nics.iter().map(Nic::visible_to_guest).ne(b.nics.iter().map(Nic::visible_to_guest))
+    }),
     ("cmdline", TakesEffect::NextStart, |a, b| a.cmdline != b.cmdline),
     ("cpu", TakesEffect::NextStart, |a, b| a.cpu != b.cpu),
     ("firmware", TakesEffect::NextStart, |a, b| a.firmware != b.firmware),
@@ -52,6 +54,7 @@ pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
     ("rent", TakesEffect::NextStart, |a, b| a.rent != b.rent),
     ("until_wall_ms", TakesEffect::Live, |a, b| a.until_wall_ms != b.until_wall_ms),
     ("description", TakesEffect::Live, |a, b| a.description != b.description),
+    ("publish", TakesEffect::Live, |a, b| a.publish != b.publish),
 ];
 
 /// When the parts of a change take effect.

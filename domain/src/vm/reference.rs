@@ -52,6 +52,8 @@ impl VmSpec {
             disk_bus: _,
             until_wall_ms: _,
             description: _,
+            // Every project may publish free ports.
+            publish: _,
         } = self;
         let PlacementRules {
             host_labels,
@@ -76,7 +78,7 @@ impl VmSpec {
             ("spec.placement.domain".to_owned(), label)
         });
         let bridges = nics.iter().enumerate().filter_map(|(index, nic)| match &nic.network {
-            Network::Nat => None,
+            Network::Nat | Network::Named(_) => None,
             Network::Bridge(name) => {
                 Some((format!("spec.nics[{index}].network"), Reference::Bridge(name)))
             }

@@ -1,15 +1,19 @@
 //! The spec: the configuration that a user wants for a VM.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::{
-    BridgeName, PlacementRules, UserData,
+    Nic, PlacementRules, UserData,
     hardware::{DiskBus, Firmware, is_default},
+    nic,
 };
 use crate::{
     Feature,
     label::{self, LabelKey, Labels},
     name::Name,
+    network::{Prefix, Publish},
     rental::RentalPolicy,
     resource::Facts,
     variants::variants,
@@ -62,29 +66,6 @@ impl Failover {
 #[must_use]
 pub const fn default_priority() -> u8 {
     50
-}
-
-/// The network that a NIC is connected to.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Network {
-    /// A private network of the host with address translation.
-    Nat,
-    /// A bridge that the host's administrator created.
-    Bridge(BridgeName),
-}
-
-/// A network interface of a VM.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Nic {
-    /// The network that it is connected to.
-    pub network: Network,
-}
-
-/// Whether a NIC names a bridge that older protocols cannot read.
-pub(super) fn has_new_bridge_name(nics: &[Nic]) -> bool {
-    nics.iter().filter_map(Nic::bridge).any(BridgeName::needs_protocol_6)
 }
 
 /// An empty disk in addition to the root disk.
@@ -172,6 +153,9 @@ pub struct VmSpec {
     /// Notes for users. Drivers never get them. Since protocol 6.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub description: String,
+    /// The ports of every host that lead to it. Drivers never get them. Since protocol 6.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub publish: BTreeSet<Publish>,
 }
 
 impl VmSpec {
@@ -204,6 +188,7 @@ impl VmSpec {
             rent: None,
             until_wall_ms: None,
             description: String::new(),
+            publish: BTreeSet::new(),
         }
     }
 
@@ -225,6 +210,7 @@ impl VmSpec {
         let seed = self.user_data.as_bytes().len() + self.network_config.len();
         seed + self.cmdline.len()
             + self.description.len()
+            + self.nics.iter().map(|nic| nic.allowed.len() * size_of::<Prefix>()).sum::<usize>()
             + self.placement.demand_bytes()
             + labels.chain(rules).sum::<usize>()
     }
@@ -243,9 +229,19 @@ impl VmSpec {
             .needs_if(self.placement.has_demands(), Feature::PlaceRules)
             .needs_if(!self.description.is_empty(), Feature::Descriptions)
             .needs_if(!self.placement.prefer_apart_from.is_empty(), Feature::PreferApart)
-            .needs_if(has_new_bridge_name(&self.nics), Feature::Bridges)
+            .needs(nic::required_feature(&self.nics))
+            .needs_if(!self.publish.is_empty(), Feature::Networks)
             .needs_if(self.user_data.as_text().is_none(), Feature::BinaryUserData)
             .needs(label::required_feature(self.label_keys()))
+    }
+
+    /// Removes what only one VM can have, for a copy that runs beside the original: fixed IP and MAC addresses, allowed
+    /// addresses and published ports.
+    pub fn remove_unique_addresses(&mut self) {
+        self.publish.clear();
+        for nic in &mut self.nics {
+            *nic = Nic { bandwidth_mbit: nic.bandwidth_mbit, ..Nic::on(nic.network.clone()) };
+        }
     }
 
     /// Whether the root disk keeps the image's size.

@@ -14,6 +14,7 @@ use crate::{
     host::Capability,
     id::VmId,
     instance::next_rental,
+    network::{self, Previous, network_refusal},
     pool::ensure_pool_capacity_for_vm,
     project,
     reconcile::{Effect, Recheck},
@@ -26,7 +27,8 @@ pub(super) fn update(
     patch: SpecPatch,
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
-    let mut vm = find_vm(draft, id, etag)?;
+    let old = find_vm(draft, id, etag)?;
+    let mut vm = old.clone();
     let spec = patch.apply(&vm.spec);
     let change = mutability::check(&vm.spec, &spec, can_reconfigure(draft.state(), &vm, &spec))?;
     if change.reconfigure {
@@ -57,14 +59,12 @@ pub(super) fn update(
         }
         vm.generation += 1;
     }
-    if draft.state().has(Feature::StoredMacs) && spec.nics != vm.spec.nics {
-        vm.macs = mac::allocate(draft.state(), id, Some(&vm), &spec.nics);
-    }
     if spec.root_disk_mib > 0 {
         vm.image_disk_mib = 0;
     }
     let has_new_end = spec.until_wall_ms != vm.spec.until_wall_ms;
     vm.spec = Arc::new(spec);
+    update_addresses(draft, &mut vm, &old)?;
     if has_new_end {
         vm.expiry_on_hold = false;
         check_new_end(draft.state(), &vm, change.next_start || change.reconfigure)?;
@@ -84,6 +84,26 @@ pub(super) fn update(
         draft.cancel_recheck(Recheck::Vm(id));
     }
     Ok(())
+}
+
+/// Gives the NICs of a VM that has its new spec their MAC and IP addresses, and checks that its host can connect them.
+fn update_addresses(draft: &mut Draft, vm: &mut Vm, old: &Vm) -> Result<(), Rejected> {
+    let spec = vm.spec.clone();
+    if spec.nics != old.spec.nics && draft.state().has(Feature::StoredMacs) {
+        vm.macs = mac::allocate(draft.state(), vm.id, Some(old), &spec.nics);
+    } else if spec.publish == old.spec.publish && spec.rent == old.spec.rent {
+        return Ok(());
+    }
+    network::assign(draft, vm, Previous::Row(old))?;
+    let state = draft.state();
+    let Some(host) = state.host_of(vm) else { return Ok(()) };
+    match network_refusal(state, vm, host) {
+        Some(missing) if network_refusal(state, old, host).as_ref() != Some(&missing) => {
+            let message = format!("the VM is on host {}, which is {missing}", host.name);
+            Err(Rejected::new(Reason::HostUnfit, message))
+        }
+        Some(_) | None => Ok(()),
+    }
 }
 
 /// Refuses an end until which the budgets do not cover the VM's rented machine. `may_resize` is whether the same update

@@ -27,7 +27,7 @@ use crate::{
 fn adoption(vm: VmId) -> Adoption {
     let spec = VmSpec {
         root_disk_mib: 100,
-        nics: vec![Nic { network: Network::Nat }],
+        nics: vec![Nic::on(Network::Nat)],
         ..VmSpec::new(name("adopted"), 1, 256)
     };
     Adoption {
@@ -204,7 +204,7 @@ fn rented_adoption(
         machine_type,
         ..RentalPolicy::default()
     };
-    let nics = vec![Nic { network: Network::Nat }];
+    let nics = vec![Nic::on(Network::Nat)];
     let spec = VmSpec { rent: Some(rent), nics, ..VmSpec::new(name("adopted"), vcpus, memory_mib) };
     Adoption { spec: spec.into(), macs: Vec::new(), host: id(11), ..adoption(id(7)) }
 }

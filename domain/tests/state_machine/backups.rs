@@ -86,7 +86,7 @@ fn send_as_member(world: &mut World, project: &str, command: Command) -> Result<
 }
 
 fn vm_spec() -> VmSpec {
-    let (disks, nics) = (vec![Disk { size_mib: 7 }], vec![Nic { network: Network::Nat }]);
+    let (disks, nics) = (vec![Disk { size_mib: 7 }], vec![Nic::on(Network::Nat)]);
     VmSpec { memory_mib: 64, disks, nics, ..spec() }
 }
 

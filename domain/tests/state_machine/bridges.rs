@@ -13,7 +13,7 @@ use crate::{
 };
 
 fn on_bridges(names: &[&str]) -> VmSpec {
-    let nic = |name: &&str| Nic { network: Network::Bridge(name.parse().unwrap()) };
+    let nic = |name: &&str| Nic::on(Network::Bridge(name.parse().unwrap()));
     VmSpec { nics: names.iter().map(nic).collect(), ..spec() }
 }
 

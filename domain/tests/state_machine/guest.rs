@@ -70,7 +70,7 @@ fn report(world: &mut World, vm: VmId, observed: ObservedState) {
 
 #[test]
 fn mac_addresses_are_unique_and_survive_an_upgrade() {
-    let nic = || Nic { network: Network::Nat };
+    let nic = || Nic::on(Network::Nat);
     let with = |count| VmSpec { nics: vec![nic(); count], ..spec() };
     let mut world = World::at_protocol(PROTOCOL_OLDEST);
     create(&mut world, 1, with(1)).unwrap();

@@ -37,6 +37,7 @@ mod machine_record;
 mod members;
 mod migration;
 mod migration_policy;
+mod networks;
 mod node_credentials;
 mod overcommit;
 mod pending_events;

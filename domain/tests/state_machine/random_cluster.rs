@@ -31,6 +31,8 @@ use crate::world::{FIRST_WALL_MS, World, grant, id, name, spec};
 mod costs;
 #[path = "random_cluster/deleted_vms.rs"]
 mod deleted_vms;
+#[path = "random_cluster/networks.rs"]
+mod networks;
 #[path = "random_cluster/newer.rs"]
 mod newer;
 #[path = "random_cluster/vm_changes.rs"]

@@ -6,6 +6,8 @@
 // Benchmarks and other crates include this file by its path, which changes where submodules are looked for.
 #[path = "sample/backups.rs"]
 pub mod backups;
+#[path = "sample/networks.rs"]
+pub mod networks;
 
 use std::{net::Ipv6Addr, sync::Arc};
 
@@ -85,6 +87,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(places());
     all.extend(backups::commands());
     all.extend(vm_changes());
+    all.extend(networks::commands());
     all
 }
 
@@ -370,8 +373,7 @@ fn vm() -> [VmCommand; 14] {
     let (vm, operation) = (id(2), id(3));
     let mut full = spec();
     full.disks = vec![Disk { size_mib: 7 }];
-    full.nics =
-        vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0").into()) }];
+    full.nics = vec![Nic::on(Network::Nat), Nic::on(Network::Bridge(name("br0").into()))];
     full.labels = [(name("tier").into(), "gold".to_owned())].into();
     full.host = Some(name("h1"));
     let (project, full_spec) = (name("default"), Some(Box::new(spec())));
@@ -605,7 +607,7 @@ fn vm_changes() -> [Command; 6] {
     let (vm, operation, description) = (id(2), id(3), "notes".to_owned());
     let mut full = spec();
     full.description.clone_from(&description);
-    full.nics = vec![Nic { network: Network::Bridge("br_lan".parse().unwrap()) }];
+    full.nics = vec![Nic::on(Network::Bridge("br_lan".parse().unwrap()))];
     full.placement.prefer_apart_from = [(name("app").into(), "web".to_owned())].into();
     let patch = Box::new(SpecPatch { full_spec: Some(Box::new(full)), ..SpecPatch::default() });
     let (image, user_data) = (Some(name("tiny")), Some("#cloud-config".to_owned().into()));

@@ -86,7 +86,7 @@ pub fn on_host(owner: DiskOwner) -> DiskFiles {
 }
 
 fn with_disk(size_mib: u32) -> VmSpec {
-    VmSpec { disks: vec![Disk { size_mib }], nics: vec![Nic { network: Network::Nat }], ..spec() }
+    VmSpec { disks: vec![Disk { size_mib }], nics: vec![Nic::on(Network::Nat)], ..spec() }
 }
 
 /// VM 1 runs on host 1.

@@ -37,6 +37,7 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
         rent: _,
         until_wall_ms: _,
         description: _,
+        publish: _,
     } = &*launch.spec;
     let root_disk = file(launch, &[FileKind::Raw, FileKind::Qcow2]).map(|(image, part)| {
         let format = part.as_str().to_owned();
@@ -48,6 +49,7 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
         network: match &nic.network {
             Network::Nat => "nat".to_owned(),
             Network::Bridge(name) => format!("bridge:{name}"),
+            Network::Named(name) => name.to_string(),
         },
         mac: launch.mac(index).to_string(),
     });
@@ -139,7 +141,7 @@ mod tests {
         let spec = VmSpec {
             root_disk_mib: 2048,
             disks: vec![Disk { size_mib: 64 }],
-            nics: vec![Nic { network: Network::Bridge(name("br0").into()) }],
+            nics: vec![Nic::on(Network::Bridge(name("br0").into()))],
             cmdline: "quiet".to_owned(),
             user_data: "#cloud-config".to_owned().into(),
             labels: [(LabelKey::new("tier").unwrap(), "front".to_owned())].into(),

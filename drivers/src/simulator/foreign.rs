@@ -34,7 +34,7 @@ impl Simulator {
             desired: Desired::Running,
             spec: VmSpec {
                 root_disk_mib: 1_024,
-                nics: vec![Nic { network: Network::Nat }],
+                nics: vec![Nic::on(Network::Nat)],
                 ..VmSpec::new(image, 1, 256)
             },
             macs: vec![Mac::legacy(vm, 0)],

@@ -109,7 +109,7 @@ impl Fixture for LibvirtFixture {
             spec: Arc::new(VmSpec {
                 cmdline: "g.noshell=1".to_owned(),
                 run_policy: RunPolicy::Manual,
-                nics: vec![Nic { network: Network::Nat }],
+                nics: vec![Nic::on(Network::Nat)],
                 ..VmSpec::new(name("tiny"), 1, 96)
             }),
             generation: 1,

@@ -3,6 +3,7 @@
 use domain::{
     disk::{disk_refusal, pool_refusal},
     host::{Schedule, Status, migration_refusal},
+    network::network_refusal,
     vm::{hardware_refusal, label_refusal, vm_demand_refusal},
 };
 
@@ -21,6 +22,7 @@ const FILTERS: &[Filter] = &[
     pool,
     disks,
     cpu,
+    networks,
     affinity,
     capacity,
     reserve,
@@ -92,6 +94,10 @@ fn disks(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
 
 fn cpu(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
     hardware_refusal(request.spec, request.source_host, candidate.host)
+}
+
+fn networks(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    network_refusal(request.state, request.vm, candidate.host)
 }
 
 fn affinity(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {

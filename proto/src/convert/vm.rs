@@ -200,6 +200,7 @@ fn nic(nic: &Nic) -> v1::Nic {
     let network = match &nic.network {
         Network::Nat => "nat".to_owned(),
         Network::Bridge(name) => format!("bridge:{name}"),
+        Network::Named(name) => name.to_string(),
     };
     v1::Nic { network }
 }

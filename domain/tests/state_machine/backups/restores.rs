@@ -3,6 +3,7 @@
 use novacron_domain::{
     disk::DiskId,
     image::ImageCommand,
+    network::{LinkCommand, NetworkCommand, NetworkSpec},
     operation::OperationCommand,
     restore::{RestoreCommand, RestoreRequest, RestoreTarget},
     vm::Phase as VmPhase,
@@ -12,6 +13,7 @@ use super::*;
 use crate::{
     disks::{attach, detach, report, volume},
     duplicate::after_restore,
+    sample::networks::link,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -285,6 +287,36 @@ fn new_vm_gets_the_original_macs_only_if_they_are_free() {
         }
         let (vm, _) = begin(&mut world, backup, Mode::NewVm);
         assert_eq!(world.state.vms[&vm].nic_macs() == macs, is_deleted);
+    }
+}
+
+#[test]
+fn new_vm_gets_the_original_ip_address_where_it_is_free() {
+    let on = |network| VmSpec { nics: vec![Nic::on(Network::Named(name(network)))], ..vm_spec() };
+    for (network, is_deleted, is_kept) in
+        [("lab", false, false), ("lab", true, true), ("rehearsal", false, true)]
+    {
+        let mut world = cluster_with(&[], &vm_spec());
+        let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
+        let has = [Capability::Backup, Capability::MigrateLayers, Capability::Networks].into();
+        send(&mut world, Command::Host(HostCommand::OptIns { host, fence, has })).unwrap();
+        let report = LinkCommand::Report { host, fence, report: link(1).into() };
+        send(&mut world, Command::Link(report)).unwrap();
+        for (own, private) in [("lab", false), ("rehearsal", true)] {
+            let spec =
+                NetworkSpec { private, prefix: "10.200.0.0/16".parse().ok(), ..Default::default() };
+            let create = NetworkCommand::Create { network: (name("default"), name(own)), spec };
+            send(&mut world, Command::Network(create)).unwrap();
+        }
+        let mut world = add_running_vms(world, &[(1, 1)], &on("lab"));
+        let (backup, original) = (back_up(&mut world), world.state.vms[&id(1)].addresses[0].ipv4);
+        if is_deleted {
+            send(&mut world, delete_vm(id(1))).unwrap();
+            run_hosts(&mut world);
+        }
+        let outcome = send(&mut world, restore(backup, new_vm("default", on(network)))).unwrap();
+        let vm: VmId = outcome.object.parse().unwrap();
+        assert_eq!(world.state.vms[&vm].addresses[0].ipv4 == original, is_kept, "{network}");
     }
 }
 

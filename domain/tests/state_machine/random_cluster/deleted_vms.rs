@@ -12,12 +12,12 @@ use super::{LabelledCommand, RandomCluster, TICK};
 use crate::world::name;
 
 impl RandomCluster {
-    /// A host's report that it has all these capabilities, or none.
+    /// A host's report that it has all these capabilities, or none. It always has networks.
     pub(super) fn opt_ins(&self, host: HostId, has_all: bool) -> LabelledCommand {
         let row = self.state().hosts.get(&host).filter(|row| row.zone().is_none());
         let Some(fence) = row.map(|row| row.fence) else { return TICK };
         let has = [Capability::Undelete, Capability::MigrateLayers, Capability::Rebuild];
-        let has = has.into_iter().filter(|_| has_all).collect();
+        let has = has.into_iter().filter(|_| has_all).chain([Capability::Networks]).collect();
         ("opt-ins", Some(Command::Host(HostCommand::OptIns { host, fence, has })))
     }
 

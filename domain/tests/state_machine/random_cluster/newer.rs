@@ -9,7 +9,7 @@ use novacron_domain::{
     cluster::{ClusterCommand, PROTOCOL_VERSION},
     disk::{Copies, CopyReport},
     envelope::Command,
-    host::{Capacity, Grant, HostCommand, Schedule},
+    host::{Capability, Capacity, Grant, HostCommand, Schedule},
     instance::InstanceCommand,
     node::{HealthReport, NodeCommand},
     operation::{Kind, Progress},
@@ -42,6 +42,8 @@ impl RandomCluster {
         };
         for host in 1..=3 {
             let (label, command) = cluster.opt_ins(id(host), true);
+            cluster.apply(label, command);
+            let (label, command) = cluster.link(host);
             cluster.apply(label, command);
         }
         // Another release starts from this state, so it must not replay the setup.
@@ -77,6 +79,9 @@ impl RandomCluster {
         if self.protocol >= 6 && self.rng.one_in(8) {
             return self.vm_change();
         }
+        if self.protocol >= 6 && self.rng.one_in(6) {
+            return self.network_command();
+        }
         match self.rng.below(24) {
             0..=6 => self.volume(),
             7..=11 => self.snapshot(),
@@ -99,7 +104,7 @@ impl RandomCluster {
         }
         if self.rng.one_in(3) {
             spec.disks = vec![Disk { size_mib: 10 }];
-            spec.nics = vec![Nic { network: Network::Nat }];
+            spec.nics = vec![Nic::on(Network::Nat)];
         }
         if self.rng.one_in(4) {
             spec.labels = [(name("tier").into(), "gold".to_owned())].into();
@@ -164,7 +169,7 @@ impl RandomCluster {
             (1, _) => {
                 let mut whole = VmSpec::clone(&row.spec);
                 whole.disks.iter_mut().for_each(|disk| disk.size_mib += 5);
-                whole.nics.push(Nic { network: Network::Nat });
+                whole.nics.push(Nic::on(Network::Nat));
                 let patch = SpecPatch { full_spec: Some(Box::new(whole)), ..SpecPatch::default() };
                 let update = VmCommand::Update { vm, patch: Box::new(patch), etag: None };
                 return ("update disks", Some(Command::Vm(update)));
@@ -321,7 +326,7 @@ impl RandomCluster {
         }
     }
 
-    /// Gives host `n` a lease and all pools, and opens it for placement.
+    /// Gives host `n` a lease, all pools and networks, and opens it for placement.
     fn heal_host(&mut self, n: u128) {
         if self.state().hosts.get(&id(n)).is_none_or(|host| !host.is_reachable()) {
             let Command::Host(HostCommand::Grant(again)) = grant(n) else { unreachable!() };
@@ -333,6 +338,11 @@ impl RandomCluster {
         if *row.pools() != pools {
             let pools = HostCommand::Pools { host, fence, pools };
             self.apply("pools", Some(Command::Host(pools)));
+        }
+        if !row.supports(Capability::Networks) || !self.state().host_links.contains_key(&host) {
+            for (label, command) in [self.opt_ins(host, true), self.link(n)] {
+                self.apply(label, command);
+            }
         }
         if row.schedule != Schedule::Open {
             let open = HostCommand::Schedule { host, schedule: Schedule::Open, operation: None };

@@ -35,8 +35,7 @@ pub fn commands() -> Vec<Command> {
 pub fn manifest() -> Manifest {
     let mut spec = spec();
     spec.disks = vec![Disk { size_mib: 7 }, Disk { size_mib: 8 }];
-    spec.nics =
-        vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0").into()) }];
+    spec.nics = vec![Nic::on(Network::Nat), Nic::on(Network::Bridge(name("br0").into()))];
     spec.labels = [(name("tier").into(), "gold".to_owned())].into();
     let files = vec![File { kind: FileKind::Qcow2, sha256: secret(), size_bytes: 5 }];
     let volume = VolumeManifest {
@@ -57,6 +56,7 @@ pub fn manifest() -> Manifest {
         frozen: true,
         spec: Arc::new(spec),
         macs: vec![Mac::legacy(id(2), 0), Mac::legacy(id(2), 1)],
+        addresses: Vec::new(),
         seeded: true,
         adopted: true,
         image: ImageManifest { files, disk_mib: 6 },

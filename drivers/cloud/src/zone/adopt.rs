@@ -74,7 +74,7 @@ impl ZoneDriver {
             desired,
             spec: VmSpec {
                 root_disk_mib: info.disk_mib,
-                nics: vec![Nic { network: Network::Nat }],
+                nics: vec![Nic::on(Network::Nat)],
                 deletion_protection: info.protected,
                 rent: Some(rent),
                 ..VmSpec::new(image, size.vcpus, size.memory_mib)

@@ -305,7 +305,7 @@ impl Converter<'_, '_> {
             }
             self.adoptable.macs.push(address);
             let network = bridge.map_or(Network::Nat, Network::Bridge);
-            self.adoptable.spec.nics.push(Nic { network });
+            self.adoptable.spec.nics.push(Nic::on(network));
         }
     }
 

@@ -237,7 +237,7 @@ mod tests {
     fn seed_has_identity_and_network_config() {
         let mut launch = launch("007", true);
         let spec = Arc::make_mut(&mut launch.spec);
-        spec.nics = vec![Nic { network: Network::Nat }, Nic { network: Network::Nat }];
+        spec.nics = vec![Nic::on(Network::Nat), Nic::on(Network::Nat)];
         let gzipped: &[u8] = &[0x1f, 0x8b, 0, 0xff];
         spec.user_data = UserData::from(gzipped);
         let files = seed_files(&launch, true);

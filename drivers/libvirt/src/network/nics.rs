@@ -68,7 +68,7 @@ impl Interface {
 fn desired_nics(launch: &LaunchSpec) -> Vec<AttachedNic> {
     let attached_nic = |(nic, number): (&domain::vm::Nic, u8)| {
         let (network, bridge) = match &nic.network {
-            Network::Nat => (nat::name(launch), None),
+            Network::Nat | Network::Named(_) => (nat::name(launch), None),
             Network::Bridge(name) => (None, Some(name.to_string())),
         };
         AttachedNic { mac: launch.mac(number).to_string(), network, bridge }

@@ -65,6 +65,28 @@ fn rows() -> Vec<(&'static str, String)> {
         ("their size", format_size(limit::EVENT_BYTES_MAX)),
         ("time that new events are kept beyond that size", format_time(limit::EVENT_GRACE_MS)),
         ("their size including those", format_size(limit::EVENT_BURST_BYTES_MAX)),
+        // Networks.
+        ("networks", format_count(limit::NETWORKS_MAX)),
+        ("IPv4 prefixes to which a network grows", format_count(limit::NETWORK_PREFIXES_MAX)),
+        ("routed prefixes of a network", format_count(limit::ROUTED_PREFIXES_MAX)),
+        ("networks joined to one network", format_count(limit::JOINED_NETWORKS_MAX)),
+        (
+            "addresses in prefixes that one project's users choose",
+            format_count(limit::PROJECT_IPV4_ADDRESSES_MAX),
+        ),
+        ("allowed addresses and prefixes of a NIC", format_count(limit::ALLOWED_PREFIXES_MAX)),
+        ("bandwidth limit of a NIC", format!("{} Mbit/s", format_count(limit::BANDWIDTH_MBIT_MAX))),
+        ("firewalls", format_count(limit::FIREWALLS_MAX)),
+        ("port ranges of a firewall, and its prefixes", format_count(limit::FIREWALL_ITEMS_MAX)),
+        ("published ports", format_count(limit::PUBLISHED_PORTS_MAX)),
+        ("published ports of a VM", format_count(limit::VM_PUBLISHED_PORTS_MAX)),
+        ("external addresses", format_count(limit::EXTERNAL_ADDRESSES_MAX)),
+        ("address pools", format_count(limit::ADDRESS_POOLS_MAX)),
+        ("addresses, prefixes and ports that a host reports", format_count(limit::LINK_ITEMS_MAX)),
+        (
+            "earlier hosts that forward a migrated guest's connections",
+            format_count(limit::EARLIER_HOSTS_MAX),
+        ),
         // Operations.
         ("unfinished operations", format_count(limit::OPERATIONS_OPEN_MAX)),
         ("finished operations that are kept", format_count(limit::OPERATIONS_KEPT_MAX)),

@@ -91,6 +91,7 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         rent,
         until_wall_ms,
         description: spec.description,
+        publish: Default::default(),
     })
 }
 
@@ -148,9 +149,9 @@ fn read_nics(problems: &mut Problems, desired: &[v1::Nic]) -> Vec<Nic> {
     for (index, nic) in desired.iter().enumerate() {
         let field = format!("spec.nics[{index}].network");
         match nic.network.split_once(':') {
-            None if nic.network == "nat" => nics.push(Nic { network: Network::Nat }),
+            None if nic.network == "nat" => nics.push(Nic::on(Network::Nat)),
             Some(("bridge", bridge)) => match BridgeName::new(bridge) {
-                Ok(bridge) => nics.push(Nic { network: Network::Bridge(bridge) }),
+                Ok(bridge) => nics.push(Nic::on(Network::Bridge(bridge))),
                 Err(error) => problems.add(&field, &error.to_string()),
             },
             _ => problems.add(&field, "use nat or bridge:NAME"),

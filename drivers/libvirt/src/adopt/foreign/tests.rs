@@ -56,7 +56,7 @@ fn supported_domain_converts_without_lost_settings() {
     );
     let macs: Vec<String> = adoptable.macs.iter().map(ToString::to_string).collect();
     assert_eq!(macs, ["52:54:00:aa:00:01", "52:54:00:aa:00:02"]);
-    let bridge = |name| Nic { network: Network::Bridge(BridgeName::new(name).unwrap()) };
+    let bridge = |name| Nic::on(Network::Bridge(BridgeName::new(name).unwrap()));
     let expected = VmSpec {
         root_disk_mib: 20,
         disks: vec![Disk { size_mib: 20 }],

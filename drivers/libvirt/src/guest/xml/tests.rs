@@ -14,8 +14,7 @@ use super::*;
 fn definition(change: fn(&mut VmSpec, &mut InstanceFiles)) -> String {
     let name = |text: &str| Name::new(text).unwrap();
     let mut spec = VmSpec::new(name("disk"), 1, 64);
-    spec.nics =
-        vec![Nic { network: Network::Nat }, Nic { network: Network::Bridge(name("br0").into()) }];
+    spec.nics = vec![Nic::on(Network::Nat), Nic::on(Network::Bridge(name("br0").into()))];
     let mut files = InstanceFiles {
         kernel: None,
         initrd: None,

@@ -1,0 +1,93 @@
+//! What a host must provide for a VM's NICs.
+
+use super::{NicAddress, Vlan};
+use crate::{
+    State,
+    host::{Capability, Host},
+    instance::Phase,
+    setting::Key,
+    vm::{self, BridgeName, Nic, Vm},
+};
+
+/// The attachment that a driver gives a NIC.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Connection {
+    /// The host's own NAT.
+    HostNat,
+    /// A bridge, untagged.
+    Bridge(BridgeName),
+    /// A VLAN on a bridge.
+    Vlan(Vlan),
+    /// A device named by [`Mac::tap_name`](crate::vm::Mac::tap_name), which the host's plan connects.
+    Routed,
+}
+
+impl State {
+    /// The attachments of a VM's NICs, in order. A guest that has run since before its conversion keeps its host's NAT,
+    /// also on the target of a migration.
+    #[must_use]
+    pub fn connections(&self, vm: &Vm) -> Vec<Connection> {
+        let connection = |(position, nic): (u8, &Nic)| {
+            let address = vm.addresses.iter().find(|address| address.nic == position);
+            let is_routed = address.is_some_and(|address| !self.awaits_restart(vm, address));
+            match &nic.network {
+                vm::Network::Bridge(name) => Connection::Bridge(name.clone()),
+                vm::Network::Nat if !is_routed => Connection::HostNat,
+                vm::Network::Nat | vm::Network::Named(_) => {
+                    self.vlan_of(vm, nic).cloned().map_or(Connection::Routed, Connection::Vlan)
+                }
+            }
+        };
+        (0..).zip(&vm.spec.nics).map(connection).collect()
+    }
+
+    /// Whether the NIC gets this address only when its guest is stopped and started.
+    #[must_use]
+    pub fn awaits_restart(&self, vm: &Vm, address: &NicAddress) -> bool {
+        self.instance_of(vm.id).is_some_and(|instance| {
+            instance.generation < address.since_generation
+                && (instance.phase.is_in_memory() || instance.phase == Phase::Yielded)
+        })
+    }
+
+    fn vlan_of(&self, vm: &Vm, nic: &Nic) -> Option<&Vlan> {
+        let vm::Network::Named(name) = &nic.network else { return None };
+        self.networks.get(&(vm.project.clone(), name.clone()))?.vlan.as_ref()
+    }
+
+    /// Whether the tunnels between hosts are encrypted.
+    #[must_use]
+    pub fn encrypts_networks(&self) -> bool {
+        self.setting(Key::NetworkEncryption) == 1
+    }
+
+    /// The MTU of NICs on networks that span hosts, bytes. It fits through a tunnel over a wire of 1,500.
+    #[must_use]
+    pub fn guest_mtu(&self) -> u16 {
+        if self.encrypts_networks() { 1_370 } else { 1_450 }
+    }
+}
+
+/// Returns why a host cannot connect a VM's NICs, as a phrase for a placement summary such as "3 without bridge br0".
+#[must_use]
+pub fn network_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
+    if let Some(refusal) = vm.addresses.first().and_then(|_| host_refusal(state, host)) {
+        return Some(refusal.to_owned());
+    }
+    let mut vlans = vm.spec.nics.iter().filter_map(|nic| state.vlan_of(vm, nic));
+    vlans.find_map(|Vlan { bridge, .. }| {
+        if !host.supports(Capability::Networks) {
+            return Some("with a driver that has no VLANs".to_owned());
+        }
+        let is_missing = host.bridges().is_some_and(|known| !known.contains(bridge));
+        is_missing.then(|| format!("without bridge {bridge}"))
+    })
+}
+
+/// Returns why a host cannot run a guest on a network that spans hosts.
+pub(super) fn host_refusal(state: &State, host: &Host) -> Option<&'static str> {
+    if !host.supports(Capability::Networks) {
+        return Some("with a driver that has no networks across hosts");
+    }
+    (!state.host_links.contains_key(&host.id)).then_some("without novacron-net")
+}

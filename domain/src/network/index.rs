@@ -1,0 +1,139 @@
+//! The indexes of networks, addresses and published ports.
+
+use std::net::Ipv4Addr;
+
+use imbl::{OrdMap, OrdSet};
+use newtype_uuid::GenericUuid;
+use uuid::Uuid;
+
+use super::{Address, Network, NetworkNumber, Prefix, ProjectKey, Protocol};
+use crate::{
+    id::VmId,
+    table::{ByName, Resource, replace_name},
+    vm::Vm,
+};
+
+type Holdings = OrdSet<(NetworkNumber, Prefix, VmId)>;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct NetworkIndex {
+    pub(super) numbers: ByName<NetworkNumber, ProjectKey>,
+    /// The prefixes of the shared namespace. They do not overlap.
+    pub(super) shared: OrdMap<Prefix, NetworkNumber>,
+    /// The IPv4 addresses of NICs.
+    assigned: Holdings,
+    /// The same for VMs that can be undeleted.
+    retained: Holdings,
+    allowed: Holdings,
+    /// The hosts' ports that lead to VMs, except to those that are being deleted.
+    pub(super) published: OrdSet<(Protocol, u16, VmId)>,
+    pub(super) external: ByName<Ipv4Addr, ProjectKey>,
+    pub(super) external_by_vm: ByName<VmId, ProjectKey>,
+}
+
+impl NetworkIndex {
+    pub(super) fn update_network(&mut self, old: Option<&Network>, new: Option<&Network>) {
+        let number = |network: &Network| (network.number, network.key());
+        replace_name(&mut self.numbers, old.map(number), new.map(number));
+        for prefix in old.into_iter().filter(|it| !it.private).flat_map(Network::all_prefixes) {
+            self.shared.remove(&prefix);
+        }
+        if let Some(new) = new.filter(|new| !new.private) {
+            self.shared.extend(new.all_prefixes().map(|prefix| (prefix, new.number)));
+        }
+    }
+
+    pub(super) fn update_address(&mut self, old: Option<&Address>, new: Option<&Address>) {
+        let ip = |address: &Address| (address.ip, address.key());
+        replace_name(&mut self.external, old.map(ip), new.map(ip));
+        let vm = |address: &Address| Some((address.vm?, address.key()));
+        replace_name(&mut self.external_by_vm, old.and_then(vm), new.and_then(vm));
+    }
+
+    pub(crate) fn update_vm(&mut self, old: Option<&Vm>, new: Option<&Vm>) {
+        if old.into_iter().chain(new).all(|vm| vm.addresses.is_empty()) {
+            return;
+        }
+        replace(&mut self.assigned, [old, new], own_addresses);
+        replace(&mut self.allowed, [old, new], |vm| {
+            let allowed = vm.addresses.iter().flat_map(|address| {
+                address.allowed(vm).map(|prefix| (address.network, prefix, vm.id))
+            });
+            allowed.collect()
+        });
+        replace(&mut self.published, [old, new], |vm| {
+            let ports = vm.spec.publish.iter().filter(|_| !vm.deleting && !vm.addresses.is_empty());
+            ports.map(|publish| (publish.protocol, publish.port, vm.id)).collect()
+        });
+    }
+
+    pub(crate) fn update_retained(&mut self, old: Option<&Vm>, new: Option<&Vm>) {
+        replace(&mut self.retained, [old, new], own_addresses);
+    }
+
+    /// The networks of the shared namespace that overlap `prefix`.
+    pub(super) fn overlapping(&self, prefix: Prefix) -> impl Iterator<Item = NetworkNumber> {
+        let around = self.shared.range(..prefix).next_back().filter(|(it, _)| it.overlaps(prefix));
+        let inside = self.shared.range(prefix..=Prefix::from(prefix.last()));
+        around.into_iter().chain(inside).map(|(_, number)| *number)
+    }
+
+    /// The NICs' own IPv4 addresses inside `prefix`.
+    pub(super) fn assigned_in(
+        &self,
+        network: NetworkNumber,
+        prefix: Prefix,
+    ) -> impl Iterator<Item = (Prefix, VmId)> {
+        inside(&self.assigned, network, prefix)
+    }
+
+    /// The allowed prefixes inside `prefix`.
+    pub(super) fn allowed_in(
+        &self,
+        network: NetworkNumber,
+        prefix: Prefix,
+    ) -> impl Iterator<Item = (Prefix, VmId)> {
+        inside(&self.allowed, network, prefix)
+    }
+
+    /// Whether a VM that can be undeleted had this address.
+    pub(super) fn is_retained(&self, network: NetworkNumber, address: Ipv4Addr) -> bool {
+        inside(&self.retained, network, address.into()).next().is_some()
+    }
+
+    /// The VM that publishes this port.
+    pub(super) fn publisher(&self, protocol: Protocol, port: u16) -> Option<VmId> {
+        let [first, last] = all_vms().map(|vm| (protocol, port, vm));
+        self.published.range(first..=last).next().map(|(.., vm)| *vm)
+    }
+}
+
+fn all_vms() -> [VmId; 2] {
+    [Uuid::nil(), Uuid::max()].map(VmId::from_untyped_uuid)
+}
+
+fn inside(
+    holdings: &Holdings,
+    network: NetworkNumber,
+    prefix: Prefix,
+) -> impl Iterator<Item = (Prefix, VmId)> {
+    let [first, last] = all_vms();
+    let range = (network, prefix, first)..=(network, prefix.last().into(), last);
+    holdings.range(range).map(|(_, prefix, vm)| (*prefix, *vm))
+}
+
+fn own_addresses(vm: &Vm) -> Vec<(NetworkNumber, Prefix, VmId)> {
+    vm.addresses.iter().map(|address| (address.network, address.ipv4.into(), vm.id)).collect()
+}
+
+fn replace<K: Ord + Clone>(
+    index: &mut OrdSet<K>,
+    rows: [Option<&Vm>; 2],
+    entries: impl Fn(&Vm) -> Vec<K>,
+) {
+    let [old, new] = rows.map(|row| row.map(&entries).unwrap_or_default());
+    if old != new {
+        old.iter().for_each(|entry| drop(index.remove(entry)));
+        index.extend(new);
+    }
+}

@@ -1,0 +1,123 @@
+//! Published ports: a port of every host that leads to one VM.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::{NicAddress, Ports, Protocol};
+use crate::{State, limit, rejected::Violation, vm::Vm};
+
+/// A published port, written as `443`, `53/udp`, or `8443:443` with the hosts' port first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Publish {
+    /// TCP or UDP.
+    pub protocol: Protocol,
+    /// The hosts' port.
+    pub port: u16,
+    /// The guest's port.
+    pub to_port: u16,
+}
+
+/// The error for a string that is not a valid [`Publish`].
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0:?} is not a port to publish: write 443, 53/udp, or 8443:443 for another port inside")]
+pub struct InvalidPublish(String);
+
+impl Publish {
+    /// The hosts' port with its protocol.
+    #[must_use]
+    pub const fn outer(self) -> Ports {
+        Ports::one(self.protocol, self.port)
+    }
+
+    fn is_valid(self) -> bool {
+        self.protocol != Protocol::Icmp && self.port > 0 && self.to_port > 0
+    }
+}
+
+impl std::str::FromStr for Publish {
+    type Err = InvalidPublish;
+
+    fn from_str(text: &str) -> Result<Publish, InvalidPublish> {
+        let parse = || {
+            let (ports, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
+            let (port, to_port) = ports.split_once(':').unwrap_or((ports, ports));
+            let (port, to_port) = (port.parse().ok()?, to_port.parse().ok()?);
+            Some(Publish { protocol: protocol.parse().ok()?, port, to_port })
+        };
+        let publish = parse().filter(|publish| publish.is_valid());
+        publish.ok_or_else(|| InvalidPublish(text.chars().take(64).collect()))
+    }
+}
+
+impl std::fmt::Display for Publish {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if self.port != self.to_port {
+            write!(f, "{}:", self.port)?;
+        }
+        write!(f, "{}", Ports::one(self.protocol, self.to_port))
+    }
+}
+
+impl State {
+    /// The NIC to which a VM's published ports and external address lead. It is the first one that is not on a private
+    /// network, because the guest's responses follow its default route. `None` if that NIC has no address from the
+    /// cluster.
+    #[must_use]
+    pub fn outward_nic<'a>(&self, vm: &'a Vm) -> Option<&'a NicAddress> {
+        let position = self.default_route_nic(vm);
+        let address = vm.addresses.iter().find(|address| usize::from(address.nic) == position)?;
+        (!self.network_numbered(address.network)?.private).then_some(address)
+    }
+
+    /// The position of the first NIC that is not on a private network; 0 if all are.
+    pub(super) fn default_route_nic(&self, vm: &Vm) -> usize {
+        let is_private = |position: usize| {
+            let address = vm.addresses.iter().find(|it| usize::from(it.nic) == position);
+            address.and_then(|it| self.network_numbered(it.network)).is_some_and(|it| it.private)
+        };
+        (0..vm.spec.nics.len()).find(|position| !is_private(*position)).unwrap_or(0)
+    }
+
+    /// Whether a VM publishes this port or a host uses it.
+    pub(crate) fn is_port_taken(&self, publish: Publish) -> bool {
+        self.indexes.networks.publisher(publish.protocol, publish.port).is_some()
+            || self.host_links.values().any(|link| link.uses_port(publish.protocol, publish.port))
+    }
+}
+
+/// Checks the ways in of a VM that has its new addresses. Ports that it has published before stay valid.
+pub(super) fn violations(state: &State, vm: &Vm) -> Vec<Violation> {
+    const FIELD: &str = "spec.publish";
+    let (index, ports) = (&state.indexes.networks, &vm.spec.publish);
+    let needs_outward = !ports.is_empty() || index.external_by_vm.contains_key(&vm.id);
+    if needs_outward && state.outward_nic(vm).is_none() {
+        let message = "published ports and external addresses need a first NIC on a network that spans hosts and is \
+                       not private; choose such a network, or run `novacron network convert nat`";
+        return vec![Violation::new("spec.nics", message)];
+    }
+    let too_many = Violation::check_range(FIELD, ports.len(), 0..=limit::VM_PUBLISHED_PORTS_MAX);
+    if let Some(violation) = too_many {
+        return vec![violation];
+    }
+    let (mut seen, mut total) = (BTreeSet::new(), index.published.len());
+    let problems = ports.iter().filter_map(|publish| {
+        let outer = publish.outer();
+        let is_new = index.publisher(publish.protocol, publish.port) != Some(vm.id);
+        total += usize::from(is_new);
+        let message = if !publish.is_valid() {
+            "needs TCP or UDP, and ports from 1 to 65535".to_owned()
+        } else if !seen.insert(outer) {
+            format!("has port {outer} twice; remove one")
+        } else if is_new && state.is_port_taken(*publish) {
+            format!("a host or another VM uses port {outer}; choose another one, and write it before the guest's: PORT:{}", publish.to_port)
+        } else if is_new && total > limit::PUBLISHED_PORTS_MAX {
+            format!("the cluster has {} published ports, which is the limit; remove some first", limit::PUBLISHED_PORTS_MAX)
+        } else {
+            return None;
+        };
+        Some(Violation::new(FIELD, message))
+    });
+    problems.collect()
+}
