@@ -1,0 +1,124 @@
+//! Forwards DNS queries to the host's resolvers. The sockets are in the host's namespace, so a resolver on its loopback
+//! address works too.
+
+use std::{
+    collections::BTreeMap,
+    io,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+    path::PathBuf,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use domain::vm::Mac;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{TcpStream, UdpSocket},
+    time::timeout,
+};
+
+use super::lock;
+
+/// For each resolver. A guest's own timeout is usually 5 s.
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// As in the C library.
+const RESOLVERS_MAX: usize = 3;
+const PERMITS_MAX: usize = 2048;
+const PERMITS_PER_NIC_MAX: usize = 64;
+const UDP_BYTES_MAX: usize = 4096;
+
+#[derive(Clone, Copy)]
+pub enum Transport {
+    Udp,
+    Tcp,
+}
+
+pub struct Forwarder {
+    resolv_conf: PathBuf,
+    /// The permits in use.
+    permits: Mutex<BTreeMap<Mac, usize>>,
+}
+
+/// Counts a forwarded query or a TCP connection, until it is dropped.
+pub struct Permit(Arc<Forwarder>, Mac);
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        let mut permits = lock(&self.0.permits);
+        if let Some(count @ 2..) = permits.remove(&self.1) {
+            permits.insert(self.1, count - 1);
+        }
+    }
+}
+
+impl Forwarder {
+    pub fn new(resolv_conf: PathBuf) -> Forwarder {
+        Forwarder { resolv_conf, permits: Mutex::default() }
+    }
+
+    pub fn permit(self: &Arc<Self>, nic: Mac) -> Option<Permit> {
+        let mut permits = lock(&self.permits);
+        let count = permits.get(&nic).copied().unwrap_or(0);
+        if count >= PERMITS_PER_NIC_MAX || permits.values().sum::<usize>() >= PERMITS_MAX {
+            return None;
+        }
+        permits.insert(nic, count + 1);
+        Some(Permit(self.clone(), nic))
+    }
+
+    /// Tries the resolvers in order, and returns the first response.
+    pub async fn ask(&self, query: &[u8], transport: Transport) -> Option<Vec<u8>> {
+        for resolver in self.resolvers() {
+            if let Ok(Ok(response)) = timeout(TIMEOUT, ask(resolver, query, transport)).await {
+                return Some(response);
+            }
+        }
+        None
+    }
+
+    /// Reads the file each time, because DHCP clients and VPNs rewrite it.
+    fn resolvers(&self) -> Vec<SocketAddr> {
+        let text = std::fs::read_to_string(&self.resolv_conf).unwrap_or_default();
+        let addresses = text.lines().filter_map(|line| {
+            line.strip_prefix("nameserver")?.split_whitespace().next()?.parse::<IpAddr>().ok()
+        });
+        addresses.take(RESOLVERS_MAX).map(|address| SocketAddr::new(address, 53)).collect()
+    }
+}
+
+async fn ask(resolver: SocketAddr, query: &[u8], transport: Transport) -> io::Result<Vec<u8>> {
+    if let Transport::Tcp = transport {
+        let mut stream = TcpStream::connect(resolver).await?;
+        write_message(&mut stream, query).await?;
+        return read_message(&mut stream).await;
+    }
+    // Each query has a random port of its own, which makes forged responses hard.
+    let any: IpAddr = if resolver.is_ipv4() {
+        Ipv4Addr::UNSPECIFIED.into()
+    } else {
+        Ipv6Addr::UNSPECIFIED.into()
+    };
+    let socket = UdpSocket::bind((any, 0)).await?;
+    socket.connect(resolver).await?;
+    socket.send(query).await?;
+    let mut response = vec![0; UDP_BYTES_MAX];
+    loop {
+        let length = socket.recv(&mut response).await?;
+        if response[..length].get(..2) == query.get(..2) {
+            response.truncate(length);
+            return Ok(response);
+        }
+    }
+}
+
+/// Reads a message from TCP, where its length comes first.
+pub async fn read_message(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
+    let mut message = vec![0; stream.read_u16().await?.into()];
+    stream.read_exact(&mut message).await?;
+    Ok(message)
+}
+
+pub async fn write_message(stream: &mut TcpStream, message: &[u8]) -> io::Result<()> {
+    let length = u16::try_from(message.len()).map_err(io::Error::other)?;
+    stream.write_all(&[&length.to_be_bytes(), message].concat()).await
+}

@@ -1,0 +1,121 @@
+//! A blocking client.
+
+use std::{
+    borrow::Cow,
+    io::{self, Read, Write},
+    net::{IpAddr, Shutdown},
+    os::unix::net::UnixStream,
+    path::PathBuf,
+    time::{Duration, Instant},
+};
+
+use domain::{id::VmId, network::HostNetwork, vm::Mac};
+use serde::de::DeserializeOwned;
+
+use crate::{Link, MESSAGE_BYTES_MAX, Refusal, Request, Status};
+
+/// The reason why a call failed.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// The outcome is unknown. The call may be repeated.
+    #[error("novacron-net does not respond at {0}: {1}; check that it is running")]
+    Unreachable(PathBuf, io::Error),
+    /// The plan does not have the NIC.
+    #[error(
+        "the host's network plan does not have this NIC yet; check that the node is running and has a quorum"
+    )]
+    NotPlanned,
+    /// The process responded with this message.
+    #[error("novacron-net failed: {0}")]
+    Failed(String),
+}
+
+/// The client of one host's `novacron-net`. It holds no connection.
+#[derive(Clone, Debug)]
+pub struct Client {
+    /// The path that the process was given as `--socket`.
+    pub socket: PathBuf,
+    /// The longest wait for each read and write.
+    pub timeout: Duration,
+}
+
+impl Client {
+    /// Returns a client with a timeout of 30 s.
+    pub fn new(socket: impl Into<PathBuf>) -> Client {
+        Client { socket: socket.into(), timeout: Duration::from_secs(30) }
+    }
+
+    /// Replaces the plan and applies the differences. Returns [`Status::problems`].
+    ///
+    /// # Errors
+    /// If the process does not respond, or cannot store the plan.
+    pub fn apply(&self, plan: &HostNetwork) -> Result<Vec<String>, Error> {
+        self.call(&Request::Apply(Cow::Borrowed(plan)))
+    }
+
+    /// Moves the device [`Mac::tap_name`] to its namespace, and connects it under its rules. Only then may the guest
+    /// run. Retries until the timeout while the process is unreachable or its plan lacks the NIC.
+    ///
+    /// # Errors
+    /// After the timeout; at once if the device is missing or the rules cannot be installed.
+    pub fn attach(&self, vm: VmId, mac: Mac) -> Result<(), Error> {
+        let started = Instant::now();
+        loop {
+            match self.call(&Request::Attach(vm, mac)) {
+                Err(Error::NotPlanned | Error::Unreachable(..))
+                    if started.elapsed() < self.timeout =>
+                {
+                    std::thread::sleep(Duration::from_millis(fastrand::u64(20..60)));
+                }
+                result => return result,
+            }
+        }
+    }
+
+    /// Returns the facts about the host. `address` is the one at which its peers reach it.
+    ///
+    /// # Errors
+    /// If the process does not respond, or the program `wg` is missing.
+    pub fn link(&self, address: IpAddr) -> Result<Link, Error> {
+        self.call(&Request::Link(address))
+    }
+
+    /// Returns the observed state.
+    ///
+    /// # Errors
+    /// If the process does not respond.
+    pub fn status(&self) -> Result<Status, Error> {
+        self.call(&Request::Status)
+    }
+
+    /// Removes the plan with its namespaces, tunnels, routes and rules. The key stays.
+    ///
+    /// # Errors
+    /// If the process does not respond, or a guest's device is still attached.
+    pub fn clear(&self) -> Result<(), Error> {
+        self.call(&Request::Clear)
+    }
+
+    fn call<T: DeserializeOwned>(&self, request: &Request) -> Result<T, Error> {
+        match self.exchange(request) {
+            Ok(Ok(response)) => Ok(response),
+            Ok(Err(Refusal::NotPlanned)) => Err(Error::NotPlanned),
+            Ok(Err(Refusal::Failed(message))) => Err(Error::Failed(message)),
+            Err(error) => Err(Error::Unreachable(self.socket.clone(), error)),
+        }
+    }
+
+    fn exchange<T: DeserializeOwned>(&self, request: &Request) -> io::Result<Result<T, Refusal>> {
+        let request = rmp_serde::to_vec_named(request).map_err(io::Error::other)?;
+        let mut stream = UnixStream::connect(&self.socket)?;
+        stream.set_read_timeout(Some(self.timeout))?;
+        stream.set_write_timeout(Some(self.timeout))?;
+        stream.write_all(&request)?;
+        stream.shutdown(Shutdown::Write)?;
+        let mut response = Vec::new();
+        if stream.take(MESSAGE_BYTES_MAX).read_to_end(&mut response)? == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        rmp_serde::from_slice(&response).map_err(io::Error::other)
+    }
+}
