@@ -73,6 +73,7 @@ impl Datagrams {
         Datagrams::new(Socket::new(Domain::PACKET, Type::DGRAM, Some(protocol.into()))?)
     }
 
+    #[allow(deprecated, reason = "sound for an owned socket; its successor is unsafe")]
     fn new(socket: Socket) -> io::Result<Datagrams> {
         socket.set_nonblocking(true)?;
         // Room for a burst from hundreds of guests or peers. Without the privilege, the default size will do.

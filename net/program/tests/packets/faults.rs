@@ -14,20 +14,18 @@ use crate::{
 const GUESTS: &[(&str, u32, u16)] =
     &[("web", RED, 1), ("db", RED, 2), ("shop", BLUE, 1), ("copy", PRIVATE[0], 1)];
 
-/// Describes the kernel of a host, without counters and indexes.
+/// Describes the kernel of a host, without counters and indexes. Each element of a set is a line.
 fn kernel(host: u16) -> Vec<String> {
-    let commands =
-        "ip -brief link | sed 's/@if[0-9]*//'; ip -brief -4 address | sed 's/@if[0-9]*//'
-        ip route show table all proto 110; ip rule; ip -6 rule; ip neighbour show nud permanent
-        ip neighbour show proxy; bridge fdb | grep dst || :
-        nft --stateless list ruleset | grep -v expires | tr -s ' ,\t{}' '\n'";
+    let commands = r"
+        (ip -brief link; ip -brief -4 address) | sed 's/@if[0-9]*//'
+        ip route show table all proto 110; ip -6 route show table all proto 110
+        ip rule; ip -6 rule; ip neighbour show nud permanent; ip neighbour show proxy
+        bridge fdb | grep dst || :
+        nft --stateless list ruleset | sed '/set requests/,/^\t}/d' | tr ',{}' '\n'";
     let namespaces = [format!("h{host}"), guests_of(host, SHARED), guests_of(host, PRIVATE[0])];
     let text = namespaces.map(|namespace| sh(&namespace, commands)).concat();
-    let mut lines: Vec<String> =
-        text.lines().map(|line| line.split_whitespace().collect()).collect();
-    lines.retain(|line| {
-        !line.contains("nvw") && !line.contains('"') && !line.contains(['=']) && line != "elements"
-    });
+    let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+    let mut lines: Vec<String> = text.lines().map(words).filter(|line| !line.is_empty()).collect();
     lines.sort();
     lines
 }

@@ -27,7 +27,7 @@ fn guests_reach_only_their_networks_and_the_outside() {
             "outside",
             "ip address add 169.254.7.7/32 dev lan; ip route add 10.202.0.0/16 via 10.77.0.1",
         );
-        sh("h1", "ip route add 169.254.7.7 dev lan; ip address add 192.168.9.1/32 dev lo");
+        sh("h1", "ip route add 169.254.7.7 dev lan; ip address add 192.168.9.1/24 dev lan");
         let gateway = guests_of(1, 1);
         check(
             &lab,
