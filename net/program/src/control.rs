@@ -28,7 +28,7 @@ const HOST_NUMBER_MAX: u16 = 0xfff;
 
 pub struct Server {
     listener: UnixListener,
-    /// Has the last request that brought a plan.
+    /// The file with the last `Apply` request.
     plan_file: PathBuf,
 }
 

@@ -110,7 +110,7 @@ impl Kernel {
             problems.note(self.open_namespace(*number, &plan));
         }
         problems.note(self.tunnels.update(&plan, &self.host.netns, &mut self.namespaces));
-        // Routes come before rules, because a migrating guest waits for them and `nft` is slow. That is safe: a NIC's
+        // Routes come before rules, because a migrating guest waits for them and `nft` is slow. This is safe: a NIC's
         // device stays down until its rules are installed.
         for guests in self.namespaces.values_mut() {
             problems.note(guests.update_routes(&plan));

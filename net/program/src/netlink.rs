@@ -25,7 +25,7 @@ pub type Change = (RouteNetlinkMessage, u16);
 
 pub struct Netlink {
     socket: Socket,
-    /// Tells responses from those to an earlier request that failed halfway.
+    /// Distinguishes responses from those to an earlier request that failed halfway.
     sequence: Cell<u32>,
 }
 

@@ -18,7 +18,7 @@ use socket2::{Domain, Socket, Type};
 use super::guests::namespace;
 use crate::{log, netlink::device::Devices, netns::Netns};
 
-/// One may be lost, or arrive before the old host's last response.
+/// A single announcement can be lost, or arrive before the old host's last response.
 const ANNOUNCEMENTS: u8 = 3;
 
 /// Lists the addresses for which this host answers. It stops when the guest ends, even without a new plan: the guest of

@@ -68,7 +68,7 @@ pub enum Entry {
 pub enum Hop {
     Unreachable,
     Device(u32),
-    /// The gateway counts as on-link. `mtu`: bytes, if less than the device's.
+    /// The gateway is on-link. `mtu`: bytes, if less than the device's.
     Gateway {
         device: u32,
         address: IpAddr,

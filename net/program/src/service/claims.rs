@@ -22,7 +22,7 @@ const LIFETIME: Duration = Duration::from_secs(30);
 pub struct Claims(Arc<Mutex<BTreeMap<IpAddr, (Mac, Instant)>>>);
 
 impl Claims {
-    /// Records an announcement, if the NIC is allowed exactly this address. That limits the number of claims.
+    /// Records an announcement, if the NIC is allowed exactly this address, which limits the number of claims.
     pub fn record(&self, view: &View, device: u32, address: IpAddr) {
         let Some((mac, nic)) = view.nic(device) else { return };
         if nic.allowed.contains(&Prefix::from(address)) {
