@@ -1099,6 +1099,7 @@ var NAV_ENTRIES = [
     { id: "backups", path: "/backups", key: "b" }
   ],
   [
+    { id: "networks", path: "/networks", key: "n" },
     { id: "images", path: "/images", key: "i" },
     { id: "volumes", path: "/volumes", key: "d" },
     { id: "pools", path: "/pools", clusterWide: true },
@@ -1140,6 +1141,7 @@ var pages = {
   prices: "Prices",
   backups: "Backups",
   stores: "Stores",
+  networks: "Networks",
   images: "Images",
   volumes: "Volumes",
   pools: "Pools",
@@ -1279,6 +1281,7 @@ var common = {
     noTime: "must be a time such as 500ms, 20s or 5m",
     noKey: "a line is not a public key; keys begin with ssh-ed25519, ssh-rsa or the like",
     noMs: "must be pairs such as frankfurt=30",
+    noNics: "must be networks such as lab, each with options such as lab,address=10.200.0.5 or lab,bandwidth=100mbit",
     noEnd: "must be a time such as 8h or 7d",
     noSize: "must be a size such as 2048, 512M or 2G"
   },
@@ -1610,6 +1613,7 @@ var vmTexts = {
     screen: "Screen",
     window: "Open in a new window",
     disks: "Disks and snapshots",
+    network: "Network",
     placement: "Placement",
     history: "History",
     on: "on",
@@ -1627,6 +1631,7 @@ var vmTexts = {
     changeRules: "Change size or placement rules",
     what: "Configuration",
     addresses: "Addresses",
+    dnsName: "DNS name",
     rules: "Placement rules",
     rented: "Rented machine",
     misplaced: (reason) => `It is in a place that its rules no longer allow: ${reason}. It stays until you move it.`,
@@ -1669,7 +1674,9 @@ var vmTexts = {
       sshKeys: "SSH keys",
       sshKeysHint: "Public keys, one a line. They log in as the image's user. This browser remembers them.",
       network: "Networks",
-      networkHint: "nat, or bridge:NAME for a bridge on the hosts. Several with spaces; empty for none.",
+      networkHint: (names) => `${names.join(", ")}, or bridge:NAME for a bridge on the hosts. Several with spaces; empty for none. For a fixed address: NAME,address=IP.`,
+      publish: "Published ports",
+      publishHint: "Ports of every host that lead to the VM, such as 443, 53/udp, or 8443:443 for its port 443.",
       disks: "More disks",
       disksHint: "The size of each, with spaces between them.",
       pool: "Storage pool",
@@ -2043,6 +2050,8 @@ function Command({ line, plain: plain2 }) {
 var SECRET = { type: "password" };
 var PLAIN = { type: "text" };
 var LONG = 28;
+var SUGGESTIONS_MAX = 100;
+var proposed = (all, typed) => all.length > SUGGESTIONS_MAX ? all.filter((value) => value.includes(typed)).slice(0, SUGGESTIONS_MAX) : all;
 function Field({ name, label, hint, kind = "text", options = [], suggestions, value, placeholder, required, current, error, autofocus, onChange }) {
   const id = j2();
   const about = [hint && `${id}-hint`, error && `${id}-error`].filter(Boolean).join(" ") || void 0;
@@ -2079,7 +2088,7 @@ function Field({ name, label, hint, kind = "text", options = [], suggestions, va
         onInput
       }
     ),
-    suggestions && a3("datalist", { id: `${id}-list`, children: suggestions.map((value2) => a3("option", { value: value2 }, value2)) }),
+    suggestions && a3("datalist", { id: `${id}-list`, children: proposed(suggestions, current).map((value2) => a3("option", { value: value2 }, value2)) }),
     notes
   ] });
 }
@@ -2204,6 +2213,17 @@ var OperationLine = ({ operation }) => a3("span", { class: "operation-line", chi
 ] });
 var OperationState = ({ operation }) => a3(State, { state: operationState(operation) });
 
+// src/live/group.ts
+function groupBy(rows, by) {
+  const groups = /* @__PURE__ */ new Map();
+  for (const row of rows) {
+    const group = groups.get(by(row));
+    if (group) group.push(row);
+    else groups.set(by(row), [row]);
+  }
+  return groups;
+}
+
 // src/pages/alerts/state.ts
 var needsAttention = (alert) => alert.state === "firing" && !alert.acknowledgedBy && !alert.silence;
 function alertState(alert) {
@@ -2230,17 +2250,6 @@ function Meter({ label, part, whole, caption }) {
   ] });
 }
 var Bar = ({ share: share2, neutral }) => a3("span", { class: `bar ${neutral ? "" : share2 > 0.95 ? "full" : share2 > 0.8 ? "high" : ""}`, "aria-hidden": "true", children: a3("span", { style: { width: `${Math.round(100 * Math.min(1, share2))}%` } }) });
-
-// src/live/group.ts
-function groupBy(rows, by) {
-  const groups = /* @__PURE__ */ new Map();
-  for (const row of rows) {
-    const group = groups.get(by(row));
-    if (group) group.push(row);
-    else groups.set(by(row), [row]);
-  }
-  return groups;
-}
 
 // src/pages/overview/problems.ts
 var UNREACHABLE_MS = 1e4;

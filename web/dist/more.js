@@ -537,6 +537,7 @@ var examples = {
   "age<": "1d",
   "disk>": "100G",
   "network:": "nat",
+  "address:": "10.200.0.5",
   "pool:": "shared",
   "failover:": "stay, restart…"
 };
@@ -612,6 +613,186 @@ var historyTexts = {
     meanFrom: "Mean from",
     nothing: "Nothing was measured in this period yet.",
     silent: (nodes) => `Without the values of ${nodes.join(", ")}, which did not answer.`
+  }
+};
+
+// src/text/networks.ts
+var networkTexts = {
+  networks: {
+    what: "VMs on a network reach each other on any host, and keep their addresses.",
+    parts: { networks: "Networks", firewalls: "Firewalls", check: "Check a connection", addresses: "External addresses" },
+    network: "Network",
+    filter: "Filter networks",
+    none: "No networks yet. A project's network nat appears with its first VM.",
+    missing: (project) => `There is no such network in the project ${project}.`,
+    kind: "Kind",
+    kinds: { routed: "routed", private: "private", vlan: "VLAN" },
+    meanings: {
+      routed: "Its VMs reach each other, the VMs of joined networks, and the outside.",
+      private: "Its VMs reach only each other. There is no way in or out.",
+      vlan: "A part of the existing network. The cluster gives no addresses there, and firewalls do not apply."
+    },
+    vlanOn: (id2, bridge) => `VLAN ${id2} on ${bridge}`,
+    prefixes: "Prefixes",
+    prefix: "IPv4 prefix",
+    prefixHint: "Such as 10.200.0.0/24. Empty: the cluster chooses one. It adds more when the network is full.",
+    ipv4: "IPv4",
+    ipv6: "IPv6",
+    ipv6Prefix: "IPv6 prefix",
+    ipv6Hint: "A /64, only for a private network. Empty: the cluster chooses one.",
+    routed: "Routed prefixes",
+    routedHint: "Further prefixes that NICs may be allowed, such as those of pods. Several with spaces.",
+    mtu: "MTU",
+    mac: "MAC address",
+    gateway: "Gateway",
+    add: "Create network",
+    private: "Private: no way in or out",
+    privateHint: "For rehearsals and restored VMs. Its prefixes may equal those of other networks.",
+    more: "IPv6 and routed prefixes",
+    addVlan: "Add VLAN",
+    vlanId: "VLAN ID",
+    bridge: "Bridge",
+    bridgeHint: "It must exist on the hosts.",
+    changeTitle: (name) => `Change the network ${name}`,
+    deleteTitle: (name) => `Delete the network ${name}?`,
+    deleteEffect: "Its prefixes become free, and joined networks are separated from it.",
+    inUse: "VMs use it",
+    joined: "Joined to",
+    notJoined: "No other network. Its VMs do not reach those of other networks.",
+    join: "Join",
+    joinTitle: (name) => `Join ${name} to another network`,
+    joinEffect: "The VMs of both networks reach each other, where their firewalls allow it. They do not reach each other's other networks.",
+    other: "Other network",
+    noOther: "There is no other routed network that it could be joined to.",
+    leave: "Leave",
+    leaveTitle: (name, other) => `Separate ${name} from ${other}?`,
+    leaveEffect: "Their VMs no longer reach each other. Open connections between them end.",
+    noVms: "No VM has a NIC on it."
+  },
+  conversion: {
+    title: (project) => `The project ${project} uses the NAT of each host`,
+    rest: (project, count2) => `${vms2(count2)} of the project ${project} ${count2 === 1 ? "is on its host's" : "are on their hosts'"} NAT`,
+    effect: "There, VMs on different hosts do not reach each other, and firewalls do not apply.",
+    verb: "Convert",
+    dialog: (project) => `Convert nat in the project ${project}?`,
+    what: "nat becomes a network that spans hosts. Each converted VM gets new IP addresses, and no longer reaches its host's own services. This cannot be undone.",
+    noVms: "No VM changes. New VMs get the network.",
+    separated: (count2, names) => `The converted VMs no longer reach those of ${names.length ? listed(names) : count2 === 1 ? "1 other project" : `${n(count2)} other projects`}.`,
+    effects: {
+      stays: (count2) => `${vms2(count2)} cannot be converted now, and will not reach the others`,
+      at_restart: (count2) => `${vms2(count2)} must be stopped and started afterwards`,
+      at_once: (count2) => `${vms2(count2)} will start on the network`
+    },
+    loses: (addresses) => `loses ${addresses.join(", ")}`,
+    ownConfig: "its own network configuration may name old addresses"
+  },
+  firewalls: {
+    what: "A VM that a firewall protects accepts only what one of its firewalls lists.",
+    filter: "Filter firewalls",
+    none: "No firewalls yet.",
+    more: (count2) => `${n(count2)} more. Filter to find them.`,
+    add: "Create firewall",
+    changeTitle: (name) => `Change the firewall ${name}`,
+    changeEffect: "It applies to new connections. Open ones continue.",
+    deleteTitle: (name) => `Delete the firewall ${name}?`,
+    deleteEffect: "VMs that no other firewall protects then accept everything that reaches them. The others no longer accept what it lists.",
+    to: "Protect VMs labelled",
+    toHint: "KEY=VALUE, one a line. Empty: all VMs of the project.",
+    ports: "Ports",
+    portsHint: "Such as 443, 53/udp, 8000-8100 or icmp, with spaces between them. Empty: everything.",
+    from: "Let in VMs labelled",
+    fromAll: "Let in all VMs of the project",
+    notBoth: "must be empty to let in all VMs of the project",
+    prefixes: "Let in addresses",
+    prefixesHint: "Addresses and prefixes, of the outside or of other projects. Without VMs or addresses, it lets in every source.",
+    /** The rule as a sentence. */
+    rule: (to, ports, from, prefixes2) => {
+      const sources = [...from ? [from.length ? `VMs with ${from.join(", ")}` : "all VMs of the project"] : [], ...prefixes2];
+      const accepted = !ports.length ? "everything" : ports.join() === "icmp" ? "icmp" : `${ports.length === 1 ? "port" : "ports"} ${listed(ports)}`;
+      return `${to.length ? `VMs with ${to.join(", ")}` : "All VMs of the project"} accept ${accepted} from ${listed(sources) || "any source"}.`;
+    },
+    preview: (protectedVms, sources) => `It protects ${vms2(protectedVms)} now${sources === void 0 ? "" : `, and lets in ${vms2(sources)}`}.`,
+    protects: "Protects",
+    letsIn: "Lets in",
+    unprotected: "Cannot protect NICs on a bridge, a VLAN or a host's NAT:",
+    noVm: "no VM",
+    open: "Open to their network",
+    openHint: "No firewall protects these VMs. They accept everything from their own and joined networks, at their published ports and at their external address.",
+    noneOpen: "None.",
+    vmOpen: "No firewall protects it. It accepts everything that reaches it."
+  },
+  connection: {
+    what: "Can a VM or an outside client open a connection to a VM? The guests' own firewalls and services are not known.",
+    from: "From",
+    fromHint: "A VM, PROJECT/VM, or the IP address of an outside client.",
+    to: "To the VM",
+    port: "Port",
+    portHint: "Such as 443 or 53/udp. Empty: ping.",
+    ipv6: "Over IPv6",
+    verb: "Check",
+    result: "Result",
+    answers: { yes: "Yes", unknown: "Not known", no: "No" },
+    checks: "Checks",
+    condition: "Condition",
+    holds: "Holds",
+    reason: "Reason"
+  },
+  addresses: {
+    what: "An external address is an address of the existing network that leads to a VM, wherever it runs.",
+    address: "External address",
+    filter: "Filter addresses",
+    none: "No external addresses yet.",
+    ip: "IP address",
+    ipHint: "Empty: the lowest free one.",
+    vm: "Leads to the VM",
+    vmHint: "Empty: to none.",
+    pool: "Pool",
+    add: "Create address",
+    needsPool: "There is no address pool",
+    move: "Move",
+    moveTitle: (name) => `Move the address ${name}`,
+    moveEffect: (ip) => `${ip} then leads to this VM, which also sends from it. Connections to the previous VM end.`,
+    deleteTitle: (name) => `Delete the address ${name}?`,
+    deleteEffect: (ip) => `${ip} returns to its pool, and another project may get it.`,
+    pools: "Address pools",
+    noPools: "No address pools yet. An admin of the cluster creates them, and offers them to projects.",
+    addPool: "Create pool",
+    poolEffect: "Nothing else in the existing network may use this range.",
+    poolExists: "is taken by another pool",
+    changePool: (name) => `Change the pool ${name}`,
+    deletePool: (name) => `Delete the pool ${name}?`,
+    poolInUse: "Addresses of it are taken",
+    range: "Range",
+    rangeOf: (first, last) => `${first} to ${last}`,
+    first: "First address",
+    last: "Last address",
+    used: "Taken",
+    quotas: "Offered to",
+    quotasHint: "PROJECT=NUMBER, one a line: the most addresses that the project's members may take.",
+    noQuotas: "must be pairs such as shop=4"
+  },
+  vmNetwork: {
+    nic: (position) => `NIC ${position}`,
+    none: "It has no NIC.",
+    hostNat: "nat of its host",
+    restartPending: "The guest stays on its host's NAT until it is stopped and started.",
+    allowed: "Also allowed",
+    bandwidth: "Bandwidth",
+    mbit: (limit) => `${n(limit)} Mbit/s`,
+    access: "Name and ways in",
+    published: (outer, inner) => `port ${outer} of every host leads to its port ${inner}`,
+    nothing: "none"
+  },
+  hostNetwork: {
+    title: "Link to other hosts",
+    none: "It cannot run VMs on networks that span hosts. “novacron doctor” on the host says why.",
+    endpoint: "Endpoint",
+    behindNat: "behind NAT",
+    key: "Public key",
+    unheard: (count2) => `No heartbeats arrive from ${count2 === 1 ? "1 other host" : `${n(count2)} other hosts`}. Its VMs may not reach theirs.`,
+    silent: "No heartbeats from",
+    lastHeard: "last one",
+    neverHeard: "none so far"
   }
 };
 
@@ -923,7 +1104,7 @@ var own = {
     recoveryHint: "Keep it outside of the cluster: without it, the secrets in a backup cannot be used. It is not shown again."
   }
 };
-var text2 = { ...text, ...own, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...historyTexts, ...verbTexts };
+var text2 = { ...text, ...own, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...historyTexts, ...networkTexts, ...verbTexts };
 
 // src/ui/menu.tsx
 function below(element) {
@@ -986,11 +1167,11 @@ function validationError({ kind, format: format2 }, value = "") {
   if (kind === "keys" && value.split("\n").some((line) => line.trim() && !KEY.test(line.trim()))) return text.form.noKey;
   return void 0;
 }
-var allValid = (fields5, values) => fields5.every((field) => !validationError(field, values[field.name]));
+var allValid = (fields6, values) => fields6.every((field) => !validationError(field, values[field.name]));
 
 // src/ui/draft.ts
 var stored = (key) => JSON.parse(sessionStorage.getItem(key) ?? "{}");
-var filled = (fields5, typed) => ({ ...Object.fromEntries(fields5.map(({ name, value = "" }) => [name, value])), ...typed });
+var filled = (fields6, typed) => ({ ...Object.fromEntries(fields6.map(({ name, value = "" }) => [name, value])), ...typed });
 function useDraft(form, preset) {
   const [key] = s(() => `draft:${location.pathname}${location.search} ${form}`);
   const [typed, setTyped] = s(() => preset ?? stored(key));
@@ -1005,17 +1186,17 @@ function useDraft(form, preset) {
 // src/ui/groups.tsx
 var isUsed = ({ name, value = "" }, values) => (values[name] ?? "") !== value;
 var Groups = ({ groups: groups3, values, input }) => a($, { children: groups3.map(
-  ({ id: id2, title: title2, fields: fields5 }) => title2 ? a("details", { open: fields5.some((field) => isUsed(field, values)) || void 0, children: [
+  ({ id: id2, title: title2, fields: fields6 }) => title2 ? a("details", { open: fields6.some((field) => isUsed(field, values)) || void 0, children: [
     a("summary", { children: title2 }),
-    a("div", { class: "fields", children: fields5.map(input) })
-  ] }, id2) : a("div", { class: "fields", children: fields5.map(input) }, id2)
+    a("div", { class: "fields", children: fields6.map(input) })
+  ] }, id2) : a("div", { class: "fields", children: fields6.map(input) }, id2)
 ) });
 
 // src/ui/action-dialog.tsx
-function ActionDialog({ title: title2, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups: groups3 = [], preset, command: command5, run, children }) {
-  const fields5 = [...first, ...groups3.flatMap((group) => group.fields)];
+function ActionDialog({ title: title2, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups: groups3 = [], preset, preview, command: command5, run, children }) {
+  const fields6 = [...first, ...groups3.flatMap((group) => group.fields)];
   const { typed, set: set3, discard } = useDraft(title2, preset);
-  const values = filled(fields5, typed);
+  const values = filled(fields6, typed);
   const [confirmation, setConfirmation] = s("");
   const [busy2, setBusy] = s(false);
   const [error, setError] = s();
@@ -1028,7 +1209,7 @@ function ActionDialog({ title: title2, verb, dismiss = text.form.cancel, danger,
   };
   const submit = async (event) => {
     event.preventDefault();
-    if (!allValid(fields5, values)) return;
+    if (!allValid(fields6, values)) return;
     setBusy(true);
     try {
       const next = await run?.(values, typed);
@@ -1040,9 +1221,9 @@ function ActionDialog({ title: title2, verb, dismiss = text.form.cancel, danger,
       setBusy(false);
     }
   };
-  const onlyChecks = fields5.every(({ kind }) => kind === "check");
+  const onlyChecks = fields6.every(({ kind }) => kind === "check");
   const direct = !danger && !confirm && onlyChecks;
-  const paths = fields5.map(({ name, path: path7 }) => path7 ?? name);
+  const paths = fields6.map(({ name, path: path9 }) => path9 ?? name);
   const input = (field) => a(
     Field,
     {
@@ -1056,6 +1237,7 @@ function ActionDialog({ title: title2, verb, dismiss = text.form.cancel, danger,
   return a(Dialog, { title: title2, large: large || groups3.length > 0, onClose: cancel2, children: a("form", { onSubmit: submit, children: [
     children,
     a(Groups, { groups: [{ id: "", title: "", fields: first }, ...groups3], values, input }),
+    preview?.(values),
     confirm && a(Field, { name: "confirm", label: text.form.confirm(confirm), required: true, autofocus: onlyChecks, current: confirmation, onChange: setConfirmation }),
     error !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(error, paths) || text.create.fixFields }),
     run && blocker && a("p", { class: "wrong", children: blocker }),
@@ -1070,25 +1252,25 @@ function ActionDialog({ title: title2, verb, dismiss = text.form.cancel, danger,
 // src/pages/backups/data.ts
 var MIN_INTERVAL_MS = 3e3;
 var STATUS_POLL_MS = 6e4;
-async function readAll(path7, name, signal) {
+async function readAll(path9, name, signal) {
   const rows = [];
   let token = "";
   do {
-    const page2 = await get(`${path7}&page.pageToken=${encodeURIComponent(token)}`, signal);
+    const page2 = await get(`${path9}&page.pageToken=${encodeURIComponent(token)}`, signal);
     rows.push(...page2[name] ?? []);
     token = page2.nextPageToken ?? "";
   } while (token && rows.length < VMS_MAX);
   return rows;
 }
 var listPath = (project, list, filter = "") => urlPath`/v1/projects/${project}/${list}?page.pageSize=1000&page.filter=${filter}`;
-var useList = (path7, name, kinds, pollMs = 0) => useFetch(path7, { kinds, pollMs, minIntervalMs: MIN_INTERVAL_MS, read: (path8, signal) => readAll(path8, name, signal) }).value;
+var useList = (path9, name, kinds, pollMs = 0) => useFetch(path9, { kinds, pollMs, minIntervalMs: MIN_INTERVAL_MS, read: (path10, signal) => readAll(path10, name, signal) }).value;
 var useStatuses = (project = "-", filter = "") => useList(listPath(project, "backup-statuses", filter), "statuses", ["backup", "backup policy", "store", "vm"], STATUS_POLL_MS);
 var useBackups = (project, filter) => useList(listPath(project, "backups", filter), "backups", ["backup", "vm"]);
 function useSetup() {
-  const path7 = (list) => session.get()?.project ? void 0 : `/v1/${list}?page.pageSize=1000`;
+  const path9 = (list) => session.get()?.project ? void 0 : `/v1/${list}?page.pageSize=1000`;
   return {
-    stores: useList(path7("stores"), "stores", ["store", "backup"]),
-    policies: useList(path7("backup-policies"), "backupPolicies", ["backup policy", "vm"])
+    stores: useList(path9("stores"), "stores", ["store", "backup"]),
+    policies: useList(path9("backup-policies"), "backupPolicies", ["backup policy", "vm"])
   };
 }
 var reason = (message = "") => message && `${formatMessage(message.replace(/; [^;`]*`novacron .*$/, ""))}.`;
@@ -1111,8 +1293,8 @@ var Task = class {
     const ask = mayAsk ? [[t.notify, () => void Notification.requestPermission()]] : [];
     this.show({ what: this.label, state: "underway", progress, address: address2, buttons: [...buttons, ...ask] });
   }
-  succeed(result = t.done, details = {}) {
-    this.end({ what: `${this.label}: ${result}`, state: "done", ...details });
+  succeed(result = t.done, details2 = {}) {
+    this.end({ what: `${this.label}: ${result}`, state: "done", ...details2 });
   }
   fail(result, { address: address2, buttons = [] } = {}) {
     this.end({ what: `${this.label}: ${result}`, state: "failed", address: address2, buttons: [...buttons, [t.dismiss, () => removeNotice(this.id)]] });
@@ -1261,7 +1443,7 @@ function silence(alert = {}) {
 
 // src/pages/create/pairs.ts
 var words = (typed = "") => typed.split(/[\s,]+/).filter(Boolean);
-var toLines = (pairs2 = {}) => Object.entries(pairs2).map(([key, value]) => `${key}=${value}`).join("\n");
+var toLines = (pairs3 = {}) => Object.entries(pairs3).map(([key, value]) => `${key}=${value}`).join("\n");
 function fromLines(typed = "") {
   const lines2 = typed.split(/[\n,]/).filter((line) => line.trim());
   return Object.fromEntries(
@@ -1271,8 +1453,9 @@ function fromLines(typed = "") {
     })
   );
 }
-var MILLISECONDS = [/^([^\s,=]+=\d{1,9}([\s,]+|$))+$/, text.form.noMs];
-var fromMilliseconds = (typed = "") => Object.fromEntries(Object.entries(fromLines(words(typed).join())).map(([name, ms]) => [name, Number(ms) || 0]));
+var NUMBER_PAIRS = /^([^\s,=]+=\d{1,9}([\s,]+|$))+$/;
+var MILLISECONDS = [NUMBER_PAIRS, text.form.noMs];
+var fromNumberPairs = (typed = "") => Object.fromEntries(Object.entries(fromLines(words(typed).join())).map(([name, number2]) => [name, Number(number2) || 0]));
 
 // src/act/each.tsx
 var t3 = text2.results;
@@ -1386,19 +1569,19 @@ function Migrate({ vm }) {
   const clusterWide = !session.get()?.project;
   const { value } = useFetch(clusterWide ? `${vmPath(vm)}:explain` : void 0);
   const hosts3 = value?.hosts?.filter(({ fits, here }) => fits && !here) ?? [];
-  const options = hosts3.map(({ host = "", freePpm = 0 }) => [host, t4.load(host, percent(1e6 - freePpm, 1e6))]);
-  const fields5 = clusterWide ? [{ name: "host", label: t4.target, kind: "select", options: [["", t4.best], ...options] }] : [];
+  const options2 = hosts3.map(({ host = "", freePpm = 0 }) => [host, t4.load(host, percent(1e6 - freePpm, 1e6))]);
+  const fields6 = clusterWide ? [{ name: "host", label: t4.target, kind: "select", options: [["", t4.best], ...options2] }] : [];
   return a(
     ActionDialog,
     {
       title: t4.title(t4.verbs.migrate, vm.name ?? ""),
       verb: t4.verbs.migrate,
-      fields: fields5,
+      fields: fields6,
       command: ({ host }) => novacron("vm migrate", [vm.name], { project: inProject(vm.project), to: host }),
       run: ({ host }) => send2("migrate", vm, { host }),
       children: [
         a("p", { children: vm.phase === "stopped" ? t4.moveDisks : t4.effects.migrate }),
-        value && !options.length && a("p", { class: "wrong", children: t4.noTarget })
+        value && !options2.length && a("p", { class: "wrong", children: t4.noTarget })
       ]
     }
   );
@@ -1413,8 +1596,8 @@ function commands(action, vms3, selector2) {
   const byName2 = vms3.length <= TYPED_CONFIRM_ABOVE;
   const projects = [...groupBy(vms3, ({ project }) => project)];
   if (!byName2 && (!selector2 || projects.length > COMMANDS_MAX)) return void 0;
-  const options = (project, { force: force2, now: now3 }) => ({ project: inProject(project), selector: byName2 ? void 0 : selector2, force: force2 === "true", now: now3 === "true" });
-  return (values) => projects.map(([project, own2]) => novacron(`vm ${action}`, byName2 ? own2.map(({ name }) => name) : [], options(project, values))).join("\n");
+  const options2 = (project, { force: force2, now: now3 }) => ({ project: inProject(project), selector: byName2 ? void 0 : selector2, force: force2 === "true", now: now3 === "true" });
+  return (values) => projects.map(([project, own2]) => novacron(`vm ${action}`, byName2 ? own2.map(({ name }) => name) : [], options2(project, values))).join("\n");
 }
 async function sendBatches(action, vms3, { force: force2, now: now3 }) {
   const outcomes = [];
@@ -1429,15 +1612,15 @@ async function sendBatches(action, vms3, { force: force2, now: now3 }) {
     if (!sent) throw error;
     new Task(`${t4.verbs[action]} ${text2.verbs.vms(vms3.slice(sent))}`).fail(errorMessage(error));
   }
-  const options = { force: force2 === "true" || void 0, now: now3 === "true" || void 0 };
-  followBatches(`${t4.verbs[action]} ${text2.verbs.vms(vms3.slice(0, sent))}`, outcomes, sent, (parts, task) => repeat(action, vms3, options, parts, task));
+  const options2 = { force: force2 === "true" || void 0, now: now3 === "true" || void 0 };
+  followBatches(`${t4.verbs[action]} ${text2.verbs.vms(vms3.slice(0, sent))}`, outcomes, sent, (parts, task) => repeat(action, vms3, options2, parts, task));
 }
-function repeat(action, vms3, options, parts, task) {
+function repeat(action, vms3, options2, parts, task) {
   const byName2 = new Map(parts.map((part) => [`${part.project}/${part.vm}`, part]));
   const partOf = ({ project, name }) => byName2.get(`${project}/${name}`);
   const act = async (vm) => {
     const part = partOf(vm);
-    await completion(await (part?.status === "stuck" ? retried(part) : request(action, vms.get(vm.id) ?? vm, options)));
+    await completion(await (part?.status === "stuck" ? retried(part) : request(action, vms.get(vm.id) ?? vm, options2)));
   };
   forEach(task.label, vms3.filter(partOf), act, task);
 }
@@ -1574,29 +1757,29 @@ var Maintenance = class {
     this.task.succeed();
   }
   async maintain(name) {
-    const path7 = urlPath`/v1/hosts/${name}`;
+    const path9 = urlPath`/v1/hosts/${name}`;
     this.report(t6.draining(name));
-    await this.expect(path7, "ready");
-    await this.operate(`${path7}:drain`, t6.draining(name));
-    await this.expect(path7, "drained");
-    await this.awaitReboot(name, path7);
+    await this.expect(path9, "ready");
+    await this.operate(`${path9}:drain`, t6.draining(name));
+    await this.expect(path9, "drained");
+    await this.awaitReboot(name, path9);
     this.report(t6.restoring(name));
-    await this.operate(`${path7}:restore`, t6.restoring(name));
+    await this.operate(`${path9}:restore`, t6.restoring(name));
   }
-  async operate(path7, step) {
+  async operate(path9, step) {
     const describe2 = progressMeter();
-    await completion(await change("POST", path7), (operation) => this.report([step, describe2(operation)].filter(Boolean).join(", ")));
+    await completion(await change("POST", path9), (operation) => this.report([step, describe2(operation)].filter(Boolean).join(", ")));
   }
-  async expect(path7, wanted) {
-    const state3 = hostState(await get(path7));
+  async expect(path9, wanted) {
+    const state3 = hostState(await get(path9));
     if (state3 !== wanted) throw new Error(t6.unexpected(state3));
   }
   /** Waits until the host was down and is up again, or is up and the user continues. Polls, because a hidden tab gets no events. */
-  async awaitReboot(name, path7) {
+  async awaitReboot(name, path9) {
     let [wasDown, confirmed] = [false, false];
     const proceed = () => void (confirmed = true);
     for (const end = Date.now() + WAIT_MAX_MS; Date.now() < end; await new Promise((wake) => setTimeout(wake, POLL_MS2))) {
-      const host = await get(path7).catch(() => void 0);
+      const host = await get(path9).catch(() => void 0);
       wasDown ||= host !== void 0 && !isUp(host);
       if (host && isUp(host) && (wasDown || confirmed)) return;
       this.report(wasDown ? t6.down(name) : t6.drained(name), wasDown ? [] : [[t6.proceed, proceed]]);
@@ -1625,19 +1808,19 @@ function maintain(hosts3, selected) {
 }
 
 // src/ui/merge.ts
-var displayValue = ({ options, kind, value = "" }, typed = value) => kind === "check" ? typed === "true" ? text.merge.on : text.merge.off : options?.find(([option]) => option === typed)?.[1] ?? (typed || text.merge.nothing);
-function saveWithMerge({ shown: shown2, read: read2, fields: fields5, send: send5 }) {
+var displayValue = ({ options: options2, kind, value = "" }, typed = value) => kind === "check" ? typed === "true" ? text.merge.on : text.merge.off : options2?.find(([option]) => option === typed)?.[1] ?? (typed || text.merge.nothing);
+function saveWithMerge({ shown: shown2, read: read2, fields: fields6, send: send5 }) {
   let base = shown2;
   return async (_2, typed) => {
     for (; ; ) {
       try {
-        return void await send5(base, filled(fields5(base), typed));
+        return void await send5(base, filled(fields6(base), typed));
       } catch (error) {
         if (!(error instanceof ApiError) || error.reason !== "ETAG_MISMATCH") throw error;
       }
       const now3 = await read2();
-      const before = new Map(fields5(base).map(({ name, value = "" }) => [name, value]));
-      const conflicts = fields5(now3).filter(({ name, value = "" }) => name in typed && value !== before.get(name) && value !== typed[name]);
+      const before = new Map(fields6(base).map(({ name, value = "" }) => [name, value]));
+      const conflicts = fields6(now3).filter(({ name, value = "" }) => name in typed && value !== before.get(name) && value !== typed[name]);
       base = now3;
       if (conflicts.length) throw new Error([...conflicts.map((field) => text.merge.both(field.label, displayValue(field), displayValue(field, typed[field.name]))), text.merge.again].join(" "));
     }
@@ -1646,9 +1829,9 @@ function saveWithMerge({ shown: shown2, read: read2, fields: fields5, send: send
 
 // src/act/notes.tsx
 var t7 = text2.notes;
-function editNotes(shown2, { path: path7, notes, body, verb, project }) {
-  const fields5 = (row) => [{ name: "description", label: t7.title, kind: "prose", hint: t7.hint, value: notes(row) ?? "" }];
-  const send5 = (row, { description = "" }) => change("PATCH", path7, body(row, description.trim()));
+function editNotes(shown2, { path: path9, notes, body, verb, project }) {
+  const fields6 = (row) => [{ name: "description", label: t7.title, kind: "prose", hint: t7.hint, value: notes(row) ?? "" }];
+  const send5 = (row, { description = "" }) => change("PATCH", path9, body(row, description.trim()));
   openDialog(
     a(
       ActionDialog,
@@ -1656,9 +1839,9 @@ function editNotes(shown2, { path: path7, notes, body, verb, project }) {
         title: t7.of(shown2.name),
         verb: text2.form.save,
         large: true,
-        fields: fields5(shown2),
+        fields: fields6(shown2),
         command: ({ description = "" }) => novacron(verb, [shown2.name], { project, description: description.trim() || null }),
-        run: saveWithMerge({ shown: shown2, read: () => get(path7), fields: fields5, send: send5 })
+        run: saveWithMerge({ shown: shown2, read: () => get(path9), fields: fields6, send: send5 })
       }
     )
   );
@@ -1706,8 +1889,24 @@ var deviceFields = ({ firmware, tpm, diskBus } = {}) => [
 ];
 var toDevices = ({ firmware, diskBus, tpm }) => ({ firmware, diskBus, tpm: tpm === "true" });
 
+// src/pages/create/nics.ts
+var NICS = [/^[^\s,=]+([\s,]+([^\s,=]+|(address|mac|allow)=[^\s,=]+|bandwidth=\d{1,6}[mg]bit))*[\s,]*$/, text.form.noNics];
+var nicText = ({ network, address: address2, mac, allowed: allowed3 = [], bandwidthMbit }) => [network, address2 && `address=${address2}`, mac && `mac=${mac}`, ...allowed3.map((prefix) => `allow=${prefix}`), bandwidthMbit && `bandwidth=${bandwidthMbit}mbit`].filter(Boolean).join();
+function toNics(typed) {
+  const nics = [];
+  for (const word of words(typed)) {
+    const [[name, value], nic] = [word.split("="), nics.at(-1)];
+    if (value === void 0 || !nic) nics.push({ network: word });
+    else if (name === "allow") nic.allowed = [...nic.allowed ?? [], value];
+    else if (name === "bandwidth") nic.bandwidthMbit = (parseInt(value) || 0) * (value.endsWith("gbit") ? 1e3 : 1);
+    else if (name === "address" || name === "mac") nic[name] = value;
+  }
+  return nics;
+}
+
 // src/pages/create/fields.ts
 var f = text2.create.fields;
+var HINTED_NETWORKS_MAX = 8;
 var defaultValues = ({ vcpus, memoryMib, nics, failoverInPool }, { pool, host, tpm }) => ({
   vcpus: String(vcpus),
   memory: sizeInput(memoryMib),
@@ -1716,9 +1915,10 @@ var defaultValues = ({ vcpus, memoryMib, nics, failoverInPool }, { pool, host, t
 });
 var named = (rows) => rows.map(({ name = "" }) => [name, name]);
 var any = ["", text2.create.any];
-function groups({ projects = [], images = [], hosts: hosts3 = [], providers = [], bridges = [], initial = {} }) {
+function groups({ projects = [], images = [], hosts: hosts3 = [], providers = [], networks = [], bridges = [], initial = {} }) {
   const pools = [...new Set(hosts3.flatMap((host) => host.pools ?? []))].sort();
-  const networks = ["nat", ...[.../* @__PURE__ */ new Set([...bridges, ...hosts3.flatMap((host) => host.bridges ?? [])])].sort().map((bridge) => `bridge:${bridge}`)];
+  const names = [.../* @__PURE__ */ new Set(["nat", ...networks.map(({ name }) => name)])];
+  const suggestions = [...names, ...[.../* @__PURE__ */ new Set([...bridges, ...hosts3.flatMap((host) => host.bridges ?? [])])].sort().map((bridge) => `bridge:${bridge}`)];
   return [
     {
       id: "what",
@@ -1738,7 +1938,8 @@ function groups({ projects = [], images = [], hosts: hosts3 = [], providers = []
       id: "more",
       title: text2.create.more,
       fields: [
-        { name: "network", label: f.network, hint: f.networkHint, suggestions: networks, value: initial.network, path: "nics" },
+        { name: "network", label: f.network, hint: f.networkHint(names.slice(0, HINTED_NETWORKS_MAX)), suggestions, format: NICS, value: initial.network, path: "nics" },
+        { name: "publish", label: f.publish, hint: f.publishHint },
         { name: "disks", label: f.disks, hint: f.disksHint, placeholder: "100G" },
         ...deviceFields(),
         { name: "labels", label: f.labels, kind: "area", hint: f.labelsHint, path: "spec.labels" },
@@ -1804,7 +2005,8 @@ function toSpec(v2) {
     image: v2.image,
     rootDiskMib: ifFilled(toMib(v2.rootDisk ?? ""), v2.rootDisk),
     disks: ifFilled((v2.disks ?? "").split(/[\s,]+/).filter(Boolean).map((size3) => ({ sizeMib: toMib(size3) || 0 })), v2.disks),
-    nics: ifFilled((v2.network ?? "").split(/[\s,]+/).filter(Boolean).map((network) => ({ network })), v2.network),
+    nics: ifFilled(toNics(v2.network), v2.network),
+    publish: ifFilled(words(v2.publish), v2.publish),
     ...toDevices(v2),
     labels: fromLines(v2.labels),
     userData: userData(v2),
@@ -1826,12 +2028,26 @@ function toSpec(v2) {
       countries: ifFilled(words(v2.countries), v2.countries),
       attested: ifFilled(words(v2.attested), v2.attested),
       preferApartFrom: ifFilled(fromLines(v2.preferApartFrom), v2.preferApartFrom),
-      latencyMs: ifFilled(fromMilliseconds(v2.latency), v2.latency)
+      latencyMs: ifFilled(fromNumberPairs(v2.latency), v2.latency)
     },
     rent: ifFilled({ priceMaxMicrosPerHour: String(Math.round(Number(v2.price) * 1e6)), provider: v2.provider, region: v2.region }, v2.price)
   };
   return spec;
 }
+
+// src/pages/networks/data.ts
+var useNetworks = (project = "-") => useList(listPath(project, "networks"), "networks", ["network", "vm"]);
+var useFirewalls = (project = "-") => useList(listPath(project, "firewalls"), "firewalls", ["firewall", "vm"]);
+var useAddresses = (project = "-") => useList(listPath(project, "addresses"), "addresses", ["address", "vm"]);
+var usePools = () => useList("/v1/address-pools?page.pageSize=1000", "pools", ["address pool", "address"]);
+var useProjects = () => useList("/v1/projects?page.pageSize=1000", "projects", ["project"]);
+var networkPage = (project, name) => urlPath`/networks/${project}/${name}`;
+var namedIn = (tab, project = "", name = "") => urlPath`/networks/${tab}?q=${`project:${project} name:${name}`}`;
+var nameIn = (project, other) => other.project === project ? other.name : `${other.project}/${other.name}`;
+var pairs = (labels2 = {}) => Object.entries(labels2).map((pair) => pair.join("="));
+var selects = (project, labels2 = {}, vm) => vm.project === project && Boolean(vm.nicAddresses) && Object.entries(labels2).every(([key, value]) => vm.spec.labels?.[key] === value);
+var ruleText = ({ to, ports = [], from, fromPrefixes = [] }) => text2.firewalls.rule(pairs(to), ports, from && pairs(from.labels), fromPrefixes);
+var connectedNames = (vms3, project) => [...new Set(vms3.filter((vm) => vm.nicAddresses && (!project || vm.project === project)).map(({ name }) => name))].sort();
 
 // src/pages/vm/change.tsx
 var FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool", "description"];
@@ -1839,7 +2055,8 @@ var valuesOf = (spec) => ({
   vcpus: String(spec.vcpus ?? 1),
   memory: sizeInput(spec.memoryMib),
   rootDisk: spec.rootDiskMib ? sizeInput(spec.rootDiskMib) : "",
-  network: spec.nics?.map(({ network }) => network).join(" ") ?? "",
+  network: spec.nics?.map(nicText).join(" ") ?? "",
+  publish: spec.publish?.join(" ") ?? "",
   firmware: spec.firmware || "bios",
   diskBus: spec.diskBus || "virtio",
   tpm: spec.tpm ? "true" : "",
@@ -1864,20 +2081,23 @@ var valuesOf = (spec) => ({
   region: spec.rent?.region ?? ""
 });
 var HINTS = { vcpus: text.vm.nextStart, memory: text.vm.nextStart, rootDisk: text.vm.grows };
-function groupsOf(options, spec = {}) {
+function groupsOf(options2, spec = {}) {
   const values = valuesOf(spec);
-  const all = groups(options).map((group) => ({
+  const all = groups(options2).map((group) => ({
     ...group,
     fields: group.fields.filter(({ name }) => !FIXED.includes(name)).map((field) => ({ ...field, value: values[field.name], hint: HINTS[field.name] ?? field.hint }))
   }));
-  return all.filter(({ fields: fields5 }) => fields5.length);
+  return all.filter(({ fields: fields6 }) => fields6.length);
 }
-var fieldsOf = (spec) => groupsOf({}, spec).flatMap(({ fields: fields5 }) => fields5);
+var fieldsOf = (spec) => groupsOf({}, spec).flatMap(({ fields: fields6 }) => fields6);
 function changed(spec, values) {
   const { image: _2, pool: __, disks: ___, userData: ____, description: _____, nics, rent, ...own2 } = toSpec(values);
   return { ...spec, ...own2, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
 }
-var needsExact = ({ until: until2, placement } = {}) => until2 || placement?.countries || placement?.attested || placement?.latencyMs || placement?.preferApartFrom ? true : void 0;
+function needsExact({ until: until2, placement, publish, nics } = {}) {
+  const hasNicOptions = nics?.some((nic) => nicText(nic) !== nic.network);
+  return until2 || publish || hasNicOptions || placement?.countries || placement?.attested || placement?.latencyMs || placement?.preferApartFrom ? true : void 0;
+}
 function labels(before = {}, typed) {
   const now3 = fromLines(typed);
   const set3 = Object.entries(now3).filter(([key, value]) => before[key] !== value);
@@ -1887,13 +2107,14 @@ function command(vm, v2) {
   const spec = vm.spec ?? {};
   const before = valuesOf(spec);
   const option = (name, none = null, value = v2[name]) => v2[name] === before[name] ? void 0 : value || none;
-  const list = (name) => v2[name] === before[name] ? void 0 : v2[name] ? words(v2[name]) : "none";
+  const list = (name, items = words(v2[name])) => v2[name] === before[name] ? void 0 : v2[name] ? items : "none";
   return novacron("vm update", [vm.name], {
     project: inProject(vm.project),
     vcpus: option("vcpus"),
     memory: toMib(v2.memory ?? "") === spec.memoryMib ? void 0 : v2.memory,
     "root-disk": option("rootDisk", "0"),
-    nic: list("network"),
+    nic: list("network", toNics(v2.network).map(nicText)),
+    publish: list("publish"),
     firmware: option("firmware"),
     "disk-bus": option("diskBus"),
     tpm: option("tpm", "false"),
@@ -1922,15 +2143,15 @@ function Change({ vm, preset }) {
   const clusterWide = !session.get()?.project;
   const machines = useRows(hosts);
   const providers = useFetch(clusterWide ? "/v1/providers" : void 0).value?.providers ?? [];
-  const options = { hosts: machines, providers };
-  const [first, ...more] = groupsOf(options, vm.spec);
-  const path7 = vmPath(vm);
+  const options2 = { hosts: machines, providers, networks: useNetworks(vm.project) };
+  const [first, ...more] = groupsOf(options2, vm.spec);
+  const path9 = vmPath(vm);
   const [save] = s(
     () => saveWithMerge({
       shown: vm,
-      read: () => get(path7),
-      fields: ({ spec }) => groupsOf(options, spec).flatMap(({ fields: fields5 }) => fields5),
-      send: ({ spec, etag }, values) => change("PATCH", path7, { spec: changed(spec ?? {}, values), etag, exact: needsExact(spec) })
+      read: () => get(path9),
+      fields: ({ spec }) => groupsOf(options2, spec).flatMap(({ fields: fields6 }) => fields6),
+      send: ({ spec, etag }, values) => change("PATCH", path9, { spec: changed(spec ?? {}, values), etag, exact: needsExact(spec) })
     })
   );
   return a(ActionDialog, { title: text.vm.changeTitle(vm.name ?? ""), verb: text.form.save, fields: first?.fields, groups: more, preset, command: (values) => command(vm, values), run: save });
@@ -2001,7 +2222,7 @@ function detach(volume) {
 }
 function grow(volume) {
   const { name = "", project } = volume;
-  const fields5 = ({ sizeMib }) => [{ name: "size", label: t10.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
+  const fields6 = ({ sizeMib }) => [{ name: "size", label: t10.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
   const read2 = () => get(path2(volume));
   openDialog(
     a(
@@ -2009,9 +2230,9 @@ function grow(volume) {
       {
         title: t10.growTitle(name),
         verb: t10.grow,
-        fields: fields5(volume),
+        fields: fields6(volume),
         command: ({ size: size3 }) => novacron("volume resize", [name, size3], { project: inProject(project) }),
-        run: saveWithMerge({ shown: volume, read: read2, fields: fields5, send: ({ etag }, { size: size3 = "" }) => change("PATCH", path2(volume), { sizeMib: toMib(size3), etag }) }),
+        run: saveWithMerge({ shown: volume, read: read2, fields: fields6, send: ({ etag }, { size: size3 = "" }) => change("PATCH", path2(volume), { sizeMib: toMib(size3), etag }) }),
         children: a("p", { children: t10.growHint })
       }
     )
@@ -2112,7 +2333,8 @@ function rename(vm) {
 var mayHaveAddresses = ({ networkConfig = "" }) => networkConfig.includes("address");
 function cloneSpec(spec) {
   const { [METRICS_ADDRESS]: _2, ...labels2 } = spec.labels ?? {};
-  return { ...spec, labels: labels2, deletionProtection: false, until: void 0, networkConfig: mayHaveAddresses(spec) ? void 0 : spec.networkConfig };
+  const nics = spec.nics?.map(({ network, bandwidthMbit }) => ({ network, bandwidthMbit }));
+  return { ...spec, labels: labels2, nics, publish: void 0, deletionProtection: false, until: void 0, networkConfig: mayHaveAddresses(spec) ? void 0 : spec.networkConfig };
 }
 async function finishClone(vm, name, snapshot, taken2, isStopped) {
   const task = new Task(t11.cloning(vm.name, name));
@@ -2203,17 +2425,17 @@ async function editSpec(shown2, edit) {
     }
   }
 }
-function openEdit(vms3, { title: title2, verb = text2.form.save, fields: fields5, command: command5, apply }) {
+function openEdit(vms3, { title: title2, verb = text2.form.save, fields: fields6, command: command5, apply }) {
   const run = async (values) => {
     if (vms3.length > 1 || !vms3[0]) return forEach(title2, vms3, (vm) => apply(vm, values));
     await apply(vms3[0], values);
     new Task(title2).succeed();
   };
   openDialog(
-    a(ActionDialog, { title: title2, verb, fields: fields5, confirm: confirmationFor(vms3), command: vms3.length > COMMANDS_MAX ? void 0 : (values) => vms3.map((vm) => command5(vm, values)).join("\n"), run, children: vms3.length > 1 && a(Names, { rows: vms3 }) })
+    a(ActionDialog, { title: title2, verb, fields: fields6, confirm: confirmationFor(vms3), command: vms3.length > COMMANDS_MAX ? void 0 : (values) => vms3.map((vm) => command5(vm, values)).join("\n"), run, children: vms3.length > 1 && a(Names, { rows: vms3 }) })
   );
 }
-var update = (vm, options) => novacron("vm update", [vm.name], { project: inProject(vm.project), ...options });
+var update = (vm, options2) => novacron("vm update", [vm.name], { project: inProject(vm.project), ...options2 });
 var editLabels = (vms3) => openEdit(vms3, {
   title: t12.labels(text2.verbs.vms(vms3)),
   fields: [
@@ -2301,10 +2523,10 @@ function openHostMenu(rows, at) {
 }
 function listenForMenus() {
   const open2 = (event) => {
-    const link3 = event.target.closest?.("a");
-    const at = link3?.origin === location.origin && menuPoint(event);
-    if (!link3 || !at) return;
-    const [, list, first, second, tab] = link3.pathname.split("/");
+    const link4 = event.target.closest?.("a");
+    const at = link4?.origin === location.origin && menuPoint(event);
+    if (!link4 || !at) return;
+    const [, list, first, second, tab] = link4.pathname.split("/");
     const vm = list === "vms" && !tab && hasVmMenu() && vmNamed(first, second);
     const host = list === "hosts" && hasHostMenu() && hostNamed(first);
     if (vm) openVmMenu([vm], at);
@@ -2343,9 +2565,9 @@ var OBJECT = /^\/(vms\/[^/]+|hosts|projects|providers)\/[^/]+/;
 var recentPaths = () => stored2("recent", []);
 function recordVisits() {
   const record = () => {
-    const path7 = OBJECT.exec(route.get().path)?.[0];
+    const path9 = OBJECT.exec(route.get().path)?.[0];
     const recent2 = recentPaths();
-    if (path7 && path7 !== recent2.get()[0]) recent2.set([path7, ...recent2.get().filter((other) => other !== path7)].slice(0, RECENT_MAX));
+    if (path9 && path9 !== recent2.get()[0]) recent2.set([path9, ...recent2.get().filter((other) => other !== path9)].slice(0, RECENT_MAX));
   };
   route.listen(record);
   record();
@@ -2359,9 +2581,9 @@ function Facts({ of: of2 }) {
   ] }, name)) });
 }
 function Labels({ labels: labels2 = {} }) {
-  const pairs2 = Object.entries(labels2);
-  if (!pairs2.length) return null;
-  return a("span", { class: "labels", children: pairs2.map(([key, value]) => a("span", { children: value ? `${key}=${value}` : key }, key)) });
+  const pairs3 = Object.entries(labels2);
+  if (!pairs3.length) return null;
+  return a("span", { class: "labels", children: pairs3.map(([key, value]) => a("span", { children: value ? `${key}=${value}` : key }, key)) });
 }
 
 // src/ui/secret.tsx
@@ -2518,8 +2740,8 @@ function Table({ name, columns: columns5, rows, id: id2, selection, order = "", 
   ] });
 }
 function isOtherLink(element) {
-  const link3 = element.closest("a");
-  return link3 !== null && link3 !== element.closest("tr")?.querySelector("a");
+  const link4 = element.closest("a");
+  return link4 !== null && link4 !== element.closest("tr")?.querySelector("a");
 }
 function useFocusedRow(table) {
   const focused = _(void 0);
@@ -2704,7 +2926,7 @@ function Tokens() {
 
 // src/act/alert-rule.tsx
 var t16 = text.alerts;
-var SIGNALS = "vm-down vm-running host-up silent-voters losable-voters stuck-operations queue-age-s disk-used-percent sync-ms certificate-days credential-days clock-skew-ms canary-failures provider-refused provider-on-hold zone-unattended pool-used-percent host-disk-used-percent emergency-access budget-used-percent prices-doubted vm-misplaced".split(" ");
+var SIGNALS = "vm-down vm-running host-up silent-voters losable-voters stuck-operations queue-age-s disk-used-percent sync-ms certificate-days credential-days clock-skew-ms canary-failures provider-refused provider-on-hold zone-unattended pool-used-percent host-disk-used-percent emergency-access budget-used-percent prices-doubted vm-misplaced host-network-problem unheard-peers".split(" ");
 var fields = (rule) => [
   { name: "name", label: text.columns.name, required: true, value: rule.name, path: "alertRule" },
   { name: "signal", label: t16.signal, kind: "select", options: SIGNALS.map((signal) => [signal, signal]), value: rule.signal ?? "vm-down" },
@@ -2765,8 +2987,8 @@ function Filter({ label: label2, suggest: suggest2 }) {
   const [open2, setOpen] = s(false);
   const [chosen, choose] = s();
   const [, before = "", not = "", term2 = ""] = /^(.*\s|)([!-]?)(\S*)$/.exec(filter) ?? [];
-  const options = A(() => open2 && suggest2?.(term2, before).filter((option) => option.term !== term2) || [], [open2, filter, suggest2]);
-  const at = options.findIndex((option) => option.term === chosen);
+  const options2 = A(() => open2 && suggest2?.(term2, before).filter((option) => option.term !== term2) || [], [open2, filter, suggest2]);
+  const at = options2.findIndex((option) => option.term === chosen);
   const type = (q, open3 = true) => {
     setQuery({ q });
     setOpen(open3);
@@ -2774,14 +2996,14 @@ function Filter({ label: label2, suggest: suggest2 }) {
   };
   const accept = ({ term: term3, rows }) => type(`${before}${not}${term3}${rows === void 0 ? "" : " "}`, rows === void 0);
   const press = (event) => {
-    const next = { ArrowDown: (at + 1) % options.length, ArrowUp: Math.max(0, at) - 1 }[event.key];
-    if (next !== void 0) open2 ? choose(options.at(next)?.term) : setOpen(true);
-    else if (event.key === "Enter") options[at] ? accept(options[at]) : setOpen(false);
-    else if (event.key === "Escape") options.length ? setOpen(false) : type("", false);
+    const next = { ArrowDown: (at + 1) % options2.length, ArrowUp: Math.max(0, at) - 1 }[event.key];
+    if (next !== void 0) open2 ? choose(options2.at(next)?.term) : setOpen(true);
+    else if (event.key === "Enter") options2[at] ? accept(options2[at]) : setOpen(false);
+    else if (event.key === "Escape") options2.length ? setOpen(false) : type("", false);
     else return;
     event.preventDefault();
   };
-  const combobox = suggest2 && { role: "combobox", "aria-expanded": options.length > 0, "aria-controls": id2, "aria-activedescendant": at < 0 ? void 0 : `${id2}-${at}` };
+  const combobox = suggest2 && { role: "combobox", "aria-expanded": options2.length > 0, "aria-controls": id2, "aria-activedescendant": at < 0 ? void 0 : `${id2}-${at}` };
   return a("div", { class: "filter", children: [
     a(
       "input",
@@ -2800,8 +3022,8 @@ function Filter({ label: label2, suggest: suggest2 }) {
         onBlur: () => setOpen(false)
       }
     ),
-    options.length > 0 && // A press must not take the focus from the field, which would close the list before the click.
-    a("ul", { id: id2, role: "listbox", class: "hits", "aria-label": text2.filters.suggestions, onMouseDown: (event) => event.preventDefault(), children: options.map((option, index) => a("li", { id: `${id2}-${index}`, role: "option", "aria-selected": index === at, onClick: () => accept(option), children: [
+    options2.length > 0 && // A press must not take the focus from the field, which would close the list before the click.
+    a("ul", { id: id2, role: "listbox", class: "hits", "aria-label": text2.filters.suggestions, onMouseDown: (event) => event.preventDefault(), children: options2.map((option, index) => a("li", { id: `${id2}-${index}`, role: "option", "aria-selected": index === at, onClick: () => accept(option), children: [
       a("span", { children: option.term }),
       " ",
       a("small", { children: option.rows === void 0 ? text2.filters.examples[option.term] : count(option.rows) })
@@ -2823,14 +3045,14 @@ function term({ not, field, label: label2, values, compare: compare3 }, names) {
   if (typeof name === "function") return not ? void 0 : name(lower);
   return name && `${name}${not ? "!=" : "="}${lower}`;
 }
-function textAt(row, path7) {
-  const steps = path7.startsWith("labels.") ? [..."labels" in row || !("spec" in row) ? [] : ["spec"], "labels", path7.slice(7)] : path7.split(".");
+function textAt(row, path9) {
+  const steps = path9.startsWith("labels.") ? [..."labels" in row || !("spec" in row) ? [] : ["spec"], "labels", path9.slice(7)] : path9.split(".");
   const found = steps.reduce((at, step) => at?.[step], row);
   return found === void 0 || found === null ? "" : String(found);
 }
 function matchesTerm(row, term2) {
-  const [, path7 = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
-  const text3 = textAt(row, path7);
+  const [, path9 = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
+  const text3 = textAt(row, path9);
   return sign === ":" ? text3.includes(value) : text3 === value === (sign === "=");
 }
 var terms = (parts, names) => parts.map((part) => term(part, names)?.split(" AND "));
@@ -2869,11 +3091,11 @@ function parse(filter) {
     return field === "no" ? { ...term2, field: "has", not: !not } : { ...term2, field };
   });
 }
-function matchesTerm2({ field, label: label2, values, matches, compare: compare3 }, data, computed) {
-  if (label2 !== void 0) return Object.hasOwn(data.labels ?? {}, label2) && matches(data.labels?.[label2] ?? "");
+function matchesTerm2({ field, label: label2, values, matches: matches2, compare: compare3 }, data, computed) {
+  if (label2 !== void 0) return Object.hasOwn(data.labels ?? {}, label2) && matches2(data.labels?.[label2] ?? "");
   const value = field === void 0 ? void 0 : Object.hasOwn(data.fields, field) ? data.fields[field] ?? "" : computed?.(field);
   if (compare3) return typeof value === "number" && compare3(value);
-  if (value !== void 0) return [value].flat().map(String).some(matches);
+  if (value !== void 0) return [value].flat().map(String).some(matches2);
   const word = (field === void 0 ? values[0] ?? "" : `${field}:${values.join(",")}`).toLowerCase();
   return data.words.includes(word) || word.length >= ID_WORD_MIN && Boolean(data.ids?.includes(word));
 }
@@ -3001,13 +3223,13 @@ function Rules() {
 var t18 = text2.backupActions;
 var EXEMPT_LABEL = "no-backup";
 var backupPath = ({ project, id: id2 }) => urlPath`/v1/projects/${project}/backups/${id2}`;
-async function begin(verb, name, path7, body) {
-  follow(`${verb} ${name}`, await change("POST", path7, body));
+async function begin(verb, name, path9, body) {
+  follow(`${verb} ${name}`, await change("POST", path9, body));
 }
 var reportFailure = (action) => void action.catch((error) => showNotice(errorMessage(error)));
 function backUp({ project, vm = "", policy }, stores2 = []) {
-  const options = [...policy ? [["", t18.policyStore]] : [], ...stores2.map(({ name }) => [name, name])];
-  const choice = stores2.length > 1 ? [{ name: "store", label: t18.store, kind: "select", options, value: options[0]?.[0] }] : [];
+  const options2 = [...policy ? [["", t18.policyStore]] : [], ...stores2.map(({ name }) => [name, name])];
+  const choice = stores2.length > 1 ? [{ name: "store", label: t18.store, kind: "select", options: options2, value: options2[0]?.[0] }] : [];
   openDialog(
     a(
       ActionDialog,
@@ -3022,27 +3244,27 @@ function backUp({ project, vm = "", policy }, stores2 = []) {
     )
   );
 }
-var pairs = (labels2 = {}) => Object.entries(labels2).map(([key, value]) => `${key}=${value}`);
-var labelCommand = ({ project, vm }, labels2) => novacron("vm update", [vm], { project: inProject(project), label: pairs(labels2) });
+var pairs2 = (labels2 = {}) => Object.entries(labels2).map(([key, value]) => `${key}=${value}`);
+var labelCommand = ({ project, vm }, labels2) => novacron("vm update", [vm], { project: inProject(project), label: pairs2(labels2) });
 async function addLabels({ project, vm }, labels2) {
-  const path7 = urlPath`/v1/projects/${project}/vms/${vm}`;
-  const { spec, etag } = await get(path7);
-  await change("PATCH", path7, { spec: { ...spec, labels: { ...spec?.labels, ...labels2 } }, etag });
+  const path9 = urlPath`/v1/projects/${project}/vms/${vm}`;
+  const { spec, etag } = await get(path9);
+  await change("PATCH", path9, { spec: { ...spec, labels: { ...spec?.labels, ...labels2 } }, etag });
 }
 function adoptable({ project, spec }, policies = []) {
   const fits = (labels2 = {}) => Object.entries(labels2).every(([key, value]) => (spec?.labels?.[key] ?? value) === value);
-  return policies.filter((policy) => policy.store && (policy.project || project) === project && pairs(policy.labels).length && fits(policy.labels));
+  return policies.filter((policy) => policy.store && (policy.project || project) === project && pairs2(policy.labels).length && fits(policy.labels));
 }
 function adopt(status, policies) {
   const labelsOf2 = (chosen) => policies.find(({ name }) => name === chosen)?.labels;
-  const options = policies.map(({ name = "", labels: labels2 }) => [name, `${name}: ${pairs(labels2).join(", ")}`]);
+  const options2 = policies.map(({ name = "", labels: labels2 }) => [name, `${name}: ${pairs2(labels2).join(", ")}`]);
   openDialog(
     a(
       ActionDialog,
       {
         title: t18.adoptTitle(status.vm ?? ""),
         verb: text2.form.save,
-        fields: [{ name: "policy", label: text2.backups.policy, kind: "select", options, value: policies[0]?.name }],
+        fields: [{ name: "policy", label: text2.backups.policy, kind: "select", options: options2, value: policies[0]?.name }],
         command: ({ policy }) => labelCommand(status, labelsOf2(policy)),
         run: ({ policy }) => addLabels(status, labelsOf2(policy)),
         children: a("p", { children: t18.adoptEffect })
@@ -3066,7 +3288,7 @@ function exempt(status) {
   );
 }
 var titled = (title2, { vm = "", takenAt = "" }) => title2(vm, exactTime(takenAt));
-var command2 = (verb, { id: id2, project }, options = {}) => novacron(`backup ${verb}`, [id2], { project: inProject(project), ...options });
+var command2 = (verb, { id: id2, project }, options2 = {}) => novacron(`backup ${verb}`, [id2], { project: inProject(project), ...options2 });
 function testBackup(backup) {
   openDialog(
     a(
@@ -3107,7 +3329,7 @@ function restore(which) {
   reportFailure(open2());
 }
 var takenMs = ({ takenAt = "" }) => Date.parse(takenAt);
-var format = (backup, options) => new Date(takenMs(backup)).toLocaleString(void 0, options);
+var format = (backup, options2) => new Date(takenMs(backup)).toLocaleString(void 0, options2);
 var dayOf = (backup) => format(backup, { dateStyle: "long" });
 var namesIn = (project) => vms.list().filter((vm) => vm.project === project).map(({ name = "" }) => name).sort();
 var asOptions = (names) => names.map((name = "") => [name, name]);
@@ -3325,10 +3547,10 @@ var COLUMNS2 = [
 function Deleted() {
   const filter = useQuery("q");
   const parts = parse(filter);
-  const matches = (vm, project) => matchesFilter(parts, { words: `${vm} ${project}`, fields: { vm, project } });
-  const kept = useList(listPath("-", "deleted-vms"), "deletedVms", ["deleted vm"], POLL_MS3)?.filter(({ name, project }) => matches(name, project));
+  const matches2 = (vm, project) => matchesFilter(parts, { words: `${vm} ${project}`, fields: { vm, project } });
+  const kept = useList(listPath("-", "deleted-vms"), "deletedVms", ["deleted vm"], POLL_MS3)?.filter(({ name, project }) => matches2(name, project));
   const all = useBackups("-", WITHOUT_VM);
-  const backups = A(() => all?.filter(({ vm, project }) => matches(vm, project)), [all, filter]);
+  const backups = A(() => all?.filter(({ vm, project }) => matches2(vm, project)), [all, filter]);
   return a($, { children: [
     a("div", { class: "toolbar", children: a(Filter, { label: text2.vms.filter }) }),
     a("section", { children: [
@@ -3437,15 +3659,15 @@ var command3 = (before, v2) => novacron("backup-policy set", [before.name ?? v2.
 });
 function setPolicy({ stores: stores2 = [], policies = [] }, existing) {
   const policy = existing ?? { store: stores2[0]?.name, everySeconds: DAY_S, timeZone: Intl.DateTimeFormat().resolvedOptions().timeZone };
-  const options = stores2.map(({ name = "" }) => [name, name]);
+  const options2 = stores2.map(({ name = "" }) => [name, name]);
   openDialog(
     a(
       ActionDialog,
       {
         title: policy.name ? t22.change(policy.name) : t22.add,
         verb: text2.form.save,
-        fields: fields2(policy, options),
-        groups: groups2(policy, options),
+        fields: fields2(policy, options2),
+        groups: groups2(policy, options2),
         command: (values) => command3(policy, values),
         run: async (values) => {
           if (policies.some(({ name }) => name === values.name)) throw ApiError.invalid("backupPolicy", t22.exists);
@@ -3469,8 +3691,8 @@ var AdminButton = ({ label: label2, act, danger }) => hasRole("admin", "cluster"
 var t23 = text2.backupPolicies;
 var TITLE = text2.backups.parts.policies;
 var titled2 = (parts) => {
-  const joined = parts.filter(Boolean).join(", ");
-  return a("span", { title: joined, children: joined });
+  const joined2 = parts.filter(Boolean).join(", ");
+  return a("span", { title: joined2, children: joined2 });
 };
 var columns = (setup) => [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
@@ -3960,7 +4182,7 @@ function summary(statuses, { stores: stores2 = [] }) {
 var moneyInput = (micros3) => micros3 === void 0 ? "" : String(Number(micros3) / 1e6);
 var toMicros = (typed = "") => typed.trim() ? String(Math.round(Number(typed) * 1e6)) : void 0;
 var moneyField = (message = text2.prices.format) => ({ kind: "price", format: [/^\d{1,12}(\.\d{1,6})?$/, message] });
-var date = (month, day, options) => new Date(Date.parse(`${month}-01`) + (day - 1) * 864e5).toLocaleDateString(void 0, { ...options, timeZone: "UTC" });
+var date = (month, day, options2) => new Date(Date.parse(`${month}-01`) + (day - 1) * 864e5).toLocaleDateString(void 0, { ...options2, timeZone: "UTC" });
 var monthAndYear = (month) => date(month, 1, { month: "long", year: "numeric" });
 var dayName = (month, day) => date(month, day, { month: "short", day: "numeric" });
 var daysIn = (month) => new Date(Date.UTC(Number(month.slice(0, 4)), Number(month.slice(5)), 0)).getUTCDate();
@@ -4026,7 +4248,7 @@ function BudgetSection({ budget, costLabel }) {
 
 // src/pages/cost/budgets.tsx
 var t34 = text2.budgets;
-var useProjects = () => useFetch("/v1/projects?page.pageSize=1000", REFRESH).value?.projects ?? [];
+var useProjects2 = () => useFetch("/v1/projects?page.pageSize=1000", REFRESH).value?.projects ?? [];
 var useProviders = () => useFetch(session.get()?.project ? void 0 : "/v1/providers?page.pageSize=1000", REFRESH).value?.providers ?? [];
 var budgetsOf = (owners) => owners.flatMap(({ budget }) => budget ?? []);
 var amount = (id2, name) => ({
@@ -4047,7 +4269,7 @@ var COLUMNS5 = [
   { id: "actions", name: text2.operations.actions, share: 0.7, cell: (row) => a(AdminButton, { label: text2.vm.change, act: () => changeBudget(row) }) }
 ];
 function Budgets() {
-  const owners = { projects: budgetsOf(useProjects()), providers: budgetsOf(useProviders()) };
+  const owners = { projects: budgetsOf(useProjects2()), providers: budgetsOf(useProviders()) };
   return a($, { children: [
     a("p", { class: "hint lead", children: t34.what }),
     Object.entries(owners).map(
@@ -4294,9 +4516,9 @@ async function downloadCsv(month) {
   ]);
   const file = new Blob([HEAD, ...lines2].map((cells2) => `${cells2.join(",")}\r
 `), { type: "text/csv" });
-  const link3 = Object.assign(document.createElement("a"), { href: URL.createObjectURL(file), download: `cost-${month}.csv` });
-  link3.click();
-  setTimeout(() => URL.revokeObjectURL(link3.href), 6e4);
+  const link4 = Object.assign(document.createElement("a"), { href: URL.createObjectURL(file), download: `cost-${month}.csv` });
+  link4.click();
+  setTimeout(() => URL.revokeObjectURL(link4.href), 6e4);
 }
 
 // src/pages/cost/days.tsx
@@ -4379,7 +4601,7 @@ var aboutDoubts = (provider) => ({
 });
 function Decisions({ unpriced }) {
   const providers = useProviders();
-  const budgets = budgetsOf([...useProjects(), ...providers]).filter((budget) => share(budget) >= NEARLY);
+  const budgets = budgetsOf([...useProjects2(), ...providers]).filter((budget) => share(budget) >= NEARLY);
   const all = [...budgets.sort((a4, b) => share(b) - share(a4)).map(aboutBudget), ...providers.filter((provider) => doubtsOf(provider).length).map(aboutDoubts)];
   if (unpriced) all.push({ id: "hosts", level: "info", title: t40.unpriced(unpriced), effect: t40.unpricedEffect, actions: link2(t40.showPrices, "/cost/prices") });
   if (!all.length) return null;
@@ -4414,7 +4636,7 @@ function usageQuery(filtered, columns5, order, selector2) {
 }
 var needsExtras = (parts) => parts.some(({ field }) => field === "cpu" || field === "has");
 function useExtras(parts, columns5 = [], order = "", selector2) {
-  const asksFor = (what) => parts.some(({ field, matches }) => field === "has" && matches(what));
+  const asksFor = (what) => parts.some(({ field, matches: matches2 }) => field === "has" && matches2(what));
   const [byUsage, byBackup, bySnapshot] = [parts.some(({ field }) => field === "cpu"), asksFor("backup"), asksFor("snapshot")];
   const query = vms.complete ? usageQuery(byUsage, columns5, order, selector2) : void 0;
   const use = useFetch(query === void 0 ? void 0 : `/v1/use/vms${query}`, { pollMs: vms.size > USAGE_VMS_MAX ? 3e4 : 1e4 }).value;
@@ -4463,12 +4685,12 @@ function searchData(vm) {
   const before = cache.get(vm);
   if (before) return before;
   const { labels: labels2, image, memoryMib, description, failover, pool, nics = [] } = vm.spec;
-  const pairs2 = Object.entries(labels2 ?? {}).map(([key, value]) => `${key}=${value}`);
+  const pairs3 = Object.entries(labels2 ?? {}).map(([key, value]) => `${key}=${value}`);
   const network = nics.map(({ network: network2 = "" }) => network2);
   if (!memoryTexts.has(memoryMib)) memoryTexts.set(memoryMib, mib(memoryMib).replace(" ", ""));
-  const words2 = [vm.name, vm.phase, vm.host || vm.message, vm.project, image, memoryTexts.get(memoryMib), ...vm.addresses ?? [], ...network, ...pairs2, description].join(" ").toLowerCase();
-  const fields5 = { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, image: [image, family(image)], network, pool, failover };
-  const result = { words: words2, labels: labels2, fields: fields5, ids: [vm.id, ...vm.macs ?? []].join(" ") };
+  const words2 = [vm.name, vm.phase, vm.host || vm.message, vm.project, image, memoryTexts.get(memoryMib), ...vm.addresses ?? [], ...network, ...pairs3, description].join(" ").toLowerCase();
+  const fields6 = { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, image: [image, family(image)], network, address: vm.addresses, pool, failover };
+  const result = { words: words2, labels: labels2, fields: fields6, ids: [vm.id, ...vm.macs ?? []].join(" ") };
   cache.set(vm, result);
   return result;
 }
@@ -4512,9 +4734,9 @@ function allColumns({ uses, backups } = {}) {
     return sample && Math.round(value(sample));
   };
   const rate2 = (value) => `${bytes(value)}/s`;
-  const link3 = (vm) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}`, title: firstLine(vm.spec.description), children: vm.name });
+  const link4 = (vm) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}`, title: firstLine(vm.spec.description), children: vm.name });
   return [
-    { id: "name", name: t41.name, share: 2.1, sortKey: ({ name }) => name, cell: link3 },
+    { id: "name", name: t41.name, share: 2.1, sortKey: ({ name }) => name, cell: link4 },
     { id: "state", name: t41.state, share: 1.3, sortKey: ({ phase }) => phase, cell: (vm) => a(State, { state: vm.phase }) },
     { id: "host", name: t41.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a(HostCell, { vm }) },
     textColumn("project", t41.project, ({ project }) => project),
@@ -4672,7 +4894,8 @@ var createCommand2 = (v2, defaults) => novacron("vm create", [v2.name], {
   memory: v2.memory,
   "root-disk": v2.rootDisk,
   disk: words(v2.disks),
-  nic: v2.network === defaults.network ? void 0 : v2.network?.trim() ? words(v2.network) : "none",
+  nic: v2.network === defaults.network ? void 0 : v2.network?.trim() ? toNics(v2.network).map(nicText) : "none",
+  publish: words(v2.publish),
   firmware: unless2("bios", v2.firmware),
   "disk-bus": unless2("virtio", v2.diskBus),
   tpm: v2.tpm === "true",
@@ -4726,12 +4949,12 @@ var DETAILS = [
 function Candidates({ hosts: hosts3, chosen }) {
   const zones = zonesOf(useRows(hosts));
   if (!hosts3.length) return null;
-  const details = DETAILS.filter(([, value]) => hosts3.some(value));
+  const details2 = DETAILS.filter(([, value]) => hosts3.some(value));
   return a("table", { class: "plain verdicts", children: [
     a("thead", { children: a("tr", { children: [
       a("th", { children: text.columns.host }),
       a("th", { children: t45.free }),
-      details.map(([name]) => a("th", { class: "wide", children: name }, name)),
+      details2.map(([name]) => a("th", { class: "wide", children: name }, name)),
       a("th", { children: t45.verdict })
     ] }) }),
     a("tbody", { children: hosts3.map((row) => a("tr", { class: row.here || row.host === chosen ? "chosen" : "", children: [
@@ -4740,7 +4963,7 @@ function Candidates({ hosts: hosts3, chosen }) {
         a(Bar, { share: 1 - (row.freePpm ?? 0) / 1e6 }),
         a("span", { children: percent(1e6 - (row.freePpm ?? 0), 1e6) })
       ] }) }),
-      details.map(([name, value]) => a("td", { class: "wide", children: value(row) }, name)),
+      details2.map(([name, value]) => a("td", { class: "wide", children: value(row) }, name)),
       a("td", { children: [
         a(StateIcon, { state: row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked" }),
         " ",
@@ -4821,7 +5044,8 @@ function CreateVm() {
   const images = useFetch("/v1/images?page.pageSize=1000", { kinds: ["image"] }).value?.images ?? [];
   const providers = useFetch(scope ? void 0 : "/v1/providers").value?.providers ?? [];
   const machines = useRows(hosts);
-  const { typed, set: set3, discard } = useDraft("create");
+  const network = useQuery("network");
+  const { typed, set: set3, discard } = useDraft("create", network ? { network } : void 0);
   const first = requested || scope || "default";
   const project = typed.project ?? first;
   const own2 = ofProject(images, project);
@@ -4830,9 +5054,10 @@ function CreateVm() {
   const sshKeys = stored2("ssh-keys", "");
   const initial = { project: first, image: defaultImage, sshKeys: sshKeys.get(), ...defaults && defaultValues(defaults, typed) };
   const chosen = projects?.find(({ name }) => name === project);
-  const all = groups({ projects: projects ?? [{ name: first }], images: own2, hosts: machines, providers, bridges: chosen?.offers?.bridges, initial });
-  const fields5 = all.flatMap((group) => group.fields);
-  const values = filled(fields5, typed);
+  const networks = useNetworks(project);
+  const all = groups({ projects: projects ?? [{ name: first }], images: own2, hosts: machines, providers, networks, bridges: chosen?.offers?.bridges, initial });
+  const fields6 = all.flatMap((group) => group.fields);
+  const values = filled(fields6, typed);
   const mostUsed = own2.reduce((a4, b) => (a4?.vms ?? -1) >= (b.vms ?? 0) ? a4 : b, void 0)?.name;
   y(() => {
     if (!images.length || own2.some(({ name }) => name === values.image)) return;
@@ -4846,7 +5071,7 @@ function CreateVm() {
   const error = submitError ?? plan2.error;
   const submit = async (event) => {
     event.preventDefault();
-    if (!allValid(fields5, values)) return;
+    if (!allValid(fields6, values)) return;
     setBusy(true);
     try {
       await change("POST", urlPath`/v1/projects/${values.project}/vms`, { name: values.name, spec: toSpec(values), stopped: values.stopped === "true" });
@@ -4877,7 +5102,7 @@ function CreateVm() {
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: all, values, input }),
-        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields5.map(({ name, path: path7 }) => path7 ?? name)) || t47.fixFields }),
+        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields6.map(({ name, path: path9 }) => path9 ?? name)) || t47.fixFields }),
         a("div", { class: "buttons", children: a("button", { class: "main", disabled: busy2 || !defaults || blocker !== void 0, title: blocker, children: busy2 ? text.form.busy : t47.verb }) }),
         a(Command, { line: createCommand2(values, initial) })
       ] }),
@@ -4902,13 +5127,13 @@ var edited = (rows) => rows.filter(([, before, after]) => before !== after).map(
 function vmDifferences(before, after) {
   const [a4, b] = [before.spec, after.spec];
   const now3 = JSON.stringify(a4) === JSON.stringify(b) ? [] : fieldsOf(b);
-  const pairs2 = now3.length ? fieldsOf(a4).flatMap((old, index) => now3[index] && old.value !== now3[index].value ? [[old, now3[index]]] : []) : [];
+  const pairs3 = now3.length ? fieldsOf(a4).flatMap((old, index) => now3[index] && old.value !== now3[index].value ? [[old, now3[index]]] : []) : [];
   const f4 = text2.create.fields;
   const differences = [
-    ...differing([[text2.columns.name, before.name, after.name], [f4.image, a4.image, b.image], [f4.pool, a4.pool, b.pool], ...pairs2.map(([old, field]) => [old.label, shown(old), shown(field)])]),
+    ...differing([[text2.columns.name, before.name, after.name], [f4.image, a4.image, b.image], [f4.pool, a4.pool, b.pool], ...pairs3.map(([old, field]) => [old.label, shown(old), shown(field)])]),
     ...edited([[text2.notes.title, a4.description, b.description], [f4.userData, a4.userData, b.userData]])
   ];
-  const reversible = pairs2.filter(([{ name }]) => name !== "rootDisk");
+  const reversible = pairs3.filter(([{ name }]) => name !== "rootDisk");
   return { differences, undo: reversible.length ? Object.fromEntries(reversible.map(([{ name, value = "" }]) => [name, value])) : void 0 };
 }
 var labelsOf = ({ labels: labels2 }) => toLines(labels2).replaceAll("\n", ", ");
@@ -4943,9 +5168,9 @@ function entries(events = []) {
       const { vm, vmBefore, kind, project, name } = change2;
       const operation = kind === "vm" ? byVm.get(`${project}/${name}`) ?? operations2.get(vm?.operation) : void 0;
       if (operation && vm?.host && vmBefore && vm.host !== vmBefore.host) operation.detail = vmBefore.host ? t48.arrow(vmBefore.host, vm.host) : t48.on(vm.host);
-      const [only] = byVm.values();
-      if (kind === "snapshot" && byVm.size === 1 && only?.change.operation?.kind === "snapshot") {
-        only.detail = change2.key;
+      const [only2] = byVm.values();
+      if (kind === "snapshot" && byVm.size === 1 && only2?.change.operation?.kind === "snapshot") {
+        only2.detail = change2.key;
         continue;
       }
       const found = compare2(change2, operation !== void 0 || Boolean(vm?.operation));
@@ -5028,18 +5253,23 @@ var PAGES = {
   store: () => "/backups/stores",
   "backup policy": () => "/backups/policies",
   "host price": () => "/cost/prices",
+  network: ({ project, name }) => networkPage(project, name),
+  firewall: ({ project, name }) => namedIn("firewalls", project, name),
+  address: ({ project, name }) => namedIn("addresses", project, name),
+  "address pool": () => "/networks/addresses",
+  "host link": ({ name }) => urlPath`/hosts/${name}`,
   territory: () => "/settings/places",
   location: () => "/settings/places"
 };
 function ObjectLink({ change: change2 }) {
-  const name = change2.name || change2.object;
-  const address2 = change2.deleted || !change2.name ? void 0 : PAGES[change2.kind]?.(change2);
-  return address2 ? a("a", { href: address2, children: name }) : a("span", { children: name });
+  const name = change2.name || (change2.kind === "host link" ? hosts.get(change2.object)?.name : void 0);
+  const address2 = change2.deleted || !name ? void 0 : PAGES[change2.kind]?.({ ...change2, name });
+  return address2 ? a("a", { href: address2, children: name }) : a("span", { children: name || change2.object });
 }
 
 // src/pages/events/page.tsx
 var t50 = text2.history;
-var KINDS = ["vm", "host", "node", "image", "project", "credential", "session", "setting", "alert", "backup", "store", "provider", "territory", "location"];
+var KINDS = ["vm", "host", "node", "image", "project", "credential", "session", "setting", "alert", "backup", "store", "network", "firewall", "address", "provider", "territory", "location"];
 var HIDDEN = ["session", "alert"];
 var LIMIT = 300;
 function EventsPage() {
@@ -5047,7 +5277,7 @@ function EventsPage() {
   const period = t50.periods.find(([value2]) => value2 === requested)?.[0] ?? "";
   const since = A(() => period && new Date(Date.now() - toMs(period)).toISOString(), [period]);
   const query = new URLSearchParams(Object.entries({ limit: String(LIMIT), before: "true", kinds: kind, name, by, since, untilRevision }).filter(([, value2]) => value2));
-  const { value } = useFetch(`/v1/events?${query}`, { kinds: untilRevision ? [] : kind ? [kind, "operation"] : ["vm", "operation", "host"] });
+  const { value } = useFetch(`/v1/events?${query}`, { kinds: untilRevision ? [] : kind ? [kind, "operation"] : ["vm", "operation", "host", "network", "firewall", "address", "address pool"] });
   const events = value?.events ?? [];
   const rows = A(() => entries(events).filter(({ change: change2 }) => kind || !HIDDEN.includes(change2.kind)), [value]);
   const oldest = events.length === LIMIT && events[0]?.revision;
@@ -5109,11 +5339,11 @@ function Chart({ chart, period, cursor }) {
   const most = Math.max(0, ...heights.flat());
   const top = limit && most <= 1.05 * limit ? limit : roundUp(most, binary);
   const x = (index = 0) => (WIDTH * shareOf(period, period.times[index] ?? 0)).toFixed(1);
-  const path7 = (values = [], run) => `M${run.map((index) => `${x(index)} ${(HEIGHT * (1 - (values[index] ?? 0) / top)).toFixed(1)}`).join("L")}h0`;
+  const path9 = (values = [], run) => `M${run.map((index) => `${x(index)} ${(HEIGHT * (1 - (values[index] ?? 0) / top)).toFixed(1)}`).join("L")}h0`;
   const parts = runs(period);
   const drawn = lines2.map(({ name, style }, count2) => a("g", { class: style, children: [
-    (stacked || !count2) && a("path", { class: "area", d: parts.map((run) => `${path7(heights[count2], run)}V${HEIGHT}H${x(run[0])}Z`).join("") }),
-    a("path", { class: "line", d: parts.map((run) => path7(heights[count2], run)).join("") })
+    (stacked || !count2) && a("path", { class: "area", d: parts.map((run) => `${path9(heights[count2], run)}V${HEIGHT}H${x(run[0])}Z`).join("") }),
+    a("path", { class: "line", d: parts.map((run) => path9(heights[count2], run)).join("") })
   ] }, name));
   return a("figure", { class: `chart ${stacked ? "stacked" : ""}`, children: [
     a(Caption, { chart, period, cursor }),
@@ -5292,13 +5522,13 @@ function useMarks(object, span) {
   });
   return marks.slice(-MARKS_MAX);
 }
-function UsageCharts({ path: path7, id: id2, cpus, memoryBytes }) {
+function UsageCharts({ path: path9, id: id2, cpus, memoryBytes }) {
   const span = useSpan();
-  const { value, error } = useFetch(`${path7}/metrics?${new URLSearchParams(span.fixed ?? { sinceSeconds: String(span.seconds) })}`, { pollMs: span.pollMs, showsError: true });
-  const charts = RESOURCES2.map(({ fields: fields5, ...resource }, index) => ({
+  const { value, error } = useFetch(`${path9}/metrics?${new URLSearchParams(span.fixed ?? { sinceSeconds: String(span.seconds) })}`, { pollMs: span.pollMs, showsError: true });
+  const charts = RESOURCES2.map(({ fields: fields6, ...resource }, index) => ({
     ...resource,
     limit: [cpus, memoryBytes][index],
-    lines: fields5.map(([field, name], second) => ({ name, style: second ? "second" : "first", values: value?.samples?.map((sample) => Number(sample[field] ?? 0)) ?? [] }))
+    lines: fields6.map(([field, name], second) => ({ name, style: second ? "second" : "first", values: value?.samples?.map((sample) => Number(sample[field] ?? 0)) ?? [] }))
   }));
   return a(Usage, { span, series: value, error, charts, marks: useMarks(id2, span) });
 }
@@ -5314,10 +5544,10 @@ function areas({ total, parts = [], partCount = 0 }, valueOf) {
 }
 function SharedUsage({ query }) {
   const span = useSpan();
-  const path7 = `/v1/usage?${new URLSearchParams({ ...query, until: span.fixed?.until ?? "0" })}`;
-  const read2 = (_2, signal) => get(`${path7}&from=${startOf(span)}`, signal);
-  const { value = {}, error } = useFetch(`${path7}#${span.seconds}`, { read: read2, pollMs: span.pollMs && Math.max(span.pollMs, SLOW_POLL_MS), showsError: true });
-  const charts = RESOURCES2.map(({ fields: fields5, ...resource }) => ({ ...resource, stacked: true, lines: areas(value, (sample) => fields5.reduce((sum2, [field]) => sum2 + (sample?.[field] ?? 0), 0)) }));
+  const path9 = `/v1/usage?${new URLSearchParams({ ...query, until: span.fixed?.until ?? "0" })}`;
+  const read2 = (_2, signal) => get(`${path9}&from=${startOf(span)}`, signal);
+  const { value = {}, error } = useFetch(`${path9}#${span.seconds}`, { read: read2, pollMs: span.pollMs && Math.max(span.pollMs, SLOW_POLL_MS), showsError: true });
+  const charts = RESOURCES2.map(({ fields: fields6, ...resource }) => ({ ...resource, stacked: true, lines: areas(value, (sample) => fields6.reduce((sum2, [field]) => sum2 + (sample?.[field] ?? 0), 0)) }));
   return a(Usage, { span, series: value.total, error, charts });
 }
 
@@ -5337,15 +5567,43 @@ function Notes({ notes, edit }) {
   ] });
 }
 
+// src/pages/hosts/link.tsx
+var t55 = text2.hostNetwork;
+var PEERS_MAX = 10;
+function Link({ host }) {
+  const { link: link4, networkProblem, unheardPeers = [] } = useFetch(urlPath`/v1/hosts/${host.name}`, { kinds: ["host link"] }).value ?? host;
+  const unheard = unheardPeers.slice(0, PEERS_MAX).map(({ host: host2, heardAt }) => a("p", { children: [
+    a(HostName, { name: host2 }),
+    " ",
+    a("small", { children: heardAt ? [t55.lastHeard, " ", a(Time, { at: heardAt })] : t55.neverHeard })
+  ] }, host2));
+  return a("section", { children: [
+    a("h2", { children: t55.title }),
+    networkProblem && a("p", { class: "message", children: formatMessage(networkProblem) }),
+    unheard.length > 0 && a("p", { class: "message", children: t55.unheard(unheardPeers.length) }),
+    link4 ? a(
+      Facts,
+      {
+        of: [
+          [t55.silent, unheard.length > 0 && [unheard, unheardPeers.length > PEERS_MAX && text2.history.more(unheardPeers.length - PEERS_MAX)]],
+          [t55.endpoint, link4.endpoint || t55.behindNat],
+          [text2.networks.mtu, count(link4.mtu)],
+          [t55.key, a("code", { children: link4.key })]
+        ]
+      }
+    ) : a("p", { class: "hint", children: t55.none })
+  ] });
+}
+
 // src/pages/hosts/unmanaged.tsx
-var t55 = text.hosts;
+var t56 = text.hosts;
 function remove(host, orphan, done) {
   const name = orphan.name || orphan.orphan || "";
   openDialog(
     a(
       ActionDialog,
       {
-        title: t55.deleteOrphan(name),
+        title: t56.deleteOrphan(name),
         verb: text.form.delete,
         danger: true,
         confirm: name,
@@ -5354,7 +5612,7 @@ function remove(host, orphan, done) {
           await send("DELETE", `${urlPath`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
           done();
         },
-        children: a("p", { children: t55.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
+        children: a("p", { children: t56.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
       }
     )
   );
@@ -5366,8 +5624,8 @@ function Unmanaged({ host }) {
   const foreign = useFetch(reached && host.foreign ? urlPath`/v1/hosts/${reached}/foreign` : void 0).value?.vms ?? [];
   return a($, { children: [
     orphans.length > 0 && a("section", { children: [
-      a("h2", { children: t55.orphans }),
-      a("p", { class: "hint", children: t55.orphansHint }),
+      a("h2", { children: t56.orphans }),
+      a("p", { class: "hint", children: t56.orphansHint }),
       a("table", { class: "plain", children: a("tbody", { children: orphans.map((orphan) => a("tr", { children: [
         a("td", { children: orphan.name || orphan.orphan }),
         a("td", { children: bytes(orphan.sizeBytes) }),
@@ -5376,8 +5634,8 @@ function Unmanaged({ host }) {
       ] }, orphan.orphan)) }) })
     ] }),
     foreign.length > 0 && a("section", { children: [
-      a("h2", { children: t55.foreign }),
-      a("p", { class: "hint", children: t55.foreignHint }),
+      a("h2", { children: t56.foreign }),
+      a("p", { class: "hint", children: t56.foreignHint }),
       a("table", { class: "plain", children: a("tbody", { children: foreign.map((vm) => a("tr", { children: [
         a("td", { children: vm.name }),
         a("td", { children: a(State, { state: vm.running ? "running" : "stopped" }) })
@@ -5388,30 +5646,30 @@ function Unmanaged({ host }) {
 }
 
 // src/pages/hosts/detail.tsx
-var t56 = text2.hosts;
+var t57 = text2.hosts;
 var o = text2.overview;
 var COLUMNS7 = columnsOf(DEFAULT_COLUMNS.filter((id2) => id2 !== "host" && id2 !== "use"));
 var IN_MENU = ["maintain", "notes", "silence"];
-var HINTS2 = { restore: t56.restoreHint, check: t56.probeHint };
+var HINTS2 = { restore: t57.restoreHint, check: t57.probeHint };
 function HostPage({ names: [name = ""] }) {
   const host = useHostsWithAllocation().find((row) => row.name === name);
   const guests = useRows(vms).filter((vm) => vm.host === name);
   const within = [text2.pages.hosts ?? "", "/hosts"];
-  if (!host) return a(Heading, { title: name, within, children: hosts.complete ? t56.missing : text2.footer.connecting });
+  if (!host) return a(Heading, { title: name, within, children: hosts.complete ? t57.missing : text2.footer.connecting });
   const state3 = hostState(host);
   const cpus = [Number(host.usedCpuMillicores ?? 0) / 1e3, Number(host.cpuMillicores ?? 0) / 1e3];
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("admin", "cluster") && a(Actions2, { host }), children: [
       a(State, { state: state3 }),
-      a("span", { children: t56.vms(guests.length) })
+      a("span", { children: t57.vms(guests.length) })
     ] }),
-    t56.meaning[state3] && a("p", { class: `message ${state3 === "drained" ? "fine" : ""}`, children: t56.meaning[state3] }),
+    t57.meaning[state3] && a("p", { class: `message ${state3 === "drained" ? "fine" : ""}`, children: t57.meaning[state3] }),
     a("div", { class: "two", children: [
       a(UsageCharts, { path: urlPath`/v1/hosts/${name}`, id: host.id, cpus: cpus[1], memoryBytes: Number(host.memoryMib ?? 0) * 1024 * 1024 }),
       a("div", { children: [
         a(Notes, { notes: host.description, edit: hasRole("admin", "cluster") ? () => editHostNotes(host) : void 0 }),
         a("section", { children: [
-          a("h2", { children: t56.allocated }),
+          a("h2", { children: t57.allocated }),
           a(Meter, { label: o.cpus, part: cpus[0], whole: cpus[1], caption: o.of(decimal(cpus[0]), decimal(cpus[1])) }),
           a(Meter, { label: o.memory, part: Number(host.usedMemoryMib ?? 0), whole: Number(host.memoryMib ?? 0), caption: o.of(mib(host.usedMemoryMib), mib(host.memoryMib)) }),
           a(Meter, { label: o.disk, part: Number(host.usedDiskMib ?? 0), whole: Number(host.diskMib ?? 0), caption: o.of(mib(host.usedDiskMib), mib(host.diskMib)) }),
@@ -5419,26 +5677,27 @@ function HostPage({ names: [name = ""] }) {
             Facts,
             {
               of: [
-                [t56.node, host.node],
-                [t56.driver, host.driver],
-                [t56.cpu, host.cpu],
-                [t56.free, host.freeDiskMib && mib(host.freeDiskMib)],
+                [t57.node, host.node],
+                [t57.driver, host.driver],
+                [t57.cpu, host.cpu],
+                [t57.free, host.freeDiskMib && mib(host.freeDiskMib)],
                 [text2.projects.bridges, host.bridges?.join(", ")],
-                [t56.pools, host.pools?.join(", ")],
+                [t57.pools, host.pools?.join(", ")],
                 [text2.columns.labels, Object.keys(host.labels ?? {}).length > 0 && a(Labels, { labels: host.labels })],
-                [t56.fencing, t56.fencings[host.fencing ?? ""] ?? host.fencing],
-                [t56.ended, host.ended && (host.ended === "guard" ? t56.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t56.endedBy[host.ended])],
-                [t56.can, host.capabilities?.join(", ")]
+                [t57.fencing, t57.fencings[host.fencing ?? ""] ?? host.fencing],
+                [t57.ended, host.ended && (host.ended === "guard" ? t57.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t57.endedBy[host.ended])],
+                [t57.can, host.capabilities?.join(", ")]
               ]
             }
           ),
           a(Command, { line: novacron("host get", [name]) })
-        ] })
+        ] }),
+        !isZone(host) && a(Link, { host })
       ] })
     ] }),
     a("section", { children: [
       a("h2", { children: text2.pages.vms }),
-      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS7, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t56.empty }) })
+      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS7, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t57.empty }) })
     ] }),
     a(Unmanaged, { host })
   ] });
@@ -5449,7 +5708,7 @@ var Actions2 = ({ host }) => a($, { children: [
 ] });
 
 // src/pages/hosts/page.tsx
-var t57 = text2.hosts;
+var t58 = text2.hosts;
 var c3 = text2.columns;
 var share2 = (used2 = "0", all = "0") => Number(all) ? Number(used2) / Number(all) : 0;
 var AllocationBar = ({ host, share: share3, of: of2 }) => isZone(host) ? a("span", { class: "reason", children: "–" }) : a("span", { class: "full-of", title: of2, children: [
@@ -5462,12 +5721,12 @@ var disk = (host) => share2(host.usedDiskMib, host.diskMib);
 var COLUMNS8 = [
   { id: "name", name: c3.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => a(HostName, { name }) },
   { id: "state", name: c3.state, share: 1.2, sortKey: hostState, cell: (row) => a(State, { state: hostState(row) }) },
-  { id: "cpu", name: c3.cpus, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t57.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
+  { id: "cpu", name: c3.cpus, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t58.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
   { id: "memory", name: c3.memory, share: 1.2, wide: true, sortKey: memory, cell: (row) => a(AllocationBar, { host: row, share: memory(row), of: text2.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib)) }) },
   { id: "disk", name: text2.overview.disk, share: 1.2, wide: true, sortKey: disk, cell: (row) => a(AllocationBar, { host: row, share: disk(row), of: text2.overview.of(mib(row.usedDiskMib), mib(row.diskMib)) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`host:${name}`)}`, children: vms3 }) },
-  { id: "node", name: t57.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
-  { id: "fencing", name: t57.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t57.fencings[fencing ?? ""] ?? fencing },
+  { id: "node", name: t58.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
+  { id: "fencing", name: t58.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t58.fencings[fencing ?? ""] ?? fencing },
   { id: "labels", name: c3.labels, share: 1.6, wide: true, cell: ({ labels: labels2 }) => a(Labels, { labels: labels2 }) }
 ];
 var STATES2 = (state3) => state3 === "lost" || state3 === "unattended" ? `status=${state3}` : `status=ready AND schedule=${state3 === "ready" ? "open" : state3}`;
@@ -5477,7 +5736,7 @@ function Hosts() {
   const parts = parse(useQuery("q"));
   const rows = all.filter(
     (host) => matchesFilter(parts, {
-      words: [host.name, hostState(host), host.node, host.driver, host.description, t57.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
+      words: [host.name, hostState(host), host.node, host.driver, host.description, t58.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
       labels: host.labels,
       fields: { state: hostState(host), node: host.node, driver: host.driver }
     })
@@ -5486,9 +5745,9 @@ function Hosts() {
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = rows.filter(({ id: id2 }) => chosen.has(id2));
   return a($, { children: [
-    a(Heading, { title: text2.pages.hosts ?? "", children: hosts.complete && t57.count(rows.length, all.length) }),
+    a(Heading, { title: text2.pages.hosts ?? "", children: hosts.complete && t58.count(rows.length, all.length) }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t57.filter }),
+      a(Filter, { label: t58.filter }),
       picked.length > 0 && a(Selected, { hosts: picked, clear: () => choose(/* @__PURE__ */ new Set()) }),
       selected !== void 0 && a(Command, { line: novacron("host list", [], { selector: selected }) })
     ] }),
@@ -5502,7 +5761,7 @@ function Hosts() {
         order: "name",
         selection: hasRole("admin", "cluster") ? { chosen, choose } : void 0,
         menu: hasHostMenu() ? openHostMenu : void 0,
-        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t57.none : text2.vms.loading })
+        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t58.none : text2.vms.loading })
       }
     )
   ] });
@@ -5541,7 +5800,7 @@ function base64(chunk) {
 }
 
 // src/pages/images/add.tsx
-var t58 = text2.images;
+var t59 = text2.images;
 function AddImage() {
   const id2 = j();
   const [disk2, setDisk] = s();
@@ -5551,96 +5810,767 @@ function AddImage() {
   return a(
     ActionDialog,
     {
-      title: t58.add,
-      verb: disk2 ? t58.upload : t58.addEmpty,
+      title: t59.add,
+      verb: disk2 ? t59.upload : t59.addEmpty,
       fields: [
         { name: "name", label: text2.columns.name, required: true, placeholder: "debian" },
-        { name: "project", label: text2.columns.project, hint: t58.projectHint }
+        { name: "project", label: text2.columns.project, hint: t59.projectHint }
       ],
       command: ({ name, project }) => novacron("image create", [name], { ...disk2 ? { disk: disk2.name } : { from: "debian:13" }, project }),
       run: async ({ name, project }) => {
         await post("/v1/images", { name, project, mutation: { validateOnly: true } });
         const uploaded = disk2 && await uploadDisk(disk2, setSent, end.current.signal);
-        await change("POST", "/v1/images", { name, project, origin: disk2?.name ?? t58.empty, ...uploaded });
+        await change("POST", "/v1/images", { name, project, origin: disk2?.name ?? t59.empty, ...uploaded });
       },
       children: [
-        a("p", { children: t58.addHint }),
+        a("p", { children: t59.addHint }),
         a("div", { class: "field", children: [
-          a("label", { for: id2, children: t58.disk }),
+          a("label", { for: id2, children: t59.disk }),
           a("input", { id: id2, type: "file", "aria-describedby": `${id2}-hint`, onChange: (event) => setDisk(event.currentTarget.files?.[0]) }),
-          a("p", { class: "hint", id: `${id2}-hint`, children: t58.diskHint })
+          a("p", { class: "hint", id: `${id2}-hint`, children: t59.diskHint })
         ] }),
-        disk2 && sent !== void 0 && a(Meter, { label: t58.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
+        disk2 && sent !== void 0 && a(Meter, { label: t59.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
       ]
     }
   );
 }
 
 // src/pages/images/page.tsx
-var t59 = text2.images;
+var t60 = text2.images;
 var c4 = text2.columns;
 function remove2({ id: id2, name, project }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t59.deleteTitle(name),
+        title: t60.deleteTitle(name),
         verb: text2.form.delete,
         danger: true,
         confirm: name,
         command: () => novacron("image delete", [name], { project }),
         run: () => change("DELETE", urlPath`/v1/images/${id2}`),
-        children: a("p", { children: t59.deleteEffect })
+        children: a("p", { children: t60.deleteEffect })
       }
     )
   );
 }
 var COLUMNS9 = [
   { id: "name", name: c4.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "project", name: c4.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t59.all },
-  { id: "size", name: t59.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
+  { id: "project", name: c4.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t60.all },
+  { id: "size", name: t60.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
   { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`image:${name}`)}`, children: vms3 }) },
-  { id: "copies", name: t59.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
-  { id: "origin", name: t59.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
+  { id: "copies", name: t60.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
+  { id: "origin", name: t60.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 0.9,
-    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && a("button", { type: "button", class: "small danger-text", disabled: Boolean(image.vms), title: image.vms ? t59.inUse : void 0, onClick: () => remove2(image), children: text2.form.delete })
+    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && a("button", { type: "button", class: "small danger-text", disabled: Boolean(image.vms), title: image.vms ? t60.inUse : void 0, onClick: () => remove2(image), children: text2.form.delete })
   }
 ];
 function Images() {
   const { value } = useFetch("/v1/images?page.pageSize=1000", { kinds: ["image", "vm"] });
   const parts = parse(useQuery("q"));
-  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t59.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
+  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t60.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.images ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t59.add })
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t60.add })
       }
     ),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t59.filter }),
+      a(Filter, { label: t60.filter }),
       rows.length === value?.images?.length && a(Command, { line: novacron("image list") })
     ] }),
-    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS9, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t59.none }) })
+    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS9, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t60.none }) })
   ] });
 }
 
+// src/act/network.tsx
+var t61 = text2.networks;
+var c5 = text2.conversion;
+var PREVIEW_MAX = 50;
+var networkPath = ({ project, name }) => urlPath`/v1/projects/${project}/networks/${name}`;
+var nameField = { name: "name", label: text2.columns.name, required: true };
+function projectField(projects) {
+  const names = projects.map(({ name }) => name);
+  return { name: "project", label: text2.columns.project, kind: "select", options: names.map((name) => [name, name]), value: names.includes("default") ? "default" : names[0] };
+}
+var routedField = (routed = []) => ({ name: "routed", label: t61.routed, hint: t61.routedHint, value: routed.join(" ") });
+async function create3({ project, name }, spec) {
+  await change("POST", urlPath`/v1/projects/${project}/networks`, { name, ...spec });
+  navigate(networkPage(project, name));
+}
+function createNetwork(projects) {
+  const spec = (v2) => ({ private: v2.private === "true", prefix: v2.prefix?.trim(), ipv6: v2.ipv6?.trim(), routed: words(v2.routed) });
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: t61.add,
+        verb: t61.add,
+        fields: [nameField, projectField(projects), { name: "prefix", label: t61.prefix, hint: t61.prefixHint }, { name: "private", label: t61.private, hint: t61.privateHint, kind: "check" }],
+        groups: [{ id: "more", title: t61.more, fields: [{ name: "ipv6", label: t61.ipv6Prefix, hint: t61.ipv6Hint }, routedField()] }],
+        command: (v2) => novacron("network create", [v2.name], { project: inProject(v2.project), ...spec(v2) }),
+        run: (v2) => create3(v2, spec(v2))
+      }
+    )
+  );
+}
+function addVlan(projects) {
+  const bridges = [...new Set(hosts.list().flatMap((host) => host.bridges ?? []))].sort();
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: t61.addVlan,
+        verb: t61.addVlan,
+        fields: [
+          nameField,
+          projectField(projects),
+          { name: "bridge", label: t61.bridge, hint: t61.bridgeHint, required: true, suggestions: bridges },
+          { name: "id", label: t61.vlanId, kind: "number", required: true, path: "vlan" }
+        ],
+        command: (v2) => novacron("network create", [v2.name], { project: inProject(v2.project), vlan: v2.id, on: v2.bridge }),
+        run: (v2) => create3(v2, { vlan: { bridge: v2.bridge?.trim(), id: Number(v2.id) } }),
+        children: a("p", { children: t61.meanings.vlan })
+      }
+    )
+  );
+}
+function changeNetwork(network) {
+  const { name, project, routed: before = [] } = network;
+  const without = (all, others) => all.filter((prefix) => !others.includes(prefix));
+  const fields6 = ({ routed }) => [routedField(routed)];
+  const path9 = networkPath(network);
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: t61.changeTitle(name),
+        verb: text2.form.save,
+        fields: fields6(network),
+        command: ({ routed }) => novacron("network update", [name], { project: inProject(project), routed: without(words(routed), before), "remove-routed": without(before, words(routed)) }),
+        run: saveWithMerge({ shown: network, read: () => get(path9), fields: fields6, send: ({ etag }, { routed }) => change("PATCH", path9, { routed: words(routed), etag }) })
+      }
+    )
+  );
+}
+function deleteNetwork(network) {
+  const { name, project } = network;
+  const run = async () => {
+    await change("DELETE", networkPath(network));
+    navigate("/networks");
+  };
+  openDialog(
+    a(ActionDialog, { title: t61.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("network delete", [name], { project: inProject(project) }), run, children: a("p", { children: t61.deleteEffect }) })
+  );
+}
+function Join({ network }) {
+  const { project, name, joined: joined2 = [] } = network;
+  const all = useNetworks();
+  const excluded = new Set([network, ...joined2].map(keyOf));
+  const others = new Map(all?.filter((other) => other.kind === "routed" && !excluded.has(keyOf(other))).map((other) => [nameIn(project, other), { project: other.project, name: other.name }]));
+  if (all && !others.size) return a(ActionDialog, { title: t61.joinTitle(name), verb: t61.join, children: a("p", { children: t61.noOther }) });
+  return a(
+    ActionDialog,
+    {
+      title: t61.joinTitle(name),
+      verb: t61.join,
+      fields: [{ name: "other", label: t61.other, kind: "select", required: true, options: [["", text2.create.choose], ...[...others.keys()].map((other) => [other, other])] }],
+      command: ({ other }) => novacron("network join", [name, other], { project: inProject(project) }),
+      run: ({ other = "" }) => change("POST", `${networkPath(network)}:join`, { other: others.get(other) }),
+      children: a("p", { children: t61.joinEffect })
+    }
+  );
+}
+var join = (network) => openDialog(a(Join, { network }));
+function leave(network, other) {
+  const { project, name } = network;
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: t61.leaveTitle(name, nameIn(project, other)),
+        verb: t61.leave,
+        danger: true,
+        command: () => novacron("network leave", [name, nameIn(project, other)], { project: inProject(project) }),
+        run: () => change("POST", `${networkPath(network)}:leave`, { other }),
+        children: a("p", { children: t61.leaveEffect })
+      }
+    )
+  );
+}
+function Convert({ project }) {
+  const path9 = urlPath`/v1/projects/${project}/natConversion`;
+  const { value, error } = useFetch(path9, { kinds: ["vm", "host"], showsError: true });
+  const run = async () => follow(`${c5.verb} nat`, await change("POST", path9));
+  return a(ActionDialog, { title: c5.dialog(project), verb: c5.verb, large: true, danger: true, confirm: value && project, command: () => novacron("network convert", ["nat"], { project }), run: value && run, children: [
+    a("p", { children: c5.what }),
+    value ? a(Preview, { conversion: value }) : a("p", { class: error === void 0 ? "hint" : "wrong", children: error === void 0 ? text2.vms.loading : errorMessage(error) })
+  ] });
+}
+var details = ({ effect, reason: reason2, addresses, hasNetworkConfig }) => (effect === "stays" ? [reason2] : [addresses && c5.loses(addresses), hasNetworkConfig && c5.ownConfig]).filter(Boolean).join("; ");
+function Preview({ conversion: { vms: vms3 = [], separatedProjectCount = 0, separatedProjects = [] } }) {
+  const sorted2 = [...vms3].sort((a4, b) => Number(!a4.hasNetworkConfig) - Number(!b.hasNetworkConfig));
+  const groups3 = Object.entries(c5.effects).map(([effect, title2]) => ({ effect, title: title2, same: sorted2.filter((vm) => vm.effect === effect) }));
+  return a($, { children: [
+    separatedProjectCount > 0 && a("p", { class: "message", children: c5.separated(separatedProjectCount, separatedProjects) }),
+    !vms3.length && a("p", { children: c5.noVms }),
+    groups3.filter(({ same }) => same.length).map(({ effect, title: title2, same }) => a("section", { class: "converted", children: [
+      a("h3", { children: title2(same.length) }),
+      a("ul", { class: "scrolled", tabIndex: 0, "aria-label": title2(same.length), children: [
+        same.slice(0, PREVIEW_MAX).map((vm) => a("li", { children: [
+          vm.vm,
+          " ",
+          a("small", { children: details(vm) })
+        ] }, vm.vm)),
+        same.length > PREVIEW_MAX && a("li", { class: "hint", children: text2.history.more(same.length - PREVIEW_MAX) })
+      ] })
+    ] }, effect))
+  ] });
+}
+var convertNat = (project) => openDialog(a(Convert, { project }));
+
+// src/act/address.tsx
+var t62 = text2.addresses;
+var path6 = ({ project, name }) => urlPath`/v1/projects/${project}/addresses/${name}`;
+var poolPath = (name) => urlPath`/v1/address-pools/${name}`;
+var vmField = (project, value) => ({ name: "vm", label: t62.vm, hint: t62.vmHint, value, suggestions: connectedNames(vms.list(), project) });
+function createAddress(projects, pools) {
+  const pool = { name: "pool", label: t62.pool, kind: "select", options: pools.map(({ name }) => [name, name]), value: pools[0]?.name };
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: t62.add,
+        verb: t62.add,
+        fields: [nameField, projectField(projects), pool, vmField(), { name: "ip", label: t62.ip, hint: t62.ipHint }],
+        command: ({ name, project, pool: pool2, vm, ip }) => novacron("address create", [name], { project: inProject(project), pool: pool2, vm, ip }),
+        run: ({ name, project, pool: pool2, vm, ip }) => change("POST", urlPath`/v1/projects/${project}/addresses`, { name, pool: pool2, vm: vm?.trim(), ip: ip?.trim() })
+      }
+    )
+  );
+}
+function moveAddress(address2) {
+  const { name, project, ip } = address2;
+  const fields6 = ({ vm }) => [vmField(project, vm)];
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: t62.moveTitle(name),
+        verb: t62.move,
+        fields: fields6(address2),
+        command: ({ vm }) => novacron("address update", [name], { project: inProject(project), vm, "no-vm": !vm }),
+        run: saveWithMerge({ shown: address2, read: () => get(path6(address2)), fields: fields6, send: ({ etag }, { vm }) => change("PATCH", path6(address2), { vm: vm?.trim(), etag }) }),
+        children: a("p", { children: t62.moveEffect(ip) })
+      }
+    )
+  );
+}
+function deleteAddress(address2) {
+  const { name, project, ip } = address2;
+  openDialog(
+    a(ActionDialog, { title: t62.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("address delete", [name], { project: inProject(project) }), run: () => change("DELETE", path6(address2)), children: a("p", { children: t62.deleteEffect(ip) }) })
+  );
+}
+var withdrawn = (pool, typed) => Object.keys(pool?.quotas ?? {}).flatMap((project) => Object.hasOwn(fromNumberPairs(typed), project) ? [] : `${project}-`);
+function setPool(pools, pool) {
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: pool ? t62.changePool(pool.name) : t62.addPool,
+        verb: text2.form.save,
+        fields: [
+          ...pool ? [] : [nameField],
+          { name: "first", label: t62.first, required: true, value: pool?.first },
+          { name: "last", label: t62.last, required: true, value: pool?.last },
+          { name: "quotas", label: t62.quotas, hint: t62.quotasHint, kind: "area", value: toLines(pool?.quotas), format: [NUMBER_PAIRS, t62.noQuotas] }
+        ],
+        command: ({ name = pool?.name, first, last, quotas }) => novacron("address pool set", [name], { range: `${first || "FIRST"}-${last || "LAST"}`, quota: [...words(quotas), ...withdrawn(pool, quotas)] }),
+        run: async ({ name = pool?.name, first, last, quotas }) => {
+          if (!pool && pools.some((other) => other.name === name)) throw ApiError.invalid("name", t62.poolExists);
+          await change("PUT", poolPath(name), { first: first?.trim(), last: last?.trim(), quotas: fromNumberPairs(quotas) });
+        },
+        children: a("p", { children: t62.poolEffect })
+      }
+    )
+  );
+}
+function deletePool({ name, first, last }) {
+  openDialog(
+    a(ActionDialog, { title: t62.deletePool(name), verb: text2.form.delete, danger: true, command: () => novacron("address pool delete", [name]), run: () => change("DELETE", poolPath(name)), children: a("p", { children: t62.rangeOf(first, last) }) })
+  );
+}
+
+// src/pages/networks/head.tsx
+var t63 = text2.networks;
+var TITLE5 = text2.pages.networks ?? "";
+var Head = ({ tab, about, actions: actions2 }) => a($, { children: [
+  a(Heading, { title: TITLE5, actions: actions2, children: about }),
+  a(Tabs, { label: TITLE5, base: "/networks", current: tab, tabs: Object.entries(t63.parts) })
+] });
+
+// src/pages/networks/addresses.tsx
+var t64 = text2.addresses;
+var c6 = text2.columns;
+var TITLE6 = text2.networks.parts.addresses;
+var NAMES5 = { project: "project", name: "name", pool: "pool", vm: "vm" };
+var COLUMNS10 = [
+  { id: "name", name: c6.name, sortKey: ({ name }) => name, cell: ({ name }) => name },
+  { id: "ip", name: t64.ip, share: 1.2, sortKey: ({ ip }) => ip, cell: ({ ip }) => ip },
+  { id: "vm", name: t64.vm, share: 1.4, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ project, vm }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/network`, children: vm }) },
+  { id: "project", name: c6.project, wide: true, sortKey: ({ project }) => project, cell: ({ project }) => project },
+  { id: "pool", name: t64.pool, wide: true, sortKey: ({ pool }) => pool, cell: ({ pool }) => pool },
+  {
+    id: "actions",
+    name: text2.operations.actions,
+    cell: (address2) => hasRole("operator") && a("span", { class: "actions", children: [
+      a("button", { type: "button", class: "small", onClick: () => moveAddress(address2), children: t64.move }),
+      a("button", { type: "button", class: "small danger-text", onClick: () => deleteAddress(address2), children: text2.form.delete })
+    ] })
+  }
+];
+function Addresses() {
+  const [all, pools, projects] = [useAddresses(), usePools(), useProjects()];
+  const parts = parse(useQuery("q"));
+  const rows = (all ?? []).filter(({ name, ip, vm, project, pool }) => matchesFilter(parts, { words: [name, ip, vm, project, pool].join(" "), fields: { project, name, pool, vm } }));
+  const selected = selector(parts, NAMES5, all ?? [], rows);
+  const actions2 = hasRole("operator") && projects && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t64.needsPool, onClick: () => createAddress(projects, pools), children: t64.add });
+  return a($, { children: [
+    a(Head, { tab: "addresses", about: t64.what, actions: actions2 }),
+    a("div", { class: "toolbar", children: [
+      a(Filter, { label: t64.filter }),
+      selected !== void 0 && a(Command, { line: novacron(allProjects("address list"), [], { selector: selected }) })
+    ] }),
+    a(Table, { name: TITLE6, columns: COLUMNS10, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t64.none }) }),
+    pools && a(Pools, { pools })
+  ] });
+}
+var toNumber = (ipv4) => ipv4.split(".").reduce((sum2, byte) => sum2 * 256 + Number(byte), 0);
+var quotaLabels = ({ quotas = {} }) => Object.fromEntries(Object.entries(quotas).map(([project, quota]) => [project, String(quota)]));
+var poolColumns = (pools) => [
+  { id: "name", name: c6.name, sortKey: ({ name }) => name, cell: ({ name }) => name },
+  { id: "range", name: t64.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t64.rangeOf(first, last) },
+  { id: "used", name: t64.used, share: 0.6, number: true, wide: true, cell: ({ used: used2, first, last }) => text2.overview.of(count(used2), count(toNumber(last) - toNumber(first) + 1)) },
+  { id: "quotas", name: t64.quotas, share: 2, wide: true, cell: (pool) => a(Labels, { labels: quotaLabels(pool) }) },
+  {
+    id: "actions",
+    name: text2.operations.actions,
+    cell: (pool) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
+      a("button", { type: "button", class: "small", onClick: () => setPool(pools, pool), children: text2.vm.change }),
+      a("button", { type: "button", class: "small danger-text", disabled: Boolean(pool.used), title: pool.used ? t64.poolInUse : void 0, onClick: () => deletePool(pool), children: text2.form.delete })
+    ] })
+  }
+];
+var Pools = ({ pools }) => a("section", { children: [
+  a("header", { children: [
+    a("h2", { children: t64.pools }),
+    a(ActionGroup, { children: a(AdminButton, { label: t64.addPool, act: () => setPool(pools) }) })
+  ] }),
+  a(Table, { secondary: true, name: t64.pools, columns: poolColumns(pools), rows: pools, id: ({ name }) => name, order: "name", empty: a("p", { children: t64.noPools }) }),
+  a(Command, { line: novacron("address pool list") })
+] });
+
+// src/pages/networks/check.tsx
+var t65 = text2.connection;
+var STATES3 = { yes: "done", unknown: "warning", no: "refused" };
+var KINDS2 = ["vm", "host", "host link", "network", "firewall", "address", "setting"];
+var POLL_MS4 = 1e4;
+function questionPath({ project, from = "", to, port = "", ipv6 }) {
+  const [, fromProject = "", client = ""] = /^(?:([^/]*)\/)?(.*)$/.exec(from) ?? [];
+  if (!project || !client || !to) return void 0;
+  return `${urlPath`/v1/projects/${project}/vms/${to}`}:explainConnection?${new URLSearchParams({ from: client, fromProject, port, ipv6: String(ipv6 === "true") })}`;
+}
+function CheckConnection() {
+  const asked = Object.fromEntries(useCell(route).query);
+  const [typed, setTyped] = s({});
+  const all = useRows(vms);
+  const project = projectField(useProjects() ?? []);
+  const chosen = typed.project ?? asked.project ?? project.value;
+  const suggestions = A(() => connectedNames(all, chosen), [all, chosen]);
+  const fields6 = [
+    project,
+    { name: "from", label: t65.from, hint: t65.fromHint, required: true, suggestions },
+    { name: "to", label: t65.to, required: true, suggestions },
+    { name: "port", label: t65.port, hint: t65.portHint },
+    { name: "ipv6", label: t65.ipv6, kind: "check" }
+  ];
+  const values = filled(fields6, { ...asked, ...typed });
+  const { value, error } = useFetch(questionPath(asked), { kinds: KINDS2, pollMs: POLL_MS4, showsError: true });
+  const submit = (event) => {
+    event.preventDefault();
+    setQuery(Object.fromEntries(fields6.map(({ name }) => [name, values[name]?.trim() ?? ""])));
+  };
+  const input = (field) => a(Field, { ...field, current: values[field.name] ?? "", onChange: (value2) => setTyped((before) => ({ ...before, [field.name]: value2 })) }, field.name);
+  return a($, { children: [
+    a(Head, { tab: "check", about: t65.what }),
+    a("div", { class: "create", children: [
+      a("form", { onSubmit: submit, children: [
+        a(Groups, { groups: [{ id: "", title: "", fields: fields6 }], values, input }),
+        a("div", { class: "buttons", children: a("button", { class: "main", children: t65.verb }) }),
+        a(Command, { line: novacron("network why", [values.from, [values.to, values.port].filter(Boolean).join(":")], { project: inProject(values.project), ipv6: values.ipv6 === "true" }) })
+      ] }),
+      a("section", { "aria-label": t65.result, children: [
+        a("div", { role: "status", children: value ? a(Sentence, { explanation: value }) : error !== void 0 && a("p", { class: "wrong", children: errorMessage(error) }) }),
+        value && a(Checks, { explanation: value })
+      ] })
+    ] })
+  ] });
+}
+var Sentence = ({ explanation: { answer, sentence, source, destination } }) => a("p", { class: "answer", children: [
+  a(StateIcon, { state: STATES3[answer] }),
+  a("span", { children: [
+    t65.answers[answer],
+    ": ",
+    sentence,
+    ".",
+    source && a("small", { children: text2.history.arrow(source, destination) })
+  ] })
+] });
+var Checks = ({ explanation: { checks = [] } }) => a("table", { class: "plain checks", "aria-label": t65.checks, children: [
+  a("thead", { children: a("tr", { children: [
+    a("th", { children: t65.condition }),
+    a("th", { children: t65.holds }),
+    a("th", { children: t65.reason })
+  ] }) }),
+  a("tbody", { children: checks.map(({ subject, answer, reason: reason2 }) => a("tr", { children: [
+    a("td", { children: subject }),
+    a("td", { children: a(State, { state: STATES3[answer], word: t65.answers[answer].toLowerCase() }) }),
+    a("td", { children: formatMessage(reason2) })
+  ] }, subject)) })
+] });
+
+// src/pages/networks/members.tsx
+var t66 = text2.networks;
+var c7 = text2.columns;
+var membersOf = (vm) => (vm.nicAddresses ?? []).map((address2) => ({ vm, nic: address2.nic ?? 0, address: address2 }));
+var link3 = ({ vm }) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/network`, children: vm.name });
+var COLUMNS11 = [
+  { id: "name", name: c7.name, share: 1.5, sortKey: ({ vm }) => vm.name, cell: link3 },
+  { id: "state", name: c7.state, wide: true, sortKey: ({ vm }) => vm.phase, cell: ({ vm }) => a(State, { state: vm.phase }) },
+  { id: "project", name: c7.project, wide: true, sortKey: ({ vm }) => vm.project, cell: ({ vm }) => vm.project },
+  { id: "network", name: t66.network, sortKey: ({ address: address2 }) => address2?.network ?? "", cell: ({ vm, address: address2 }) => a("a", { href: networkPage(vm.project, address2?.network), children: address2?.network }) },
+  { id: "ipv4", name: t66.ipv4, share: 1.2, sortKey: ({ address: address2 }) => address2?.ipv4 ?? "", cell: ({ address: address2 }) => address2?.ipv4 },
+  { id: "ipv6", name: t66.ipv6, share: 2.4, wide: true, cell: ({ address: address2 }) => a("span", { title: address2?.ipv6, children: address2?.ipv6 }) },
+  { id: "mac", name: t66.mac, share: 1.4, wide: true, cell: ({ vm, nic }) => vm.macs?.[nic] },
+  { id: "host", name: c7.host, wide: true, sortKey: ({ vm }) => vm.host ?? "", cell: ({ vm }) => vm.host && a(HostName, { name: vm.host }) },
+  { id: "labels", name: c7.labels, share: 2, wide: true, cell: ({ vm }) => a(Labels, { labels: vm.spec.labels }) }
+];
+var only = (ids) => COLUMNS11.filter(({ id: id2 }) => ids.split(" ").includes(id2));
+var LAYOUTS = { network: only("name state ipv4 ipv6 mac host"), vlan: only("name state mac host labels"), open: only("name state project network ipv4 labels") };
+var Members = ({ name, layout, rows, empty }) => a(Table, { name, columns: LAYOUTS[layout], rows, id: ({ vm, nic }) => `${vm.id} ${nic}`, order: "name", empty: a("p", { children: empty }) });
+
+// src/pages/networks/detail.tsx
+var t67 = text2.networks;
+var TITLE7 = text2.pages.vms ?? "";
+function NetworkPage({ names: [project = "", name = ""] }) {
+  const { value: network, error } = useFetch(networkPath({ project, name }), { kinds: ["network", "vm", "setting"], showsError: true });
+  const within = [text2.pages.networks ?? "", "/networks"];
+  if (!network) return a(Heading, { title: name, within, children: placeholderText(error, t67.missing(project)) });
+  const { kind, vlan, prefixes: prefixes2, ipv6, routed, mtu } = network;
+  return a($, { children: [
+    a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions3, { network }), children: [
+      a("span", { children: t67.meanings[kind] }),
+      a("span", { children: [
+        text2.columns.project,
+        " ",
+        a("a", { href: urlPath`/projects/${project}`, children: project })
+      ] })
+    ] }),
+    a("div", { class: "two", children: [
+      a("section", { children: [
+        a("h2", { children: text2.vm.what }),
+        a(Facts, { of: [[t67.kind, vlan ? t67.vlanOn(vlan.id, vlan.bridge) : t67.kinds[kind]], [t67.ipv4, prefixes2?.join(", ")], [t67.ipv6, ipv6], [t67.routed, routed?.join(", ")], [t67.mtu, mtu && count(mtu)]] }),
+        a(Command, { line: novacron("network get", [name], { project: inProject(project) }) })
+      ] }),
+      kind === "routed" && a(Joined, { network })
+    ] }),
+    a(NetworkVms, { network })
+  ] });
+}
+var Actions3 = ({ network }) => a($, { children: [
+  a("a", { class: "button", "data-key": "c", href: urlPath`/vms/new?project=${network.project}&network=${network.name}`, children: text2.create.title }),
+  !network.vlan && a("button", { type: "button", onClick: () => changeNetwork(network), children: text2.vm.change }),
+  a("button", { type: "button", class: "danger-text", disabled: Boolean(network.vms?.count), title: network.vms?.count ? t67.inUse : void 0, onClick: () => deleteNetwork(network), children: text2.form.delete })
+] });
+function Joined({ network }) {
+  const scope = session.get()?.project;
+  return a("section", { children: [
+    a("header", { children: [
+      a("h2", { children: t67.joined }),
+      hasRole("admin") && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => join(network), children: t67.join }) })
+    ] }),
+    !network.joined && a("p", { class: "hint", children: t67.notJoined }),
+    a("ul", { class: "joined", children: network.joined?.map((other) => {
+      const name = nameIn(network.project, other);
+      return a("li", { children: [
+        scope && scope !== other.project ? name : a("a", { href: networkPage(other.project, other.name), children: name }),
+        hasRole("admin") && a(ActionGroup, { label: name, children: a("button", { type: "button", class: "small", onClick: () => leave(network, other), children: t67.leave }) })
+      ] }, keyOf(other));
+    }) })
+  ] });
+}
+function nicsOn({ name, vlan }, vm) {
+  if (vlan) return (vm.spec.nics ?? []).flatMap(({ network }, nic) => network === name ? { vm, nic } : []);
+  return membersOf(vm).filter(({ address: address2 }) => address2?.network === name);
+}
+function NetworkVms({ network }) {
+  const [all, filter] = [useRows(vms), useQuery("q")];
+  const parts = A(() => parse(filter), [filter]);
+  const extras = useExtras(parts);
+  const rows = A(() => matching2(all.filter(({ project }) => project === network.project), parts, extras).flatMap((vm) => nicsOn(network, vm)), [all, parts, extras]);
+  const total = network.vms?.count ?? 0;
+  return a("section", { children: [
+    a("header", { children: [
+      a("h2", { children: TITLE7 }),
+      a("span", { class: "hint", children: vms.truncated ? text2.vms.truncated(vms.size) : text2.vms.count(filter ? new Set(rows.map(({ vm }) => vm)).size : total, total) })
+    ] }),
+    a("div", { class: "toolbar", children: a(Filter, { label: text2.vms.filter }) }),
+    a(Members, { name: TITLE7, layout: network.vlan ? "vlan" : "network", rows, empty: !vms.complete ? text2.vms.loading : total ? text2.vms.none : t67.noVms })
+  ] });
+}
+
+// src/act/firewall.tsx
+var t68 = text2.firewalls;
+var path7 = ({ project, name }) => urlPath`/v1/projects/${project}/firewalls/${name}`;
+var fields3 = ({ to, from, fromPrefixes, ports } = {}) => [
+  { name: "to", label: t68.to, hint: t68.toHint, kind: "area", value: toLines(to), path: "spec.to" },
+  { name: "ports", label: t68.ports, hint: t68.portsHint, value: ports?.join(" "), path: "spec.ports" },
+  { name: "from", label: t68.from, kind: "area", value: toLines(from?.labels), path: "spec.from" },
+  { name: "fromAll", label: t68.fromAll, kind: "check", value: from && !from.labels ? "true" : "" },
+  { name: "fromPrefixes", label: t68.prefixes, hint: t68.prefixesHint, value: fromPrefixes?.join(" "), path: "spec.fromPrefixes" }
+];
+var toSpec2 = (v2) => ({
+  to: fromLines(v2.to),
+  from: v2.fromAll || v2.from?.trim() ? { labels: fromLines(v2.from) } : void 0,
+  fromPrefixes: words(v2.fromPrefixes),
+  ports: words(v2.ports)
+});
+function checkedSpec(v2) {
+  if (v2.fromAll && v2.from?.trim()) throw ApiError.invalid("spec.from", t68.notBoth);
+  return toSpec2(v2);
+}
+function options(v2) {
+  const { to, from, fromPrefixes = [], ports = [] } = toSpec2(v2);
+  const or = (values, all) => values.length ? values : [all];
+  return { to: or(pairs(to), "project"), from: or([...from ? or(pairs(from.labels), "project") : [], ...fromPrefixes], "any"), port: or(ports, "all") };
+}
+function Preview2({ project, spec }) {
+  const all = useRows(vms);
+  const selected = (labels2) => all.filter((vm) => selects(project, labels2, vm)).length;
+  return a("p", { class: "message fine", children: [
+    ruleText(spec),
+    " ",
+    !vms.truncated && t68.preview(selected(spec.to), spec.from && selected(spec.from.labels))
+  ] });
+}
+function createFirewall(projects) {
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: t68.add,
+        verb: t68.add,
+        large: true,
+        fields: [nameField, projectField(projects), ...fields3()],
+        preview: (v2) => a(Preview2, { project: v2.project, spec: toSpec2(v2) }),
+        command: (v2) => novacron("firewall create", [v2.name], { project: inProject(v2.project), ...options(v2) }),
+        run: (v2) => change("POST", urlPath`/v1/projects/${v2.project}/firewalls`, { name: v2.name, spec: checkedSpec(v2) })
+      }
+    )
+  );
+}
+function changeFirewall(firewall) {
+  const { name, project, spec } = firewall;
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: t68.changeTitle(name),
+        verb: text2.form.save,
+        large: true,
+        fields: fields3(spec),
+        preview: (v2) => a(Preview2, { project, spec: toSpec2(v2) }),
+        command: (v2) => novacron("firewall update", [name], { project: inProject(project), ...options(v2) }),
+        run: saveWithMerge({ shown: firewall, read: () => get(path7(firewall)), fields: ({ spec: spec2 }) => fields3(spec2), send: ({ etag }, v2) => change("PATCH", path7(firewall), { spec: checkedSpec(v2), etag }) }),
+        children: a("p", { children: t68.changeEffect })
+      }
+    )
+  );
+}
+function deleteFirewall(firewall) {
+  const { name, project, spec } = firewall;
+  openDialog(
+    a(ActionDialog, { title: t68.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("firewall delete", [name], { project: inProject(project) }), run: () => change("DELETE", path7(firewall)), children: [
+      a("p", { children: ruleText(spec) }),
+      a("p", { children: t68.deleteEffect })
+    ] })
+  );
+}
+
+// src/pages/networks/rules.tsx
+var t69 = text2.firewalls;
+var RULES_MAX = 50;
+var NAMES_MAX = 6;
+var Rules2 = ({ firewalls }) => a($, { children: [
+  a("ul", { class: "rules", "aria-label": text2.networks.parts.firewalls, children: firewalls.slice(0, RULES_MAX).map((firewall) => a(Rule, { firewall }, keyOf(firewall))) }),
+  firewalls.length > RULES_MAX && a("p", { class: "hint", children: t69.more(firewalls.length - RULES_MAX) })
+] });
+function Rule({ firewall }) {
+  const { project, name, spec, protectedVms, sourceVms, unprotectedVms } = firewall;
+  return a("li", { children: [
+    a("div", { children: [
+      a("h3", { children: [
+        name,
+        " ",
+        a("small", { children: project })
+      ] }),
+      a("p", { children: ruleText(spec) }),
+      a("p", { class: "hint", children: [
+        t69.protects,
+        " ",
+        a(Selected2, { project, labels: spec.to, vms: protectedVms }),
+        spec.from && a($, { children: [
+          ` · ${t69.letsIn} `,
+          a(Selected2, { project, labels: spec.from.labels, vms: sourceVms })
+        ] })
+      ] }),
+      Boolean(unprotectedVms?.count) && a("p", { class: "hint", children: [
+        a(StateIcon, { state: "warning" }),
+        " ",
+        t69.unprotected,
+        " ",
+        a(Selected2, { project, labels: spec.to, vms: unprotectedVms })
+      ] })
+    ] }),
+    hasRole("operator") && a(ActionGroup, { label: name, children: [
+      a("button", { type: "button", class: "small", onClick: () => changeFirewall(firewall), children: text2.vm.change }),
+      a("button", { type: "button", class: "small danger-text", onClick: () => deleteFirewall(firewall), children: text2.form.delete })
+    ] })
+  ] });
+}
+function Selected2({ project, labels: labels2, vms: { count: count2 = 0, names = [] } = {} }) {
+  if (!count2) return a($, { children: t69.noVm });
+  return a($, { children: [
+    names.slice(0, NAMES_MAX).map((name, index) => [index > 0 && ", ", a("a", { href: urlPath`/vms/${project}/${name}/network`, children: name })]),
+    count2 > NAMES_MAX && [" ", a("a", { href: urlPath`/vms?q=${[`project:${project}`, ...pairs(labels2)].join(" ")}`, children: text2.history.more(count2 - NAMES_MAX).trim() })]
+  ] });
+}
+
+// src/pages/networks/firewalls.tsx
+var t70 = text2.firewalls;
+function matches(parts, { name, project, spec, protectedVms, sourceVms }) {
+  const words2 = [name, project, ruleText(spec), ...protectedVms?.names ?? [], ...sourceVms?.names ?? []];
+  return matchesFilter(parts, { words: words2.join(" ").toLowerCase(), fields: { project, name }, labels: spec.to });
+}
+function Firewalls() {
+  const [all, projects, filter] = [useFirewalls(), useProjects(), useQuery("q")];
+  const parts = A(() => parse(filter), [filter]);
+  const rows = (all ?? []).filter((firewall) => matches(parts, firewall));
+  const selected = selector(parts, { project: "project", name: "name" }, all ?? [], rows);
+  const actions2 = hasRole("operator") && projects && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createFirewall(projects), children: t70.add });
+  return a($, { children: [
+    a(Head, { tab: "firewalls", about: t70.what, actions: actions2 }),
+    a("div", { class: "toolbar", children: [
+      a(Filter, { label: t70.filter }),
+      selected !== void 0 && a(Command, { line: novacron(allProjects("firewall list"), [], { selector: selected }) })
+    ] }),
+    a("section", { children: [
+      a("h2", { class: "unseen", children: text2.networks.parts.firewalls }),
+      rows.length ? a(Rules2, { firewalls: rows }) : a("p", { class: "hint", children: !all ? text2.vms.loading : all.length ? text2.vms.none : t70.none })
+    ] }),
+    all && a(OpenVms, { firewalls: all, parts })
+  ] });
+}
+function openTest(firewalls) {
+  const [byProject, results] = [groupBy(firewalls, ({ project }) => project), /* @__PURE__ */ new WeakMap()];
+  return (vm) => {
+    if (!results.has(vm)) results.set(vm, !byProject.get(vm.project)?.some(({ project, spec }) => selects(project, spec.to, vm)));
+    return Boolean(results.get(vm));
+  };
+}
+function OpenVms({ firewalls, parts }) {
+  const all = useRows(vms);
+  const isOpen2 = A(() => openTest(firewalls), [firewalls]);
+  const open2 = A(() => all.filter((vm) => vm.nicAddresses && isOpen2(vm)), [all, isOpen2]);
+  const shown2 = A(() => matching2(open2, parts), [open2, parts]);
+  const rows = A(() => shown2.flatMap(membersOf), [shown2]);
+  return a("section", { children: [
+    a("header", { children: [
+      a("h2", { children: t70.open }),
+      a("span", { class: "hint", children: vms.truncated ? text2.vms.truncated(vms.size) : vms.complete && text2.vms.count(shown2.length, open2.length) })
+    ] }),
+    a("p", { class: "hint", children: t70.openHint }),
+    a(Members, { name: t70.open, layout: "open", rows, empty: !vms.complete ? text2.vms.loading : open2.length ? text2.vms.none : t70.noneOpen })
+  ] });
+}
+
+// src/pages/networks/page.tsx
+var t71 = text2.networks;
+var c8 = text2.columns;
+var NAMES6 = { project: "project", kind: "kind" };
+var prefixes = ({ vlan, prefixes: prefixes2 = [] }) => vlan ? t71.vlanOn(vlan.id, vlan.bridge) : prefixes2.join(", ");
+var joined = ({ project, joined: joined2 = [] }) => joined2.map((other) => nameIn(project, other)).join(", ");
+var COLUMNS12 = [
+  { id: "name", name: c8.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ project, name }) => a("a", { href: networkPage(project, name), children: name }) },
+  { id: "project", name: c8.project, sortKey: ({ project }) => project, cell: ({ project }) => project },
+  { id: "kind", name: t71.kind, share: 0.7, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t71.kinds[kind] },
+  { id: "prefixes", name: t71.prefixes, share: 2, sortKey: prefixes, cell: (row) => a("span", { title: prefixes(row), children: prefixes(row) }) },
+  { id: "joined", name: t71.joined, share: 1.6, wide: true, cell: (row) => a("span", { title: joined(row), children: joined(row) }) },
+  { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, descending: true, sortKey: ({ vms: vms3 }) => vms3?.count ?? 0, cell: ({ vms: vms3 }) => count(vms3?.count) }
+];
+function Networks() {
+  const [all, projects] = [useNetworks(), useProjects()];
+  const parts = parse(useQuery("q"));
+  const rows = (all ?? []).filter(
+    (row) => matchesFilter(parts, { words: [row.name, row.project, row.kind, prefixes(row), row.ipv6, ...row.routed ?? [], joined(row)].join(" ").toLowerCase(), fields: { project: row.project, kind: row.kind } })
+  );
+  const selected = selector(parts, NAMES6, all ?? [], rows);
+  const actions2 = hasRole("operator") && projects && a($, { children: [
+    hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(projects), children: t71.addVlan }),
+    a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(projects), children: t71.add })
+  ] });
+  return a($, { children: [
+    a(Head, { tab: "networks", about: t71.what, actions: actions2 }),
+    a(Conversions, { projects: projects ?? [] }),
+    a("div", { class: "toolbar", children: [
+      a(Filter, { label: t71.filter }),
+      selected !== void 0 && a(Command, { line: novacron(allProjects("network list"), [], { selector: selected }) })
+    ] }),
+    a(Table, { name: t71.parts.networks, columns: COLUMNS12, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t71.none }) })
+  ] });
+}
+var isOnHostNat = ({ spec, nicAddresses = [] }) => !spec.rent && Boolean(spec.nics?.some(({ network }, position) => network === "nat" && !nicAddresses.some(({ nic = 0 }) => nic === position)));
+function Conversions({ projects }) {
+  const byProject = groupBy(useRows(vms).filter(isOnHostNat), ({ project }) => project);
+  const isPossible = useRows(hosts).some(({ link: link4 }) => link4) || session.get()?.project;
+  const found = projects.map(({ name, natSpansHosts }) => ({ name, natSpansHosts, left: byProject.get(name)?.length ?? 0 })).filter(({ natSpansHosts, left }) => isPossible && (left || !natSpansHosts));
+  const tasks = found.sort((a4, b) => b.left - a4.left).slice(0, SHOWN).map(({ name, natSpansHosts, left }) => ({
+    title: natSpansHosts ? text2.conversion.rest(name, left) : text2.conversion.title(name),
+    level: "info",
+    effect: text2.conversion.effect,
+    actions: hasRole("admin") && a("button", { type: "button", onClick: () => convertNat(name), children: text2.conversion.verb })
+  }));
+  return a(Tasks, { tasks });
+}
+
 // src/pages/operations/detail.tsx
-var t60 = text.operations;
+var t72 = text.operations;
 function hostOf(project, name) {
   const vm = name && vms.list().find((vm2) => vm2.name === name && vm2.project === project);
   return vm && vm.host ? a(HostName, { name: vm.host }) : null;
 }
 var CHILD_COLUMNS = [
-  { id: "of", name: t60.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "of", name: t72.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
   { id: "state", name: text.columns.state, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
-  { id: "took", name: t60.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
-  { id: "host", name: t60.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
-  { id: "message", name: t60.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
+  { id: "took", name: t72.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
+  { id: "host", name: t72.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
+  { id: "message", name: t72.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
 ];
 function OperationPage({ names: [id2 = ""] }) {
   const live = useRows(operations);
@@ -5649,7 +6579,7 @@ function OperationPage({ names: [id2 = ""] }) {
   const operation = cached ?? fetched.value;
   const earlier = useFetch(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id2)}`).value?.operations ?? [];
   const within = [text.pages.operations ?? "", "/operations"];
-  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t60.missing) });
+  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t72.missing) });
   const latest = new Map([...earlier, ...live.filter(({ parent }) => parent === id2)].map((row) => [row.id, row]));
   return a($, { children: [
     a(Heading, { title: operationName(operation), within, actions: a(OperationActions, { operation }), children: [
@@ -5662,36 +6592,36 @@ function OperationPage({ names: [id2 = ""] }) {
       {
         of: [
           [text.columns.project, operation.project],
-          [t60.class, operation.class],
-          [t60.priority, operation.priority],
-          [t60.failures, operation.failures],
-          [t60.policy, operation.migrationPolicy],
-          [t60.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
-          [t60.asked, a(Time, { at: operation.createdAt })],
-          [t60.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
-          [t60.trace, operation.traceId && a("code", { children: operation.traceId })]
+          [t72.class, operation.class],
+          [t72.priority, operation.priority],
+          [t72.failures, operation.failures],
+          [t72.policy, operation.migrationPolicy],
+          [t72.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
+          [t72.asked, a(Time, { at: operation.createdAt })],
+          [t72.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
+          [t72.trace, operation.traceId && a("code", { children: operation.traceId })]
         ]
       }
     ),
     latest.size > 0 && a("section", { children: [
-      a("h2", { children: t60.parts(latest.size) }),
-      a(Table, { secondary: true, name: t60.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
+      a("h2", { children: t72.parts(latest.size) }),
+      a(Table, { secondary: true, name: t72.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
     ] }),
     a(Command, { line: novacron("operation get", [operation.id]) })
   ] });
 }
 
 // src/pages/policies/page.tsx
-var t61 = text2.policies;
-var fields3 = (policy) => [
+var t73 = text2.policies;
+var fields4 = (policy) => [
   { name: "name", label: text2.columns.name, required: true, value: policy.name, path: "migrationPolicy" },
-  { name: "project", label: text2.columns.project, value: policy.project, hint: t61.projectHint },
+  { name: "project", label: text2.columns.project, value: policy.project, hint: t73.projectHint },
   { name: "labels", label: text2.columns.labels, kind: "area", value: toLines(policy.labels), hint: text2.create.fields.labelsHint },
-  { name: "bandwidth", label: t61.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), hint: t61.bandwidthHint, path: "bandwidthMibPerSecond" },
-  { name: "downtime", label: t61.downtime, kind: "number", value: String(policy.downtimeMs || ""), hint: t61.downtimeHint, path: "downtimeMs" },
-  { name: "connections", label: t61.connections, kind: "number", value: String(policy.connections || "") },
-  { name: "whenSilent", label: t61.whenUnresponsive, kind: "select", options: t61.unresponsiveOptions, value: policy.whenSilent || "stay" },
-  { name: "neverSlowDown", label: t61.neverSlowDown, kind: "check", value: policy.neverSlowDown ? "true" : "" }
+  { name: "bandwidth", label: t73.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), hint: t73.bandwidthHint, path: "bandwidthMibPerSecond" },
+  { name: "downtime", label: t73.downtime, kind: "number", value: String(policy.downtimeMs || ""), hint: t73.downtimeHint, path: "downtimeMs" },
+  { name: "connections", label: t73.connections, kind: "number", value: String(policy.connections || "") },
+  { name: "whenSilent", label: t73.whenUnresponsive, kind: "select", options: t73.unresponsiveOptions, value: policy.whenSilent || "stay" },
+  { name: "neverSlowDown", label: t73.neverSlowDown, kind: "check", value: policy.neverSlowDown ? "true" : "" }
 ];
 var seconds = (ms) => ms && Math.ceil(Number(ms) / 1e3);
 function set(policy = {}) {
@@ -5699,9 +6629,9 @@ function set(policy = {}) {
     a(
       ActionDialog,
       {
-        title: policy.name ? t61.change(policy.name) : t61.add,
+        title: policy.name ? t73.change(policy.name) : t73.add,
         verb: text2.form.save,
-        fields: fields3(policy),
+        fields: fields4(policy),
         command: (v2) => novacron("migration-policy set", [v2.name], {
           project: v2.project,
           label: (v2.labels ?? "").split("\n").filter(Boolean),
@@ -5735,18 +6665,18 @@ function set(policy = {}) {
 }
 function remove3({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t61.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("migration-policy delete", [name]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name}`), children: a("p", { children: t61.deleteEffect }) })
+    a(ActionDialog, { title: t73.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("migration-policy delete", [name]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name}`), children: a("p", { children: t73.deleteEffect }) })
   );
 }
-var COLUMNS10 = [
+var COLUMNS13 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "applies", name: t61.applies, share: 1.8, cell: ({ project, labels: labels2 }) => a($, { children: [
-    project || t61.all,
+  { id: "applies", name: t73.applies, share: 1.8, cell: ({ project, labels: labels2 }) => a($, { children: [
+    project || t73.all,
     " ",
     a(Labels, { labels: labels2 })
   ] }) },
-  { id: "bandwidth", name: t61.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t61.unlimited },
-  { id: "downtime", name: t61.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
+  { id: "bandwidth", name: t73.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t73.unlimited },
+  { id: "downtime", name: t73.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -5763,17 +6693,17 @@ function Policies2() {
       Heading,
       {
         title: text2.pages.policies ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set(), children: t61.add }),
-        children: t61.what
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set(), children: t73.add }),
+        children: t73.what
       }
     ),
-    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS10, rows: value?.migrationPolicies ?? [], id: ({ name = "" }) => name, order: "name", empty: value && a("p", { children: t61.none }) }),
+    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS13, rows: value?.migrationPolicies ?? [], id: ({ name = "" }) => name, order: "name", empty: value && a("p", { children: t73.none }) }),
     a(Command, { line: novacron("migration-policy list") })
   ] });
 }
 
 // src/pages/pools/page.tsx
-var t62 = text2.pools;
+var t74 = text2.pools;
 var used = ({ sizeMib = "0", freeMib }) => freeMib === void 0 || !Number(sizeMib) ? void 0 : 1 - Number(freeMib) / Number(sizeMib);
 var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) : a("span", { class: "full-of", children: [
   a(Bar, { share: share3 }),
@@ -5781,19 +6711,19 @@ var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) 
 ] });
 var columns3 = (guests) => [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ name }) => name },
-  { id: "used", name: t62.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
-  { id: "free", name: t62.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
-  { id: "size", name: t62.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
-  { id: "booked", name: t62.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t62.allocatedHint, children: mib(bookedMib) }) },
+  { id: "used", name: t74.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
+  { id: "free", name: t74.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
+  { id: "size", name: t74.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
+  { id: "booked", name: t74.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t74.allocatedHint, children: mib(bookedMib) }) },
   { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ name }) => guests.get(name) ?? 0, cell: ({ name }) => guests.get(name) ?? 0 },
   {
     id: "hosts",
-    name: t62.reached,
+    name: t74.reached,
     share: 3,
     wide: true,
     sortKey: ({ hosts: hosts3 = [] }) => hosts3.length,
     cell: ({ hosts: hosts3 = [] }) => a("span", { class: "reason", title: hosts3.join(", "), children: [
-      t62.hosts(hosts3.length),
+      t74.hosts(hosts3.length),
       " ",
       hosts3.map((host) => a("a", { href: urlPath`/hosts/${host}`, children: [
         host,
@@ -5802,23 +6732,23 @@ var columns3 = (guests) => [
     ] })
   }
 ];
-function Pools() {
+function Pools2() {
   const { value } = useFetch("/v1/pools?page.pageSize=1000", { kinds: ["pool", "host", "volume", "vm"], minIntervalMs: 5e3 });
   const guests = /* @__PURE__ */ new Map();
   for (const { spec } of useRows(vms)) if (spec.pool) guests.set(spec.pool, (guests.get(spec.pool) ?? 0) + 1);
   return a($, { children: [
-    a(Heading, { title: text2.pages.pools ?? "", children: t62.what }),
-    a(Table, { name: text2.pages.pools ?? "", columns: columns3(guests), rows: value?.pools ?? [], id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t62.none }) }),
+    a(Heading, { title: text2.pages.pools ?? "", children: t74.what }),
+    a(Table, { name: text2.pages.pools ?? "", columns: columns3(guests), rows: value?.pools ?? [], id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t74.none }) }),
     a(Command, { line: novacron("pool list") })
   ] });
 }
 
 // src/pages/projects/limits.tsx
-var t63 = text2.projects;
+var t75 = text2.projects;
 var size2 = (typed = "") => typed.trim() ? String(toMib(typed)) : void 0;
 var price = (micros3) => Number(micros3 ?? 0) ? String(Number(micros3) / 1e6) : "";
 var micros = (price2 = "") => String(Math.round(Number(price2) * 1e6));
-var fields4 = ({ quota = {}, offers: offers2 = {}, isolated, budget, costLabel }) => [
+var fields5 = ({ quota = {}, offers: offers2 = {}, isolated, budget, costLabel }) => [
   { name: "vms", label: text2.pages.vms ?? "", kind: "number", value: quota.vms },
   { name: "vcpus", label: text2.columns.cpus, kind: "number", value: quota.vcpus },
   { name: "memory", label: text2.columns.memory, kind: "size", value: quota.memoryMib && sizeInput(quota.memoryMib), path: "memoryMib" },
@@ -5826,16 +6756,16 @@ var fields4 = ({ quota = {}, offers: offers2 = {}, isolated, budget, costLabel }
   { name: "operations", label: text2.pages.operations ?? "", kind: "number", value: quota.operations },
   budgetField(budget),
   { name: "costLabel", label: text2.budgets.label, value: costLabel, hint: text2.budgets.labelHint },
-  { name: "bridges", label: t63.bridges, value: offers2.bridges?.join(" "), hint: t63.wordsHint },
+  { name: "bridges", label: t75.bridges, value: offers2.bridges?.join(" "), hint: t75.wordsHint },
   { name: "pools", label: text2.pages.pools ?? "", value: offers2.pools?.join(" ") },
-  { name: "hostLabels", label: t63.hostLabels, value: offers2.hostLabels?.join(" ") },
-  { name: "isolated", label: t63.isolated, kind: "check", value: isolated ? "true" : "" }
+  { name: "hostLabels", label: t75.hostLabels, value: offers2.hostLabels?.join(" ") },
+  { name: "isolated", label: t75.isolated, kind: "check", value: isolated ? "true" : "" }
 ];
 var rentFields = (providers, { offers: offers2 = {} }) => providers.flatMap((provider) => {
   const offer = offers2.providers?.find((offer2) => offer2.provider === provider);
   return [
-    { name: `vm ${provider}`, label: t63.rentVm(provider), kind: "price", value: price(offer?.vmPriceMaxMicrosPerHour) },
-    { name: `all ${provider}`, label: t63.rentAll(provider), kind: "price", value: price(offer?.priceMaxMicrosPerHour) }
+    { name: `vm ${provider}`, label: t75.rentVm(provider), kind: "price", value: price(offer?.vmPriceMaxMicrosPerHour) },
+    { name: `all ${provider}`, label: t75.rentAll(provider), kind: "price", value: price(offer?.priceMaxMicrosPerHour) }
   ];
 });
 var rents = (providers, v2) => providers.flatMap((provider) => {
@@ -5868,17 +6798,17 @@ function Limits({ project, providers }) {
     () => saveWithMerge({
       shown: project,
       read: () => get(urlPath`/v1/projects/${name}`),
-      fields: (row) => [...fields4(row), ...rentFields(providers, row)],
+      fields: (row) => [...fields5(row), ...rentFields(providers, row)],
       send: (row, values) => update2(providers, row, values)
     })
   );
   return a(
     ActionDialog,
     {
-      title: t63.limitsTitle(name),
+      title: t75.limitsTitle(name),
       verb: text2.form.save,
-      fields: fields4(project),
-      groups: providers.length ? [{ id: "rent", title: t63.renting, fields: rentFields(providers, project) }] : [],
+      fields: fields5(project),
+      groups: providers.length ? [{ id: "rent", title: t75.renting, fields: rentFields(providers, project) }] : [],
       command: (v2) => novacron("project update", [name], {
         vms: v2.vms || "unlimited",
         vcpus: v2.vcpus || "unlimited",
@@ -5893,7 +6823,7 @@ function Limits({ project, providers }) {
         isolated: String(v2.isolated === "true")
       }),
       run: save,
-      children: a("p", { children: t63.emptyHint })
+      children: a("p", { children: t75.emptyHint })
     }
   );
 }
@@ -5906,45 +6836,45 @@ function Loading({ project }) {
 var changeLimits = (project) => openDialog(a(Loading, { project }));
 
 // src/pages/projects/locks.tsx
-var t64 = text2.locks;
+var t76 = text2.locks;
 function release({ name = "", project, fence, owner = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t64.releaseTitle(name),
-        verb: t64.release,
+        title: t76.releaseTitle(name),
+        verb: t76.release,
         danger: true,
         command: () => novacron("lock release", [name, fence], { project: inProject(project) }),
         run: () => change("POST", urlPath`/v1/projects/${project}/locks/${name}` + ":release", { fence }),
-        children: a("p", { children: t64.releaseEffect(owner) })
+        children: a("p", { children: t76.releaseEffect(owner) })
       }
     )
   );
 }
-var COLUMNS11 = [
+var COLUMNS14 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "owner", name: t64.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
-  { id: "left", name: t64.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
-  { id: "waiters", name: t64.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
+  { id: "owner", name: t76.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
+  { id: "left", name: t76.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
+  { id: "waiters", name: t76.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t64.release })
+    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t76.release })
   }
 ];
 function Locks({ project }) {
   const locks = useFetch(urlPath`/v1/projects/${project}/locks` + "?page.pageSize=1000", { kinds: ["lock"] }).value?.locks ?? [];
   if (!locks.length) return null;
   return a("section", { children: [
-    a("h2", { children: t64.title }),
-    a(Table, { secondary: true, name: t64.title, columns: COLUMNS11, rows: locks, id: ({ name = "" }) => name, order: "name" })
+    a("h2", { children: t76.title }),
+    a(Table, { secondary: true, name: t76.title, columns: COLUMNS14, rows: locks, id: ({ name = "" }) => name, order: "name" })
   ] });
 }
 
 // src/pages/projects/detail.tsx
-var t65 = text2.projects;
-var KINDS2 = [
+var t77 = text2.projects;
+var KINDS3 = [
   ["vms", text2.pages.vms ?? "", count],
   ["vcpus", text2.columns.cpus, count],
   ["memoryMib", text2.columns.memory, mib],
@@ -5957,40 +6887,40 @@ function remove4(name) {
     navigate("/projects");
   };
   openDialog(
-    a(ActionDialog, { title: t65.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("project delete", [name]), run, children: a("p", { children: t65.deleteEffect }) })
+    a(ActionDialog, { title: t77.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("project delete", [name]), run, children: a("p", { children: t77.deleteEffect }) })
   );
 }
 function ProjectPage({ names: [name = ""] }) {
   const { value: project, error } = useFetch(urlPath`/v1/projects/${name}`, { kinds: ["project", "vm"], pollMs: 6e4, showsError: true });
   const members = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"] });
   const within = [text2.pages.projects ?? "", "/projects"];
-  if (!project) return a(Heading, { title: name, within, children: placeholderText(error, t65.missing) });
+  if (!project) return a(Heading, { title: name, within, children: placeholderText(error, t77.missing) });
   const { usage = {}, quota = {}, offers: offers2 = {} } = project;
   const own2 = (members.value?.credentials ?? []).filter((credential) => credential.project === name);
   const actions2 = hasRole("admin", "cluster") && a($, { children: [
-    a("button", { type: "button", onClick: () => changeLimits(project), children: t65.limits }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(project.vms), title: project.vms ? t65.notEmpty : void 0, onClick: () => remove4(name), children: text2.form.delete })
+    a("button", { type: "button", onClick: () => changeLimits(project), children: t77.limits }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(project.vms), title: project.vms ? t77.notEmpty : void 0, onClick: () => remove4(name), children: text2.form.delete })
   ] });
   return a($, { children: [
     a(Heading, { title: name, within, actions: actions2, children: a("a", { href: `/vms?q=${encodeURIComponent(`project:${name}`)}`, children: text2.hosts.vms(project.vms ?? 0) }) }),
     a(Notes, { notes: project.description, edit: hasRole("admin", "cluster") ? () => editProjectNotes(project) : void 0 }),
     a("div", { class: "two", children: [
       a("section", { children: [
-        a("h2", { children: t65.uses }),
-        KINDS2.map(([field, label2, format2]) => a(Meter, { label: label2, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t65.noLimit(format2(usage[field])) }, field))
+        a("h2", { children: t77.uses }),
+        KINDS3.map(([field, label2, format2]) => a(Meter, { label: label2, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t77.noLimit(format2(usage[field])) }, field))
       ] }),
       a("section", { children: [
-        a("h2", { children: t65.offers }),
-        a("p", { class: "hint", children: t65.offersHint }),
+        a("h2", { children: t77.offers }),
+        a("p", { class: "hint", children: t77.offersHint }),
         a(
           Facts,
           {
             of: [
-              [t65.isolated, project.isolated && text2.vm.yes],
-              [t65.bridges, offers2.bridges?.join(", ")],
+              [t77.isolated, project.isolated && text2.vm.yes],
+              [t77.bridges, offers2.bridges?.join(", ")],
               [text2.pages.pools ?? "", offers2.pools?.join(", ")],
-              [t65.hostLabels, offers2.hostLabels?.join(", ")],
-              [text2.pages.providers ?? "", offers2.providers?.map((offer) => t65.rent(offer.provider ?? "", perHour(offer.priceMaxMicrosPerHour))).join(", ")]
+              [t77.hostLabels, offers2.hostLabels?.join(", ")],
+              [text2.pages.providers ?? "", offers2.providers?.map((offer) => t77.rent(offer.provider ?? "", perHour(offer.priceMaxMicrosPerHour))).join(", ")]
             ]
           }
         )
@@ -5999,7 +6929,7 @@ function ProjectPage({ names: [name = ""] }) {
     ] }),
     hasRole("admin") && a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t65.members }),
+        a("h2", { children: t77.members }),
         a("button", { type: "button", class: "small", onClick: () => createCredential(name), children: text2.access.add })
       ] }),
       a(CredentialTable, { rows: own2 })
@@ -6011,26 +6941,26 @@ function ProjectPage({ names: [name = ""] }) {
 }
 
 // src/pages/projects/page.tsx
-var t66 = text2.projects;
+var t78 = text2.projects;
 var of = (used2, limit) => limit ? text2.overview.of(used2, limit) : used2;
-var COLUMNS12 = [
+var COLUMNS15 = [
   { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name, description }) => a("a", { href: urlPath`/projects/${name}`, title: firstLine(description), children: name }) },
   { id: "vms", name: text2.pages.vms ?? "", number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ usage, quota }) => of(count(usage?.vms), quota?.vms && count(quota.vms)) },
   { id: "cpus", name: text2.columns.cpus, number: true, sortKey: ({ usage }) => Number(usage?.vcpus ?? 0), cell: ({ usage, quota }) => of(count(usage?.vcpus), quota?.vcpus && count(quota.vcpus)) },
   { id: "memory", name: text2.columns.memory, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.memoryMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.memoryMib), quota?.memoryMib && mib(quota.memoryMib)) },
   { id: "disk", name: text2.overview.disk, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.diskMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.diskMib), quota?.diskMib && mib(quota.diskMib)) }
 ];
-function create3() {
+function create4() {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t66.add,
-        verb: t66.add,
+        title: t78.add,
+        verb: t78.add,
         fields: [{ name: "name", label: text2.columns.name, required: true }],
         command: ({ name }) => novacron("project create", [name]),
         run: ({ name }) => change("POST", "/v1/projects", { name }),
-        children: a("p", { children: t66.what })
+        children: a("p", { children: t78.what })
       }
     )
   );
@@ -6042,27 +6972,27 @@ function Projects() {
       Heading,
       {
         title: text2.pages.projects ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create3, children: t66.add })
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create4, children: t78.add })
       }
     ),
-    a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS12, rows: value?.projects ?? [], id: ({ name = "" }) => name, order: "name" }),
+    a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS15, rows: value?.projects ?? [], id: ({ name = "" }) => name, order: "name" }),
     a(Command, { line: novacron("project list") })
   ] });
 }
 
 // src/act/provider.tsx
-var t67 = text2.providers;
-var path6 = (provider) => urlPath`/v1/providers/${provider.name}`;
+var t79 = text2.providers;
+var path8 = (provider) => urlPath`/v1/providers/${provider.name}`;
 var micros2 = (dollars2 = "") => String(Math.round(Number(dollars2) * 1e6));
 var bytes2 = (typed = "") => btoa(String.fromCharCode(...new TextEncoder().encode(typed)));
 var dollars = (micros3 = "0") => String(Number(micros3) / 1e6);
 var limits = ({ vcpusMax, priceMaxMicrosPerHour }) => [
-  { name: "vcpusMax", label: t67.vcpusMax, kind: "number", required: true, value: vcpusMax === void 0 ? "" : String(vcpusMax) },
-  { name: "priceMax", label: t67.priceMax, kind: "number", required: true, value: priceMaxMicrosPerHour && dollars(priceMaxMicrosPerHour), path: "priceMaxMicrosPerHour" }
+  { name: "vcpusMax", label: t79.vcpusMax, kind: "number", required: true, value: vcpusMax === void 0 ? "" : String(vcpusMax) },
+  { name: "priceMax", label: t79.priceMax, kind: "number", required: true, value: priceMaxMicrosPerHour && dollars(priceMaxMicrosPerHour), path: "priceMaxMicrosPerHour" }
 ];
 var credentials = [
-  { name: "credentials", label: t67.credentials, kind: "file", hint: t67.credentialsHint },
-  { name: "profile", label: t67.profile, hint: t67.profileHint }
+  { name: "credentials", label: t79.credentials, kind: "file", hint: t79.credentialsHint },
+  { name: "profile", label: t79.profile, hint: t79.profileHint }
 ];
 var command4 = (verb, name, v2, more = {}) => novacron(`provider ${verb}`, [name], { ...more, credentials: v2.credentials && "FILE", profile: v2.profile, "vcpus-max": v2.vcpusMax, "price-max": v2.priceMax && `${v2.priceMax}/h` });
 function addProvider() {
@@ -6070,14 +7000,14 @@ function addProvider() {
     a(
       ActionDialog,
       {
-        title: t67.add,
-        verb: t67.add,
+        title: t79.add,
+        verb: t79.add,
         fields: [
           { name: "name", label: text2.columns.name, required: true },
-          { name: "kind", label: t67.kind, kind: "select", options: t67.kinds, value: "aws" },
+          { name: "kind", label: t79.kind, kind: "select", options: t79.kinds, value: "aws" },
           ...credentials,
-          { name: "regions", label: t67.regions, hint: t67.regionsHint },
-          { name: "endpoint", label: t67.endpoint, hint: t67.endpointHint },
+          { name: "regions", label: t79.regions, hint: t79.regionsHint },
+          { name: "endpoint", label: t79.endpoint, hint: t79.endpointHint },
           ...limits({})
         ],
         command: (v2) => command4("create", v2.name || "NAME", v2, { kind: v2.kind, region: v2.regions?.split(/[\s,]+/).filter(Boolean), endpoint: v2.endpoint }),
@@ -6091,28 +7021,28 @@ function addProvider() {
           vcpusMax: Number(v2.vcpusMax),
           priceMaxMicrosPerHour: micros2(v2.priceMax)
         }),
-        children: a("p", { children: t67.addEffect })
+        children: a("p", { children: t79.addEffect })
       }
     )
   );
 }
 function changeProvider(provider) {
   const name = provider.name ?? "";
-  const fields5 = (row) => [...limits(row), ...credentials];
-  const read2 = () => get(path6(provider));
+  const fields6 = (row) => [...limits(row), ...credentials];
+  const read2 = () => get(path8(provider));
   openDialog(
     a(
       ActionDialog,
       {
-        title: t67.changeTitle(name),
+        title: t79.changeTitle(name),
         verb: text2.form.save,
-        fields: fields5(provider),
+        fields: fields6(provider),
         command: (v2) => command4("update", name, v2),
         run: saveWithMerge({
           shown: provider,
           read: read2,
-          fields: fields5,
-          send: ({ etag }, v2) => change("PATCH", path6(provider), {
+          fields: fields6,
+          send: ({ etag }, v2) => change("PATCH", path8(provider), {
             etag,
             vcpusMax: Number(v2.vcpusMax),
             priceMaxMicrosPerHour: micros2(v2.priceMax),
@@ -6120,7 +7050,7 @@ function changeProvider(provider) {
             profile: v2.profile
           })
         }),
-        children: a("p", { children: t67.changeEffect })
+        children: a("p", { children: t79.changeEffect })
       }
     )
   );
@@ -6130,11 +7060,11 @@ function adjustPrices(provider) {
     a(
       ActionDialog,
       {
-        title: t67.adjustTitle(provider.name ?? ""),
+        title: t79.adjustTitle(provider.name ?? ""),
         verb: text2.form.save,
-        fields: [{ name: "percent", label: t67.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t67.percentHint }],
+        fields: [{ name: "percent", label: t79.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t79.percentHint }],
         command: ({ percent: percent3 }) => novacron("price adjust", [provider.name], { percent: percent3 }),
-        run: ({ percent: percent3 }) => change("POST", `${path6(provider)}:adjustPrices`, { percent: Number(percent3) })
+        run: ({ percent: percent3 }) => change("POST", `${path8(provider)}:adjustPrices`, { percent: Number(percent3) })
       }
     )
   );
@@ -6144,18 +7074,18 @@ function setCurrency({ code, dollarMicros }) {
     a(
       ActionDialog,
       {
-        title: t67.currency,
+        title: t79.currency,
         verb: text2.form.save,
         fields: [
-          { name: "code", label: t67.code, required: true, value: code, hint: t67.codeHint },
-          { name: "dollar", label: t67.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t67.dollarHint, path: "dollarMicros" }
+          { name: "code", label: t79.code, required: true, value: code, hint: t79.codeHint },
+          { name: "dollar", label: t79.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t79.dollarHint, path: "dollarMicros" }
         ],
         command: ({ code: code2, dollar }) => novacron("price currency", [code2], { dollar }),
         run: async ({ code: code2 = "", dollar }) => {
           await change("POST", "/v1/currency", { code: code2, dollarMicros: micros2(dollar) });
           setPriceCurrency(code2.toUpperCase());
         },
-        children: a("p", { children: t67.currencyEffect })
+        children: a("p", { children: t79.currencyEffect })
       }
     )
   );
@@ -6165,9 +7095,9 @@ function setPrice(provider, { region = "", machine = "", priceMicrosPerHour }) {
     a(
       ActionDialog,
       {
-        title: t67.priceTitle(machine),
+        title: t79.priceTitle(machine),
         verb: text2.form.save,
-        fields: [{ name: "price", label: t67.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t67.priceHint, path: "priceMicrosPerHour" }],
+        fields: [{ name: "price", label: t79.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t79.priceHint, path: "priceMicrosPerHour" }],
         command: ({ price: price2 }) => novacron("price set", [`${provider}/${region}/${machine}`, price2 ? `${price2}/h` : "none"]),
         run: ({ price: price2 }) => change("POST", urlPath`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros2(price2) })
       }
@@ -6179,15 +7109,15 @@ function mapImage(provider) {
     a(
       ActionDialog,
       {
-        title: t67.mapTitle(provider.name ?? ""),
+        title: t79.mapTitle(provider.name ?? ""),
         verb: text2.form.save,
         fields: [
           { name: "image", label: text2.columns.image, required: true },
-          { name: "region", label: t67.region, required: true, value: provider.zones?.[0]?.region },
-          { name: "called", label: t67.called, hint: t67.calledHint }
+          { name: "region", label: t79.region, required: true, value: provider.zones?.[0]?.region },
+          { name: "called", label: t79.called, hint: t79.calledHint }
         ],
         command: ({ image, region, called }) => novacron("provider map-image", [provider.name, image], { region, id: called || "none" }),
-        run: ({ image, region, called }) => change("POST", `${path6(provider)}:mapImage`, { image, region, called })
+        run: ({ image, region, called }) => change("POST", `${path8(provider)}:mapImage`, { image, region, called })
       }
     )
   );
@@ -6195,81 +7125,81 @@ function mapImage(provider) {
 function confirmProvider(provider) {
   const name = provider.name ?? "";
   openDialog(
-    a(ActionDialog, { title: t67.confirmTitle(name), verb: t67.confirm, danger: true, confirm: name, command: () => novacron("provider confirm", [name]), run: () => change("POST", `${path6(provider)}:confirm`), children: a("p", { children: t67.confirmEffect }) })
+    a(ActionDialog, { title: t79.confirmTitle(name), verb: t79.confirm, danger: true, confirm: name, command: () => novacron("provider confirm", [name]), run: () => change("POST", `${path8(provider)}:confirm`), children: a("p", { children: t79.confirmEffect }) })
   );
 }
 function removeProvider(provider) {
   const name = provider.name ?? "";
   const run = async () => {
-    await change("DELETE", path6(provider));
-    showNotice(t67.removed(name));
+    await change("DELETE", path8(provider));
+    showNotice(t79.removed(name));
     navigate("/providers");
   };
   openDialog(
-    a(ActionDialog, { title: t67.removeTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("provider delete", [name]), run, children: a("p", { children: t67.removeEffect }) })
+    a(ActionDialog, { title: t79.removeTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("provider delete", [name]), run, children: a("p", { children: t79.removeEffect }) })
   );
 }
 
 // src/pages/providers/detail.tsx
-var t68 = text2.providers;
+var t80 = text2.providers;
 var ZONES = [
-  { id: "zone", name: t68.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
-  { id: "region", name: t68.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "zone", name: t80.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
+  { id: "region", name: t80.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "state", name: text2.columns.state, cell: ({ status }) => a(State, { state: status }) },
-  { id: "types", name: t68.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
-  { id: "priced", name: t68.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
+  { id: "types", name: t80.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
+  { id: "priced", name: t80.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
 ];
 var offers = (provider) => [
-  { id: "machine", name: t68.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
+  { id: "machine", name: t80.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
     machine,
     " ",
-    a("small", { children: [arm && "ARM", shared && t68.shared].filter(Boolean).join(", ") })
+    a("small", { children: [arm && "ARM", shared && t80.shared].filter(Boolean).join(", ") })
   ] }) },
-  { id: "region", name: t68.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "region", name: t80.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "cpus", name: text2.columns.cpus, number: true, share: 0.7, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus }) => vcpus },
   { id: "memory", name: text2.columns.memory, number: true, sortKey: ({ memoryMib = 0 }) => memoryMib, cell: ({ memoryMib }) => mib(memoryMib) },
-  { id: "cost", name: t68.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t68.unknown },
-  { id: "month", name: t68.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
+  { id: "cost", name: t80.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t80.unknown },
+  { id: "month", name: t80.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (offer) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer), children: t68.setPrice })
+    cell: (offer) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer), children: t80.setPrice })
   }
 ];
 function ProviderPage({ names: [name = ""] }) {
   const { value: provider, error } = useFetch(urlPath`/v1/providers/${name}`, { kinds: ["provider", "region", "vm"], pollMs: 6e4, showsError: true });
   const within = [text2.pages.providers ?? "", "/providers"];
-  if (!provider) return a(Heading, { title: name, within, children: placeholderText(error, t68.missing) });
+  if (!provider) return a(Heading, { title: name, within, children: placeholderText(error, t80.missing) });
   const cost2 = Number(provider.priceMicrosPerHour ?? 0);
   const limit = Number(provider.priceMaxMicrosPerHour ?? 0);
   return a($, { children: [
-    a(Heading, { title: name, within, actions: hasRole("admin", "cluster") && a(Actions3, { provider }), children: [
+    a(Heading, { title: name, within, actions: hasRole("admin", "cluster") && a(Actions4, { provider }), children: [
       a(State, { state: provider.status }),
-      a("span", { children: t68.total(perHour(cost2), perMonth(cost2)) })
+      a("span", { children: t80.total(perHour(cost2), perMonth(cost2)) })
     ] }),
     provider.message && a("p", { class: "message", children: provider.message }),
     a("div", { class: "two", children: [
       a("div", { children: [
         a("section", { children: [
-          a("h2", { children: t68.limits }),
-          a(Meter, { label: t68.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
+          a("h2", { children: t80.limits }),
+          a(Meter, { label: t80.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
           a(Meter, { label: text2.columns.cpus, part: provider.vcpus ?? 0, whole: provider.vcpusMax ?? 0, caption: text2.overview.of(count(provider.vcpus), count(provider.vcpusMax)) })
         ] }),
         a(BudgetSection, { budget: provider.budget })
       ] }),
       a("section", { children: [
-        a("h2", { children: t68.account }),
+        a("h2", { children: t80.account }),
         a(
           Facts,
           {
             of: [
-              [t68.kind, provider.kind],
+              [t80.kind, provider.kind],
               [text2.columns.name, provider.account],
-              [t68.machines, count(provider.machines)],
-              [t68.foreign, provider.foreign],
-              [t68.endpoint, provider.endpoint],
-              [t68.percent, provider.pricePercent && `${provider.pricePercent} %`],
-              [t68.entered, a(Time, { at: provider.credentialsAt })],
+              [t80.machines, count(provider.machines)],
+              [t80.foreign, provider.foreign],
+              [t80.endpoint, provider.endpoint],
+              [t80.percent, provider.pricePercent && `${provider.pricePercent} %`],
+              [t80.entered, a(Time, { at: provider.credentialsAt })],
               [text2.pages.images ?? "", provider.images?.map(({ image, called, region }) => `${image} = ${called} (${region})`).join(", ")]
             ]
           }
@@ -6277,20 +7207,20 @@ function ProviderPage({ names: [name = ""] }) {
       ] })
     ] }),
     a("section", { children: [
-      a("h2", { children: t68.zones }),
-      a(Table, { secondary: true, name: t68.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
+      a("h2", { children: t80.zones }),
+      a(Table, { secondary: true, name: t80.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
     ] }),
     a(Offers, { name }),
     a(Command, { line: novacron("provider get", [name]) })
   ] });
 }
-function Actions3({ provider }) {
+function Actions4({ provider }) {
   return a($, { children: [
-    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t68.confirm }),
-    a("button", { type: "button", onClick: () => changeProvider(provider), children: t68.change }),
-    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t68.adjust }),
-    a("button", { type: "button", onClick: () => mapImage(provider), children: t68.map }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t68.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
+    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t80.confirm }),
+    a("button", { type: "button", onClick: () => changeProvider(provider), children: t80.change }),
+    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t80.adjust }),
+    a("button", { type: "button", onClick: () => mapImage(provider), children: t80.map }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t80.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
   ] });
 }
 function Offers({ name }) {
@@ -6301,34 +7231,34 @@ function Offers({ name }) {
   const { value } = useFetch(`${urlPath`/v1/providers/${name}/offers`}?${query}`, { kinds: ["provider", "region"] });
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t68.offers }),
+      a("h2", { children: t80.offers }),
       a("label", { children: [
         text2.columns.cpus,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: vcpus, onInput: (event) => setVcpus(event.currentTarget.value) })
       ] }),
       a("label", { children: [
-        t68.gib,
+        t80.gib,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: gib, onInput: (event) => setGib(event.currentTarget.value) })
       ] })
     ] }),
-    a(Table, { secondary: true, name: t68.offers, columns: columns5, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t68.noOffers }) })
+    a(Table, { secondary: true, name: t80.offers, columns: columns5, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t80.noOffers }) })
   ] });
 }
 
 // src/pages/providers/page.tsx
-var t69 = text2.providers;
+var t81 = text2.providers;
 var cost = ({ priceMicrosPerHour = "0" }) => Number(priceMicrosPerHour);
-var COLUMNS13 = [
+var COLUMNS16 = [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => a("a", { href: urlPath`/providers/${name}`, children: name }) },
   { id: "state", name: text2.columns.state, sortKey: ({ status = "" }) => status, cell: ({ status }) => a(State, { state: status }) },
-  { id: "kind", name: t69.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
-  { id: "machines", name: t69.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
+  { id: "kind", name: t81.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
+  { id: "machines", name: t81.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
   { id: "cpus", name: text2.columns.cpus, number: true, wide: true, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text2.overview.of(count(vcpus), count(vcpusMax)) },
-  { id: "cost", name: t69.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
-  { id: "month", name: t69.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
-  { id: "most", name: t69.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
+  { id: "cost", name: t81.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
+  { id: "month", name: t81.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
+  { id: "most", name: t81.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
 ];
 function Providers() {
   const { value } = useFetch("/v1/providers?page.pageSize=1000", { kinds: ["provider", "vm"] });
@@ -6343,89 +7273,89 @@ function Providers() {
         title: text2.pages.providers ?? "",
         actions: hasRole("admin", "cluster") && a($, { children: [
           currency && a("button", { type: "button", onClick: () => setCurrency(currency), children: [
-            t69.currency,
+            t81.currency,
             ": ",
             currency.code
           ] }),
-          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t69.add })
+          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t81.add })
         ] }),
-        children: rows.length > 0 && t69.total(perHour(total), perMonth(total))
+        children: rows.length > 0 && t81.total(perHour(total), perMonth(total))
       }
     ),
     key && key.status !== "ready" && a("p", { class: "message", children: [
-      t69.key[key.status ?? ""],
+      t81.key[key.status ?? ""],
       " ",
-      a("a", { href: "/settings/secrets", children: t69.keyLink })
+      a("a", { href: "/settings/secrets", children: t81.keyLink })
     ] }),
-    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS13, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t69.none }) }),
+    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS16, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t81.none }) }),
     a(Command, { line: novacron("provider list") })
   ] });
 }
 
 // src/pages/settings/nodes.tsx
-var t70 = text2.nodes;
+var t82 = text2.nodes;
 function transferLeader({ name = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t70.leadTitle(name),
-        verb: t70.lead,
+        title: t82.leadTitle(name),
+        verb: t82.lead,
         command: () => novacron("cluster transfer-leader", [name]),
         run: async () => {
           const { leader } = await post("/v1/cluster:transferLeader", { node: name });
-          showNotice(t70.leads(leader ?? name));
+          showNotice(t82.leads(leader ?? name));
         },
-        children: a("p", { children: t70.leadEffect })
+        children: a("p", { children: t82.leadEffect })
       }
     )
   );
 }
 function remove5({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t70.removeTitle(name), verb: t70.remove, danger: true, confirm: name, command: () => novacron("cluster remove", [name]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name}`), children: a("p", { children: t70.removeEffect }) })
+    a(ActionDialog, { title: t82.removeTitle(name), verb: t82.remove, danger: true, confirm: name, command: () => novacron("cluster remove", [name]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name}`), children: a("p", { children: t82.removeEffect }) })
   );
 }
 var isUnreachable = (node) => unreachableNodes(cluster.get()).includes(node);
-var COLUMNS14 = [
+var COLUMNS17 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t70.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: row.role }) },
-  { id: "behind", name: t70.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
+  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t82.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: row.role }) },
+  { id: "behind", name: t82.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
   { id: "disk", name: text2.overview.disk, number: true, share: 0.7, wide: true, cell: ({ diskUsedPercent }) => percent(diskUsedPercent ?? 0, 100) },
-  { id: "address", name: t70.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
-  { id: "version", name: t70.version, share: 0.7, wide: true, cell: ({ version }) => version },
+  { id: "address", name: t82.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
+  { id: "version", name: t82.version, share: 0.7, wide: true, cell: ({ version }) => version },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.6,
     cell: (row) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
-      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t70.lead }),
-      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove5(row), children: t70.remove })
+      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t82.lead }),
+      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove5(row), children: t82.remove })
     ] })
   }
 ];
 function Nodes() {
   const clusterInfo = useCell(cluster);
-  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t70.undrivenHost(node.name ?? "", host, reason2)));
+  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t82.undrivenHost(node.name ?? "", host, reason2)));
   return a($, { children: [
-    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t70.tolerance(clusterInfo.losable ?? 0) : t70.leaderless }),
+    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t82.tolerance(clusterInfo.losable ?? 0) : t82.leaderless }),
     undrivenHosts.map((line) => a("p", { class: "message", children: line }, line)),
-    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS14, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
+    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS17, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
     a(Command, { line: novacron("cluster status") }),
     a("p", { class: "hint", children: [
-      t70.backup,
+      t82.backup,
       " ",
-      a("a", { href: "/access", children: t70.join })
+      a("a", { href: "/access", children: t82.join })
     ] }),
     a(Command, { line: novacron("cluster backup", [], { out: "novacron.backup" }) })
   ] });
 }
 
 // src/pages/settings/places.tsx
-var t71 = text2.places;
+var t83 = text2.places;
 var PATHS = { territory: "/v1/territories", location: "/v1/locations" };
 var pathOf = (kind, name) => PATHS[kind] + urlPath`/${name}`;
-var nameField = (kind, name) => name ? [] : [{ name: "name", label: text2.columns.name, required: true, path: kind }];
+var nameField2 = (kind, name) => name ? [] : [{ name: "name", label: text2.columns.name, required: true, path: kind }];
 function setTerritory({ name, countries = [] }) {
   const changes = (v2) => {
     const typed = words(v2.countries?.toUpperCase());
@@ -6435,12 +7365,12 @@ function setTerritory({ name, countries = [] }) {
     a(
       ActionDialog,
       {
-        title: name ? t71.changeTerritory(name) : t71.newTerritory,
+        title: name ? t83.changeTerritory(name) : t83.newTerritory,
         verb: text2.form.save,
-        fields: [...nameField("territory", name), { name: "countries", label: t71.countries, kind: "area", required: true, hint: t71.countriesHint, value: countries.join(" "), path: "add" }],
+        fields: [...nameField2("territory", name), { name: "countries", label: t83.countries, kind: "area", required: true, hint: t83.countriesHint, value: countries.join(" "), path: "add" }],
         command: (v2) => novacron("territory set", [name ?? v2.name], changes(v2)),
         run: (v2) => change("POST", pathOf("territory", name ?? v2.name), changes(v2)),
-        children: name && a("p", { children: t71.territoryEffect })
+        children: name && a("p", { children: t83.territoryEffect })
       }
     )
   );
@@ -6448,24 +7378,24 @@ function setTerritory({ name, countries = [] }) {
 function setLocation({ name, at = "", address: address2 = "", roundTrips: roundTrips2 = [] }) {
   const overrides = Object.fromEntries(roundTrips2.filter(({ source }) => source === "set").map(({ from, ms = 0 }) => [from, ms]));
   const changes = (v2) => {
-    const ms = fromMilliseconds(v2.ms);
+    const ms = fromNumberPairs(v2.ms);
     return { at: v2.at === at ? void 0 : v2.at, address: v2.address === address2 ? void 0 : v2.address, ms, unset: Object.keys(overrides).filter((from) => !(from in ms)) };
   };
   const command5 = (v2) => {
     const { at: at2, address: address3, unset } = changes(v2);
     return novacron("location set", [name ?? v2.name], { at: at2 === "" ? "none" : at2, address: address3 === "" ? "none" : address3, ms: [...words(v2.ms), ...unset.map((from) => `${from}-`)] });
   };
-  const fields5 = [
-    ...nameField("location", name),
-    { name: "at", label: t71.at, hint: t71.atHint, value: at },
-    { name: "address", label: text2.columns.address, hint: t71.addressHint, value: address2 },
-    { name: "ms", label: t71.overrides, kind: "area", hint: t71.overridesHint, format: MILLISECONDS, value: toLines(overrides) }
+  const fields6 = [
+    ...nameField2("location", name),
+    { name: "at", label: t83.at, hint: t83.atHint, value: at },
+    { name: "address", label: text2.columns.address, hint: t83.addressHint, value: address2 },
+    { name: "ms", label: t83.overrides, kind: "area", hint: t83.overridesHint, format: MILLISECONDS, value: toLines(overrides) }
   ];
-  openDialog(a(ActionDialog, { title: name ? t71.changeLocation(name) : t71.newLocation, verb: text2.form.save, fields: fields5, command: command5, run: (v2) => change("POST", pathOf("location", name ?? v2.name), changes(v2)) }));
+  openDialog(a(ActionDialog, { title: name ? t83.changeLocation(name) : t83.newLocation, verb: text2.form.save, fields: fields6, command: command5, run: (v2) => change("POST", pathOf("location", name ?? v2.name), changes(v2)) }));
 }
 function remove6(kind, name) {
   openDialog(
-    a(ActionDialog, { title: t71.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron(`${kind} delete`, [name]), run: () => change("DELETE", pathOf(kind, name)), children: a("p", { children: t71.deleteEffect }) })
+    a(ActionDialog, { title: t83.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron(`${kind} delete`, [name]), run: () => change("DELETE", pathOf(kind, name)), children: a("p", { children: t83.deleteEffect }) })
   );
 }
 var columns4 = (kind, set3, own2) => [
@@ -6482,11 +7412,11 @@ var columns4 = (kind, set3, own2) => [
   }
 ];
 var clipped = (all = "") => a("span", { title: all, children: all });
-var TERRITORIES = columns4("territory", setTerritory, [{ id: "countries", name: t71.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
+var TERRITORIES = columns4("territory", setTerritory, [{ id: "countries", name: t83.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
 var LOCATIONS = columns4("location", setLocation, [
-  { id: "at", name: t71.at, wide: true, cell: ({ at }) => at },
+  { id: "at", name: t83.at, wide: true, cell: ({ at }) => at },
   { id: "address", name: text2.columns.address, share: 1.2, wide: true, cell: ({ address: address2 }) => address2 },
-  { id: "trips", name: t71.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t71.roundTrip(from, ms, source)).join(", ")) }
+  { id: "trips", name: t83.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t83.roundTrip(from, ms, source)).join(", ")) }
 ]);
 function Places() {
   const territories = useFetch(PATHS.territory, { kinds: ["territory"] }).value;
@@ -6494,41 +7424,41 @@ function Places() {
   return a($, { children: [
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t71.territories }),
-        a(ActionGroup, { children: a(AdminButton, { label: t71.newTerritory, act: () => setTerritory({}) }) })
+        a("h2", { children: t83.territories }),
+        a(ActionGroup, { children: a(AdminButton, { label: t83.newTerritory, act: () => setTerritory({}) }) })
       ] }),
-      a("p", { class: "hint", children: t71.territoriesHint }),
-      a(Table, { secondary: true, name: t71.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name }) => name, empty: territories && a("p", { children: t71.noTerritories }) }),
+      a("p", { class: "hint", children: t83.territoriesHint }),
+      a(Table, { secondary: true, name: t83.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name }) => name, empty: territories && a("p", { children: t83.noTerritories }) }),
       a(Command, { line: novacron("territory list") })
     ] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t71.locations }),
-        a(ActionGroup, { children: a(AdminButton, { label: t71.newLocation, act: () => setLocation({}) }) })
+        a("h2", { children: t83.locations }),
+        a(ActionGroup, { children: a(AdminButton, { label: t83.newLocation, act: () => setLocation({}) }) })
       ] }),
-      a("p", { class: "hint", children: t71.locationsHint }),
-      a(Table, { secondary: true, name: t71.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name }) => name, empty: locations && a("p", { children: t71.noLocations }) }),
+      a("p", { class: "hint", children: t83.locationsHint }),
+      a(Table, { secondary: true, name: t83.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name }) => name, empty: locations && a("p", { children: t83.noLocations }) }),
       a(Command, { line: novacron("location list") })
     ] })
   ] });
 }
 
 // src/pages/settings/secrets.tsx
-var t72 = text2.secrets;
-function create4(key) {
+var t84 = text2.secrets;
+function create5(key) {
   const first = !key.version;
   openDialog(
     a(
       ActionDialog,
       {
-        title: first ? t72.create : t72.rotate,
-        verb: first ? t72.create : t72.rotate,
+        title: first ? t84.create : t84.rotate,
+        verb: first ? t84.create : t84.rotate,
         command: () => novacron(first ? "secret init" : "secret rotate"),
         run: async () => {
           const created = await change("POST", "/v1/data-key", { replaces: key.version ?? 0 });
-          return a(Secret, { title: t72.recovery, hint: t72.recoveryHint, secret: created.recoveryKey ?? "" });
+          return a(Secret, { title: t84.recovery, hint: t84.recoveryHint, secret: created.recoveryKey ?? "" });
         },
-        children: a("p", { children: first ? t72.createEffect : t72.rotateEffect })
+        children: a("p", { children: first ? t84.createEffect : t84.rotateEffect })
       }
     )
   );
@@ -6538,12 +7468,12 @@ function unlock() {
     a(
       ActionDialog,
       {
-        title: t72.unlock,
-        verb: t72.unlock,
-        fields: [{ name: "recoveryKey", label: t72.recovery, kind: "secret", required: true }],
+        title: t84.unlock,
+        verb: t84.unlock,
+        fields: [{ name: "recoveryKey", label: t84.recovery, kind: "secret", required: true }],
         command: () => novacron("secret unlock"),
         run: ({ recoveryKey }) => change("POST", "/v1/data-key:unlock", { recoveryKey }),
-        children: a("p", { children: t72.unlockEffect })
+        children: a("p", { children: t84.unlockEffect })
       }
     )
   );
@@ -6553,42 +7483,42 @@ function Secrets() {
   if (!hasRole("admin", "cluster")) return a("p", { class: "hint", children: text2.access.adminsOnly });
   if (!key) return a("p", { class: "hint", children: error ? errorMessage(error) : text2.footer.connecting });
   return a("section", { children: [
-    a("p", { class: "hint", children: t72.what }),
+    a("p", { class: "hint", children: t84.what }),
     a(
       Facts,
       {
         of: [
           [text2.columns.state, a(State, { state: key.status })],
-          [t72.version, key.version],
-          [t72.count, key.secrets],
+          [t84.version, key.version],
+          [t84.count, key.secrets],
           [text2.columns.created, a(Time, { at: key.createdAt })]
         ]
       }
     ),
     a("div", { class: "actions", children: [
-      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t72.unlock }),
-      key.status !== "locked" && a("button", { type: "button", onClick: () => create4(key), children: key.version ? t72.rotate : t72.create })
+      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t84.unlock }),
+      key.status !== "locked" && a("button", { type: "button", onClick: () => create5(key), children: key.version ? t84.rotate : t84.create })
     ] }),
     a(Command, { line: novacron("secret status") })
   ] });
 }
 
 // src/pages/settings/page.tsx
-var t73 = text2.settings;
+var t85 = text2.settings;
 var TABS = { settings: SettingList, nodes: Nodes, secrets: Secrets, places: Places };
 function Settings({ names: [part = "settings"] }) {
   const current = part in TABS ? part : "settings";
   const View = TABS[current];
   return a($, { children: [
     a(Heading, { title: text2.pages.settings ?? "" }),
-    a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: Object.keys(TABS).map((id2) => [id2, t73.parts[id2]]) }),
+    a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: Object.keys(TABS).map((id2) => [id2, t85.parts[id2]]) }),
     a(View, {})
   ] });
 }
 var PLAIN = { field: { kind: "number" }, show: count, input: String, parse: Number };
 var DURATION = { field: { kind: "duration" }, show: formatDuration, input: durationInput, parse: toMs };
 var SIZE = { field: { kind: "size" }, show: mib, input: sizeInput, parse: toMib };
-var PERCENT = { field: { format: [/^\d+ ?%?$/, t73.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
+var PERCENT = { field: { format: [/^\d+ ?%?$/, t85.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
 var SWITCH = { ...PLAIN, field: { kind: "select", options: [["1", text2.merge.on], ["0", text2.merge.off]] }, show: (value) => value ? text2.merge.on : text2.merge.off };
 function unitOf({ name, max }) {
   if (/-ms(-|$)/.test(name)) return DURATION;
@@ -6601,14 +7531,14 @@ function set2(setting) {
   const unit = unitOf(setting);
   const shown2 = (value2 = "0") => unit.input(Number(value2));
   const sent = (typed = "") => typed.trim() && String(unit.parse(typed));
-  const hint = unit === SWITCH ? t73.usual(readable({ ...setting, value: defaultValue })) : t73.bounds(shown2(min), shown2(max), shown2(defaultValue));
+  const hint = unit === SWITCH ? t85.usual(readable({ ...setting, value: defaultValue })) : t85.bounds(shown2(min), shown2(max), shown2(defaultValue));
   openDialog(
     a(
       ActionDialog,
       {
         title: name,
         verb: text2.form.save,
-        fields: [{ name: "value", label: t73.value, ...unit.field, value: shown2(value), hint }],
+        fields: [{ name: "value", label: t85.value, ...unit.field, value: shown2(value), hint }],
         command: ({ value: value2 }) => sent(value2) ? novacron("setting set", [name, sent(value2)]) : novacron("setting reset", [name]),
         run: ({ value: value2 }) => change("PUT", urlPath`/v1/settings/${name}`, sent(value2) ? { value: sent(value2) } : {}),
         children: a("p", { children: setting.meaning })
@@ -6616,10 +7546,10 @@ function set2(setting) {
     )
   );
 }
-var COLUMNS15 = [
+var COLUMNS18 = [
   { id: "name", name: text2.columns.name, share: 1.8, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "value", name: t73.value, number: true, share: 0.9, cell: (row) => changed2(row) ? a("b", { title: t73.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
-  { id: "meaning", name: t73.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", title: meaning, children: meaning }) },
+  { id: "value", name: t85.value, number: true, share: 0.9, cell: (row) => changed2(row) ? a("b", { title: t85.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
+  { id: "meaning", name: t85.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", title: meaning, children: meaning }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -6633,15 +7563,15 @@ function SettingList() {
   const rows = (value?.settings ?? []).filter((row) => matchesFilter(parts, { words: `${row.name} ${row.meaning}`.toLowerCase(), fields: {} }));
   return a($, { children: [
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t73.filter }),
+      a(Filter, { label: t85.filter }),
       rows.length === value?.settings?.length && a(Command, { line: novacron("setting list") })
     ] }),
-    a(Table, { name: text2.pages.settings ?? "", columns: COLUMNS15, rows, id: ({ name = "" }) => name, empty: value && a("p", { children: text2.vms.none }) })
+    a(Table, { name: text2.pages.settings ?? "", columns: COLUMNS18, rows, id: ({ name = "" }) => name, empty: value && a("p", { children: text2.vms.none }) })
   ] });
 }
 
 // src/pages/vm/backups.tsx
-var TITLE5 = text2.pages.backups ?? "";
+var TITLE8 = text2.pages.backups ?? "";
 function VmBackups({ vm }) {
   const setup = useSetup();
   const status = useStatuses(vm.project, `vm=${vm.name}`)?.[0];
@@ -6651,11 +7581,11 @@ function VmBackups({ vm }) {
     status && status.state !== "recent" && a(Tasks, { tasks: [aboutVm(status, setup, true)] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: TITLE5 }),
+        a("h2", { children: TITLE8 }),
         status && !vm.rental && canBackUp(status, setup) && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => backUp(status, setup.stores), children: text2.backupActions.backUpNow }) }),
         setup.stores?.length === 0 && a("a", { href: "/backups", children: text2.backupTasks.noStore })
       ] }),
-      a(BackupTable, { name: TITLE5, backups, empty: text2.backups.none }),
+      a(BackupTable, { name: TITLE8, backups, empty: text2.backups.none }),
       a(Command, { line: novacron("backup list", [], { project: inProject(vm.project), selector: selector2 }) })
     ] })
   ] });
@@ -6669,7 +7599,7 @@ var VolumeName = ({ volume: { name, readOnly } }) => a($, { children: [
 ] });
 
 // src/pages/vm/disks.tsx
-var t74 = text2.volumes;
+var t86 = text2.volumes;
 var s3 = text2.snapshots;
 function keptFor({ expiresInSeconds = "0", takenForBackup, takenForPolicy }) {
   if (Number(expiresInSeconds)) return formatDuration(Number(expiresInSeconds) * 1e3);
@@ -6695,17 +7625,17 @@ var SNAPSHOTS = [
 var VOLUMES = [
   { id: "name", name: text2.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: text2.columns.state, share: 1.2, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t74.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t86.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t74.detach })
+    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t86.detach })
   }
 ];
 function Disks({ vm }) {
-  const path7 = urlPath`/v1/projects/${vm.project}`;
-  const taken2 = useFetch(`${path7}${urlPath`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
-  const volumes = useFetch(`${path7}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
+  const path9 = urlPath`/v1/projects/${vm.project}`;
+  const taken2 = useFetch(`${path9}${urlPath`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
+  const volumes = useFetch(`${path9}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
   const own2 = volumes.filter((volume) => volume.vm === vm.name);
   const free = volumes.filter((volume) => !volume.vm);
   return a($, { children: [
@@ -6719,21 +7649,21 @@ function Disks({ vm }) {
     ] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t74.title }),
-        hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t74.attach })
+        a("h2", { children: t86.title }),
+        hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t86.attach })
       ] }),
-      a(Table, { secondary: true, name: t74.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t74.noneHere }) })
+      a(Table, { secondary: true, name: t86.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t86.noneHere }) })
     ] })
   ] });
 }
 
 // src/pages/vm/guest.tsx
-var t75 = text.vm;
+var t87 = text.vm;
 var Guest = ({ vm: { name = "", project = "" }, to }) => {
   const address2 = `/console?${new URLSearchParams({ project, vm: name, to })}`;
   return a("section", { children: [
-    a("iframe", { class: "guest", src: address2, title: t75[to] }),
-    a("p", { children: a("a", { href: address2, target: "_blank", children: t75.window }) }),
+    a("iframe", { class: "guest", src: address2, title: t87[to] }),
+    a("p", { children: a("a", { href: address2, target: "_blank", children: t87.window }) }),
     a(Command, { line: novacron(`vm ${to}`, [name], { project: inProject(project) }) })
   ] });
 };
@@ -6741,7 +7671,7 @@ var Console = ({ vm }) => a(Guest, { vm, to: "console" });
 var Screen = ({ vm }) => a(Guest, { vm, to: "screen" });
 
 // src/pages/vm/history.tsx
-var t76 = text2.history;
+var t88 = text2.history;
 var EVENTS_MAX = 1e3;
 var toEntry = (operation) => ({ key: operation.id, at: operation.createdAt, differences: [], change: { kind: "operation", object: operation.id, verb: operation.status, operation } });
 function History({ vm }) {
@@ -6757,15 +7687,84 @@ function History({ vm }) {
   const cut = events?.events?.length === EVENTS_MAX ? events.events[0]?.at : events?.keptSince;
   return a("section", { children: [
     a("div", { class: "toolbar", children: [
-      a(Choices, { name: t76.kind, current: show, choices: t76.kinds.map(([value, label2]) => ({ value, label: label2 })), choose: (show2) => setQuery({ show: show2 }) }),
-      a("select", { "aria-label": t76.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
-        a("option", { value: "", children: t76.anybody }),
+      a(Choices, { name: t88.kind, current: show, choices: t88.kinds.map(([value, label2]) => ({ value, label: label2 })), choose: (show2) => setQuery({ show: show2 }) }),
+      a("select", { "aria-label": t88.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
+        a("option", { value: "", children: t88.anybody }),
         authors.map((author) => a("option", { children: author }, author))
       ] }),
       a(Command, { line: novacron("operation list", [], { selector: decodeURIComponent(filter) }) })
     ] }),
     events && operations2 && a(HistoryList, { entries: shown2, ofOne: true }),
-    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t76.keptSince(exactTime(cut)) })
+    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t88.keptSince(exactTime(cut)) })
+  ] });
+}
+
+// src/pages/vm/network.tsx
+var t89 = text2.vmNetwork;
+var n2 = text2.networks;
+function VmNetwork({ vm }) {
+  const { nics = [] } = vm.spec;
+  return a("div", { class: "two", children: [
+    a("div", { children: [
+      nics.map((nic, position) => a(NicFacts, { vm, nic, position }, position)),
+      !nics.length && a("p", { class: "hint", children: t89.none }),
+      a(Command, { line: novacron("vm describe", [vm.name], { project: inProject(vm.project) }) })
+    ] }),
+    vm.nicAddresses && a(Access2, { vm })
+  ] });
+}
+function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit }, position }) {
+  const address2 = vm.nicAddresses?.find(({ nic = 0 }) => nic === position);
+  const isHostNat = network === "nat" && !address2;
+  return a("section", { children: [
+    a("h2", { children: t89.nic(position + 1) }),
+    address2?.restartPending && a("p", { class: "message", children: t89.restartPending }),
+    a(
+      Facts,
+      {
+        of: [
+          [n2.network, isHostNat ? t89.hostNat : network.startsWith("bridge:") ? network : a("a", { href: networkPage(vm.project, network), children: network })],
+          [n2.ipv4, address2?.ipv4],
+          [n2.ipv6, address2?.ipv6],
+          [n2.prefix, address2?.prefix],
+          [n2.gateway, address2?.gateway],
+          [n2.mac, vm.macs?.[position]],
+          [t89.allowed, allowed3?.join(", ")],
+          [t89.bandwidth, bandwidthMbit && t89.mbit(bandwidthMbit)]
+        ]
+      }
+    )
+  ] });
+}
+function published(port) {
+  const [, outer = "", inner = outer, protocol = ""] = /^(\d+)(?::(\d+))?(.*)$/.exec(port) ?? [];
+  return t89.published(outer + protocol, inner + protocol);
+}
+function Access2({ vm }) {
+  const addresses = useAddresses(vm.project);
+  const external = addresses?.find((address2) => address2.vm === vm.name);
+  const firewalls = useFirewalls(vm.project)?.filter(({ project, spec }) => selects(project, spec.to, vm));
+  return a("div", { children: [
+    a("section", { children: [
+      a("h2", { children: t89.access }),
+      a(
+        Facts,
+        {
+          of: [
+            [text2.vm.dnsName, vm.dnsName],
+            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses && t89.nothing],
+            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t89.nothing]
+          ]
+        }
+      )
+    ] }),
+    a("section", { children: [
+      a("header", { children: [
+        a("h2", { children: n2.parts.firewalls }),
+        a("a", { href: urlPath`/networks/check?project=${vm.project}&to=${vm.name}`, children: n2.parts.check })
+      ] }),
+      firewalls?.length ? a(Rules2, { firewalls }) : a("p", { class: "hint", children: firewalls ? text2.firewalls.vmOpen : text2.vms.loading })
+    ] })
   ] });
 }
 
@@ -6782,7 +7781,7 @@ function Placement({ vm }) {
 }
 
 // src/pages/vm/summary.tsx
-var t77 = text.vm;
+var t90 = text.vm;
 var f3 = text.create.fields;
 var RECENT_MAX2 = 5;
 function Summary2({ vm }) {
@@ -6796,7 +7795,7 @@ function Summary2({ vm }) {
     a("div", { children: [
       a(Notes, { notes: spec.description, edit: hasRole("operator") ? () => editVmNotes(vm) : void 0 }),
       a("section", { children: [
-        a("h2", { children: t77.what }),
+        a("h2", { children: t90.what }),
         a(
           Facts,
           {
@@ -6809,28 +7808,30 @@ function Summary2({ vm }) {
               [f3.pool, spec.pool],
               [text.devices.firmware, text.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text.devices.diskBus, spec.diskBus],
-              [text.devices.tpm, spec.tpm && t77.yes],
-              [t77.addresses, vm.addresses?.join(", ")],
+              [text.devices.tpm, spec.tpm && t90.yes],
+              [t90.addresses, vm.addresses?.join(", ")],
+              [t90.dnsName, vm.dnsName],
+              [f3.publish, spec.publish?.join(", ")],
               [f3.network, spec.nics?.map(({ network }, index) => `${network} ${vm.macs?.[index] ?? ""}`).join(", ")],
               [f3.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
-              [t77.failover, text.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
-              [t77.runPolicy, text.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t77.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
+              [t90.failover, text.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
+              [t90.runPolicy, text.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
+              [t90.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
               [f3.countries, spec.placement?.countries?.join(", ")],
               [f3.attested, spec.placement?.attested?.join(", ")],
               [f3.latency, roundTrips(spec.placement?.latencyMs)],
-              [t77.protected, spec.deletionProtection && t77.yes],
-              [t77.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
-              [t77.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text.overview.month(monthly(vm.costMicrosPerHour))}`],
-              [t77.until, spec.until && a(Time, { at: spec.until })],
+              [t90.protected, spec.deletionProtection && t90.yes],
+              [t90.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
+              [t90.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text.overview.month(monthly(vm.costMicrosPerHour))}`],
+              [t90.until, spec.until && a(Time, { at: spec.until })],
               [text.columns.created, a(Time, { at: vm.createdAt })],
-              [t77.id, a("code", { children: vm.id })]
+              [t90.id, a("code", { children: vm.id })]
             ]
           }
         )
       ] }),
       a("section", { children: [
-        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t77.recent }) }),
+        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t90.recent }) }),
         a("ul", { class: "lately", children: [
           recent2?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
           recent2?.length === 0 && a("li", { class: "hint", children: text.overview.nothing })
@@ -6847,13 +7848,14 @@ var TABS2 = [
   { id: "console", name: text.vm.console, view: Console, allowed: () => hasRole("operator") },
   { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => hasRole("operator") && supports(vm, "screen") },
   { id: "disks", name: text.vm.disks, view: Disks },
+  { id: "network", name: text.vm.network, view: VmNetwork },
   { id: "backups", name: text.pages.backups ?? "", view: VmBackups },
   { id: "placement", name: text.vm.placement, view: Placement, allowed: () => !session.get()?.project },
   { id: "history", name: text.vm.history, view: History }
 ];
 
 // src/pages/vm/page.tsx
-var t78 = text2.vm;
+var t91 = text2.vm;
 function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const named2 = useRows(vms).find((vm2) => vm2.name === name && vm2.project === project);
   const shownId = _("");
@@ -6865,15 +7867,15 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const fetched = useFetch(live || !vms.complete ? void 0 : urlPath`/v1/projects/${project}/vms/${name}`, { showsError: true });
   const vm = live ?? fetched.value;
   const within = [text2.pages.vms ?? "", "/vms"];
-  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t78.missing(project)) });
+  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t91.missing(project)) });
   const parts = TABS2.filter(({ allowed: allowed3 }) => allowed3?.(vm) ?? true);
   const current = parts.find(({ id: id2 }) => id2 === part) ?? parts[0];
   const View = current?.view;
   return a($, { children: [
-    a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions4, { vm }), children: [
+    a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions5, { vm }), children: [
       a(State, { state: vm.phase }),
       vm.host && a("span", { children: [
-        t78.on,
+        t91.on,
         " ",
         a(HostName, { name: vm.host })
       ] }),
@@ -6884,16 +7886,16 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
       ] })
     ] }),
     vm.message && a("p", { class: "message", children: formatMessage(vm.message) }),
-    vm.misplacement && a("p", { class: "message", children: t78.misplaced(vm.misplacement) }),
-    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t78.startNeeded : t78.restartNeeded }),
+    vm.misplacement && a("p", { class: "message", children: t91.misplaced(vm.misplacement) }),
+    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t91.startNeeded : t91.restartNeeded }),
     a(Tabs, { label: name, base: urlPath`/vms/${project}/${name}`, tabs: parts.map(({ id: id2, name: name2 }) => [id2, name2]), current: current?.id ?? "" }),
     View && a(View, { vm })
   ] });
 }
-function Actions4({ vm }) {
+function Actions5({ vm }) {
   return a($, { children: [
     VM_ACTIONS.filter((action) => action !== "delete" && isAvailable(action, vm)).map((action) => a("button", { type: "button", onClick: () => actOn(action, vm), children: text2.vmActions.verbs[action] }, action)),
-    a("button", { type: "button", onClick: () => changeVm(vm), children: t78.change }),
+    a("button", { type: "button", onClick: () => changeVm(vm), children: t91.change }),
     a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text2.vmActions.verbs.delete }),
     a(MenuButton, { name: vm.name, open: (at) => openVmMenu([vm], at) })
   ] });
@@ -6924,7 +7926,7 @@ function candidates(vms3, term2) {
 var suggest = (vms3, term2) => candidates(vms3, term2).slice(0, SUGGESTIONS_MAX);
 
 // src/pages/vms/views.tsx
-var t79 = text2.filters;
+var t92 = text2.filters;
 var VIEWS_MAX = 12;
 var views = () => stored2("views", []);
 var lastColumns = () => stored2("columns", "");
@@ -6948,9 +7950,9 @@ function SaveView({ settings }) {
     setQuery(settings);
     closeDialog();
   };
-  return a(Dialog, { title: t79.save, onClose: closeDialog, children: a("form", { onSubmit: save, children: [
-    a("p", { children: t79.saveEffect }),
-    a(Field, { name: "name", label: text2.columns.name, required: true, current: name, onChange: setName, error: full ? t79.full(VIEWS_MAX) : void 0 }),
+  return a(Dialog, { title: t92.save, onClose: closeDialog, children: a("form", { onSubmit: save, children: [
+    a("p", { children: t92.saveEffect }),
+    a(Field, { name: "name", label: text2.columns.name, required: true, current: name, onChange: setName, error: full ? t92.full(VIEWS_MAX) : void 0 }),
     a("div", { class: "buttons", children: [
       a("button", { type: "button", onClick: closeDialog, children: text2.form.cancel }),
       a("button", { class: "main", disabled: full || !name.trim(), children: text2.form.save })
@@ -6959,7 +7961,7 @@ function SaveView({ settings }) {
 }
 function ViewButton() {
   const [settings, saved] = useCurrent();
-  const label2 = saved ? t79.remove(saved.name) : t79.save;
+  const label2 = saved ? t92.remove(saved.name) : t92.save;
   return a("button", { type: "button", class: "quiet star", "aria-label": label2, title: label2, onClick: () => saved ? views().set(views().get().filter((view) => view !== saved)) : openDialog(a(SaveView, { settings })), children: a("svg", { viewBox: "0 0 16 16", class: saved ? "on" : "", "aria-hidden": "true", children: a("path", { d: "m8 1.8 1.9 4 4.3.6-3.1 3 .7 4.4L8 11.7l-3.8 2.1.7-4.4-3.1-3 4.3-.6z" }) }) });
 }
 function ViewCount({ filter }) {
@@ -6973,7 +7975,7 @@ function ViewLinks() {
   const [, current] = useCurrent();
   const all = views().get();
   if (!all.length) return null;
-  return a("ul", { class: "views", "aria-label": t79.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
+  return a("ul", { class: "views", "aria-label": t92.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
     a("span", { children: view.name }),
     " ",
     a(ViewCount, { filter: view.q })
@@ -6982,24 +7984,24 @@ function ViewLinks() {
 function ColumnChoice({ at }) {
   const ids = useColumnIds();
   const [labels2] = s(() => /* @__PURE__ */ new Set([...labelKeys(vms.list()).map((key) => LABEL + key), ...ids.filter((id2) => id2.startsWith(LABEL))]));
-  const options = [...allColumns().slice(1), ...[...labels2].map((id2) => ({ id: id2, name: t79.label(id2.slice(LABEL.length)) }))];
+  const options2 = [...allColumns().slice(1), ...[...labels2].map((id2) => ({ id: id2, name: t92.label(id2.slice(LABEL.length)) }))];
   const show = (columns5) => {
     lastColumns().set(columns5);
     setQuery({ columns: columns5 });
   };
-  const toggle2 = (id2) => show(["name", ...options.map(({ id: id3 }) => id3).filter((other) => ids.includes(other) !== (other === id2))].join());
-  return a(Dialog, { title: t79.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
-    options.map(({ id: id2, name }) => a("label", { children: [
+  const toggle2 = (id2) => show(["name", ...options2.map(({ id: id3 }) => id3).filter((other) => ids.includes(other) !== (other === id2))].join());
+  return a(Dialog, { title: t92.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
+    options2.map(({ id: id2, name }) => a("label", { children: [
       a("input", { type: "checkbox", checked: ids.includes(id2), onChange: () => toggle2(id2) }),
       name
     ] }, id2)),
-    a("button", { type: "button", class: "small", onClick: () => show(""), children: t79.reset })
+    a("button", { type: "button", class: "small", onClick: () => show(""), children: t92.reset })
   ] }) });
 }
-var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t79.choose, title: t79.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
+var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t92.choose, title: t92.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
 
 // src/pages/vms/page.tsx
-var t80 = text2.vms;
+var t93 = text2.vms;
 var id = ({ id: id2 = "" }) => id2;
 function search(parts) {
   const words2 = parts.filter(({ field, label: label2, not }) => !field && !label2 && !not);
@@ -7023,14 +8025,14 @@ function Vms() {
   const ready = vms.complete && !extras.pending;
   return a($, { children: [
     a(Heading, { title: text2.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: [
-      a("span", { children: vms.truncated ? t80.truncated(vms.size) : ready && t80.count(rows.length, cached.length) }),
+      a("span", { children: vms.truncated ? t93.truncated(vms.size) : ready && t93.count(rows.length, cached.length) }),
       selected !== void 0 && a("a", { href: selected ? urlPath`/vms/usage?selector=${selected}` : "/vms/usage", children: text2.charts.title }),
-      a("a", { href: "/vms/deleted", children: t80.deleted })
+      a("a", { href: "/vms/deleted", children: t93.deleted })
     ] }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t80.filter, suggest: suggestions }),
+      a(Filter, { label: t93.filter, suggest: suggestions }),
       a(ViewButton, {}),
-      picked.length ? a(Selected2, { vms: picked, selector: picked.length === rows.length ? selected : void 0, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter, extras }),
+      picked.length ? a(Selected3, { vms: picked, selector: picked.length === rows.length ? selected : void 0, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter, extras }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm list"), [], { selector: selected }) })
     ] }),
     a(
@@ -7044,7 +8046,7 @@ function Vms() {
         selection: hasRole("operator") ? { chosen, choose } : void 0,
         menu: hasVmMenu() ? openVmMenu : void 0,
         corner: a(ColumnsButton, {}),
-        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t80.loading })
+        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t93.loading })
       }
     )
   ] });
@@ -7053,9 +8055,9 @@ var NewVm = () => a("a", { class: "button main", href: "/vms/new", "data-key": "
 function EmptyState({ filtered }) {
   if (!filtered) return a("a", { href: "/vms/new", children: text2.create.first });
   return a("p", { children: [
-    t80.none,
+    t93.none,
     " ",
-    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t80.all })
+    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t93.all })
   ] });
 }
 function States({ vms: vms3, filter, extras }) {
@@ -7076,12 +8078,12 @@ function States({ vms: vms3, filter, extras }) {
   }));
   return a(Choices, { name: text2.columns.state, choices, current, choose: (phase) => setQuery({ q: toggle(filter, "state", phase) }) });
 }
-function Selected2({ vms: vms3, selector: selector2, clear }) {
-  return a(ActionGroup, { class: "selected", label: t80.selected(vms3.length), children: [
-    a("b", { children: t80.selected(vms3.length) }),
+function Selected3({ vms: vms3, selector: selector2, clear }) {
+  return a(ActionGroup, { class: "selected", label: t93.selected(vms3.length), children: [
+    a("b", { children: t93.selected(vms3.length) }),
     VM_ACTIONS.filter((action) => vms3.some((vm) => isAvailable(action, vm))).map((action) => a("button", { type: "button", class: action === "delete" ? "danger-text" : "", onClick: () => actOnMany(action, vms3, selector2), children: text2.vmActions.verbs[action] }, action)),
     a(MenuButton, { name: text2.verbs.vms(vms3), open: (at) => openVmMenu(vms3, at) }),
-    a("button", { type: "button", class: "quiet", onClick: clear, children: t80.clear })
+    a("button", { type: "button", class: "quiet", onClick: clear, children: t93.clear })
   ] });
 }
 
@@ -7096,26 +8098,26 @@ function UsagePage() {
 }
 
 // src/pages/volumes/page.tsx
-var t81 = text2.volumes;
-var c5 = text2.columns;
-var COLUMNS16 = [
-  { id: "name", name: c5.name, share: 2, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
-  { id: "state", name: c5.state, share: 1.1, sortKey: ({ state: state3 = "" }) => state3, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t81.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "vm", name: t81.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/disks`, children: vm }) },
-  { id: "place", name: t81.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
-  { id: "project", name: c5.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "actions", name: text2.operations.actions, share: 1.8, cell: (volume) => hasRole("operator") && a(Actions5, { volume }) }
+var t94 = text2.volumes;
+var c9 = text2.columns;
+var COLUMNS19 = [
+  { id: "name", name: c9.name, share: 2, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
+  { id: "state", name: c9.state, share: 1.1, sortKey: ({ state: state3 = "" }) => state3, cell: ({ state: state3 }) => a(State, { state: state3 }) },
+  { id: "size", name: t94.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "vm", name: t94.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/disks`, children: vm }) },
+  { id: "place", name: t94.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
+  { id: "project", name: c9.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
+  { id: "actions", name: text2.operations.actions, share: 1.8, cell: (volume) => hasRole("operator") && a(Actions6, { volume }) }
 ];
-function Actions5({ volume }) {
+function Actions6({ volume }) {
   const guests = vms.list().filter(({ project }) => project === volume.project);
   return a("span", { class: "actions", children: [
-    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t81.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t81.attach }),
-    a("button", { type: "button", class: "small", disabled: volume.readOnly, onClick: () => grow(volume), children: t81.grow }),
-    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t81.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete })
+    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t94.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t94.attach }),
+    a("button", { type: "button", class: "small", disabled: volume.readOnly, onClick: () => grow(volume), children: t94.grow }),
+    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t94.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete })
   ] });
 }
-var NAMES5 = { state: "state", vm: "vm", project: "project", host: "host", pool: "pool" };
+var NAMES7 = { state: "state", vm: "vm", project: "project", host: "host", pool: "pool" };
 function Volumes() {
   const { value } = useFetch("/v1/projects/-/volumes?page.pageSize=1000", { kinds: ["volume"] });
   const projects = useFetch("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects ?? [];
@@ -7127,21 +8129,21 @@ function Volumes() {
       fields: { state: volume.state, vm: volume.vm, project: volume.project, host: volume.host, pool: volume.pool }
     })
   );
-  const selected = selector(parts, NAMES5, value?.volumes ?? [], rows);
+  const selected = selector(parts, NAMES7, value?.volumes ?? [], rows);
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.volumes ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t81.add }),
-        children: t81.what
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t94.add }),
+        children: t94.what
       }
     ),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t81.filter }),
+      a(Filter, { label: t94.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("volume list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS16, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t81.none }) })
+    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS19, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t94.none }) })
   ] });
 }
 
@@ -7157,20 +8159,21 @@ function Help() {
 }
 
 // src/nav/hits.ts
-var t82 = text2.search;
+var t95 = text2.search;
 var BY_NAME_MAX = 8;
-var page = (name, address2, about = t82.page) => ({ key: address2, name, about, address: address2 });
-var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t82.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
-var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t82.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
+var page = (name, address2, about = t95.page) => ({ key: address2, name, about, address: address2 });
+var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t95.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
+var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t95.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 function pages() {
   const tabs = ["/cost/budgets", ...session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/settings/nodes", "/settings/secrets", "/settings/places"]];
   return [
-    ...navEntries().flat().map(({ id: id2, path: path7 }) => page(text2.pages[id2] ?? id2, path7)),
+    ...navEntries().flat().map(({ id: id2, path: path9 }) => page(text2.pages[id2] ?? id2, path9)),
     page(text2.create.title, "/vms/new"),
     page(text2.vms.deleted, "/vms/deleted"),
     page(text2.charts.ofVms, "/vms/usage"),
-    ...tabs.map((path7) => page(text2.pages[path7.split("/")[2] ?? ""] ?? path7, path7)),
-    ...views().get().map((view) => ({ ...page(view.name, viewAddress(view), t82.view), key: `view ${view.name}` }))
+    ...["firewalls", "check", "addresses"].map((tab) => page(text2.networks.parts[tab], `/networks/${tab}`)),
+    ...tabs.map((path9) => page(text2.pages[path9.split("/")[2] ?? ""] ?? path9, path9)),
+    ...views().get().map((view) => ({ ...page(view.name, viewAddress(view), t95.view), key: `view ${view.name}` }))
   ];
 }
 function byName(part, withPages) {
@@ -7182,10 +8185,10 @@ function byName(part, withPages) {
   return best([...withPages ? pages() : [], ...best(hosts.list()).map(hostHit), ...best(vms.list()).map(vmHit)]);
 }
 function recent() {
-  const hits = recentPaths().get().flatMap((path7) => {
-    const [, list, first = "", second] = path7.split("/");
+  const hits = recentPaths().get().flatMap((path9) => {
+    const [, list, first = "", second] = path9.split("/");
     const [vm, host] = [list === "vms" && vmNamed(first, second), list === "hosts" && hostNamed(first)];
-    if (list === "projects" || list === "providers") return page(first, path7, list.slice(0, -1));
+    if (list === "projects" || list === "providers") return page(first, path9, list.slice(0, -1));
     return vm ? vmHit(vm) : host ? hostHit(host) : [];
   });
   return hits.length ? hits : pages().slice(0, BY_NAME_MAX);
@@ -7201,6 +8204,10 @@ var ADDRESSES = {
   lock: ({ project }) => urlPath`/projects/${project}`,
   provider: ({ name }) => urlPath`/providers/${name}`,
   operation: ({ object }) => urlPath`/operations/${object}`,
+  network: ({ project, name }) => networkPage(project, name),
+  firewall: ({ project, name }) => namedIn("firewalls", project, name),
+  address: ({ project, name }) => namedIn("addresses", project, name),
+  "address pool": () => "/networks/addresses",
   credential: () => "/access",
   node: () => "/settings/nodes",
   store: () => "/backups/stores",
@@ -7213,12 +8220,12 @@ function fromServer(found) {
   const address2 = ADDRESSES[kind]?.(found);
   const [vm, host] = [kind === "vm" && vms.get(object), kind === "host" && hosts.get(object)];
   if (!address2) return [];
-  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name || object, about: t82.within(kind, found.vm || project), address: address2, state: state3 };
+  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name || object, about: t95.within(kind, found.vm || project), address: address2, state: state3 };
   return [value ? { ...hit, about: `${value} · ${hit.about}` } : hit];
 }
 function splitVerb(typed) {
   const [, word = "", rest = ""] = /^(\S+)\s+(.*)$/.exec(typed.trimStart().toLowerCase()) ?? [];
-  const id2 = t82.synonyms.get(word) ?? word;
+  const id2 = t95.synonyms.get(word) ?? word;
   return [...VM_VERBS, ...HOST_VERBS].some((verb) => verb.id === id2) ? [id2, rest.trim()] : [void 0, typed.trim().toLowerCase()];
 }
 function withVerb(id2, hit, blocker) {
@@ -7232,7 +8239,7 @@ function withVerb(id2, hit, blocker) {
 }
 
 // src/nav/search.tsx
-var t83 = text2.search;
+var t96 = text2.search;
 var HITS_MAX = 14;
 var DEBOUNCE_MS3 = 150;
 var QUERY_BYTES_MAX = 63;
@@ -7263,7 +8270,7 @@ function useHits(typed) {
   const local = part ? byName(part, !verb) : recent();
   const found = [...local, ...(server?.hits ?? []).flatMap(fromServer).filter((hit) => !local.some(({ key }) => key === hit.key))];
   const hits = verb ? found.flatMap((hit) => withVerb(verb, hit, blocker)) : found;
-  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t83.help : server ? t83.none(typed.trim()) : text2.vms.loading;
+  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t96.help : server ? t96.none(typed.trim()) : text2.vms.loading;
   return [hits.slice(0, HITS_MAX), message];
 }
 function open(hit) {
@@ -7324,19 +8331,24 @@ function Search({ typed, setTyped }) {
 // src/pages/more.ts
 var pages2 = {
   Access,
+  Addresses,
   Alerts,
   BackupsPage,
+  CheckConnection,
   CostPage,
   CreateVm,
   DeletedVmsPage,
   EventsPage,
+  Firewalls,
   HostPage,
   Hosts,
   Images,
+  NetworkPage,
+  Networks,
   OperationPage,
   Operations,
   Policies: Policies2,
-  Pools,
+  Pools: Pools2,
   ProjectPage,
   Projects,
   ProviderPage,

@@ -2,17 +2,19 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { start } from "../dev/cluster.mjs";
+import { call } from "./api.mjs";
 import { audit } from "./axe.mjs";
 import { open } from "./browser.mjs";
 
 const PAGES =
-  "/ /vms /vms/new /vms/default/seed-00001 /vms/default/seed-00001/console /vms/default/seed-00001/screen /vms/default/seed-00001/disks /vms/default/seed-00001/backups /vms/deleted /vms/usage /backups /vms/default/seed-00001/placement /vms/default/seed-00001/history /hosts /hosts/host-0001 /operations /alerts /events /cost /cost/budgets /cost/prices /images /volumes /pools /providers /policies /projects /projects/default /access /settings /settings/nodes /settings/secrets /settings/places /nowhere".split(" ");
+  "/ /vms /vms/new /vms/default/seed-00001 /vms/default/seed-00001/console /vms/default/seed-00001/screen /vms/default/seed-00001/disks /vms/default/seed-00001/network /vms/default/seed-00001/backups /vms/deleted /vms/usage /backups /vms/default/seed-00001/placement /vms/default/seed-00001/history /hosts /hosts/host-0001 /operations /alerts /events /cost /cost/budgets /cost/prices /networks /networks/default/lab /networks/firewalls /networks/check?project=default&from=seed-00001&to=seed-00002 /networks/addresses /images /volumes /pools /providers /policies /projects /projects/default /access /settings /settings/nodes /settings/secrets /settings/places /nowhere".split(" ");
 
 let cluster;
 let browser;
 
 before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "3", "--seed-vms", "20");
+  await call(cluster, "POST", "/v1/projects/default/networks", { name: "lab" });
   browser = await open(cluster);
 });
 after(() => browser.end());

@@ -49,10 +49,11 @@ export function rename(vm: Vm): void {
 
 const mayHaveAddresses = ({ networkConfig = "" }: VmSpec) => networkConfig.includes("address");
 
-/** A clone's spec lacks what identifies the original, its protection and its end. */
+/** A clone's spec lacks what identifies the original, its published ports, its protection and its end. */
 function cloneSpec(spec: VmSpec): VmSpec {
   const { [METRICS_ADDRESS]: _, ...labels } = spec.labels ?? {};
-  return { ...spec, labels, deletionProtection: false, until: undefined, networkConfig: mayHaveAddresses(spec) ? undefined : spec.networkConfig };
+  const nics = spec.nics?.map(({ network, bandwidthMbit }) => ({ network, bandwidthMbit }));
+  return { ...spec, labels, nics, publish: undefined, deletionProtection: false, until: undefined, networkConfig: mayHaveAddresses(spec) ? undefined : spec.networkConfig };
 }
 
 /** Creates the clone from the snapshot that `taken` has begun, and deletes that snapshot. */

@@ -76,6 +76,40 @@ export interface components {
             /** @description The subject (`sub`) of a user's tokens. Set either this or the group. */
             user?: string;
         };
+        /** @description An external address: an address of the existing network that leads to a VM, wherever that runs. It outlives the VM. */
+        Address: {
+            /**
+             * Format: uint64
+             * @description Changes with the address. An update that carries it is refused if the address has changed since.
+             */
+            etag: string;
+            /** @description The IPv4 address. */
+            ip: string;
+            /** @description Unique in the project. */
+            name: string;
+            /** @description The address pool that it is from. */
+            pool: string;
+            project: string;
+            /** @description The name of the VM that it leads to, and that sends from it; empty for none. */
+            vm?: string;
+        };
+        /** @description A range of the existing network from which projects get external addresses. */
+        AddressPool: {
+            /** @description The lowest IPv4 address. */
+            first: string;
+            /** @description The highest one. */
+            last: string;
+            name: string;
+            /** @description The projects that it is offered to, with the most addresses that each may have. Members of a project see only theirs. */
+            quotas?: {
+                [key: string]: number;
+            };
+            /**
+             * Format: uint32
+             * @description How many of its addresses are taken. For members of a project, by that project.
+             */
+            used?: number;
+        };
         AdjustPricesRequest: {
             mutation?: components["schemas"]["Mutation"];
             /**
@@ -475,10 +509,10 @@ export interface components {
             /** @description Equals `key` in the outcome of the request. The same as `object`, except that a snapshot, lock or member has only its own name here, and an alert that of its rule. */
             key?: string;
             /**
-             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup or deleted vm. A change of a VM's instance is a change of the VM. Bills have no events.
+             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool or address. A change of a VM's instance is a change of the VM. Bills have no events.
              * @enum {string}
              */
-            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm";
+            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address";
             lock?: components["schemas"]["Lock"];
             /** @description The object's name. For a deleted object it is known only while older events with the name are kept. An operation has the name of its VM or host. */
             name?: string;
@@ -565,6 +599,34 @@ export interface components {
             /** @description The store's name. */
             store?: string;
         };
+        /** @description One condition for a connection. */
+        ConnectionCheck: {
+            /**
+             * @description yes, unknown or no: whether it holds.
+             * @enum {string}
+             */
+            answer: "yes" | "unknown" | "no";
+            /** @description A sentence without a full stop. */
+            reason: string;
+            /** @description The condition, such as `firewall of db`. */
+            subject: string;
+        };
+        /** @description Whether a new connection reaches a VM. The guests' own firewalls and services are not known. */
+        ConnectionExplanation: {
+            /**
+             * @description yes, unknown or no: the worst answer of the checks.
+             * @enum {string}
+             */
+            answer: "yes" | "unknown" | "no";
+            /** @description The conditions, in the order in which a packet meets them. Only callers with a role in the whole cluster get the names of hosts. */
+            checks?: components["schemas"]["ConnectionCheck"][];
+            /** @description The server's address, likewise. */
+            destination?: string;
+            /** @description The deciding reason, as a sentence without a full stop. */
+            sentence: string;
+            /** @description The client's address as the server sees it; empty if no network connects them. */
+            source?: string;
+        };
         ConsoleLog: {
             /**
              * Format: uint64
@@ -573,6 +635,26 @@ export interface components {
             nextOffset?: string;
             /** @description Output of the guest's serial console. Bytes that are not UTF-8 are replaced. */
             text?: string;
+        };
+        ConvertNatRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+        };
+        /** @description The effect of a conversion on one VM. */
+        ConvertedVm: {
+            /** @description The addresses that its guest has now. A converted VM gets new ones on `nat`. */
+            addresses?: string[];
+            /**
+             * @description at_once, at_restart or stays. at_once: it has no guest, and starts on the network. at_restart: its guest stays on the host's NAT until it is stopped and started. stays: it is left out, and no longer reaches the converted VMs.
+             * @enum {string}
+             */
+            effect: "at_once" | "at_restart" | "stays";
+            /** @description Whether it is converted and has a network configuration of its own, which may name addresses that end. */
+            hasNetworkConfig?: boolean;
+            /** @description Why it stays. */
+            reason?: string;
+            /** @description The VM's name. */
+            vm: string;
         };
         CopyProgress: {
             /**
@@ -664,6 +746,18 @@ export interface components {
             /** @description The VM's name. Its row has only micros_per_hour, because bills are not kept by VM. */
             vm?: string;
         };
+        CreateAddressRequest: {
+            /** @description An address of the pool; empty for the lowest free one. */
+            ip?: string;
+            mutation?: components["schemas"]["Mutation"];
+            name?: string;
+            /** @description The address pool's name. */
+            pool?: string;
+            /** @description Empty for `default` or, with the credential of a project, for that one. */
+            project?: string;
+            /** @description Name or id of the VM that it leads to; empty for none. */
+            vm?: string;
+        };
         CreateBackupRequest: {
             /** @description Fail if the guest's agent cannot freeze the file systems. */
             mustFreeze?: boolean;
@@ -714,6 +808,13 @@ export interface components {
             /** @description The proof that `novacron node emergency-access` creates on a node. It includes the reason. */
             proof?: string;
         };
+        CreateFirewallRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            name?: string;
+            /** @description Empty for `default` or, with the credential of a project, for that one. */
+            project?: string;
+            spec?: components["schemas"]["FirewallSpec"];
+        };
         CreateImageRequest: {
             /** @description Files that a node already has, from UploadImageFile. None for an image that only simulated hosts use. */
             files?: components["schemas"]["ImageFile"][];
@@ -738,6 +839,22 @@ export interface components {
             scopes?: string;
             /** @description Its issuer identifier: where `/.well-known/openid-configuration` is found. */
             url?: string;
+        };
+        CreateNetworkRequest: {
+            /** @description The /64 of a private network; empty for one that the cluster chooses. */
+            ipv6?: string;
+            mutation?: components["schemas"]["Mutation"];
+            name?: string;
+            /** @description Its first IPv4 prefix, /16 to /29, such as 10.1.0.0/24; empty for one that the cluster chooses. */
+            prefix?: string;
+            /** @description Give it no way in or out. Its prefixes may then equal those of other networks. */
+            private?: boolean;
+            /** @description Empty for `default` or, with the credential of a project, for that one. */
+            project?: string;
+            /** @description As in Network. */
+            routed?: string[];
+            /** @description Make it a VLAN, without any of the other choices. It needs the role admin in the whole cluster. */
+            vlan?: components["schemas"]["Vlan"];
         };
         CreateProjectRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -837,7 +954,7 @@ export interface components {
             token?: string;
         };
         CreateVmRequest: {
-            /** @description A snapshot to create its disks from, instead of the image. Without a spec, the VM gets the snapshot's. It runs on the host of the snapshot's VM or, if the disks are in a pool, on any host with that pool. Volumes are not copied. It does not inherit `until`. Unless a spec names others, it gets the countries, agreements and round trips that the snapshot's VM has now. */
+            /** @description A snapshot to create its disks from, instead of the image. Without a spec, the VM gets the snapshot's. It runs on the host of the snapshot's VM or, if the disks are in a pool, on any host with that pool. Volumes are not copied. It does not inherit `until`, fixed addresses or published ports. Unless a spec names others, it gets the countries, agreements and round trips that the snapshot's VM has now. */
             from?: components["schemas"]["SnapshotOfVm"];
             mutation?: components["schemas"]["Mutation"];
             /** @description The new VM's name. */
@@ -1016,6 +1133,37 @@ export interface components {
             code?: string;
             state?: string;
         };
+        /** @description A rule for the connections that VMs accept on networks that span hosts. A VM that no firewall protects accepts everything that reaches it. A protected one accepts only what one of its firewalls lists, also at its published ports and its external address. */
+        Firewall: {
+            /**
+             * Format: uint64
+             * @description Changes with the spec. An update that carries it is refused if the firewall has changed since.
+             */
+            etag: string;
+            /** @description Unique in the project. */
+            name: string;
+            project: string;
+            /** @description The VMs that `to` selects and that have a NIC on a network that spans hosts. */
+            protectedVms?: components["schemas"]["VmSelection"];
+            /** @description The VMs that `from` selects, likewise; absent without `from`. */
+            sourceVms?: components["schemas"]["VmSelection"];
+            spec: components["schemas"]["FirewallSpec"];
+            /** @description The VMs that `to` selects, and that have a NIC which firewalls do not protect: on a bridge, a VLAN or a host's NAT. */
+            unprotectedVms?: components["schemas"]["VmSelection"];
+        };
+        /** @description The connections that a firewall accepts. Without `from` and `from_prefixes`, it accepts every source. */
+        FirewallSpec: {
+            /** @description The VMs that it lets in. */
+            from?: components["schemas"]["LabelSelector"];
+            /** @description The addresses and prefixes that it lets in: those of clients outside, or of guests in any project. */
+            fromPrefixes?: string[];
+            /** @description The guest's ports, such as `443`, `53/udp`, `8000-8100` or `icmp`; empty for everything. */
+            ports?: string[];
+            /** @description It protects the project's VMs that have all of these labels; if empty, all of them. */
+            to?: {
+                [key: string]: string;
+            };
+        };
         /** @description A VM on a host that does not belong to the cluster. It is listed and never touched. */
         ForeignVm: {
             /** @description The id of another NovaCron cluster whose VM it is, if its tags name one. */
@@ -1079,7 +1227,7 @@ export interface components {
             bridges?: string[];
             /** @description Whether its driver reports its bridges. If not, placement assumes that it has every bridge. */
             bridgesKnown?: boolean;
-            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild or guest_access. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests. */
+            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access or networks. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts. */
             capabilities?: string[];
             /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
             cpu?: string;
@@ -1126,12 +1274,16 @@ export interface components {
             labels?: {
                 [key: string]: string;
             };
+            /** @description Absent until its `novacron-net` has reported. VMs on networks that span hosts need it, and the capability networks. */
+            link?: components["schemas"]["HostLink"];
             /**
              * Format: uint64
              * @description Memory that VMs can use, MiB.
              */
             memoryMib?: string;
             name: string;
+            /** @description Why its part of the networks that span hosts is not in effect; empty if it is. */
+            networkProblem?: string;
             /** @description The node that drives it. */
             node?: string;
             /** @description Names of the storage pools that it can reach. */
@@ -1146,6 +1298,8 @@ export interface components {
              * @enum {string}
              */
             status: "ready" | "lost" | "unattended";
+            /** @description The other hosts that it has not heard for 30 seconds. */
+            unheardPeers?: components["schemas"]["UnheardPeer"][];
             /**
              * Format: uint64
              * @description CPU allocated to VMs.
@@ -1166,6 +1320,18 @@ export interface components {
              * @description Instances on it.
              */
             vms?: number;
+        };
+        /** @description A host's end of the tunnels between hosts. */
+        HostLink: {
+            /** @description The IP address and UDP port at which other hosts reach it; empty if it is behind NAT. */
+            endpoint?: string;
+            /** @description Its public WireGuard key, Base64. */
+            key: string;
+            /**
+             * Format: uint32
+             * @description The MTU of the network below the tunnels, bytes.
+             */
+            mtu: number;
         };
         /** @description The price of one of the cluster's own hosts. Amounts are millionths of the cluster's currency. */
         HostPrice: {
@@ -1341,6 +1507,33 @@ export interface components {
                 [key: string]: string;
             };
         };
+        /** @description Selects VMs of a project. */
+        LabelSelector: {
+            /** @description A VM must have all of these; empty for all VMs of the project. */
+            labels?: {
+                [key: string]: string;
+            };
+        };
+        ListAddressPoolsResponse: {
+            /** @description Empty on the last page. */
+            nextPageToken?: string;
+            pools?: components["schemas"]["AddressPool"][];
+            /**
+             * Format: uint64
+             * @description The revision of the list. A watch from it misses nothing.
+             */
+            revision?: string;
+        };
+        ListAddressesResponse: {
+            addresses?: components["schemas"]["Address"][];
+            /** @description Empty on the last page. */
+            nextPageToken?: string;
+            /**
+             * Format: uint64
+             * @description The revision of the list. A watch from it misses nothing.
+             */
+            revision?: string;
+        };
         ListAlertRulesResponse: {
             alertRules?: components["schemas"]["AlertRule"][];
             nextPageToken?: string;
@@ -1426,6 +1619,16 @@ export interface components {
             /** Format: uint64 */
             revision?: string;
         };
+        ListFirewallsResponse: {
+            firewalls?: components["schemas"]["Firewall"][];
+            /** @description Empty on the last page. */
+            nextPageToken?: string;
+            /**
+             * Format: uint64
+             * @description The revision of the list. A watch from it misses nothing.
+             */
+            revision?: string;
+        };
         ListForeignVmsResponse: {
             /** @description At most 1000. */
             vms?: components["schemas"]["ForeignVm"][];
@@ -1483,6 +1686,16 @@ export interface components {
             migrationPolicies?: components["schemas"]["MigrationPolicy"][];
             nextPageToken?: string;
             /** Format: uint64 */
+            revision?: string;
+        };
+        ListNetworksResponse: {
+            networks?: components["schemas"]["Network"][];
+            /** @description Empty on the last page. */
+            nextPageToken?: string;
+            /**
+             * Format: uint64
+             * @description The revision of the list. A watch from it misses nothing.
+             */
             revision?: string;
         };
         ListOffersResponse: {
@@ -1765,10 +1978,104 @@ export interface components {
             /** @description Only check whether the change would be accepted; change nothing. */
             validateOnly?: boolean;
         };
+        /** @description The effects of converting a project's `nat`. */
+        NatConversion: {
+            /** @description Whether the project's new VMs already get the `nat` that spans hosts. */
+            natSpansHosts?: boolean;
+            /**
+             * Format: uint32
+             * @description How many other projects share the hosts' NAT with this one. Their VMs and the converted ones no longer reach each other.
+             */
+            separatedProjectCount?: number;
+            /** @description Their names. Only for callers with a role in the whole cluster. */
+            separatedProjects?: string[];
+            /** @description The VMs that are on their hosts' NAT, by name. */
+            vms?: components["schemas"]["ConvertedVm"][];
+        };
+        /** @description A network of a project. Its VMs reach each other on any host, and keep their addresses. */
+        Network: {
+            /**
+             * Format: uint64
+             * @description Changes with the network. An update that carries it is refused if the network has changed since.
+             */
+            etag: string;
+            /** @description Its IPv6 prefix, a /64. A NIC's IPv6 address ends with its IPv4 address. */
+            ipv6?: string;
+            /** @description The networks whose guests and its own reach each other. */
+            joined?: components["schemas"]["NetworkName"][];
+            /**
+             * @description routed, private or vlan. routed: its guests reach the outside through their hosts. private: there is no way in or out, and other networks may have the same prefixes. vlan: a part of the existing network, where the cluster gives no addresses.
+             * @enum {string}
+             */
+            kind: "routed" | "private" | "vlan";
+            /**
+             * Format: uint32
+             * @description The MTU that its guests get when they start, bytes; 0 for a VLAN.
+             */
+            mtu?: number;
+            /** @description Unique in the project. */
+            name: string;
+            /** @description The IPv4 prefixes from which NICs get addresses, oldest first. The cluster adds one when all are full. */
+            prefixes?: string[];
+            project: string;
+            /** @description Further prefixes, such as those of pods. Guests get them only as `allowed` of a NIC. */
+            routed?: string[];
+            /** @description Only for the kind vlan. */
+            vlan?: components["schemas"]["Vlan"];
+            /** @description The VMs that have a NIC on it. */
+            vms?: components["schemas"]["VmSelection"];
+        };
+        /** @description Names a network. */
+        NetworkName: {
+            name: string;
+            /** @description In a request, empty for the request's project. */
+            project?: string;
+        };
+        /** @description Joins or separates two networks. */
+        NetworkPairRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The name of a network of the project. */
+            network?: string;
+            /** @description The other network. */
+            other?: components["schemas"]["NetworkName"];
+            project?: string;
+        };
         /** @description A network interface. */
         Nic: {
-            /** @description `nat`, or a bridge on the host as `bridge:NAME`. */
+            /** @description Its IPv4 address; empty for the one that it has, or any. Only on a network that spans hosts. */
+            address?: string;
+            /** @description Further addresses and prefixes that are routed to it, and from which it may send. If several NICs are allowed one, the guest that announced it last gets the packets. Only on a network that spans hosts. */
+            allowed?: string[];
+            /**
+             * Format: uint32
+             * @description The limit in each direction, Mbit/s; 0 for none. Only on a network that spans hosts.
+             */
+            bandwidthMbit?: number;
+            /** @description Its MAC address; empty for the one that it has, or any. */
+            mac?: string;
+            /** @description `nat`, the name of a network of the project, or a bridge on the host as `bridge:NAME`. */
             network?: string;
+        };
+        /** @description The addresses of a NIC on a network that spans hosts. They stay while the NIC is on that network. */
+        NicAddress: {
+            /** @description The IPv4 address of its gateway and DNS server. */
+            gateway?: string;
+            ipv4: string;
+            ipv6: string;
+            mac: string;
+            /** @description The network's name. */
+            network: string;
+            /**
+             * Format: uint32
+             * @description The NIC's position in the spec, from 0.
+             */
+            nic?: number;
+            /** @description The IPv4 prefix that the address is in. */
+            prefix?: string;
+            /** @description Whether the network is private, so that only its guests reach these addresses. */
+            private?: boolean;
+            /** @description Whether the guest stays on its host's NAT until it is stopped and started, because `nat` was converted while it ran. */
+            restartPending?: boolean;
         };
         /** @description A node of the cluster. */
         Node: {
@@ -2000,6 +2307,8 @@ export interface components {
             /** @description As in UpdateVmRequest. */
             exact?: boolean;
             freshness?: components["schemas"]["Freshness"];
+            /** @description Networks that the VMs need, at most 1,000; `mutation` is ignored. The plan assumes that the missing ones are created first, and that the others get these routed prefixes. The call fails if one of them would be refused. */
+            networks?: components["schemas"]["CreateNetworkRequest"][];
             /** @description At most 1,000. Each is planned as if those before it had been applied. */
             vms?: components["schemas"]["WantedVm"][];
         };
@@ -2099,6 +2408,8 @@ export interface components {
             /** @description Whether its VMs on `nat` are cut off from those of other projects on the same host. */
             isolated?: boolean;
             name: string;
+            /** @description Whether its new VMs on `nat` get a network that spans hosts, where the hosts can do that. If not, they get their host's NAT until ConvertNat. */
+            natSpansHosts?: boolean;
             /** @description The bridges, pools, host labels and providers that its own credentials may use. */
             offers?: components["schemas"]["Offers"];
             /** @description The most that it may use. */
@@ -2440,8 +2751,10 @@ export interface components {
         RestoreToNewVm: {
             /** @description The new VM's name; empty for that of the original. */
             name?: string;
-            /** @description Give it the NICs of the original, with their MAC addresses if these are free. Otherwise it has no network, and so cannot disturb the original. Ignored with `spec`. */
+            /** @description Give it the NICs of the original. If it replaces the original in its project, it also gets its addresses and published ports. Without this it has no network, and so cannot disturb the original. Ignored with `spec`. */
             network?: boolean;
+            /** @description Connect the original's NICs to this network of the new VM's project, such as a private one. They get the original's IPv4 addresses if these are free there. It excludes `network` and `spec`. */
+            onNetwork?: string;
             /** @description Its project; empty for the backup's. Another one needs a role in the cluster. */
             project?: string;
             /** @description Its configuration. If absent, it gets the backup's, without host, end and deletion protection. The image is always the backup's. */
@@ -2645,6 +2958,18 @@ export interface components {
             code?: string;
             /** @description RFC 3339. */
             expiresAt?: string;
+        };
+        SetAddressPoolRequest: {
+            /** @description The lowest IPv4 address. Nothing else in the existing network may use the range. */
+            first?: string;
+            /** @description The highest one. A pool has at most 65,536 addresses. */
+            last?: string;
+            mutation?: components["schemas"]["Mutation"];
+            name?: string;
+            /** @description All projects that it is offered to, as in AddressPool. A lower quota takes no address away. */
+            quotas?: {
+                [key: string]: number;
+            };
         };
         SetAlertRuleRequest: {
             /** @description The rule's name. */
@@ -3055,10 +3380,43 @@ export interface components {
             /** @description Do not start it, even if it was running. */
             stopped?: boolean;
         };
+        /** @description A host from which no heartbeat arrives through the tunnel. */
+        UnheardPeer: {
+            /** @description When the last one arrived, RFC 3339; empty if none has. */
+            heardAt?: string;
+            /** @description That host's name. */
+            host: string;
+        };
         UnlockSecretsRequest: {
             mutation?: components["schemas"]["Mutation"];
             /** @description The recovery key of the data key that the cluster has. */
             recoveryKey?: string;
+        };
+        UpdateAddressRequest: {
+            /** @description The address's name. */
+            address?: string;
+            /**
+             * Format: uint64
+             * @description The update is refused if the address has another etag; 0 to skip the check.
+             */
+            etag?: string;
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+            /** @description Name or id of the VM that it leads to from now on; empty for none. */
+            vm?: string;
+        };
+        UpdateFirewallRequest: {
+            /**
+             * Format: uint64
+             * @description The update is refused if the firewall has another etag; 0 to skip the check.
+             */
+            etag?: string;
+            /** @description The firewall's name. */
+            firewall?: string;
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+            /** @description The complete new spec. */
+            spec?: components["schemas"]["FirewallSpec"];
         };
         /** @description Absent fields keep their values. */
         UpdateHostRequest: {
@@ -3082,6 +3440,19 @@ export interface components {
             issuer?: string;
             mutation?: components["schemas"]["Mutation"];
             scopes?: string;
+        };
+        UpdateNetworkRequest: {
+            /**
+             * Format: uint64
+             * @description The update is refused if the network has another etag; 0 to skip the check.
+             */
+            etag?: string;
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The network's name. */
+            network?: string;
+            project?: string;
+            /** @description All its routed prefixes; empty for none. */
+            routed?: string[];
         };
         /** @description Absent fields keep their values. */
         UpdateProjectRequest: {
@@ -3163,7 +3534,7 @@ export interface components {
              * @description The update is refused if the VM has another etag; 0 to skip the check.
              */
             etag?: string;
-            /** @description Whether an empty `until`, `description`, `placement.countries`, `placement.attested`, `placement.latency_ms` or `placement.prefer_apart_from` removes the VM's. Otherwise it keeps its value, because older clients drop these fields from a spec that they read and write back. */
+            /** @description Whether an empty `until`, `description`, `publish`, `placement.countries`, `placement.attested`, `placement.latency_ms` or `placement.prefer_apart_from`, or a NIC with only its network, removes the VM's values. Otherwise it keeps them, because older clients drop these fields from a spec that they read and write back. */
             exact?: boolean;
             mutation?: components["schemas"]["Mutation"];
             project?: string;
@@ -3285,9 +3656,19 @@ export interface components {
             protocolVersion?: number;
             version?: string;
         };
+        /** @description A VLAN on a bridge that exists on the hosts. */
+        Vlan: {
+            /** @description The bridge's name. */
+            bridge: string;
+            /**
+             * Format: uint32
+             * @description 1 to 4094.
+             */
+            id: number;
+        };
         /** @description A virtual machine: its spec, and its current state. */
         Vm: {
-            /** @description IP addresses of the running guest, from its guest agent or else from its host's DHCP server. Empty if neither knows any. */
+            /** @description Its IP addresses. First those on networks that span hosts, also while it is stopped, unless a restart is pending. Then others of the running guest, from its guest agent or else from its host's DHCP server. */
             addresses?: string[];
             /** @description Whether it was adopted: it existed on its host before the cluster knew it. Its disks also keep their old file names, and DeleteVm removes both the old and the new ones. */
             adopted?: boolean;
@@ -3298,11 +3679,17 @@ export interface components {
             costMicrosPerHour?: string;
             /** @description RFC 3339. */
             createdAt: string;
+            /** @description The name by which guests on these networks find it, such as db.default.internal; empty without such a NIC. */
+            dnsName?: string;
             /**
              * Format: uint64
              * @description Changes with the VM. An update that carries it is refused if the VM has changed since.
              */
             etag: string;
+            /** @description The IP address of its external address; empty if it has none, and in ListEvents. */
+            externalAddress?: string;
+            /** @description Names of the first 50 firewalls that protect these NICs. Without any, they accept everything that reaches them. Empty in ListEvents. */
+            firewalls?: string[];
             /** @description The host it is on; empty while it has none. */
             host?: string;
             /** @description Never changes and is never reused. */
@@ -3317,6 +3704,8 @@ export interface components {
             misplacement?: string;
             /** @description Unique in the project. */
             name: string;
+            /** @description Its NICs on networks that span hosts, in order. */
+            nicAddresses?: components["schemas"]["NicAddress"][];
             /** @description The operation in progress. */
             operation?: string;
             /**
@@ -3381,6 +3770,16 @@ export interface components {
              */
             vcpus: number;
         };
+        /** @description Some VMs of a project. */
+        VmSelection: {
+            /**
+             * Format: uint32
+             * @description How many there are.
+             */
+            count?: number;
+            /** @description The names of the first 50, in order. */
+            names?: string[];
+        };
         /** @description The configuration of a VM. */
         VmSpec: {
             /** @description Appended to the kernel command line; only for images that are a kernel. Hidden from viewers. */
@@ -3430,6 +3829,8 @@ export interface components {
             placement?: components["schemas"]["PlacementRules"];
             /** @description The storage pool for its disks, which other hosts can reach too; empty for disks on its host. */
             pool?: string;
+            /** @description Ports of every host that lead to it, such as `443`, `53/udp` or `8443:443`, where the hosts' port comes first. They lead to its first NIC that is not on a private network, which must be on a network that spans hosts. */
+            publish?: string[];
             /** @description Limits for renting a machine for it when the cluster's own hosts are full; absent to rent none. Its project must be offered a provider. */
             rent?: components["schemas"]["Rent"];
             /**
@@ -3574,7 +3975,7 @@ export interface components {
             closed?: string[];
             /** @description The name of the host that represents it. */
             host?: string;
-            /** @description The capabilities that its driver lacks: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access. */
+            /** @description The capabilities that its driver lacks: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks. */
             lacks?: string[];
             /**
              * Format: uint32
@@ -3611,6 +4012,8 @@ export type AcquireLockRequest = components['schemas']['AcquireLockRequest'];
 export type AcquireLockResponse = components['schemas']['AcquireLockResponse'];
 export type ActOnVmsRequest = components['schemas']['ActOnVmsRequest'];
 export type AddMemberRequest = components['schemas']['AddMemberRequest'];
+export type Address = components['schemas']['Address'];
+export type AddressPool = components['schemas']['AddressPool'];
 export type AdjustPricesRequest = components['schemas']['AdjustPricesRequest'];
 export type AdoptVmRequest = components['schemas']['AdoptVmRequest'];
 export type AdoptableVm = components['schemas']['AdoptableVm'];
@@ -3637,18 +4040,25 @@ export type ComparePricesResponse = components['schemas']['ComparePricesResponse
 export type ConfirmHostDeadRequest = components['schemas']['ConfirmHostDeadRequest'];
 export type ConfirmProviderRequest = components['schemas']['ConfirmProviderRequest'];
 export type ConfirmStoreRequest = components['schemas']['ConfirmStoreRequest'];
+export type ConnectionCheck = components['schemas']['ConnectionCheck'];
+export type ConnectionExplanation = components['schemas']['ConnectionExplanation'];
 export type ConsoleLog = components['schemas']['ConsoleLog'];
+export type ConvertNatRequest = components['schemas']['ConvertNatRequest'];
+export type ConvertedVm = components['schemas']['ConvertedVm'];
 export type CopyProgress = components['schemas']['CopyProgress'];
 export type CorrectedPrice = components['schemas']['CorrectedPrice'];
 export type Cost = components['schemas']['Cost'];
+export type CreateAddressRequest = components['schemas']['CreateAddressRequest'];
 export type CreateBackupRequest = components['schemas']['CreateBackupRequest'];
 export type CreateCredentialRequest = components['schemas']['CreateCredentialRequest'];
 export type CreateCredentialResponse = components['schemas']['CreateCredentialResponse'];
 export type CreateDataKeyRequest = components['schemas']['CreateDataKeyRequest'];
 export type CreateDataKeyResponse = components['schemas']['CreateDataKeyResponse'];
 export type CreateEmergencyCredentialRequest = components['schemas']['CreateEmergencyCredentialRequest'];
+export type CreateFirewallRequest = components['schemas']['CreateFirewallRequest'];
 export type CreateImageRequest = components['schemas']['CreateImageRequest'];
 export type CreateIssuerRequest = components['schemas']['CreateIssuerRequest'];
+export type CreateNetworkRequest = components['schemas']['CreateNetworkRequest'];
 export type CreateProjectRequest = components['schemas']['CreateProjectRequest'];
 export type CreateProviderRequest = components['schemas']['CreateProviderRequest'];
 export type CreateSessionCodeRequest = components['schemas']['CreateSessionCodeRequest'];
@@ -3676,11 +4086,14 @@ export type FieldViolation = components['schemas']['FieldViolation'];
 export type FinishDeviceSignInRequest = components['schemas']['FinishDeviceSignInRequest'];
 export type FinishDeviceSignInResponse = components['schemas']['FinishDeviceSignInResponse'];
 export type FinishSignInRequest = components['schemas']['FinishSignInRequest'];
+export type Firewall = components['schemas']['Firewall'];
+export type FirewallSpec = components['schemas']['FirewallSpec'];
 export type ForeignVm = components['schemas']['ForeignVm'];
 export type Freshness = components['schemas']['Freshness'];
 export type GuardedHost = components['schemas']['GuardedHost'];
 export type HeldLockRequest = components['schemas']['HeldLockRequest'];
 export type Host = components['schemas']['Host'];
+export type HostLink = components['schemas']['HostLink'];
 export type HostPrice = components['schemas']['HostPrice'];
 export type HostVerdict = components['schemas']['HostVerdict'];
 export type Image = components['schemas']['Image'];
@@ -3690,6 +4103,9 @@ export type JoinRequest = components['schemas']['JoinRequest'];
 export type JoinResponse = components['schemas']['JoinResponse'];
 export type JoiningHost = components['schemas']['JoiningHost'];
 export type LabelHostRequest = components['schemas']['LabelHostRequest'];
+export type LabelSelector = components['schemas']['LabelSelector'];
+export type ListAddressPoolsResponse = components['schemas']['ListAddressPoolsResponse'];
+export type ListAddressesResponse = components['schemas']['ListAddressesResponse'];
 export type ListAlertRulesResponse = components['schemas']['ListAlertRulesResponse'];
 export type ListAlertsResponse = components['schemas']['ListAlertsResponse'];
 export type ListBackupPoliciesResponse = components['schemas']['ListBackupPoliciesResponse'];
@@ -3699,6 +4115,7 @@ export type ListCostsResponse = components['schemas']['ListCostsResponse'];
 export type ListCredentialsResponse = components['schemas']['ListCredentialsResponse'];
 export type ListDeletedVmsResponse = components['schemas']['ListDeletedVmsResponse'];
 export type ListEventsResponse = components['schemas']['ListEventsResponse'];
+export type ListFirewallsResponse = components['schemas']['ListFirewallsResponse'];
 export type ListForeignVmsResponse = components['schemas']['ListForeignVmsResponse'];
 export type ListHostPricesResponse = components['schemas']['ListHostPricesResponse'];
 export type ListHostsResponse = components['schemas']['ListHostsResponse'];
@@ -3708,6 +4125,7 @@ export type ListLocationsResponse = components['schemas']['ListLocationsResponse
 export type ListLocksResponse = components['schemas']['ListLocksResponse'];
 export type ListMembersResponse = components['schemas']['ListMembersResponse'];
 export type ListMigrationPoliciesResponse = components['schemas']['ListMigrationPoliciesResponse'];
+export type ListNetworksResponse = components['schemas']['ListNetworksResponse'];
 export type ListOffersResponse = components['schemas']['ListOffersResponse'];
 export type ListOperationsResponse = components['schemas']['ListOperationsResponse'];
 export type ListOrphansResponse = components['schemas']['ListOrphansResponse'];
@@ -3735,7 +4153,12 @@ export type MigrationPolicy = components['schemas']['MigrationPolicy'];
 export type MoveVmDisksRequest = components['schemas']['MoveVmDisksRequest'];
 export type MoveVolumeRequest = components['schemas']['MoveVolumeRequest'];
 export type Mutation = components['schemas']['Mutation'];
+export type NatConversion = components['schemas']['NatConversion'];
+export type Network = components['schemas']['Network'];
+export type NetworkName = components['schemas']['NetworkName'];
+export type NetworkPairRequest = components['schemas']['NetworkPairRequest'];
 export type Nic = components['schemas']['Nic'];
+export type NicAddress = components['schemas']['NicAddress'];
 export type Node = components['schemas']['Node'];
 export type Offer = components['schemas']['Offer'];
 export type Offers = components['schemas']['Offers'];
@@ -3784,6 +4207,7 @@ export type SearchResponse = components['schemas']['SearchResponse'];
 export type Series = components['schemas']['Series'];
 export type Session = components['schemas']['Session'];
 export type SessionCode = components['schemas']['SessionCode'];
+export type SetAddressPoolRequest = components['schemas']['SetAddressPoolRequest'];
 export type SetAlertRuleRequest = components['schemas']['SetAlertRuleRequest'];
 export type SetBackupPolicyRequest = components['schemas']['SetBackupPolicyRequest'];
 export type SetCurrencyRequest = components['schemas']['SetCurrencyRequest'];
@@ -3816,9 +4240,13 @@ export type Token = components['schemas']['Token'];
 export type TransferLeaderRequest = components['schemas']['TransferLeaderRequest'];
 export type TransferLeaderResponse = components['schemas']['TransferLeaderResponse'];
 export type UndeleteVmRequest = components['schemas']['UndeleteVmRequest'];
+export type UnheardPeer = components['schemas']['UnheardPeer'];
 export type UnlockSecretsRequest = components['schemas']['UnlockSecretsRequest'];
+export type UpdateAddressRequest = components['schemas']['UpdateAddressRequest'];
+export type UpdateFirewallRequest = components['schemas']['UpdateFirewallRequest'];
 export type UpdateHostRequest = components['schemas']['UpdateHostRequest'];
 export type UpdateIssuerRequest = components['schemas']['UpdateIssuerRequest'];
+export type UpdateNetworkRequest = components['schemas']['UpdateNetworkRequest'];
 export type UpdateProjectRequest = components['schemas']['UpdateProjectRequest'];
 export type UpdateProviderRequest = components['schemas']['UpdateProviderRequest'];
 export type UpdateStoreRequest = components['schemas']['UpdateStoreRequest'];
@@ -3832,10 +4260,12 @@ export type UsageHistory = components['schemas']['UsageHistory'];
 export type UsagePart = components['schemas']['UsagePart'];
 export type Use = components['schemas']['Use'];
 export type Version = components['schemas']['Version'];
+export type Vlan = components['schemas']['Vlan'];
 export type Vm = components['schemas']['Vm'];
 export type VmActionRequest = components['schemas']['VmActionRequest'];
 export type VmCounts = components['schemas']['VmCounts'];
 export type VmDefaults = components['schemas']['VmDefaults'];
+export type VmSelection = components['schemas']['VmSelection'];
 export type VmSpec = components['schemas']['VmSpec'];
 export type VmUsage = components['schemas']['VmUsage'];
 export type Volume = components['schemas']['Volume'];

@@ -6,6 +6,7 @@ import type { Host, SearchHit, Vm } from "../api/schema";
 import { session } from "../api/session";
 import { hostNamed, hosts, vmNamed, vms } from "../live/cluster";
 import { hostState } from "../pages/hosts/load";
+import { namedIn, networkPage } from "../pages/networks/data";
 import { viewAddress, views } from "../pages/vms/views";
 import { text } from "../text/more";
 import { navEntries } from "./pages";
@@ -42,6 +43,7 @@ function pages(): Hit[] {
     page(text.create.title, "/vms/new"),
     page(text.vms.deleted, "/vms/deleted"),
     page(text.charts.ofVms, "/vms/usage"),
+    ...(["firewalls", "check", "addresses"] as const).map((tab) => page(text.networks.parts[tab], `/networks/${tab}`)),
     ...tabs.map((path) => page(text.pages[path.split("/")[2] ?? ""] ?? path, path)),
     ...views().get().map((view) => ({ ...page(view.name, viewAddress(view), t.view), key: `view ${view.name}` })),
   ];
@@ -79,6 +81,10 @@ const ADDRESSES: Record<string, (hit: SearchHit) => string> = {
   lock: ({ project }) => urlPath`/projects/${project}`,
   provider: ({ name }) => urlPath`/providers/${name}`,
   operation: ({ object }) => urlPath`/operations/${object}`,
+  network: ({ project, name }) => networkPage(project, name),
+  firewall: ({ project, name }) => namedIn("firewalls", project, name),
+  address: ({ project, name }) => namedIn("addresses", project, name),
+  "address pool": () => "/networks/addresses",
   credential: () => "/access",
   node: () => "/settings/nodes",
   store: () => "/backups/stores",

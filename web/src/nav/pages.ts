@@ -38,6 +38,7 @@ export const NAV_ENTRIES: NavEntry[][] = [
     { id: "backups", path: "/backups", key: "b" },
   ],
   [
+    { id: "networks", path: "/networks", key: "n" },
     { id: "images", path: "/images", key: "i" },
     { id: "volumes", path: "/volumes", key: "d" },
     { id: "pools", path: "/pools", clusterWide: true },

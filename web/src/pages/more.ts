@@ -11,6 +11,11 @@ import { EventsPage } from "./events/page";
 import { HostPage } from "./hosts/detail";
 import { Hosts } from "./hosts/page";
 import { Images } from "./images/page";
+import { Addresses } from "./networks/addresses";
+import { CheckConnection } from "./networks/check";
+import { NetworkPage } from "./networks/detail";
+import { Firewalls } from "./networks/firewalls";
+import { Networks } from "./networks/page";
 import { OperationPage } from "./operations/detail";
 import { Operations } from "./operations/page";
 import { Policies } from "./policies/page";
@@ -34,15 +39,20 @@ export { ViewLinks } from "./vms/views";
 
 export const pages = {
   Access,
+  Addresses,
   Alerts,
   BackupsPage,
+  CheckConnection,
   CostPage,
   CreateVm,
   DeletedVmsPage,
   EventsPage,
+  Firewalls,
   HostPage,
   Hosts,
   Images,
+  NetworkPage,
+  Networks,
   OperationPage,
   Operations,
   Policies,

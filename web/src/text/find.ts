@@ -14,6 +14,7 @@ const examples: Record<string, string> = {
   "age<": "1d",
   "disk>": "100G",
   "network:": "nat",
+  "address:": "10.200.0.5",
   "pool:": "shared",
   "failover:": "stay, restart…",
 };

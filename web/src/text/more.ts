@@ -6,6 +6,7 @@ import { n } from "./count";
 import { disks } from "./disks";
 import { findTexts } from "./find";
 import { historyTexts } from "./history";
+import { networkTexts } from "./networks";
 import { verbTexts } from "./verbs";
 
 type Options = [value: string, label: string][];
@@ -233,4 +234,4 @@ const own = {
   },
 };
 
-export const text = { ...first, ...own, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...historyTexts, ...verbTexts };
+export const text = { ...first, ...own, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...historyTexts, ...networkTexts, ...verbTexts };

@@ -27,6 +27,8 @@ interface Props {
   groups?: Group[];
   /** Values that the form opens with as if the user had typed them. */
   preset?: Values;
+  /** Shows the effect of the current values below the fields. */
+  preview?: (values: Values) => ComponentChildren;
   command?: (values: Values) => string;
   /**
    * Performs the action, given all values and the edited ones. If it returns a dialog, such as one with a secret, that is
@@ -36,7 +38,7 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups = [], preset, command, run, children }: Props) {
+export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups = [], preset, preview, command, run, children }: Props) {
   const fields = [...first, ...groups.flatMap((group) => group.fields)];
   const { typed, set, discard } = useDraft(title, preset);
   const values = filled(fields, typed);
@@ -83,6 +85,7 @@ export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, 
       <form onSubmit={submit}>
         {children}
         <Groups groups={[{ id: "", title: "", fields: first }, ...groups]} values={values} input={input} />
+        {preview?.(values)}
         {confirm && <Field name="confirm" label={text.form.confirm(confirm)} required autofocus={onlyChecks} current={confirmation} onChange={setConfirmation} />}
         {error !== undefined && (
           <p class="wrong" role="alert">

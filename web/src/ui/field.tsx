@@ -35,6 +35,10 @@ type Typed = { currentTarget: { value: string } };
 
 /** Choices beyond this length need the whole width. */
 const LONG = 28;
+const SUGGESTIONS_MAX = 100;
+
+/** A long list is cut to the first values that contain the typed text, because each one is an element. */
+const proposed = (all: string[], typed: string) => (all.length > SUGGESTIONS_MAX ? all.filter((value) => value.includes(typed)).slice(0, SUGGESTIONS_MAX) : all);
 
 export function Field({ name, label, hint, kind = "text", options = [], suggestions, value, placeholder, required, current, error, autofocus, onChange }: Props) {
   const id = useId();
@@ -96,7 +100,7 @@ export function Field({ name, label, hint, kind = "text", options = [], suggesti
       )}
       {suggestions && (
         <datalist id={`${id}-list`}>
-          {suggestions.map((value) => (
+          {proposed(suggestions, current).map((value) => (
             <option key={value} value={value} />
           ))}
         </datalist>

@@ -1,6 +1,7 @@
 // The command that creates the same VM as the form.
 import { inProject, novacron } from "../../ui/command";
 import type { Values } from "../../ui/draft";
+import { nicText, toNics } from "./nics";
 import { words } from "./pairs";
 
 const lines = (typed = "") => typed.split(/[\n,]/).map((line) => line.trim()).filter(Boolean);
@@ -15,7 +16,8 @@ export const createCommand = (v: Values, defaults: Values) =>
     memory: v.memory,
     "root-disk": v.rootDisk,
     disk: words(v.disks),
-    nic: v.network === defaults.network ? undefined : v.network?.trim() ? words(v.network) : "none",
+    nic: v.network === defaults.network ? undefined : v.network?.trim() ? toNics(v.network).map(nicText) : "none",
+    publish: words(v.publish),
     firmware: unless("bios", v.firmware),
     "disk-bus": unless("virtio", v.diskBus),
     tpm: v.tpm === "true",

@@ -1,14 +1,16 @@
 // The fields of the form for a new VM, in groups. The first group is always open.
-import type { Host, Image, Project, Provider, VmDefaults, VmSpec } from "../../api/schema";
+import type { Host, Image, Network, Project, Provider, VmDefaults, VmSpec } from "../../api/schema";
 import { text } from "../../text/more";
 import type { Values } from "../../ui/draft";
 import type { Group } from "../../ui/groups";
 import { toMs } from "../../ui/time";
 import { sizeInput, toMib } from "../../ui/units";
 import { deviceFields, toDevices } from "../vm/devices";
-import { MILLISECONDS, fromLines, fromMilliseconds, words } from "./pairs";
+import { NICS, toNics } from "./nics";
+import { MILLISECONDS, fromLines, fromNumberPairs, words } from "./pairs";
 
 const f = text.create.fields;
+const HINTED_NETWORKS_MAX = 8;
 
 export interface FormOptions {
   projects?: Pick<Project, "name">[];
@@ -16,6 +18,8 @@ export interface FormOptions {
   images?: Image[];
   hosts?: Host[];
   providers?: Provider[];
+  /** The networks of the chosen project. */
+  networks?: Network[];
   /** The bridges that the project may use, for a user who cannot see hosts. */
   bridges?: string[];
   /** The values that a new VM begins with, by the names of their fields. */
@@ -34,9 +38,10 @@ const named = (rows: { name?: string }[]) => rows.map(({ name = "" }): [string, 
 const any: [string, string] = ["", text.create.any];
 
 /** Returns the form's fields in their groups. The dialog to change a VM uses them too. */
-export function groups({ projects = [], images = [], hosts = [], providers = [], bridges = [], initial = {} }: FormOptions): Group[] {
+export function groups({ projects = [], images = [], hosts = [], providers = [], networks = [], bridges = [], initial = {} }: FormOptions): Group[] {
   const pools = [...new Set(hosts.flatMap((host) => host.pools ?? []))].sort();
-  const networks = ["nat", ...[...new Set([...bridges, ...hosts.flatMap((host) => host.bridges ?? [])])].sort().map((bridge) => `bridge:${bridge}`)];
+  const names = [...new Set(["nat", ...networks.map(({ name }) => name)])];
+  const suggestions = [...names, ...[...new Set([...bridges, ...hosts.flatMap((host) => host.bridges ?? [])])].sort().map((bridge) => `bridge:${bridge}`)];
   return [
     {
       id: "what",
@@ -56,7 +61,8 @@ export function groups({ projects = [], images = [], hosts = [], providers = [],
       id: "more",
       title: text.create.more,
       fields: [
-        { name: "network", label: f.network, hint: f.networkHint, suggestions: networks, value: initial.network, path: "nics" },
+        { name: "network", label: f.network, hint: f.networkHint(names.slice(0, HINTED_NETWORKS_MAX)), suggestions, format: NICS, value: initial.network, path: "nics" },
+        { name: "publish", label: f.publish, hint: f.publishHint },
         { name: "disks", label: f.disks, hint: f.disksHint, placeholder: "100G" },
         ...deviceFields(),
         { name: "labels", label: f.labels, kind: "area", hint: f.labelsHint, path: "spec.labels" },
@@ -127,7 +133,8 @@ export function toSpec(v: Values): VmSpec {
     image: v.image,
     rootDiskMib: ifFilled(toMib(v.rootDisk ?? ""), v.rootDisk),
     disks: ifFilled((v.disks ?? "").split(/[\s,]+/).filter(Boolean).map((size) => ({ sizeMib: toMib(size) || 0 })), v.disks),
-    nics: ifFilled((v.network ?? "").split(/[\s,]+/).filter(Boolean).map((network) => ({ network })), v.network),
+    nics: ifFilled(toNics(v.network), v.network),
+    publish: ifFilled(words(v.publish), v.publish),
     ...toDevices(v),
     labels: fromLines(v.labels),
     userData: userData(v),
@@ -149,7 +156,7 @@ export function toSpec(v: Values): VmSpec {
       countries: ifFilled(words(v.countries), v.countries),
       attested: ifFilled(words(v.attested), v.attested),
       preferApartFrom: ifFilled(fromLines(v.preferApartFrom), v.preferApartFrom),
-      latencyMs: ifFilled(fromMilliseconds(v.latency), v.latency),
+      latencyMs: ifFilled(fromNumberPairs(v.latency), v.latency),
     },
     rent: ifFilled({ priceMaxMicrosPerHour: String(Math.round(Number(v.price) * 1e6)), provider: v.provider, region: v.region }, v.price),
   };

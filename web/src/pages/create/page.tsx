@@ -17,6 +17,7 @@ import { Groups } from "../../ui/groups";
 import { Heading } from "../../ui/heading";
 import { useBlocker } from "../../ui/outdated";
 import { stored } from "../../ui/stored";
+import { useNetworks } from "../networks/data";
 import { createCommand } from "./command";
 import { defaultValues, groups, toSpec } from "./fields";
 import { PlanPanel, usePlan } from "./plan";
@@ -33,7 +34,8 @@ export function CreateVm() {
   const images = useFetch<ListImagesResponse>("/v1/images?page.pageSize=1000", { kinds: ["image"] }).value?.images ?? [];
   const providers = useFetch<ListProvidersResponse>(scope ? undefined : "/v1/providers").value?.providers ?? [];
   const machines = useRows(hosts);
-  const { typed, set, discard } = useDraft("create");
+  const network = useQuery("network");
+  const { typed, set, discard } = useDraft("create", network ? { network } : undefined);
   const first = requested || scope || "default";
   const project = typed.project ?? first;
   const own = ofProject(images, project);
@@ -42,7 +44,8 @@ export function CreateVm() {
   const sshKeys = stored("ssh-keys", "");
   const initial = { project: first, image: defaultImage, sshKeys: sshKeys.get(), ...(defaults && defaultValues(defaults, typed)) };
   const chosen = projects?.find(({ name }) => name === project);
-  const all = groups({ projects: projects ?? [{ name: first }], images: own, hosts: machines, providers, bridges: chosen?.offers?.bridges, initial });
+  const networks = useNetworks(project);
+  const all = groups({ projects: projects ?? [{ name: first }], images: own, hosts: machines, providers, networks, bridges: chosen?.offers?.bridges, initial });
   const fields = all.flatMap((group) => group.fields);
   const values = filled(fields, typed);
   const mostUsed = own.reduce<Image | undefined>((a, b) => ((a?.vms ?? -1) >= (b.vms ?? 0) ? a : b), undefined)?.name;

@@ -20,8 +20,11 @@ export function fromLines(typed = ""): Record<string, string> {
   );
 }
 
-/** The format of a field with `NAME=MILLISECONDS` pairs. */
-export const MILLISECONDS: [RegExp, string] = [/^([^\s,=]+=\d{1,9}([\s,]+|$))+$/, text.form.noMs];
+/** Matches `NAME=NUMBER` pairs. */
+export const NUMBER_PAIRS = /^([^\s,=]+=\d{1,9}([\s,]+|$))+$/;
 
-/** Parses `NAME=MILLISECONDS` pairs. */
-export const fromMilliseconds = (typed = "") => Object.fromEntries(Object.entries(fromLines(words(typed).join())).map(([name, ms]) => [name, Number(ms) || 0]));
+/** The format of a field with `NAME=MILLISECONDS` pairs. */
+export const MILLISECONDS: [RegExp, string] = [NUMBER_PAIRS, text.form.noMs];
+
+/** Parses `NAME=NUMBER` pairs. */
+export const fromNumberPairs = (typed = "") => Object.fromEntries(Object.entries(fromLines(words(typed).join())).map(([name, number]) => [name, Number(number) || 0]));

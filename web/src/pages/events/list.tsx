@@ -2,11 +2,12 @@
 import { createAgain } from "../../act/vm-copy";
 import type { Change } from "../../api/schema";
 import { hasRole } from "../../api/session";
-import { vms } from "../../live/cluster";
+import { hosts, vms } from "../../live/cluster";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { ActionGroup } from "../../ui/outdated";
 import { Time } from "../../ui/time";
+import { namedIn, networkPage } from "../networks/data";
 import { OperationState, Subject } from "../operations/line";
 import { StepList } from "../operations/steps";
 import { changeVm } from "../vm/change";
@@ -77,12 +78,18 @@ const PAGES: Record<string, (change: Change) => string> = {
   store: () => "/backups/stores",
   "backup policy": () => "/backups/policies",
   "host price": () => "/cost/prices",
+  network: ({ project, name }) => networkPage(project, name),
+  firewall: ({ project, name }) => namedIn("firewalls", project, name),
+  address: ({ project, name }) => namedIn("addresses", project, name),
+  "address pool": () => "/networks/addresses",
+  "host link": ({ name }) => urlPath`/hosts/${name}`,
   territory: () => "/settings/places",
   location: () => "/settings/places",
 };
 
 function ObjectLink({ change }: { change: Change }) {
-  const name = change.name || change.object;
-  const address = change.deleted || !change.name ? undefined : PAGES[change.kind]?.(change);
-  return address ? <a href={address}>{name}</a> : <span>{name}</span>;
+  // A host's link has no name of its own.
+  const name = change.name || (change.kind === "host link" ? hosts.get(change.object)?.name : undefined);
+  const address = change.deleted || !name ? undefined : PAGES[change.kind]?.({ ...change, name });
+  return address ? <a href={address}>{name}</a> : <span>{name || change.object}</span>;
 }

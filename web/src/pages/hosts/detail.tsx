@@ -21,8 +21,9 @@ import { State } from "../../ui/state";
 import { Table } from "../../ui/table";
 import { decimal, mib } from "../../ui/units";
 import { DEFAULT_COLUMNS, columnsOf } from "../vms/columns";
+import { Link } from "./link";
 import { Unmanaged } from "./unmanaged";
-import { hostState } from "./load";
+import { hostState, isZone } from "./load";
 
 const t = text.hosts;
 const o = text.overview;
@@ -70,6 +71,7 @@ export function HostPage({ names: [name = ""] }: PageProps) {
             />
             <Command line={novacron("host get", [name])} />
           </section>
+          {!isZone(host) && <Link host={host} />}
         </div>
       </div>
       <section>

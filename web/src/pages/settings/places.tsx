@@ -12,7 +12,7 @@ import { useFetch } from "../../ui/fetch";
 import type { FieldSpec } from "../../ui/field";
 import { ActionGroup } from "../../ui/outdated";
 import { type Column, Table } from "../../ui/table";
-import { MILLISECONDS, fromMilliseconds, toLines, words } from "../create/pairs";
+import { MILLISECONDS, fromNumberPairs, toLines, words } from "../create/pairs";
 
 const t = text.places;
 const PATHS = { territory: "/v1/territories", location: "/v1/locations" };
@@ -43,7 +43,7 @@ function setTerritory({ name, countries = [] }: Partial<Territory>): void {
 function setLocation({ name, at = "", address = "", roundTrips = [] }: Partial<Location>): void {
   const overrides = Object.fromEntries(roundTrips.filter(({ source }) => source === "set").map(({ from, ms = 0 }) => [from, ms]));
   const changes = (v: Values) => {
-    const ms = fromMilliseconds(v.ms);
+    const ms = fromNumberPairs(v.ms);
     return { at: v.at === at ? undefined : v.at, address: v.address === address ? undefined : v.address, ms, unset: Object.keys(overrides).filter((from) => !(from in ms)) };
   };
   const command = (v: Values) => {

@@ -16,7 +16,9 @@ import type { Group } from "../../ui/groups";
 import { saveWithMerge } from "../../ui/merge";
 import { toMib, sizeInput } from "../../ui/units";
 import { type FormOptions, groups, toSpec } from "../create/fields";
+import { nicText, toNics } from "../create/nics";
 import { fromLines, toLines, words } from "../create/pairs";
+import { useNetworks } from "../networks/data";
 
 /** Fields that are immutable, or are changed elsewhere. */
 const FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool", "description"];
@@ -25,7 +27,8 @@ const valuesOf = (spec: Partial<VmSpec>): Values => ({
   vcpus: String(spec.vcpus ?? 1),
   memory: sizeInput(spec.memoryMib),
   rootDisk: spec.rootDiskMib ? sizeInput(spec.rootDiskMib) : "",
-  network: spec.nics?.map(({ network }) => network).join(" ") ?? "",
+  network: spec.nics?.map(nicText).join(" ") ?? "",
+  publish: spec.publish?.join(" ") ?? "",
   firmware: spec.firmware || "bios",
   diskBus: spec.diskBus || "virtio",
   tpm: spec.tpm ? "true" : "",
@@ -72,7 +75,10 @@ function changed(spec: Partial<VmSpec>, values: Values): Partial<VmSpec> {
 }
 
 /** Whether the spec has fields that an update removes only with `exact`. Older nodes refuse that flag. */
-const needsExact = ({ until, placement }: Partial<VmSpec> = {}) => (until || placement?.countries || placement?.attested || placement?.latencyMs || placement?.preferApartFrom ? true : undefined);
+function needsExact({ until, placement, publish, nics }: Partial<VmSpec> = {}): true | undefined {
+  const hasNicOptions = nics?.some((nic) => nicText(nic) !== nic.network);
+  return until || publish || hasNicOptions || placement?.countries || placement?.attested || placement?.latencyMs || placement?.preferApartFrom ? true : undefined;
+}
 
 /** Labels as the CLI changes them: `KEY=VALUE` sets one, `KEY-` removes it. */
 function labels(before: Record<string, string> = {}, typed?: string): string[] {
@@ -86,13 +92,14 @@ function command(vm: Vm, v: Values): string {
   const before = valuesOf(spec);
   /** The value of a changed option; `undefined` if unchanged. A cleared field becomes the `none` argument. */
   const option = (name: string, none: string | null = null, value = v[name]) => (v[name] === before[name] ? undefined : value || none);
-  const list = (name: string) => (v[name] === before[name] ? undefined : v[name] ? words(v[name]) : "none");
+  const list = (name: string, items = words(v[name])) => (v[name] === before[name] ? undefined : v[name] ? items : "none");
   return novacron("vm update", [vm.name], {
     project: inProject(vm.project),
     vcpus: option("vcpus"),
     memory: toMib(v.memory ?? "") === spec.memoryMib ? undefined : v.memory,
     "root-disk": option("rootDisk", "0"),
-    nic: list("network"),
+    nic: list("network", toNics(v.network).map(nicText)),
+    publish: list("publish"),
     firmware: option("firmware"),
     "disk-bus": option("diskBus"),
     tpm: option("tpm", "false"),
@@ -122,7 +129,7 @@ function Change({ vm, preset }: { vm: Vm; preset?: Values }) {
   const clusterWide = !session.get()?.project;
   const machines = useRows(hosts);
   const providers = useFetch<ListProvidersResponse>(clusterWide ? "/v1/providers" : undefined).value?.providers ?? [];
-  const options: FormOptions = { hosts: machines, providers };
+  const options: FormOptions = { hosts: machines, providers, networks: useNetworks(vm.project) };
   const [first, ...more] = groupsOf(options, vm.spec);
   const path = vmPath(vm);
   // Created once, because it remembers concurrent changes between attempts.

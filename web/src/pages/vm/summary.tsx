@@ -43,6 +43,8 @@ export function Summary({ vm }: { vm: Vm }) {
               [text.devices.diskBus, spec.diskBus],
               [text.devices.tpm, spec.tpm && t.yes],
               [t.addresses, vm.addresses?.join(", ")],
+              [t.dnsName, vm.dnsName],
+              [f.publish, spec.publish?.join(", ")],
               [f.network, spec.nics?.map(({ network }, index) => `${network} ${vm.macs?.[index] ?? ""}`).join(", ")],
               [f.labels, Object.keys(spec.labels ?? {}).length > 0 && <Labels labels={spec.labels} />],
               [t.failover, text.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],

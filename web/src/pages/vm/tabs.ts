@@ -8,6 +8,7 @@ import { VmBackups } from "./backups";
 import { Disks } from "./disks";
 import { Console, Screen } from "./guest";
 import { History } from "./history";
+import { VmNetwork } from "./network";
 import { Placement } from "./placement";
 import { Summary } from "./summary";
 
@@ -24,6 +25,7 @@ export const TABS: Tab[] = [
   { id: "console", name: text.vm.console, view: Console, allowed: () => hasRole("operator") },
   { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => hasRole("operator") && supports(vm, "screen") },
   { id: "disks", name: text.vm.disks, view: Disks },
+  { id: "network", name: text.vm.network, view: VmNetwork },
   { id: "backups", name: text.pages.backups ?? "", view: VmBackups },
   { id: "placement", name: text.vm.placement, view: Placement, allowed: () => !session.get()?.project },
   { id: "history", name: text.vm.history, view: History },
