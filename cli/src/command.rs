@@ -16,6 +16,7 @@ mod lock;
 mod login;
 mod member;
 mod migration_policy;
+mod network;
 mod operation;
 mod pool;
 mod price;
@@ -39,6 +40,7 @@ use crate::{Session, output::Output, source::catalogue};
 
 /// The commands by topic, for `novacron --help`.
 pub const TOPICS: &str = "  VMs           vm, volume, snapshot, image, project, apply, plan
+  Networks      network, firewall, address
   Backups       backup, backup-policy, store
   Hosts         host, pool, migration-policy, provider, territory, location
   Costs         cost, price
@@ -61,6 +63,15 @@ pub enum Command {
     /// Take and manage snapshots of VMs.
     #[command(subcommand)]
     Snapshot(snapshot::Verb),
+    /// Manage networks, on which VMs reach each other across hosts.
+    #[command(subcommand)]
+    Network(network::Verb),
+    /// Manage firewalls, which limit the connections that VMs accept.
+    #[command(subcommand)]
+    Firewall(network::firewall::Verb),
+    /// Manage external addresses, which lead from the existing network to VMs.
+    #[command(subcommand)]
+    Address(network::address::Verb),
     /// Back up VMs, restore them, and test their backups.
     #[command(subcommand)]
     Backup(backup::Verb),
@@ -76,7 +87,7 @@ pub enum Command {
     /// Manage projects, which keep the VMs, images and credentials of several teams apart.
     #[command(subcommand)]
     Project(project::Verb),
-    /// Create and update VMs from a manifest.
+    /// Create and update VMs, networks, firewalls and addresses from a manifest.
     ///
     /// Fields that the manifest does not set keep their values. A new VM that no host can run is created, but the
     /// command waits for it only with --timeout.
@@ -202,6 +213,9 @@ pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> 
         Command::Volume(verb) => volume::run(session, verb).await,
         Command::Pool(verb) => pool::run(session, verb).await,
         Command::Snapshot(verb) => snapshot::run(session, verb).await,
+        Command::Network(verb) => network::run(session, verb).await,
+        Command::Firewall(verb) => network::firewall::run(session, verb).await,
+        Command::Address(verb) => network::address::run(session, verb).await,
         Command::Backup(verb) => backup::run(session, verb).await,
         Command::BackupPolicy(verb) => backup::policy::run(session, verb).await,
         Command::Store(verb) => backup::store::run(session, verb).await,

@@ -17,7 +17,7 @@ mod tests {
 
     /// Runs bash completion against a fake cluster that has `NOUN-1` and `NOUN-2`.
     const HARNESS: &str = r#"
-        novacron() { [[ "$*" == "$1 list"*" -o name --stale --timeout 2" ]] && printf '%s-1\n%s-2\n' "$1" "$1"; }
+        novacron() { [[ "$2" == pool ]] && shift; [[ "$*" == "$1 list"*" -o name --stale --timeout 2" ]] && printf '%s-1\n%s-2\n' "$1" "$1"; }
         _novacron() { COMPREPLY=(static); }
         source /dev/stdin <<<"$SCRIPT"
         COMP_WORDS=("$@") COMP_CWORD=$(($# - 1))
@@ -61,6 +61,16 @@ mod tests {
         check("novacron vm rollback web ", "snapshot-1 snapshot-2");
         check("novacron snapshot delete ", "vm-1 vm-2");
         check("novacron snapshot delete web ", "snapshot-1 snapshot-2");
+        check("novacron vm create web --nic ", "network-1 network-2");
+        check("novacron network join network-1 ", "network-1 network-2");
+        check("novacron network why vm-1 ", "vm-1 vm-2");
+        check("novacron firewall update ", "firewall-1 firewall-2");
+        check("novacron firewall create db --to ", "static");
+        check("novacron address get ", "address-1 address-2");
+        check("novacron address update www --vm ", "vm-1 vm-2");
+        check("novacron address create www --pool ", "pool-1 pool-2");
+        check("novacron address pool ", "static");
+        check("novacron address pool delete ", "pool-1 pool-2");
         check("novacron vm clone web ", "static");
         check("novacron backup delete ", "static");
         check("novacron vm undelete ", "static");

@@ -1,8 +1,8 @@
 //! The operator commands: `novacron NOUN VERB`. A command waits until its operation has ended; `--async` prints the
 //! operation instead.
 //!
-//! Exit codes: 0 done, 1 error, 2 wrong usage, 3 the VM is unplaceable or its operation is stuck, 4 not found, 5
-//! changed concurrently or exists already, 6 not allowed, 7 `--timeout` expired, 130 Ctrl-C.
+//! Exit codes: 0 done, 1 error, 2 wrong usage, 3 the VM is unplaceable, its operation is stuck or a connection would
+//! not pass, 4 not found, 5 changed concurrently or exists already, 6 not allowed, 7 `--timeout` expired, 130 Ctrl-C.
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "this crate prints the CLI's output")]
 
 mod access;

@@ -1,6 +1,7 @@
-//! Manifests: files that describe VMs, and how they are merged with existing specs.
+//! Manifests: files that describe VMs and their networks, and how they are merged with existing specs.
 
 mod field;
+pub(crate) mod network;
 mod space;
 mod tree;
 
@@ -19,8 +20,16 @@ use crate::{
     spec::{network_config, user_data},
     text::{NOT_TEXT, decode},
 };
-use field::Problems;
+use field::{Field, Problems};
+use network::{Kind, Object};
 use tree::Node;
+
+/// The contents of a file.
+#[derive(Debug, Default)]
+pub(crate) struct Manifest {
+    pub(crate) vms: Vec<VmManifest>,
+    pub(crate) objects: Vec<Object>,
+}
 
 /// A VM as a file describes it.
 #[derive(Debug)]
@@ -32,7 +41,7 @@ pub(crate) struct VmManifest {
 }
 
 /// Reads and validates a manifest. `project` is the default project.
-pub(crate) fn read(file: &Path, project: &str) -> Result<Vec<VmManifest>> {
+pub(crate) fn read(file: &Path, project: &str) -> Result<Manifest> {
     let (name, bytes) = if file.as_os_str() == "-" {
         let mut bytes = Vec::new();
         std::io::stdin().read_to_end(&mut bytes)?;
@@ -45,12 +54,12 @@ pub(crate) fn read(file: &Path, project: &str) -> Result<Vec<VmManifest>> {
     parse(&bytes, project).map_err(|problem| Exit::Usage(format!("{name}: {problem}")).into())
 }
 
-fn parse(bytes: &[u8], project: &str) -> Result<Vec<VmManifest>, String> {
+fn parse(bytes: &[u8], project: &str) -> Result<Manifest, String> {
     let text = decode(bytes).ok_or(NOT_TEXT)?;
     let mut problems = Problems::default();
-    let mut vms = Vec::new();
+    let mut manifest = Manifest::default();
     match tree::documents(&text) {
-        Ok(documents) => vms = wanted(&documents, project, &mut problems),
+        Ok(documents) => manifest = wanted(&documents, project, &mut problems),
         Err(error) => problems.found.push(error),
     }
     // YAML's own errors about an unusual space are misleading.
@@ -60,10 +69,10 @@ fn parse(bytes: &[u8], project: &str) -> Result<Vec<VmManifest>, String> {
         problems.found = vec![space];
     }
     match problems.found.as_slice() {
-        [] if vms.is_empty() => {
+        [] if manifest.vms.is_empty() && manifest.objects.is_empty() => {
             Err("the file contains no VM; a VM begins with `kind: vm` and `name: …`".to_owned())
         }
-        [] => Ok(vms),
+        [] => Ok(manifest),
         [only] => Err(only.to_string()),
         found => {
             /// More errors would scroll the first ones off the screen.
@@ -77,48 +86,79 @@ fn parse(bytes: &[u8], project: &str) -> Result<Vec<VmManifest>, String> {
     }
 }
 
-/// Returns the VMs of all documents. A document has one VM or a list of them.
-fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Vec<VmManifest> {
-    let (mut all, mut lines, mut count) = (Vec::new(), BTreeMap::new(), 0);
+/// Returns the objects of all documents. A document has one object or a list of them.
+fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Manifest {
+    let (mut all, mut lines, mut counts) = (Manifest::default(), BTreeMap::new(), BTreeMap::new());
     for (index, document) in documents.iter().enumerate() {
         problems.document = (documents.len() > 1).then_some(index + 1);
-        let vms = match &document.value {
-            tree::Value::List(vms) => vms.as_slice(),
+        let nodes = match &document.value {
+            tree::Value::List(nodes) => nodes.as_slice(),
             tree::Value::Null => &[],
             tree::Value::Text(_) | tree::Value::Fields(_) => slice::from_ref(document),
         };
-        for vm in vms {
-            let path = format!("vms[{count}]");
-            count += 1;
-            let Some(mut wanted) = VmManifest::parse(vm, &path, problems) else { continue };
-            if wanted.project.is_empty() {
-                project.clone_into(&mut wanted.project);
-            }
-            let VmManifest { project, name, .. } = &wanted;
-            if let Some(line) = lines.insert((project.clone(), name.clone()), vm.line) {
+        for node in nodes {
+            let kind = kind_of(node);
+            let (noun, plural) = kind.map_or(("VM", "vms"), |kind| (kind.name, kind.plural));
+            let count = counts.entry(noun).or_insert(0);
+            let path = format!("{plural}[{count}]");
+            *count += 1;
+            let fields = kind.map_or(field::MANIFEST, |kind| kind.fields);
+            let Some(read) = Document::parse(fields, node, &path, project, problems) else {
+                continue;
+            };
+            let Document { project, name, .. } = &read;
+            if let Some(line) = lines.insert((noun, project.clone(), name.clone()), node.line) {
                 let problem = format!(
-                    "VM {name} of project {project} appears twice, first in line {line}; remove one"
+                    "{noun} {name} of project {project} appears twice, first in line {line}; remove one"
                 );
-                problems.add(vm.line, &path, problem);
+                problems.add(node.line, &path, problem);
             }
-            all.push(wanted);
+            let Some(kind) = kind else {
+                all.vms.extend(VmManifest::check(read, node, &path, problems));
+                continue;
+            };
+            let Document { project, name, spec } = read;
+            match (kind.read)(spec.unwrap_or_default(), &project) {
+                Ok(spec) => all.objects.push(Object { kind: kind.name, name, project, spec }),
+                Err(problem) => problems.add(node.line, &format!("{path}.spec"), problem),
+            }
         }
     }
     all
 }
 
-impl VmManifest {
-    fn parse(vm: &Node, path: &str, problems: &mut Problems) -> Option<VmManifest> {
-        if vm.field("kind").is_none() && vm.field("etag").is_some() {
+/// Returns `None` for a VM, and for a kind that is missing or unknown.
+fn kind_of(node: &Node) -> Option<&'static Kind> {
+    let tree::Value::Text(name) = &node.field("kind")?.value else { return None };
+    network::KINDS.iter().find(|kind| kind.name.eq_ignore_ascii_case(name))
+}
+
+/// The fields that every kind has.
+struct Document {
+    project: String,
+    name: String,
+    spec: Option<Map<String, Value>>,
+}
+
+impl Document {
+    /// Reads a document whose default project is `project`.
+    fn parse(
+        fields: &'static [Field],
+        node: &Node,
+        path: &str,
+        project: &str,
+        problems: &mut Problems,
+    ) -> Option<Document> {
+        if node.field("etag").is_some() {
             problems.add(
-                vm.line,
+                node.line,
                 path,
                 "this is the output of `-o yaml` or `-o json`; use that of `vm get NAME -o manifest`",
             );
             return None;
         }
         let before = problems.found.len();
-        let mut fields = field::read(field::MANIFEST, vm, path, problems);
+        let mut fields = field::read(fields, node, path, problems);
         if problems.found.len() > before {
             return None;
         }
@@ -126,17 +166,29 @@ impl VmManifest {
             Some(Value::String(text)) => text,
             _ => String::new(),
         };
-        let [kind, name, project] = ["kind", "name", "project"].map(&mut text);
-        let spec = fields.remove("spec");
+        let [kind, name, own] = ["kind", "name", "project"].map(&mut text);
         let missing = [
             (kind.is_empty(), "kind", "add `kind: vm`"),
             (name.is_empty(), "name", "add one, as in `name: web`"),
-            (!matches!(spec, Some(Value::Object(_))), "spec", "add one, as in `spec: {image: …}`"),
         ];
         for (_, field, remedy) in missing.iter().filter(|(missing, ..)| *missing) {
-            problems.add(vm.line, &format!("{path}.{field}"), format!("is missing; {remedy}"));
+            problems.add(node.line, &format!("{path}.{field}"), format!("is missing; {remedy}"));
         }
-        let Some(Value::Object(fields)) = spec else { return None };
+        let project = if own.is_empty() { project.to_owned() } else { own };
+        let spec = fields.remove("spec").and_then(|spec| serde_json::from_value(spec).ok());
+        Some(Document { project, name, spec })
+    }
+}
+
+impl VmManifest {
+    /// Checks that a VM has a spec, and that cloud-init can read its files.
+    fn check(read: Document, vm: &Node, path: &str, problems: &mut Problems) -> Option<VmManifest> {
+        let Document { project, name, spec } = read;
+        let Some(fields) = spec else {
+            let problem = "is missing; add one, as in `spec: {image: …}`";
+            problems.add(vm.line, &format!("{path}.spec"), problem);
+            return None;
+        };
         let text_of = |field: &str| fields.get(field).and_then(Value::as_str).unwrap_or_default();
         let checks = [
             ("userData", "user data", user_data::check(text_of("userData").as_bytes())),
@@ -198,19 +250,23 @@ fn default_spec() -> v1::VmSpec {
 /// Formats VMs as a manifest for `apply`.
 pub(crate) fn write(vms: &[v1::Vm]) -> Result<String> {
     #[derive(Serialize)]
-    struct Manifest<'a> {
+    struct Written<'a> {
         kind: &'static str,
         name: &'a str,
         project: &'a str,
         spec: Option<&'a v1::VmSpec>,
     }
+    documents(vms.iter().map(|vm| {
+        let v1::Vm { name, project, spec, .. } = vm;
+        Written { kind: "vm", name, project, spec: spec.as_ref() }
+    }))
+}
+
+/// Formats each object as a YAML document.
+pub(crate) fn documents(objects: impl Iterator<Item = impl Serialize>) -> Result<String> {
     // Do not fold long lines: they are easier to search.
     let options = serde_saphyr::ser_options! { folded_wrap_chars: 1 << 30 };
-    let texts = vms.iter().map(|vm| {
-        let v1::Vm { name, project, spec, .. } = vm;
-        let manifest = Manifest { kind: "vm", name, project, spec: spec.as_ref() };
-        serde_saphyr::to_string_with_options(&manifest, options.clone())
-    });
+    let texts = objects.map(|it| serde_saphyr::to_string_with_options(&it, options.clone()));
     Ok(texts.collect::<Result<Vec<_>, _>>()?.join("---\n"))
 }
 

@@ -41,7 +41,7 @@ pub enum Format {
     Csv,
     /// Only names.
     Name,
-    /// VMs as a manifest for `apply -f`.
+    /// VMs, networks, firewalls or addresses as a manifest for `apply -f`.
     Manifest,
     /// Costs as CSV by FOCUS, the format of the FinOps Foundation.
     Focus,
@@ -69,6 +69,18 @@ pub(crate) const fn wide(header: &'static str, cell: fn(&Value) -> String) -> Co
 pub(crate) fn showing(columns: &[Column], header: &str, is_shown: bool) -> Vec<Column> {
     let is_wide = |it: &Column| it.wide && !(is_shown && it.header == header);
     columns.iter().map(|it| Column { wide: is_wide(it), ..*it }).collect()
+}
+
+/// Returns the columns, with each of `headers` shown even without `-o wide` if a row has a value in it.
+pub(crate) fn showing_used(
+    columns: &[Column],
+    headers: &[&str],
+    rows: &[impl Serialize],
+) -> Vec<Column> {
+    let rows: Vec<Value> = rows.iter().flat_map(serde_json::to_value).collect();
+    let is_used =
+        |it: &Column| headers.contains(&it.header) && rows.iter().any(|row| (it.cell)(row) != "-");
+    columns.iter().map(|it| Column { wide: it.wide && !is_used(it), ..*it }).collect()
 }
 
 /// Formats a count with its noun: `1 VM`, `2 VMs`.
@@ -328,7 +340,8 @@ pub(crate) fn escape_formula(cell: &str) -> String {
 }
 
 fn no_manifest_error() -> anyhow::Error {
-    let text = "only VMs have a manifest: use `vm get NAME -o manifest` or `vm list -o manifest`";
+    let text =
+        "only VMs, networks, firewalls and addresses have a manifest, as in `vm list -o manifest`";
     Exit::Usage(text.to_owned()).into()
 }
 

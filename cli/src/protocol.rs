@@ -4,7 +4,7 @@
 use anyhow::Result;
 use client::v1::{self, clusters_client::ClustersClient};
 
-use crate::{Exit, Session, call};
+use crate::{Exit, Session, call, spec::nic};
 
 /// The protocol that brought budgets, costs, expiry and the rules for places.
 pub(crate) const COSTS: u32 = domain::Feature::Costs.protocol();
@@ -45,6 +45,8 @@ fn new_option(spec: &v1::VmSpec) -> Option<&'static str> {
         ("--latency", rules.is_some_and(|rules| !rules.latency_ms.is_empty())),
         ("--prefer-apart-from", rules.is_some_and(|rules| !rules.prefer_apart_from.is_empty())),
         ("--description", !spec.description.is_empty()),
+        ("--publish", !spec.publish.is_empty()),
+        ("--nic with options", spec.nics.iter().any(|it| *it != nic::on(&it.network))),
     ];
     options.into_iter().find_map(|(option, is_used)| is_used.then_some(option))
 }
@@ -82,6 +84,9 @@ mod tests {
             (json!({"placement": {"latencyMs": {"paris": 9}}}), Some("--latency")),
             (json!({"placement": {"preferApartFrom": {"a": "b"}}}), Some("--prefer-apart-from")),
             (json!({"description": "shop"}), Some("--description")),
+            (json!({"publish": ["443"]}), Some("--publish")),
+            (json!({"nics": [{"network": "nat"}]}), None),
+            (json!({"nics": [{"network": "nat", "bandwidthMbit": 9}]}), Some("--nic with options")),
         ] {
             let parsed = serde_json::from_value(spec.clone()).unwrap();
             assert_eq!(new_option(&parsed), expected, "{spec}");

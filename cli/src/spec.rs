@@ -1,6 +1,7 @@
 //! A VM's spec from flags.
 
 pub(crate) mod network_config;
+pub(crate) mod nic;
 pub(crate) mod place;
 pub(crate) mod restore;
 pub(crate) mod ssh_keys;
@@ -37,9 +38,14 @@ pub struct SpecFlags {
     /// The shared storage pool for the disks. `host list -o wide` shows pools.
     #[arg(long, value_name = "NAME")]
     pool: Option<String>,
-    /// A NIC on `nat` or `bridge:NAME`; repeat for more. `none` for no NIC.
-    #[arg(long = "nic", value_name = "NETWORK")]
-    nics: Vec<String>,
+    /// A NIC on a network of the project, on `nat` or on `bridge:NAME`; repeat for more. `none` for no NIC. Options
+    /// follow the name: `lab,address=IP,mac=MAC,allow=PREFIX,bandwidth=100mbit`. It replaces all NICs.
+    #[arg(long = "nic", value_name = "NETWORK", value_parser = nic::parse)]
+    nics: Vec<v1::Nic>,
+    /// Lead a port of every host to the VM: `443`, `53/udp`, or `8443:443` with the hosts' port first; repeat for more.
+    /// `none` for no port. It replaces all published ports.
+    #[arg(long, value_name = "PORT", value_delimiter = ',', value_parser = nic::parse_publish)]
+    publish: Vec<nic::PublishFlag>,
     /// Text to append to the kernel command line, for images with a kernel.
     #[arg(long, value_name = "TEXT")]
     cmdline: Option<String>,
@@ -247,11 +253,7 @@ impl SpecFlags {
         if !self.disks.is_empty() {
             spec.disks = self.disks.into_iter().map(|size_mib| v1::Disk { size_mib }).collect();
         }
-        if self.nics == ["none"] {
-            spec.nics.clear();
-        } else if !self.nics.is_empty() {
-            spec.nics = self.nics.into_iter().map(|network| v1::Nic { network }).collect();
-        }
+        nic::apply(self.nics, &self.publish, spec)?;
         if let Some(path) = self.user_data {
             (spec.user_data, spec.user_data_bytes) = user_data::read_and_check(&path)?;
         }

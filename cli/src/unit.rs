@@ -73,6 +73,18 @@ pub(crate) fn parse_bandwidth(text: &str) -> Result<u32, String> {
     mib.ok_or_else(|| "use bytes per second, not bits: a whole number of MiB, or 1G".to_owned())
 }
 
+/// Parses `100mbit` or `1.5gbit` into Mbit/s. A bare number is refused, since other options count bytes.
+pub(crate) fn parse_mbit(text: &str) -> Result<u32, String> {
+    let text = text.to_lowercase();
+    let mbit = match split(text.strip_suffix("/s").unwrap_or(&text)) {
+        (number, "mbit") => whole(number, 1),
+        (number, "gbit") => whole(number, 1_000),
+        _ => None,
+    };
+    let mbit = mbit.and_then(|mbit| u32::try_from(mbit).ok()).filter(|mbit| *mbit > 0);
+    mbit.ok_or_else(|| "a bandwidth is 1mbit or more, such as 100mbit or 2.5gbit".to_owned())
+}
+
 /// Formats an amount in the largest unit that divides it.
 fn format(amount: u64, units: &Units) -> String {
     match units.iter().find(|(_, size)| amount > 0 && amount.is_multiple_of(*size)) {

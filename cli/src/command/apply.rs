@@ -1,4 +1,4 @@
-//! `apply` and `plan`: create and update VMs from a manifest.
+//! `apply` and `plan`: create and update VMs, networks, firewalls and addresses from a manifest.
 
 use std::{io::IsTerminal, path::PathBuf};
 
@@ -12,8 +12,12 @@ use client::{
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
 use prost::Message;
+use serde_json::Value;
 
-use super::vm;
+use super::{
+    network::apply::{self as objects, Stage, Step},
+    vm,
+};
 use crate::{
     Session, call,
     exit::Exit,
@@ -26,7 +30,7 @@ use crate::{
 /// The options of `apply` and `plan`.
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "A manifest is a YAML or JSON file with one or more documents:\n  kind: vm\n  name: web\n  spec:\n    image: tiny\n    vcpus: 2\n    memory: 1G\n    labels: {tier: gold}\nFields that it does not set keep their values; null or an empty value removes the old one.\nA VM without `project:` is in the project of --project.\n`novacron vm get web -o manifest` prints the manifest of a VM; docs/manifests.md lists all fields."
+    after_help = "A manifest is a YAML or JSON file with one or more documents:\n  kind: vm\n  name: web\n  spec:\n    image: tiny\n    vcpus: 2\n    memory: 1G\n    labels: {tier: gold}\nFields that it does not set keep their values; null or an empty value removes the old one.\nA VM without `project:` is in the project of --project. The other kinds are network, firewall and address.\n`novacron vm get web -o manifest` prints the manifest of a VM; docs/manifests.md lists all fields."
 )]
 pub struct Apply {
     /// The manifest; `-` for standard input.
@@ -69,9 +73,34 @@ impl DesiredVm {
     }
 }
 
-/// Reads the manifest, and asks the cluster what applying it would do to each VM.
-async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(DesiredVm, v1::PlannedVm)>> {
-    let wanted = stream::iter(manifest::read(&apply.file, &apply.project.resolve(session))?);
+/// The effects of applying a manifest.
+struct Plan {
+    /// Its networks, firewalls and addresses.
+    steps: Vec<Step>,
+    vms: Vec<(DesiredVm, v1::PlannedVm)>,
+}
+
+impl Plan {
+    /// Returns the kind and the row of each object.
+    fn rows(&self) -> impl Iterator<Item = (&'static str, &v1::PlannedVm)> {
+        let steps = self.steps.iter().map(|step| (step.kind, &step.row));
+        steps.chain(self.vms.iter().map(|(_, row)| ("VM", row)))
+    }
+
+    /// Counts the objects that would be refused, as in `1 of 2 VMs would be refused`. `None` for none.
+    fn refusal(&self) -> Option<String> {
+        let count = self.rows().filter(|(_, row)| row.action == "refused").count();
+        let (total, noun) =
+            (self.rows().count(), if self.steps.is_empty() { "VMs" } else { "objects" });
+        (count > 0).then(|| format!("{count} of {total} {noun} would be refused"))
+    }
+}
+
+/// Reads the manifest, and asks the cluster what applying it would do to each object.
+async fn planned(session: &Session, apply: &Apply) -> Result<Plan> {
+    let manifest = manifest::read(&apply.file, &apply.project.resolve(session))?;
+    let steps = objects::plan(session, &manifest).await?;
+    let wanted = stream::iter(manifest.vms);
     let desired_vms =
         wanted.map(|wanted| DesiredVm::resolve(session, wanted)).buffered(CONCURRENCY);
     let desired_vms: Vec<DesiredVm> = desired_vms.try_collect().await?;
@@ -82,12 +111,18 @@ async fn planned(session: &Session, apply: &Apply) -> Result<Vec<(DesiredVm, v1:
         .map(|desired| (desired.project.as_str(), desired.name.as_str(), &desired.spec))
         .collect();
     vm::identity::warn_of_duplicates(session, &new).await?;
-    let mut planned = Vec::new();
-    for vms in batches(desired_vms.iter().map(DesiredVm::wanted))? {
-        let request = v1::PlanVmsRequest { vms, freshness: None, exact: true };
+    let (mut planned, networks) = (Vec::new(), objects::assumed_networks(&steps));
+    let mut batches = batches(desired_vms.iter().map(DesiredVm::wanted))?;
+    if batches.is_empty() && networks.len() > 1 {
+        // Only this call finds new networks that conflict with each other.
+        batches.push(Vec::new());
+    }
+    for vms in batches {
+        let networks = networks.clone();
+        let request = v1::PlanVmsRequest { vms, freshness: None, exact: true, networks };
         planned.extend(call!(session, VmsClient<_>, plan_vms, request).await?.vms);
     }
-    Ok(desired_vms.into_iter().zip(planned).collect())
+    Ok(Plan { steps, vms: desired_vms.into_iter().zip(planned).collect() })
 }
 
 /// Splits VMs into batches that each fit into one request.
@@ -119,34 +154,45 @@ fn batches(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::Wanted
     Ok(batches)
 }
 
-/// Sends all changes concurrently and waits for them. Sends none if the plan refuses any. A later failure affects only
-/// its VM, and the first one is returned.
+/// Makes the changes in the order of their dependencies. Makes none if the plan refuses any.
 pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
-    let planned = planned(session, &apply).await?;
-    let refused = planned.iter().filter(|(_, row)| row.action == "refused");
-    let refused: Vec<String> = refused
-        .map(|(desired, row)| format!("VM {}: {}", desired.name, plain(&row.message)))
-        .collect();
+    let plan = planned(session, &apply).await?;
     // A single refused VM is sent anyway, so that the user gets the cluster's own error.
-    if !refused.is_empty() && planned.len() > 1 {
-        let (count, total) = (refused.len(), planned.len());
-        let refused = refused.join("\n       ");
-        let text = format!(
-            "nothing was changed, since {count} of {total} VMs would be refused:\n       {refused}"
-        );
+    if let Some(refusal) = plan.refusal().filter(|_| plan.vms.len() > 1 || !plan.steps.is_empty()) {
+        let mut text = format!("nothing was changed, since {refusal}:");
+        for (kind, row) in plan.rows().filter(|(_, row)| row.action == "refused") {
+            text.push_str(&format!("\n       {kind} {}: {}", row.name, plain(&row.message)));
+        }
         return Err(Exit::Usage(text).into());
     }
+    for Step { kind, row, .. } in &plan.steps {
+        announce(kind, row);
+    }
+    for stage in [Stage::Networks, Stage::Firewalls, Stage::Joins] {
+        objects::run(session, &plan.steps, stage).await?;
+    }
+    let applied = apply_vms(session, plan.vms).await;
+    // A VM that failed or still waits for a host does not hold up the addresses.
+    applied.and(objects::run(session, &plan.steps, Stage::AfterVms).await)
+}
+
+/// Prints what changes in an existing object.
+fn announce(kind: &str, row: &v1::PlannedVm) {
+    match row.action.as_str() {
+        "unchanged" => eprintln!("{kind} {}: unchanged", row.name),
+        "update" => eprintln!("{kind} {}: {}", row.name, describe_changes(row)),
+        _ => {}
+    }
+}
+
+/// Sends all changes concurrently and waits for them. A failure affects only its VM, and the first one is returned.
+async fn apply_vms(session: &Session, planned: Vec<(DesiredVm, v1::PlannedVm)>) -> Result<()> {
     let (total, mut changed) = (planned.len(), Vec::new());
     for (desired, row) in planned {
-        match row.action.as_str() {
-            "unchanged" => eprintln!("VM {}: unchanged", desired.name),
-            action => {
-                if action == "update" {
-                    eprintln!("VM {}: {}", desired.name, describe_changes(&row));
-                }
-                let is_unplaceable = action == "create" && row.host.is_empty();
-                changed.push((desired, if is_unplaceable { row.message } else { String::new() }));
-            }
+        announce("VM", &row);
+        if row.action != "unchanged" {
+            let is_unplaceable = row.action == "create" && row.host.is_empty();
+            changed.push((desired, if is_unplaceable { row.message } else { String::new() }));
         }
     }
     let (changed, reasons): (Vec<_>, Vec<_>) = changed.into_iter().unzip();
@@ -269,23 +315,34 @@ const PLAN_COLUMNS: &[Column] = &[
     column("TAKES", |row| at(row, "takes")),
     column("HOST", |row| at(row, "host")),
     column("MESSAGE", |row| at(row, "message")),
-    column("CHANGES", |row| {
-        serde_json::from_value::<v1::PlannedVm>(row.clone())
-            .map(|row| describe_changes(&row))
-            .unwrap_or_default()
-    }),
+    column("CHANGES", changes_cell),
 ];
 
-/// Shows what `apply` would do. Fails if any VM would be refused.
+fn changes_cell(row: &Value) -> String {
+    let mut fields = row.as_object().cloned().unwrap_or_default();
+    fields.remove("kind");
+    serde_json::from_value(fields.into()).map(|row| describe_changes(&row)).unwrap_or_default()
+}
+
+/// Shows what `apply` would do. Fails if any object would be refused.
 pub(crate) async fn plan(session: &Session, apply: Apply) -> Result<()> {
-    let rows = planned(session, &apply).await?.into_iter().map(|(_, row)| row);
-    let rows: Vec<_> = rows.collect();
-    session.output.rows(&rows, PLAN_COLUMNS)?;
-    let refused = rows.iter().filter(|row| row.action == "refused").count();
-    if refused > 0 {
-        bail!("{refused} of {} VMs would be refused", rows.len());
+    let plan = planned(session, &apply).await?;
+    let (mut rows, mut columns) = (Vec::new(), PLAN_COLUMNS.to_vec());
+    // Scripts rely on the columns and fields for a manifest that has only VMs.
+    let has_kinds = !plan.steps.is_empty();
+    for (kind, row) in plan.rows() {
+        let mut row = serde_json::to_value(row)?;
+        if has_kinds {
+            row["kind"] = kind.to_lowercase().into();
+        }
+        rows.push(row);
     }
-    Ok(())
+    if has_kinds {
+        columns[0].header = "NAME";
+        columns.insert(0, column("KIND", |row| at(row, "kind")));
+    }
+    session.output.rows(&rows, &columns)?;
+    plan.refusal().map_or(Ok(()), |refusal| bail!(refusal))
 }
 
 #[cfg(test)]
@@ -314,7 +371,7 @@ mod tests {
                 (Ok(batches), Ok(expected)) => {
                     assert_eq!(batches.iter().map(Vec::len).collect::<Vec<_>>(), expected);
                     for vms in batches {
-                        let call = v1::PlanVmsRequest { vms, freshness: None, exact: true };
+                        let call = v1::PlanVmsRequest { vms, exact: true, ..Default::default() };
                         assert!(call.encoded_len() < 1 << 20);
                     }
                 }

@@ -15,7 +15,7 @@ use crate::{
     Session, all_pages, call,
     confirm::Confirm,
     metrics,
-    output::{Column, at, bytes, column, list, mib, number, showing, wide},
+    output::{Column, at, bytes, column, list, mib, number, plain, showing, showing_used, wide},
 };
 
 /// Subcommands for hosts.
@@ -159,7 +159,28 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("BRIDGES", |row| {
         if row["bridgesKnown"] == true { list(row, "bridges") } else { "unknown".to_owned() }
     }),
+    wide("TUNNEL", |row| match at(row, "link.endpoint").as_str() {
+        "-" if row["link"].is_object() => "behind NAT".to_owned(),
+        endpoint => endpoint.to_owned(),
+    }),
+    wide("MTU", |row| at(row, "link.mtu")),
+    wide("TUNNEL KEY", |row| at(row, "link.key")),
 ];
+
+/// Warns of the problems that a host has with networks.
+fn warn_of_network(session: &Session, host: &v1::Host) {
+    let name = &host.name;
+    if !host.network_problem.is_empty() {
+        session.hint(&format!("warning: host {name}: {}", plain(&host.network_problem)));
+    }
+    if !host.unheard_peers.is_empty() {
+        let peers: Vec<_> = host.unheard_peers.iter().map(|peer| peer.host.as_str()).collect();
+        session.hint(&format!(
+            "warning: host {name} receives nothing through its tunnels from {}; run `novacron doctor` on both ends",
+            peers.join(", ")
+        ));
+    }
+}
 
 /// Returns the columns. On a terminal, tables say that the percentages are what VMs were given, not what they use.
 fn columns(session: &Session, show_bridges: bool) -> Vec<Column> {
@@ -224,8 +245,10 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
         HostVerb::Get { name } => {
             let request = v1::GetHostRequest { host: name, freshness: None };
             let host = call!(session, HostsClient<_>, get_host, request).await?;
-            session.output.row(&host, &columns(session, host.bridges_known))?;
+            let columns = columns(session, host.bridges_known);
+            session.output.row(&host, &showing_used(&columns, &["TUNNEL", "MTU"], &[&host]))?;
             session.output.note(&host.description);
+            warn_of_network(session, &host);
             Ok(())
         }
         HostVerb::List { selector } => {
@@ -233,6 +256,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let request = v1::ListHostsRequest { page: Some(page), freshness: None };
             let (hosts, _) = all_pages!(session, HostsClient<_>, list_hosts, request, hosts);
             session.output.rows(&hosts, &columns(session, false))?;
+            hosts.iter().for_each(|host| warn_of_network(session, host));
             // This only adds hints, so errors are ignored.
             if let Ok(cluster) = cluster::stale_view(session).await {
                 cluster::undriven_hosts(&cluster).iter().for_each(|host| eprintln!("{host}"));

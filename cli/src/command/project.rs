@@ -9,7 +9,7 @@ use tonic::Code;
 
 use crate::{
     Session, all_pages, budget, call,
-    output::{Column, at, column, list, number, wide},
+    output::{Column, at, column, list, number, wide, yes_no},
     price, protocol,
     spec::{parse_mib, place::replace_names},
 };
@@ -249,17 +249,19 @@ async fn get(session: &Session, name: String) -> Result<v1::Project, client::Err
 /// Returns all columns. With `show_budget`, those of the budget are shown without `-o wide`.
 fn columns(show_budget: bool) -> Vec<Column> {
     let label = wide("COST LABEL", |row| at(row, "costLabel"));
+    let nat = wide("NAT SPANS HOSTS", |row| yes_no(row, "natSpansHosts"));
     let budget =
         budget::COLUMNS.iter().chain([&label]).map(|it| Column { wide: !show_budget, ..*it });
-    COLUMNS.iter().copied().chain(budget).collect()
+    COLUMNS.iter().copied().chain(budget).chain([nat]).collect()
 }
 
 /// Names the project in the error for a missing object, since the usual cause is the wrong project.
 pub(crate) async fn explain_not_found(session: &Session, error: Error) -> Error {
     let message = error.root_cause().to_string();
-    let is_in_project = ["VM", "volume", "lock"]
+    let is_in_project = ["VM", "volume", "lock", "network", "firewall", "address"]
         .iter()
-        .any(|noun| message.starts_with(&format!("there is no {noun} ")));
+        .any(|noun| message.starts_with(&format!("there is no {noun} ")))
+        && !message.starts_with("there is no address pool ");
     match session.chosen_project.get() {
         Some(project) if is_in_project && !message.contains(" project ") => {
             match get(session, project.clone()).await {

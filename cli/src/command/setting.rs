@@ -24,6 +24,7 @@ pub enum SettingVerb {
         /// The name of the setting.
         name: String,
         /// The new value. Times and sizes take a unit, as in 20s or 1G; without one, that in the name applies.
+        /// A switch takes `on` or `off`.
         value: String,
     },
     /// Reset a setting to its default.
@@ -50,14 +51,21 @@ const TABLE_COLUMNS: &[Column] = &[
     COLUMNS[4],
 ];
 
+/// The unit of a setting that is 0 or 1.
+const SWITCH: &str = "switch";
+
 /// Returns the unit in a setting's name; empty for a count. So a setting of a newer cluster has its unit too.
 fn unit(name: &str) -> &str {
+    if ["network-encryption", "failover-by-default"].contains(&name) {
+        return SWITCH;
+    }
     name.split('-').find(|word| ["ms", "mib", "percent"].contains(word)).unwrap_or_default()
 }
 
 fn with_unit(row: &Value, field: &str) -> String {
     let value = number(row, field).parse().unwrap_or(0);
     match unit(&at(row, "name")) {
+        SWITCH => if value == 0 { "off" } else { "on" }.to_owned(),
         "ms" => format_ms(value),
         "mib" => format_mib(value),
         "percent" => format!("{value}%"),
@@ -70,6 +78,9 @@ fn parse_value(name: &str, text: &str) -> Result<u64, Exit> {
         "ms" => (time_ms(text, 1), "milliseconds, or a time such as 20s"),
         "mib" => (parse_mib(text).ok().map(u64::from), "MiB, or a size such as 1G"),
         "percent" => (whole(text.trim_end_matches('%'), 1), "a whole percentage"),
+        SWITCH if text == "on" => (Some(1), ""),
+        SWITCH if text == "off" => (Some(0), ""),
+        SWITCH => (whole(text, 1), "on or off"),
         _ => (whole(text, 1), "a whole number"),
     };
     value.ok_or_else(|| Exit::Usage(format!("{text:?} is not a value for {name}; use {remedy}")))

@@ -37,7 +37,7 @@ use crate::{
     Session, all_pages, call,
     exit::{Exit, exit_code},
     manifest, metrics,
-    output::{self, Column, Format, at, bytes, column, number, plain, wide},
+    output::{self, Column, Format, at, bytes, column, number, plain, showing_used, wide},
     price,
     spec::SpecFlags,
 };
@@ -77,14 +77,27 @@ pub(crate) const COLUMNS: &[Column] = &[
     wide("A MONTH", |row| price::per_month_at(row, "costMicrosPerHour")),
     wide("UNTIL", |row| at(row, "spec.until")),
     wide("MISPLACED", |row| at(row, "misplacement")),
+    wide(DNS_HEADER, |row| at(row, "dnsName")),
+    wide("NETWORKS", |row| {
+        let nics = row["spec"]["nics"].as_array().into_iter().flatten();
+        let networks: Vec<_> = nics.map(|nic| &nic["network"]).collect();
+        output::list(&serde_json::json!({ "networks": networks }), "networks")
+    }),
+    wide("PUBLISHED", |row| output::list(&row["spec"], "publish")),
+    wide("EXTERNAL", |row| at(row, "externalAddress")),
+    wide("FIREWALLS", |row| output::list(row, "firewalls")),
 ];
+
+const DNS_HEADER: &str = "DNS NAME";
+/// The [`COLUMNS`] that matter only on a network that spans hosts.
+const NETWORK_HEADERS: [&str; 4] = [DNS_HEADER, "PUBLISHED", "EXTERNAL", "FIREWALLS"];
 
 /// The [`COLUMNS`] that matter only for a rented machine.
 const RENTAL_HEADERS: [&str; 3] = ["PROVIDER", "MACHINE", "PRICE"];
 /// The column that matters only for a spot machine.
 const SPOT_HEADER: &str = "SPOT SAVES";
 
-/// Returns the columns for one VM. Its messages, rental, price and end are shown without `-o wide`.
+/// Returns the columns for one VM. Its messages, rental, price, end and ways in are shown without `-o wide`.
 fn columns_of(vm: &v1::Vm) -> Vec<Column> {
     let is_shown = |column: &Column| match &vm.rental {
         _ if column.header == "MESSAGE" => !vm.message.is_empty(),
@@ -96,7 +109,8 @@ fn columns_of(vm: &v1::Vm) -> Vec<Column> {
         }
         None => false,
     };
-    COLUMNS.iter().map(|it| Column { wide: it.wide && !is_shown(it), ..*it }).collect()
+    let columns = showing_used(COLUMNS, &NETWORK_HEADERS, slice::from_ref(vm));
+    columns.iter().map(|it| Column { wide: it.wide && !is_shown(it), ..*it }).collect()
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {

@@ -5,6 +5,10 @@ _novacron_names() {
     # The previous word, the command, its verb, and the position of this word.
     case "$before ${COMP_WORDS[1]} ${COMP_WORDS[2]} $COMP_CWORD" in
         --image\ *) noun=image ;;
+        --nic\ *) noun=network ;;
+        --vm\ address\ *) noun=vm ;;
+        --pool\ address\ *) noun='address pool' ;;
+        --to\ firewall\ * | --from\ firewall\ *) ;;
         -p\ * | --project\ *) noun=project ;;
         --pool\ * | --to\ vm\ move-disk* | --to\ volume\ *) noun=pool ;;
         --host\ * | --to\ *) noun=host ;;
@@ -17,11 +21,16 @@ _novacron_names() {
         *\ vm\ attach\ 4 | *\ vm\ detach\ 4) noun=volume ;;
         *\ vm\ rollback\ 4 | *\ snapshot\ *\ 4) noun=snapshot of=$before ;;
         *\ price\ host\ *) noun=host ;;
+        *\ network\ why\ [34]) noun=vm ;;
+        *\ network\ join\ 4 | *\ network\ leave\ 4) noun=network ;;
+        *\ address\ pool\ 3) ;;
+        *\ address\ pool\ 4) noun='address pool' ;;
+        *\ network\ *\ 3 | *\ firewall\ *\ 3 | *\ address\ *\ 3) noun=${COMP_WORDS[1]} ;;
         *\ setting\ *\ 3 | *\ project\ *\ 3 | *\ operation\ *\ 3 | *\ volume\ *\ 3 | *\ pool\ *\ 3) noun=${COMP_WORDS[1]} ;;
         *\ vm\ * | *\ host\ * | *\ image\ * | *\ store\ * | *\ backup-policy\ * | *\ territory\ * | *\ location\ *) noun=${COMP_WORDS[1]} ;;
     esac
     if [[ -n $noun && $word != -* ]]; then
-        names=$(novacron "$noun" list ${of:+"$of"} -o name --stale --timeout 2 2>/dev/null | tr -cd 'a-z0-9\n-')
+        names=$(novacron $noun list ${of:+"$of"} -o name --stale --timeout 2 2>/dev/null | tr -cd 'a-z0-9\n-')
         COMPREPLY=($(compgen -W "$names" -- "$word"))
         [[ ${#COMPREPLY[@]} -gt 0 ]] && return
     fi

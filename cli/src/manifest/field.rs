@@ -1,12 +1,15 @@
 //! The fields of a manifest and their parsers. A test compares them with docs/manifests.md.
 
+use std::{net::Ipv4Addr, str::FromStr};
+
+use domain::network::{Ports, Prefix, Publish};
 use serde_json::{Map, Value as Json, json};
 
 use super::tree::{LineError, Node, Value};
 use crate::{
     price,
     spec::place::parse_ms,
-    unit::{parse_mib, whole},
+    unit::{parse_mbit, parse_mib, whole},
 };
 
 /// A field of a manifest.
@@ -36,6 +39,14 @@ enum FieldType {
     Bool,
     OneOf(&'static [&'static str]),
     Base64,
+    Ipv4,
+    /// A prefix, or one address.
+    Prefix,
+    /// Ports that a firewall opens.
+    Ports,
+    Publish,
+    /// Mbit/s, or with a unit.
+    Bandwidth,
     /// Names that the user chooses, with values of this type.
     Map(&'static FieldType),
     List(&'static FieldType),
@@ -43,6 +54,7 @@ enum FieldType {
 }
 
 const LABELS: FieldType = FieldType::Map(&FieldType::Text);
+const PREFIXES: FieldType = FieldType::List(&FieldType::Prefix);
 
 const fn field(name: &'static str, kind: FieldType, example: &'static str) -> Field {
     Field { name, alias: "", kind, example }
@@ -52,13 +64,20 @@ const fn alias(field: Field, alias: &'static str) -> Field {
     Field { alias, ..field }
 }
 
-/// The top-level fields of a document.
-pub(super) const MANIFEST: &[Field] = &[
-    field("kind", FieldType::OneOf(&["vm"]), "kind: vm"),
-    field("name", FieldType::Text, "name: web"),
-    field("project", FieldType::Text, "project: default"),
-    field("spec", FieldType::Fields(SPEC), "spec: {image: debian-12}"),
-];
+/// Returns the top-level fields of a document.
+const fn document(spec: &'static [Field], example: &'static str) -> [Field; 4] {
+    [
+        field("kind", FieldType::OneOf(&["vm", "network", "firewall", "address"]), "kind: vm"),
+        field("name", FieldType::Text, "name: web"),
+        field("project", FieldType::Text, "project: default"),
+        field("spec", FieldType::Fields(spec), example),
+    ]
+}
+
+pub(super) const MANIFEST: &[Field] = &document(SPEC, "spec: {image: debian-12}");
+pub(super) const NETWORK_DOCUMENT: &[Field] = &document(NETWORK, "spec: {private: true}");
+pub(super) const FIREWALL_DOCUMENT: &[Field] = &document(FIREWALL, "spec: {ports: [443]}");
+pub(super) const ADDRESS_DOCUMENT: &[Field] = &document(ADDRESS, "spec: {pool: office}");
 
 const SPEC: &[Field] = &[
     field("image", FieldType::Text, "image: debian-12"),
@@ -71,6 +90,7 @@ const SPEC: &[Field] = &[
         field("nics", FieldType::List(&FieldType::Fields(NIC)), "nics: [nat, 'bridge:br0']"),
         "nic",
     ),
+    field("publish", FieldType::List(&FieldType::Publish), "publish: [443, 53/udp, '2222:22']"),
     field("cpu", FieldType::Text, "cpu: x86-64-v3"),
     field("firmware", FieldType::OneOf(&["bios", "uefi", "uefi-secure"]), "firmware: uefi"),
     field("tpm", FieldType::Bool, "tpm: true"),
@@ -94,7 +114,13 @@ const SPEC: &[Field] = &[
 
 const DISK: &[Field] = &[alias(field("sizeMib", FieldType::Size, "size: 20G"), "size")];
 
-const NIC: &[Field] = &[field("network", FieldType::Text, "network: nat")];
+const NIC: &[Field] = &[
+    field("network", FieldType::Text, "network: nat"),
+    field("address", FieldType::Ipv4, "address: 10.200.0.5"),
+    field("mac", FieldType::Text, "mac: '52:54:00:12:34:56'"),
+    alias(field("allowed", PREFIXES, "allow: [10.200.0.100]"), "allow"),
+    alias(field("bandwidthMbit", FieldType::Bandwidth, "bandwidth: 100mbit"), "bandwidth"),
+];
 
 const PLACEMENT: &[Field] = &[
     field("hostLabels", LABELS, "hostLabels: {disk: ssd}"),
@@ -119,6 +145,29 @@ const RENT: &[Field] = &[
     field("machine", FieldType::Text, "machine: m6a.large"),
     field("sharedCpus", FieldType::Bool, "sharedCpus: true"),
     field("spot", FieldType::Bool, "spot: true"),
+];
+
+const NETWORK: &[Field] = &[
+    field("private", FieldType::Bool, "private: true"),
+    field("prefix", FieldType::Prefix, "prefix: 10.200.0.0/22"),
+    field("ipv6", FieldType::Prefix, "ipv6: 'fd00:1::/64'"),
+    field("routed", PREFIXES, "routed: [10.201.0.0/16]"),
+    field("joined", FieldType::List(&FieldType::Text), "joined: [shop, red/tools]"),
+    field("vlan", FieldType::Number, "vlan: 20"),
+    alias(field("bridge", FieldType::Text, "bridge: br0"), "on"),
+];
+
+const FIREWALL: &[Field] = &[
+    field("to", LABELS, "to: {app: db}"),
+    field("from", LABELS, "from: {app: web}"),
+    field("fromPrefixes", PREFIXES, "fromPrefixes: [192.0.2.0/24]"),
+    alias(field("ports", FieldType::List(&FieldType::Ports), "ports: [5432, icmp]"), "port"),
+];
+
+const ADDRESS: &[Field] = &[
+    field("pool", FieldType::Text, "pool: office"),
+    field("ip", FieldType::Ipv4, "ip: 192.0.2.100"),
+    field("vm", FieldType::Text, "vm: web"),
 ];
 
 /// The errors found in a file.
@@ -154,12 +203,14 @@ impl Field {
 
     /// Converts a value to the API's JSON; null if it is empty or invalid.
     fn read(&self, kind: &FieldType, node: &Node, path: &str, problems: &mut Problems) -> Json {
-        if let (FieldType::Fields([only]), Value::Text(_)) = (kind, &node.value) {
-            // `nat` is short for `{network: nat}`.
-            return json!({ (only.name): only.read(&only.kind, node, path, problems) });
-        }
         match (kind, &node.value) {
             (_, Value::Null) => Json::Null,
+            // In a list, `nat` is short for `{network: nat}`.
+            (FieldType::Fields([first, ..]), Value::Text(_))
+                if matches!(self.kind, FieldType::List(_)) =>
+            {
+                json!({ (first.name): first.read(&first.kind, node, path, problems) })
+            }
             (FieldType::Fields(fields), Value::Fields(_)) => {
                 read(fields, node, path, problems).into()
             }
@@ -211,6 +262,11 @@ impl Field {
     }
 }
 
+/// Returns a value as the cluster writes it, so that equal values have equal texts.
+fn canonical<T: FromStr + ToString>(text: &str) -> Option<Json> {
+    text.parse::<T>().ok().map(|value| value.to_string().into())
+}
+
 impl FieldType {
     fn parse_scalar(&self, text: &str) -> Option<Json> {
         match self {
@@ -219,7 +275,12 @@ impl FieldType {
             FieldType::Size => parse_mib(text).ok().map(Json::from),
             FieldType::Price => price::parse(text).ok().map(Json::from),
             FieldType::Micros => text.parse::<u64>().ok().map(Json::from),
-            FieldType::Time => text.parse::<jiff::Timestamp>().ok().map(|it| it.to_string().into()),
+            FieldType::Time => canonical::<jiff::Timestamp>(text),
+            FieldType::Ipv4 => canonical::<Ipv4Addr>(text),
+            FieldType::Prefix => canonical::<Prefix>(text),
+            FieldType::Ports => canonical::<Ports>(text),
+            FieldType::Publish => canonical::<Publish>(text),
+            FieldType::Bandwidth => text.parse().ok().or(parse_mbit(text).ok()).map(Json::from),
             FieldType::Milliseconds => parse_ms(text).map(Json::from),
             FieldType::Bool => match &*text.to_lowercase() {
                 "true" | "yes" | "on" => Some(true.into()),
@@ -248,6 +309,11 @@ impl FieldType {
             FieldType::Bool => "use true or false".to_owned(),
             FieldType::OneOf(words) => format!("use {}", words.join(" or ")),
             FieldType::Base64 => "use base64".to_owned(),
+            FieldType::Ipv4 => "use an IPv4 address".to_owned(),
+            FieldType::Prefix => "use an address, or a prefix without host bits".to_owned(),
+            FieldType::Ports => "use 443, 53/udp, 8000-8100 or icmp".to_owned(),
+            FieldType::Publish => "use a port, or the hosts' port and the guest's".to_owned(),
+            FieldType::Bandwidth => "use a number with mbit or gbit".to_owned(),
             FieldType::Map(_) | FieldType::Fields(_) => "use names and values".to_owned(),
             FieldType::List(_) => "use a list".to_owned(),
         }
@@ -304,78 +370,4 @@ fn unknown(fields: &'static [Field], name: &str) -> String {
 }
 
 #[cfg(test)]
-mod tests {
-    use client::v1;
-    use serde::de::DeserializeOwned;
-
-    use super::*;
-    use crate::manifest::tree;
-
-    const PAGE: &str = include_str!("../../../docs/manifests.md");
-
-    impl FieldType {
-        fn word(&self) -> String {
-            match self {
-                FieldType::Text => "text".to_owned(),
-                FieldType::Number => "number".to_owned(),
-                FieldType::Size => "size".to_owned(),
-                FieldType::Price | FieldType::Micros => "price".to_owned(),
-                FieldType::Bool => "true or false".to_owned(),
-                FieldType::OneOf(words) => words.join(", "),
-                FieldType::Base64 => "base64".to_owned(),
-                FieldType::Time => "time".to_owned(),
-                FieldType::Milliseconds => "milliseconds".to_owned(),
-                FieldType::Map(FieldType::Text) => "labels".to_owned(),
-                FieldType::Map(kind) => format!("names and {}", kind.word()),
-                FieldType::List(FieldType::Fields(_)) => "list".to_owned(),
-                FieldType::List(kind) => format!("list of {}", kind.word()),
-                FieldType::Fields(_) => "fields".to_owned(),
-            }
-        }
-    }
-
-    #[test]
-    fn every_field_is_documented_with_an_example_that_works() {
-        for fields in [MANIFEST, SPEC, DISK, NIC, PLACEMENT, RENT] {
-            for field in fields {
-                let names: Vec<_> = field.names().map(|name| format!("`{name}`")).collect();
-                let (names, kind) = (names.join(", "), field.kind.word());
-                let row = format!("| {names} | {kind} | `{}` | ", field.example);
-                assert!(
-                    PAGE.contains(&row),
-                    "docs/manifests.md has no row that begins with\n{row}"
-                );
-                let mut problems = Problems::default();
-                let example = tree::documents(field.example).unwrap();
-                read(fields, &example[0], "", &mut problems);
-                assert!(problems.found.is_empty(), "{}: {:?}", field.example, problems.found);
-            }
-        }
-    }
-
-    /// Checks that `fields` are exactly the fields of the API message `M`.
-    fn check<M: DeserializeOwned>(fields: &[Field]) {
-        let unknown = |name: &str| match serde_json::from_value::<M>(json!({ name: null })) {
-            Err(error) if error.to_string().starts_with("unknown field") => error.to_string(),
-            _ => String::new(),
-        };
-        let known = unknown("?");
-        let known: Vec<&str> = known.split('`').skip(1).step_by(2).skip(1).collect();
-        assert!(!known.is_empty());
-        for name in known {
-            assert!(fields.iter().any(|field| field.has_name(name)), "{name} cannot be in a file");
-        }
-        for field in fields {
-            assert_eq!(unknown(field.name), "", "the API has no such field");
-        }
-    }
-
-    #[test]
-    fn manifest_fields_match_the_api() {
-        check::<v1::VmSpec>(SPEC);
-        check::<v1::Disk>(DISK);
-        check::<v1::Nic>(NIC);
-        check::<v1::PlacementRules>(PLACEMENT);
-        check::<v1::Rent>(RENT);
-    }
-}
+mod tests;

@@ -50,10 +50,18 @@ fn unset_fields_keep_their_values() {
             }}),
         ),
         ("{rent: null}", json!({"rent": null})),
+        ("{publish: [443, 8053:53/udp]}", json!({"publish": ["443", "8053:53/udp"]})),
+        (
+            "{nics: [lab, {network: nat, allow: 10.0.0.9/32, bandwidth: 1gbit}]}",
+            json!({"nics": [
+                {"network": "lab"}, {"network": "nat", "allowed": ["10.0.0.9"], "bandwidthMbit": 1000},
+            ]}),
+        ),
     ];
     for (spec, changes) in table {
-        let wanted =
-            parse(format!("kind: vm\nname: web\nspec: {spec}\n").as_bytes(), "default").unwrap();
+        let wanted = parse(format!("kind: vm\nname: web\nspec: {spec}\n").as_bytes(), "default")
+            .unwrap()
+            .vms;
         let mut expected = serde_json::to_value(old()).unwrap();
         for (field, value) in changes.as_object().unwrap() {
             expected.as_object_mut().unwrap().remove(field);
@@ -68,7 +76,7 @@ fn unset_fields_keep_their_values() {
 
 #[test]
 fn a_new_vm_has_the_defaults_of_vm_create() {
-    let wanted = parse(b"kind: vm\nname: web\nspec: {image: tiny}\n", "default").unwrap();
+    let wanted = parse(b"kind: vm\nname: web\nspec: {image: tiny}\n", "default").unwrap().vms;
     let expected = v1::VmSpec { image: "tiny".to_owned(), ..default_spec() };
     assert_eq!(wanted[0].spec(None).unwrap(), expected);
 }
@@ -76,7 +84,18 @@ fn a_new_vm_has_the_defaults_of_vm_create() {
 #[test]
 fn errors_name_the_field_and_a_remedy() {
     let vm = |spec: &str| format!("kind: vm\nname: a\nspec: {spec}\n");
+    let other = |kind: &str, spec: &str| format!("{{kind: {kind}, name: a, spec: {spec}}}\n");
     let table = [
+        (other("network", "{prefix: 10.0.0.1/24}"), "networks[0].spec.prefix: \"10.0.0.1/24\""),
+        (other("network", "{vlan: 20}"), "needs both fields"),
+        (other("network", "{image: tiny}"), "use one of private, prefix"),
+        (other("firewall", "{to: {app: db}}"), "firewalls[0].spec: would accept everything"),
+        (other("firewall", "{from: ~, ports: ~}"), "would accept everything"),
+        (other("firewall", "{from: {app: ~}}"), "a label has no value"),
+        (other("firewall", "{ports: http}"), "use 443, 53/udp"),
+        (other("address", "{ip: fd00::1}"), "use an IPv4 address"),
+        ([other("network", "{}"), other("network", "~")].join("---\n"), "network a of project"),
+        (vm("{publish: [80-90]}"), "vms[0].spec.publish[0]: \"80-90\" is not valid"),
         (vm("{vcpu: 1}"), "line 3: vms[0].spec.vcpu: is not a field; did you mean `vcpus`?"),
         (vm("{ram: 1}"), "use one of image, vcpus, memoryMib, memory"),
         (vm("{near: {app: db}}"), "belongs under `placement`"),
@@ -140,7 +159,7 @@ fn yaml_and_json_spellings_give_the_same_spec() {
         memory_mib: 2048,
         image: "tiny".to_owned(),
         disks: vec![v1::Disk { size_mib: 20_480 }],
-        nics: vec![v1::Nic { network: "nat".to_owned() }],
+        nics: vec![crate::spec::nic::on("nat")],
         labels: [("site", "01"), ("rev", "1.10"), ("backup", "yes")]
             .map(|(label, value)| (label.to_owned(), value.to_owned()))
             .into(),
@@ -155,7 +174,7 @@ fn yaml_and_json_spellings_give_the_same_spec() {
         disks: [{size: 20Gi}], nic: nat, labels: {site: '01', rev: 1.10, backup: yes}}\n\
         - {<<: *web, name: db, spec: {<<: *spec}}\n";
     for text in [yaml, json, list] {
-        let wanted = parse(text.as_bytes(), "default").unwrap();
+        let wanted = parse(text.as_bytes(), "default").unwrap().vms;
         for vm in &wanted {
             assert_eq!(vm.spec(None).unwrap(), expected, "{text}");
         }
@@ -190,11 +209,27 @@ fn written_manifests_parse_to_the_same_spec() {
         let other = v1::Vm { name: "db".to_owned(), ..vm.clone() };
         let text = write(&[vm, other]).unwrap();
         let wanted =
-            parse(text.as_bytes(), "default").unwrap_or_else(|error| panic!("{text}\n{error}"));
+            parse(text.as_bytes(), "default").unwrap_or_else(|error| panic!("{text}\n{error}")).vms;
         let names: Vec<_> = wanted.iter().map(|vm| (&*vm.project, &*vm.name)).collect();
         assert_eq!(names, [("no", "007"), ("no", "db")]);
         for old in [None, Some(&spec)] {
             assert_eq!(wanted[0].spec(old).unwrap(), spec, "{text}");
         }
+    }
+}
+
+#[test]
+fn written_firewalls_parse_to_the_same_spec() {
+    for spec in [
+        json!({}),
+        json!({"from": {}}),
+        json!({"to": {"a": "no"}, "from": {"labels": {"b": "01"}}, "ports": ["443", "53/udp"]}),
+        json!({"fromPrefixes": ["10.0.0.0/8", "fd00::1"]}),
+    ] {
+        let firewall = json!({"name": "web", "project": "red", "spec": spec});
+        let object = Object::from(&serde_json::from_value::<v1::Firewall>(firewall).unwrap());
+        let text = documents([&object].into_iter()).unwrap();
+        let read = parse(text.as_bytes(), "default").unwrap_or_else(|it| panic!("{text}\n{it}"));
+        assert_eq!(read.objects[0].spec, object.spec, "{text}");
     }
 }

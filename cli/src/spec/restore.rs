@@ -4,18 +4,22 @@ use anyhow::Result;
 use clap::Args;
 use client::v1;
 
-use super::{SpecFlags, parse_mib, place::PlaceFlags};
+use super::{SpecFlags, nic, parse_mib, place::PlaceFlags};
 
 /// The flags of [`SpecFlags`] that adapt a backup to other hosts. Image and disks are always the backup's.
 #[derive(Args, Clone, Debug, Default, PartialEq)]
 pub(crate) struct RestoreFlags {
-    /// Give it the NICs of the original, with their MAC addresses if these are free.
+    /// Give it the NICs of the original, with their addresses if these are free. It gets published ports and fixed
+    /// addresses only if the original no longer exists.
     #[arg(long)]
     pub(crate) network: bool,
-    /// Give it a NIC on `nat` or `bridge:NAME` instead; repeat for more. Add --network to keep the original's network
+    /// Give it this NIC instead, as in `vm create`; repeat for more. Add --network to keep the original's network
     /// configuration.
-    #[arg(long = "nic", value_name = "NETWORK")]
-    nics: Vec<String>,
+    #[arg(long = "nic", value_name = "NETWORK", value_parser = nic::parse)]
+    nics: Vec<v1::Nic>,
+    /// Publish this port, as in `vm create`; repeat for more. `none` for no port.
+    #[arg(long, value_name = "PORT", value_delimiter = ',', value_parser = nic::parse_publish)]
+    publish: Vec<nic::PublishFlag>,
     /// The number of virtual CPUs.
     #[arg(long, value_name = "N")]
     vcpus: Option<u32>,
@@ -56,6 +60,7 @@ impl RestoreFlags {
         spec.until.clear();
         if !self.network {
             spec.nics.clear();
+            spec.publish.clear();
             spec.network_config.clear();
         }
         if self.no_affinity {
@@ -69,6 +74,7 @@ impl RestoreFlags {
         }
         let flags = SpecFlags {
             nics: self.nics,
+            publish: self.publish,
             vcpus: self.vcpus,
             memory: self.memory,
             cpu: self.cpu,
@@ -109,14 +115,14 @@ mod tests {
         };
         let (bridge, nat) = (json!([{"network": "bridge:br0"}]), json!([{"network": "nat"}]));
         let original = with(json!({
-            "nics": bridge, "networkConfig": "fixed", "host": "h1", "until": "soon", "deletionProtection": true,
+            "nics": bridge, "networkConfig": "fixed", "publish": ["80"], "host": "h1", "until": "soon", "deletionProtection": true,
             "rent": {"region": "x"},
         }));
         for (flags, changes) in [
             ("", json!({})),
-            ("--network", json!({"nics": bridge, "networkConfig": "fixed"})),
+            ("--network", json!({"nics": bridge, "networkConfig": "fixed", "publish": ["80"]})),
             ("--nic nat", json!({"nics": nat})),
-            ("--network --nic nat", json!({"nics": nat, "networkConfig": "fixed"})),
+            ("--network --nic nat --publish none", json!({"nics": nat, "networkConfig": "fixed"})),
             ("--vcpus 2 --host h2", json!({"vcpus": 2, "host": "h2"})),
             ("--pool slow", json!({"pool": "slow"})),
             ("--no-pool", json!({"pool": "", "failover": "stay"})),

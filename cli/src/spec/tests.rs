@@ -14,7 +14,8 @@ struct Flags {
 fn flags_can_clear_fields() {
     let labels = |key: &str| BTreeMap::from([(key.to_owned(), "x".to_owned())]);
     let old = v1::VmSpec {
-        nics: vec![v1::Nic { network: "nat".to_owned() }],
+        nics: vec![nic::on("nat")],
+        publish: vec!["443".to_owned()],
         failover_after: vec!["db".to_owned()],
         labels: labels("app.kubernetes.io/name"),
         placement: Some(v1::PlacementRules { near: labels("app"), ..Default::default() }),
@@ -26,9 +27,10 @@ fn flags_can_clear_fields() {
         ..Default::default()
     };
     type Take = fn(&mut v1::VmSpec);
-    let taken: [(&[&str], Take); 9] = [
+    let taken: [(&[&str], Take); 10] = [
         (&[], |_| ()),
         (&["--nic", "none"], |spec| spec.nics.clear()),
+        (&["--publish", "none"], |spec| spec.publish.clear()),
         (&["--failover-after", ""], |spec| spec.failover_after.clear()),
         (&["--label", "app.kubernetes.io/name-", "--label", "none-"], |spec| spec.labels.clear()),
         (&["--near", "app-"], |spec| spec.placement = Some(v1::PlacementRules::default())),

@@ -11,7 +11,7 @@ use crate::{
     command::{snapshot, vm, volume},
     confirm::Confirm,
     exit::Exit,
-    spec::restore::RestoreFlags,
+    spec::{nic, restore::RestoreFlags},
 };
 
 /// The options of `backup restore`.
@@ -122,7 +122,14 @@ impl Job<'_> {
             None => default_name(session, &project, &self.backup.vm).await?,
         };
         let original = self.backup.spec.clone().unwrap_or_default();
-        let spec = spec.spec_from(&original)?;
+        let (mut base, keeps_network) = (original.clone(), spec.network);
+        if self.backup.vm_exists {
+            nic::remove_unique(&mut base);
+        }
+        let spec = spec.spec_from(&base)?;
+        if keeps_network && self.backup.vm_exists {
+            nic::warn_of_removed(&self.backup.vm, &original, &spec);
+        }
         vm::identity::warn_of_duplicates(session, &[(&project, &name, &spec)]).await?;
         let destination = match spec.nics.is_empty() && !original.nics.is_empty() {
             true => format!("to a new VM {name} without a network (--network keeps the NICs)"),

@@ -11,7 +11,7 @@ use super::{Project, clone, identity, placement};
 use crate::{
     Session, call,
     exit::Exit,
-    spec::{SpecFlags, ssh_keys},
+    spec::{SpecFlags, nic, ssh_keys},
 };
 
 /// The options of `vm create`.
@@ -113,7 +113,7 @@ async fn new_spec(session: &Session, project: &str, flags: SpecFlags) -> Result<
 
 /// Returns the defaults for a node that does not have `GetVmDefaults`.
 fn defaults_of_older_nodes() -> v1::VmDefaults {
-    let nics = vec![v1::Nic { network: "nat".to_owned() }];
+    let nics = vec![nic::on("nat")];
     v1::VmDefaults { vcpus: 1, memory_mib: 1024, nics, failover_in_pool: "stay".to_owned() }
 }
 

@@ -6,26 +6,28 @@ use anyhow::Result;
 use client::v1;
 use serde_json::Value;
 
-use crate::{Session, output::plain};
+use crate::{Session, output::plain, spec::nic};
 
 /// The label with the address at which Prometheus scrapes a VM.
 const METRICS_ADDRESS: &str = "metrics-address";
 /// Keys of a `#cloud-config` that identify the guest.
 const USER_DATA_KEYS: [&str; 3] = ["hostname", "fqdn", "ssh_keys"];
 
-/// Returns the spec that a clone starts from: the original VM's, without its addresses. An empty network configuration
-/// means DHCP.
+/// Returns the spec that a clone starts from: the original VM's, without its addresses and published ports. An empty
+/// network configuration means DHCP.
 pub(super) fn for_clone(origin: &v1::VmSpec) -> v1::VmSpec {
     let mut spec = origin.clone();
     if !fixed_addresses(&spec.network_config).is_empty() {
         spec.network_config.clear();
     }
     spec.labels.remove(METRICS_ADDRESS);
+    nic::remove_unique(&mut spec);
     spec
 }
 
 /// Prints what the clone does not inherit from the original VM, and which identifying settings they still share.
 pub(super) fn explain_clone(vm: &str, origin: &v1::VmSpec, clone: &v1::VmSpec) {
+    nic::warn_of_removed(vm, origin, clone);
     let addresses = fixed_addresses(&origin.network_config);
     if !addresses.is_empty() && clone.network_config.is_empty() {
         eprintln!(

@@ -244,7 +244,7 @@ async fn ensure_admitted(
     let spec = v1::VmSpec { image: name.clone(), ..spec.clone() };
     let needed = [1, spec.vcpus, spec.memory_mib].map(u64::from);
     let vms = vec![v1::WantedVm { project: project.clone(), name, spec: Some(spec), from: None }];
-    let request = v1::PlanVmsRequest { vms, freshness: None, exact: true };
+    let request = v1::PlanVmsRequest { vms, exact: true, ..Default::default() };
     let planned = call!(session, VmsClient<_>, plan_vms, request).await?.vms;
     let violations = planned.iter().flat_map(|row| &row.violations);
     let violations = violations.filter(|it| it.field != "spec.image");

@@ -6,7 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use client::v1;
 
-use super::{COLUMNS, Project, deleted, filter::from_selector, list, show_manifest};
+use super::{COLUMNS, DNS_HEADER, Project, deleted, filter::from_selector, list, show_manifest};
 use crate::{
     Session,
     output::{Format, showing},
@@ -44,6 +44,10 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
     }
     let (vms, revision) = list(session, &project, page.clone()).await?;
     let mut columns = showing(COLUMNS, "PROJECT", all_projects);
+    // Scripts may take the last column for the addresses.
+    if session.output.is_terminal_table() && vms.iter().any(|vm| !vm.dns_name.is_empty()) {
+        columns = showing(&columns, DNS_HEADER, true);
+    }
     if session.output.format == Format::Table && vms.iter().any(|vm| !vm.message.is_empty()) {
         columns = showing(&columns, "MESSAGE", true);
         // Last, so that the other columns keep their positions.

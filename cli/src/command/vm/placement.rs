@@ -100,7 +100,7 @@ pub(super) async fn plan(
     session.ensure_spec_options(&[&spec]).await?;
     let from = from.map(|(vm, snapshot)| v1::SnapshotOfVm { vm, snapshot });
     let vm = v1::WantedVm { project, name, spec: Some(spec), from };
-    let request = v1::PlanVmsRequest { vms: vec![vm], freshness: None, exact: true };
+    let request = v1::PlanVmsRequest { vms: vec![vm], exact: true, ..Default::default() };
     Ok(call!(session, VmsClient<_>, plan_vms, request).await?.vms.into_iter().next())
 }
 

@@ -66,9 +66,9 @@ pub(crate) async fn run(session: &Session, ssh: Ssh) -> Result<()> {
     Err(error).context(NOT_INSTALLED)
 }
 
-/// Whether this machine can connect to the guest's SSH port. An address on `nat` may lead to another VM.
+/// Whether this machine can connect to the guest's SSH port.
 async fn is_reachable(vm: &v1::Vm) -> bool {
-    if has_nat(vm) || !matches!(vm.phase.as_str(), "running" | "migrating") {
+    if has_inner_address(vm) || !matches!(vm.phase.as_str(), "running" | "migrating") {
         return false;
     }
     let Ok(address) = address(vm) else { return false };
@@ -113,7 +113,9 @@ impl Destination {
 
     fn direct(vm: &v1::Vm) -> Result<Destination> {
         let address = address(vm)?;
-        if vm.rental.is_none() && has_nat(vm) {
+        if network_nic(vm, address).is_some() {
+            eprintln!("warning: {address} leads to VM {} only from the cluster's hosts", vm.name);
+        } else if vm.rental.is_none() && has_nat(vm) {
             eprintln!(
                 "warning: an address on `nat` leads to VM {} only from its own host, and to other VMs elsewhere",
                 vm.name
@@ -151,6 +153,17 @@ pub(super) fn quote(word: &str) -> String {
 
 fn has_nat(vm: &v1::Vm) -> bool {
     vm.spec.iter().flat_map(|spec| &spec.nics).any(|nic| nic.network == "nat")
+}
+
+/// Whether the VM has an address that may lead to another machine from here.
+fn has_inner_address(vm: &v1::Vm) -> bool {
+    has_nat(vm) || !vm.nic_addresses.is_empty()
+}
+
+/// Returns the NIC that has this address on a network that spans hosts.
+fn network_nic(vm: &v1::Vm, address: IpAddr) -> Option<&v1::NicAddress> {
+    let text = address.to_string();
+    vm.nic_addresses.iter().find(|nic| nic.ipv4 == text || nic.ipv6 == text)
 }
 
 /// A connection to a guest's SSH server, through its node.
@@ -203,7 +216,7 @@ async fn proxy(session: &Session, vm: &v1::Vm) -> Result<()> {
 
 /// Connects from this machine after the node has failed. A host need not have an address on its guests' bridges.
 async fn proxy_directly(vm: &v1::Vm, relay_error: client::Error) -> Result<()> {
-    let Some(address) = address(vm).ok().filter(|_| !has_nat(vm)) else {
+    let Some(address) = address(vm).ok().filter(|_| !has_inner_address(vm)) else {
         return Err(relay_error.into());
     };
     let connected =
@@ -236,12 +249,20 @@ fn address(vm: &v1::Vm) -> Result<IpAddr> {
         IpAddr::V4(address) => address.is_loopback() || address.is_link_local(),
         IpAddr::V6(address) => address.is_loopback() || address.is_unicast_link_local(),
     };
-    let address = known.filter(|address| !is_local(address)).min_by_key(IpAddr::is_ipv6);
-    if let Some(address) = address {
+    // A VM keeps its addresses on networks while it is stopped.
+    if !vm.nic_addresses.is_empty() {
+        ensure_started(vm)?;
+    }
+    let is_private = |address: IpAddr| network_nic(vm, address).is_some_and(|nic| nic.private);
+    let usable = known.filter(|address| !is_local(address) && !is_private(*address));
+    if let Some(address) = usable.min_by_key(IpAddr::is_ipv6) {
         return Ok(address);
     }
     ensure_started(vm)?;
     let (name, phase) = (&vm.name, &vm.phase);
+    if vm.nic_addresses.iter().any(|nic| nic.private) {
+        bail!("VM {name} is on a private network; use `novacron vm exec` or `novacron vm console`");
+    }
     if phase != "running" {
         bail!("VM {name} is {phase}; `novacron vm describe {name}` says more");
     }

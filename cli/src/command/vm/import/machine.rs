@@ -137,7 +137,7 @@ impl ImportedVm {
     }
 
     pub(super) fn add_nic(&mut self, network: String) {
-        self.spec.nics.push(v1::Nic { network });
+        self.spec.nics.push(v1::Nic { network, ..Default::default() });
     }
 }
 

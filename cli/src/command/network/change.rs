@@ -1,0 +1,74 @@
+//! The changes to networks, firewalls and addresses that both commands and manifests make.
+
+use anyhow::Result;
+use client::v1::{
+    self, addresses_client::AddressesClient, firewalls_client::FirewallsClient,
+    networks_client::NetworksClient,
+};
+
+use crate::{Session, call};
+
+/// A request that still lacks its mutation.
+#[derive(Clone, Debug)]
+pub(super) enum Change {
+    CreateNetwork(v1::CreateNetworkRequest),
+    UpdateNetwork(v1::UpdateNetworkRequest),
+    Leave(v1::NetworkPairRequest),
+    Join(v1::NetworkPairRequest),
+    CreateFirewall(v1::CreateFirewallRequest),
+    UpdateFirewall(v1::UpdateFirewallRequest),
+    CreateAddress(v1::CreateAddressRequest),
+    UpdateAddress(v1::UpdateAddressRequest),
+}
+
+impl Change {
+    /// Sends the request, and reports its result.
+    pub(super) async fn make(self, session: &Session) -> Result<()> {
+        let (what, mutation) = (self.success_text(), session.mutation(false).await?);
+        let outcome = self.send(session, mutation).await?;
+        session.finish(&what, Some(outcome)).await
+    }
+
+    /// Fails if the cluster would refuse the request.
+    pub(super) async fn check(self, session: &Session) -> Result<()> {
+        self.send(session, session.mutation(true).await?).await?;
+        Ok(())
+    }
+
+    async fn send(self, session: &Session, mutation: Option<v1::Mutation>) -> Result<v1::Outcome> {
+        macro_rules! send {
+            ($client:path, $method:ident, $request:ident) => {{
+                $request.mutation = mutation;
+                call!(session, $client, $method, $request).await?
+            }};
+        }
+        Ok(match self {
+            Change::CreateNetwork(mut it) => send!(NetworksClient<_>, create_network, it),
+            Change::UpdateNetwork(mut it) => send!(NetworksClient<_>, update_network, it),
+            Change::Leave(mut it) => send!(NetworksClient<_>, leave_network, it),
+            Change::Join(mut it) => send!(NetworksClient<_>, join_networks, it),
+            Change::CreateFirewall(mut it) => send!(FirewallsClient<_>, create_firewall, it),
+            Change::UpdateFirewall(mut it) => send!(FirewallsClient<_>, update_firewall, it),
+            Change::CreateAddress(mut it) => send!(AddressesClient<_>, create_address, it),
+            Change::UpdateAddress(mut it) => send!(AddressesClient<_>, update_address, it),
+        })
+    }
+
+    fn success_text(&self) -> String {
+        let pair = |it: &v1::NetworkPairRequest| {
+            let v1::NetworkName { project, name } = it.other.clone().unwrap_or_default();
+            let other = if project == it.project { name } else { format!("{project}/{name}") };
+            format!("networks {} and {other}", it.network)
+        };
+        match self {
+            Change::CreateNetwork(it) => format!("network {} created", it.name),
+            Change::UpdateNetwork(it) => format!("network {} updated", it.network),
+            Change::Leave(it) => format!("{} separated", pair(it)),
+            Change::Join(it) => format!("{} joined", pair(it)),
+            Change::CreateFirewall(it) => format!("firewall {} created", it.name),
+            Change::UpdateFirewall(it) => format!("firewall {} updated", it.firewall),
+            Change::CreateAddress(it) => format!("address {} created", it.name),
+            Change::UpdateAddress(it) => format!("address {} updated", it.address),
+        }
+    }
+}

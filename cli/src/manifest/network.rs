@@ -1,0 +1,206 @@
+//! The networks, firewalls and external addresses of a manifest.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use client::v1;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::{Map, Value, json};
+
+use super::field::{self, Field};
+
+type Labels = BTreeMap<String, String>;
+
+/// A network, a firewall or an address. It serializes to its document.
+#[derive(Debug, Serialize)]
+pub(crate) struct Object {
+    pub(crate) kind: &'static str,
+    pub(crate) name: String,
+    pub(crate) project: String,
+    pub(crate) spec: Spec,
+}
+
+#[derive(Debug, PartialEq, Serialize)]
+#[serde(untagged)]
+pub(crate) enum Spec {
+    Network(NetworkSpec),
+    Firewall(FirewallSpec),
+    Address(AddressSpec),
+}
+
+/// `None`: the file does not mention the field.
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct NetworkSpec {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) private: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) prefix: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ipv6: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) routed: Option<BTreeSet<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) joined: Option<BTreeSet<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) vlan: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) bridge: Option<String>,
+}
+
+/// The whole rule. A merge with the old one could leave a source or a port open that the file does not show.
+#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct FirewallSpec {
+    to: Labels,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    from: Option<Labels>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    from_prefixes: BTreeSet<String>,
+    ports: BTreeSet<String>,
+}
+
+/// `None`: the file does not mention the field. An empty `vm` detaches the address.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct AddressSpec {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) pool: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) ip: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) vm: Option<String>,
+}
+
+/// A kind of document other than `vm`.
+pub(super) struct Kind {
+    pub(super) name: &'static str,
+    /// The name of the list in the paths of errors.
+    pub(super) plural: &'static str,
+    pub(super) fields: &'static [Field],
+    /// Converts the fields of a spec in this project.
+    pub(super) read: fn(Map<String, Value>, &str) -> Result<Spec, String>,
+}
+
+pub(super) const KINDS: &[Kind] = &[
+    Kind { name: "network", plural: "networks", fields: field::NETWORK_DOCUMENT, read: network },
+    Kind {
+        name: "firewall",
+        plural: "firewalls",
+        fields: field::FIREWALL_DOCUMENT,
+        read: firewall,
+    },
+    Kind { name: "address", plural: "addresses", fields: field::ADDRESS_DOCUMENT, read: address },
+];
+
+/// Deserializes fields that have their types already. `resets` has the values for which `null` stands.
+fn typed<T: DeserializeOwned>(mut fields: Map<String, Value>, resets: &Value) -> Result<T, String> {
+    for (name, value) in fields.iter_mut().filter(|(_, value)| value.is_null()) {
+        *value = resets[name].clone();
+    }
+    fields.retain(|_, value| !value.is_null());
+    // A label without a value is the only mistake that is left.
+    serde_json::from_value(fields.into()).map_err(|_| "a label has no value; add one".to_owned())
+}
+
+fn network(fields: Map<String, Value>, project: &str) -> Result<Spec, String> {
+    let mut spec: NetworkSpec = typed(fields, &json!({"routed": [], "joined": []}))?;
+    if spec.vlan.is_some() != spec.bridge.is_some() {
+        return Err("a VLAN needs both fields, as in `{vlan: 20, bridge: br0}`".to_owned());
+    }
+    let own = format!("{project}/");
+    let shorten = |name: &String| name.strip_prefix(&own).unwrap_or(name).to_owned();
+    spec.joined = spec.joined.map(|names| names.iter().map(shorten).collect());
+    Ok(Spec::Network(spec))
+}
+
+fn firewall(fields: Map<String, Value>, _: &str) -> Result<Spec, String> {
+    let names_ports = fields.get("ports").is_some_and(Value::is_array);
+    let spec: FirewallSpec = typed(fields, &json!({}))?;
+    if !names_ports && spec.from.is_none() && spec.from_prefixes.is_empty() {
+        return Err(
+            "would accept everything; add `from`, `fromPrefixes` or `ports`, or confirm it with `ports: []`"
+                .to_owned(),
+        );
+    }
+    Ok(Spec::Firewall(spec))
+}
+
+fn address(fields: Map<String, Value>, _: &str) -> Result<Spec, String> {
+    typed(fields, &json!({"vm": ""})).map(Spec::Address)
+}
+
+impl Spec {
+    /// Returns the fields that the spec determines, by their names in a file.
+    pub(crate) fn fields(&self) -> serde_json::Result<Map<String, Value>> {
+        let mut fields: Map<String, Value> = serde_json::from_value(serde_json::to_value(self)?)?;
+        if matches!(self, Spec::Firewall(_)) {
+            for name in ["from", "fromPrefixes"] {
+                fields.entry(name).or_insert(Value::Null);
+            }
+        }
+        Ok(fields)
+    }
+}
+
+/// Returns the joined networks: by name in the network's own project, else as `PROJECT/NAME`.
+pub(crate) fn joined_names(network: &v1::Network) -> BTreeSet<String> {
+    let name = |v1::NetworkName { project, name }: &v1::NetworkName| {
+        if *project == network.project { name.clone() } else { format!("{project}/{name}") }
+    };
+    network.joined.iter().map(name).collect()
+}
+
+impl From<&v1::Network> for Object {
+    fn from(network: &v1::Network) -> Object {
+        let unless_empty = |set: BTreeSet<String>| Some(set).filter(|set| !set.is_empty());
+        let is_private = network.kind == "private";
+        let spec = Spec::Network(NetworkSpec {
+            private: is_private.then_some(true),
+            prefix: network.prefixes.first().cloned(),
+            // The cluster chooses that of any other network.
+            ipv6: is_private.then(|| network.ipv6.clone()),
+            routed: unless_empty(network.routed.iter().cloned().collect()),
+            joined: unless_empty(joined_names(network)),
+            vlan: network.vlan.as_ref().map(|vlan| vlan.id),
+            bridge: network.vlan.as_ref().map(|vlan| vlan.bridge.clone()),
+        });
+        Object {
+            kind: "network",
+            name: network.name.clone(),
+            project: network.project.clone(),
+            spec,
+        }
+    }
+}
+
+impl From<&v1::Firewall> for Object {
+    fn from(firewall: &v1::Firewall) -> Object {
+        let v1::Firewall { project, name, spec, .. } = firewall.clone();
+        let v1::FirewallSpec { to, from, from_prefixes, ports } = spec.unwrap_or_default();
+        let spec = Spec::Firewall(FirewallSpec {
+            to,
+            from: from.map(|from| from.labels),
+            from_prefixes: from_prefixes.into_iter().collect(),
+            ports: ports.into_iter().collect(),
+        });
+        Object { kind: "firewall", name, project, spec }
+    }
+}
+
+impl From<&FirewallSpec> for v1::FirewallSpec {
+    fn from(spec: &FirewallSpec) -> v1::FirewallSpec {
+        v1::FirewallSpec {
+            to: spec.to.clone(),
+            from: spec.from.clone().map(|labels| v1::LabelSelector { labels }),
+            from_prefixes: spec.from_prefixes.iter().cloned().collect(),
+            ports: spec.ports.iter().cloned().collect(),
+        }
+    }
+}
+
+impl From<&v1::Address> for Object {
+    fn from(address: &v1::Address) -> Object {
+        let v1::Address { project, name, pool, ip, vm, .. } = address.clone();
+        let vm = Some(vm).filter(|vm| !vm.is_empty());
+        let spec = Spec::Address(AddressSpec { pool: Some(pool), ip: Some(ip), vm });
+        Object { kind: "address", name, project, spec }
+    }
+}

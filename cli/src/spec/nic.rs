@@ -1,0 +1,166 @@
+//! The options `--nic` and `--publish`.
+
+use std::{collections::BTreeSet, fmt::Display, net::Ipv4Addr, str::FromStr};
+
+use client::v1;
+use domain::{
+    network::{InvalidPublish, Prefix, Publish},
+    vm::Mac,
+};
+
+use crate::{exit::Exit, unit::parse_mbit};
+
+/// The value of both options that stands for an empty list.
+const NONE: &str = "none";
+
+/// Parses `NETWORK[,OPTION=VALUE]…`. The cluster checks the network's name.
+pub(super) fn parse(text: &str) -> Result<v1::Nic, String> {
+    let mut parts = text.split(',').peekable();
+    let mut nic = on(parts.next().unwrap_or_default());
+    if nic.network.starts_with("bridge:") {
+        // Linux allows commas in a bridge's name.
+        while let Some(part) = parts.next_if(|part| !part.contains('=')) {
+            nic.network = format!("{},{part}", nic.network);
+        }
+    } else if nic.network.contains('=') {
+        return Err("begin with the network's name, as in lab,address=10.200.0.5".to_owned());
+    }
+    let (mut allowed, mut seen) = (BTreeSet::<Prefix>::new(), BTreeSet::new());
+    for part in parts {
+        let Some((option, value)) = part.split_once('=') else {
+            return Err(format!("{part:?} is not OPTION=VALUE; repeat --nic for another NIC"));
+        };
+        if !seen.insert(option) && option != "allow" {
+            return Err(format!("{option} appears twice; remove one"));
+        }
+        match option {
+            "address" => nic.address = parse_ipv4(value)?,
+            "mac" => nic.mac = read::<Mac>(value)?.to_string(),
+            "allow" => allowed.extend([read::<Prefix>(value)?]),
+            "bandwidth" => nic.bandwidth_mbit = parse_mbit(value)?,
+            _ => {
+                return Err(format!(
+                    "{option:?} is no option; use address, mac, allow or bandwidth"
+                ));
+            }
+        }
+    }
+    nic.allowed = allowed.iter().map(ToString::to_string).collect();
+    Ok(nic)
+}
+
+fn read<T: FromStr<Err: Display>>(text: &str) -> Result<T, String> {
+    text.parse().map_err(|error: T::Err| error.to_string())
+}
+
+fn parse_ipv4(text: &str) -> Result<String, String> {
+    let problem = |_| format!("{text:?} is not an IPv4 address such as 10.200.0.5");
+    text.parse::<Ipv4Addr>().map(|address| address.to_string()).map_err(problem)
+}
+
+/// Returns a NIC without options.
+pub(crate) fn on(network: &str) -> v1::Nic {
+    v1::Nic { network: network.to_owned(), ..Default::default() }
+}
+
+/// Parses a port to publish. `None` stands for `none`.
+pub(super) fn parse_publish(text: &str) -> Result<PublishFlag, InvalidPublish> {
+    Ok(PublishFlag(if text == NONE { None } else { Some(text.parse()?) }))
+}
+
+/// A value of `--publish`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct PublishFlag(Option<Publish>);
+
+/// Replaces the spec's NICs and its published ports, each only if its option was given.
+pub(super) fn apply(
+    nics: Vec<v1::Nic>,
+    publish: &[PublishFlag],
+    spec: &mut v1::VmSpec,
+) -> Result<(), Exit> {
+    let mixed = |option| Exit::Usage(format!("`{option} none` excludes other values; remove it"));
+    if nics == [on(NONE)] {
+        spec.nics.clear();
+    } else if nics.iter().any(|nic| nic.network == NONE) {
+        return Err(mixed("--nic"));
+    } else if !nics.is_empty() {
+        spec.nics = nics;
+    }
+    if publish.len() > 1 && publish.contains(&PublishFlag(None)) {
+        return Err(mixed("--publish"));
+    }
+    if !publish.is_empty() {
+        let ports: BTreeSet<Publish> = publish.iter().filter_map(|flag| flag.0).collect();
+        spec.publish = ports.iter().map(ToString::to_string).collect();
+    }
+    Ok(())
+}
+
+/// Removes the published ports and the NICs' addresses, which a copy of a VM must not share with its original.
+pub(crate) fn remove_unique(spec: &mut v1::VmSpec) {
+    spec.publish.clear();
+    for nic in &mut spec.nics {
+        *nic = v1::Nic { bandwidth_mbit: nic.bandwidth_mbit, ..on(&nic.network) };
+    }
+}
+
+/// Warns if a copy of a VM lacks the original's addresses or ports, and has none of its own instead.
+pub(crate) fn warn_of_removed(vm: &str, original: &v1::VmSpec, copy: &v1::VmSpec) {
+    let has_addresses = |spec: &v1::VmSpec| {
+        let is_set = |nic: &v1::Nic| {
+            !(nic.address.is_empty() && nic.mac.is_empty() && nic.allowed.is_empty())
+        };
+        spec.nics.iter().any(is_set)
+    };
+    if has_addresses(original) && !has_addresses(copy) {
+        eprintln!(
+            "warning: the new VM does not get the fixed or allowed addresses of VM {vm}; set its own with --nic"
+        );
+    }
+    if !original.publish.is_empty() && copy.publish.is_empty() {
+        eprintln!(
+            "warning: the new VM does not get the published ports of VM {vm}; set its own with --publish"
+        );
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn nics_are_parsed_with_their_options() {
+        for (text, expected) in [
+            ("nat", Ok(json!({"network": "nat"}))),
+            ("bridge:br0", Ok(json!({"network": "bridge:br0"}))),
+            ("bridge:a,b", Ok(json!({"network": "bridge:a,b"}))),
+            (
+                "bridge:br0,mac=52:54:00:AB:00:01",
+                Ok(json!({"network": "bridge:br0", "mac": "52:54:00:ab:00:01"})),
+            ),
+            (
+                "lab,allow=10.1.0.0/24,address=10.0.0.5,allow=10.0.0.9/32,bandwidth=1.5Gbit",
+                Ok(json!({
+                    "network": "lab", "address": "10.0.0.5", "allowed": ["10.0.0.9", "10.1.0.0/24"],
+                    "bandwidthMbit": 1500,
+                })),
+            ),
+            ("lab,tools", Err("repeat --nic")),
+            ("network=lab", Err("begin with the network's name")),
+            ("lab,ip=10.0.0.5", Err("use address, mac, allow or bandwidth")),
+            ("lab,address=10.0.0.5/24", Err("not an IPv4 address")),
+            ("lab,address=10.0.0.5,address=10.0.0.6", Err("twice")),
+            ("lab,mac=52:54", Err("six pairs")),
+            ("lab,allow=10.0.0.5/24", Err("without host bits")),
+            ("lab,bandwidth=100", Err("100mbit")),
+            ("lab,bandwidth=100MB", Err("100mbit")),
+            ("lab,bandwidth=0mbit", Err("100mbit")),
+        ] {
+            match (super::parse(text), expected) {
+                (Ok(nic), Ok(expected)) => assert_eq!(json!(nic), expected, "{text}"),
+                (Err(error), Err(part)) => assert!(error.contains(part), "{text}: {error}"),
+                (found, _) => panic!("{text}: {found:?}"),
+            }
+        }
+    }
+}
