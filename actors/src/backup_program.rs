@@ -10,7 +10,8 @@ use std::{
 };
 
 use backup_job::{
-    Failure, FailureKind, HEARTBEAT_INTERVAL, Job, Message, Output, PROGRAM, StoreAccess, Task,
+    Failure, FailureKind, HEARTBEAT_INTERVAL, Job, MESSAGE_BYTES_MAX, Message, Output, PROGRAM,
+    StoreAccess, Task,
 };
 use domain::{State, sealed::Sealed};
 use tokio::{
@@ -23,8 +24,6 @@ use tokio::{
 const STALL_TIMEOUT: Duration = Duration::from_secs(600);
 /// The time that a program gets to exit after its output has ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
-/// The longest message. A list of backups contains all their manifests.
-const LINE_BYTES_MAX: u64 = 256 << 20;
 /// The part of the program's standard error that is kept, from its end.
 const STDERR_BYTES_MAX: usize = 1024;
 
@@ -181,7 +180,7 @@ async fn read_result(
     let mut output = BufReader::new(output).take(0);
     loop {
         let mut line = Vec::new();
-        output.set_limit(LINE_BYTES_MAX);
+        output.set_limit(MESSAGE_BYTES_MAX as u64);
         if timeout(STALL_TIMEOUT, output.read_until(b'\n', &mut line)).await.is_err() {
             let minutes = STALL_TIMEOUT.as_secs() / 60;
             return Err(transient(format!(
@@ -189,7 +188,7 @@ async fn read_result(
             )));
         }
         if output.limit() == 0 {
-            let max = LINE_BYTES_MAX >> 20;
+            let max = MESSAGE_BYTES_MAX >> 20;
             return Err(permanent(format!("the result of {PROGRAM} is larger than {max} MiB")));
         }
         if !line.ends_with(b"\n") {

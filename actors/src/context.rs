@@ -1,6 +1,7 @@
 //! The context that a node's actors and tasks share. It imports none of them.
 
 mod local_host;
+mod local_network;
 mod zones;
 
 use std::{
@@ -18,6 +19,8 @@ use crate::{
     monitor::Monitor,
 };
 pub use local_host::{FormerGuard, LocalHost};
+pub(crate) use local_network::PlanWait;
+pub use local_network::{LocalNetwork, NetworkHandle, NetworkProcess};
 pub(crate) use zones::AuthFailures;
 pub use zones::{Clouds, LeaseRemaining, Zones};
 

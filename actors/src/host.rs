@@ -11,6 +11,7 @@ mod instance;
 mod launch;
 mod machine_record;
 mod migration;
+mod network_wait;
 mod orphan;
 mod owner;
 mod probe;
@@ -72,6 +73,8 @@ const BLOCKED_RETRY_DELAY: Duration = Duration::from_secs(60);
 const SHUTDOWN_INTERVAL: Duration = Duration::from_secs(1);
 /// Polling interval for a machine that a provider is creating, changing or deleting.
 const PROVIDER_POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// Interval between checks of an action that waits for the host's network.
+const NETWORK_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Least time between two probes for one operation.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -103,6 +106,8 @@ pub(crate) struct HostState {
     next_driver_check: Instant,
     /// The protocol that was in force at the last check of the driver. A newer one may let the node report more.
     checked_protocol: u32,
+    /// Whether the last check of the driver failed. Only the first failure in a row is logged.
+    has_driver_check_failed: bool,
     /// Earliest time for the next report of disk usage.
     next_space_report: Instant,
     /// Whether this actor has verified that the disks on the host belong to it.
@@ -147,6 +152,7 @@ impl HostActor {
             next_sweep: Instant::now(),
             next_driver_check: Instant::now(),
             checked_protocol: 0,
+            has_driver_check_failed: false,
             next_space_report: Instant::now(),
             owner_verified: false,
             orphans_kept: 0,

@@ -9,6 +9,8 @@
 //!        │    └─ host …       one per zone
 //!        ├─ backups           runs the uploads, restores and boot tests of this node's hosts
 //!        ├─ reporter          gathers reports of instances into few entries
+//!        ├─ link …            one per machine with networks: reports its key and endpoint
+//!        ├─ network …         one per machine with `novacron-net`: sends its plans
 //!        └─ host …            one per machine this node drives
 //!             └─ instance …   one per running action on an instance
 //! ```
@@ -25,6 +27,7 @@ mod leader;
 mod machine_load;
 pub mod metrics;
 mod monitor;
+mod network;
 mod operation_log;
 mod periodic;
 mod reporter;
@@ -38,8 +41,8 @@ mod zones;
 
 pub use absence::{StopReason, announce_absence};
 pub use context::{
-    AlertReceiver, Clouds, FencingAgent, FormerGuard, LeaseRemaining, LocalHost, NodeContext,
-    ReceiverKind, Zones,
+    AlertReceiver, Clouds, FencingAgent, FormerGuard, LeaseRemaining, LocalHost, LocalNetwork,
+    NetworkHandle, NetworkProcess, NodeContext, ReceiverKind, Zones,
 };
 pub use disk::{FsUsage, used_percent};
 pub use files::{ImageFiles, IncomingFile};

@@ -6,7 +6,7 @@ use telemetry::{CountGuard, Counter, Histogram, Label, MetricDesc, SECONDS, UpDo
 
 const ACTOR: Label = Label {
     name: "actor",
-    values: "`leader`, `reporter`, `chronicle`, `backups`, `zones`, `host`, `instance`, `probe`, or a [periodic task](#periodic-tasks)",
+    values: "`leader`, `reporter`, `chronicle`, `backups`, `zones`, `host`, `instance`, `probe`, `link`, `network`, or a [periodic task](#periodic-tasks)",
 };
 const PROVIDERS: [Label; 2] = [
     Label {
@@ -73,6 +73,13 @@ pub(crate) static CANARY_DURATION: Histogram<2> = Histogram::new(
     SECONDS,
 );
 
+pub(crate) static NETWORK_PLAN_DURATION: Histogram<0> = Histogram::new(
+    "novacron_network_plan_duration_seconds",
+    "Time to compute a host's changed network plan, and for `novacron-net` to apply it.",
+    [],
+    SECONDS,
+);
+
 static BACKUP_JOBS: Counter<2> = Counter::new(
     "novacron_backup_jobs_total",
     "Jobs in backup stores that have ended. Counted by the node that ran them.",
@@ -100,6 +107,7 @@ pub static INVENTORY: &[MetricDesc] = &[
     STEP_DURATION.desc(),
     QUEUE_WAIT.desc(),
     CANARY_DURATION.desc(),
+    NETWORK_PLAN_DURATION.desc(),
     BACKUP_JOBS.desc(),
     BACKUP_BYTES.desc(),
 ];

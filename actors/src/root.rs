@@ -8,10 +8,11 @@ use tokio::sync::watch;
 
 use crate::{
     backup::HostJobs,
-    context::NodeContext,
+    context::{LocalHost, LocalNetwork, NodeContext},
     host::{self, HostActor},
     leader::Leader,
     metrics,
+    network::{LinkReporter, NetworkTask},
     operation_log::OperationLog,
     periodic::{TaskEntry, Ticks},
     reporter::Reporter,
@@ -80,6 +81,7 @@ fn children(context: &NodeContext) -> Vec<Child> {
         children.push(Child { stops_gracefully: true, ..child });
     }
     for host in context.hosts.iter().cloned() {
+        children.extend(network_children(&host));
         let name = format!("host-{}", host.name);
         let child = Child::new(host::NAME, move |arguments| {
             let stopping = arguments.stopping.subscribe();
@@ -95,6 +97,23 @@ fn children(context: &NodeContext) -> Vec<Child> {
         children.push(Child { name, stops_gracefully: true, ..child });
     }
     children
+}
+
+fn network_children(host: &Arc<LocalHost>) -> Vec<Child> {
+    let Some(network) = &host.network else { return Vec::new() };
+    let local = host.clone();
+    let mut children = vec![Child::stepper(move |arguments| LinkReporter {
+        context: arguments.context,
+        host: local.clone(),
+    })];
+    if let LocalNetwork::Process(handle) = network {
+        let (local, handle) = (host.clone(), handle.clone());
+        children.push(Child::stepper(move |arguments| {
+            NetworkTask::new(arguments.context.store.clone(), local.clone(), handle.clone())
+        }));
+    }
+    let named = |child: Child| Child { name: format!("{}-{}", child.kind, host.name), ..child };
+    children.into_iter().map(named).collect()
 }
 
 /// The values with which children are started. They outlive any child.
@@ -133,7 +152,7 @@ impl Child {
         Child { kind, name, stops_gracefully: false, start, actor: None, failures }
     }
 
-    fn stepper<S: Stepper>(new: fn(Arguments) -> S) -> Child {
+    fn stepper<S: Stepper>(new: impl Fn(Arguments) -> S + Send + 'static) -> Child {
         Child::new(S::NAME, move |arguments| new(arguments.clone()).start(arguments.root))
     }
 

@@ -15,6 +15,7 @@ mod decide;
 mod draw;
 mod external;
 mod firewall;
+mod health;
 mod host_network;
 mod index;
 mod link;
@@ -27,12 +28,13 @@ mod publish;
 mod why;
 
 pub use assign::NicAddress;
-pub(crate) use assign::{Previous, assign};
+pub(crate) use assign::{Previous, assign, drop_unavailable};
 pub use command::{NetworkCommand, NetworkSpec};
 pub use connection::{Connection, network_refusal};
-pub(crate) use external::vm_deleted;
 pub use external::{Address, AddressCommand};
+pub(crate) use external::{vm_deleted, vm_undeleted};
 pub use firewall::{Firewall, FirewallCommand, FirewallSpec};
+pub use health::LinkHealth;
 pub use host_network::{
     Allow, ExternalAddress, GATEWAY_IPV6, GATEWAY_MAC, GroupId, HostNetwork, HostNumber, LocalNic,
     Move, NameRecord, Namespace, NetworkNumber, Peer, PublicKey, PublishedPort, SHARED, Via,

@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    net::Ipv4Addr,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -12,8 +13,9 @@ use domain::{
     id::{Digest, PoolId, VmId},
     image::{FileKind, Image},
     name::Name,
+    network::{NetworkNumber, Vlan},
     rental::Rental,
-    vm::{Mac, VmSpec},
+    vm::{BridgeName, Mac, Network, VmSpec},
 };
 
 use crate::{DriverError, ErrorKind};
@@ -50,6 +52,9 @@ pub struct LaunchSpec {
     pub disks: DesiredDisks,
     /// The NICs' MAC addresses, in the order of the spec.
     pub macs: Vec<Mac>,
+    /// The connections of VLANs and routed NICs, by the NIC's position. The spec implies the others: see
+    /// [`LaunchSpec::connection`].
+    pub connections: BTreeMap<u8, Connection>,
     /// Whether the VM gets a cloud-init seed even without user data or network config.
     pub always_seed: bool,
     /// The rented machine, if the VM runs at a provider.
@@ -60,7 +65,57 @@ pub struct LaunchSpec {
     pub rebuild_from: Option<(PathBuf, FileKind)>,
 }
 
+/// The connection of a NIC on its host.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Connection {
+    /// The host's own NAT.
+    HostNat,
+    /// A bridge, untagged.
+    Bridge(BridgeName),
+    /// A VLAN on a bridge.
+    Vlan(Vlan),
+    /// A device named by [`Mac::tap_name`], which `novacron-net` connects.
+    Routed(RoutedNic),
+}
+
+/// A NIC on a network that spans hosts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RoutedNic {
+    /// The MTU for a guest that starts now, bytes. A running guest keeps the one that it has.
+    pub mtu: u16,
+    /// The address that the guest gets by DHCP.
+    pub ipv4: Ipv4Addr,
+    /// The host can reach the address only if this is [`domain::network::SHARED`]. In another namespace, the same
+    /// address may belong to another project's guest.
+    pub namespace: NetworkNumber,
+}
+
 impl LaunchSpec {
+    /// Returns the connection of a NIC.
+    ///
+    /// # Errors
+    /// If the spec has no such NIC, or names a network for which the node sent no connection.
+    pub fn connection(&self, nic: u8) -> Result<Connection, DriverError> {
+        let network = self.spec.nics.get(usize::from(nic)).map(|nic| &nic.network);
+        match (network, self.connections.get(&nic)) {
+            (Some(_), Some(connection)) => Ok(connection.clone()),
+            (Some(Network::Nat), None) => Ok(Connection::HostNat),
+            (Some(Network::Bridge(name)), None) => Ok(Connection::Bridge(name.clone())),
+            (Some(Network::Named(_)), None) | (None, _) => {
+                let message = format!("the node sent no connection for NIC {nic}");
+                Err(DriverError::new(ErrorKind::Protocol, message))
+            }
+        }
+    }
+
+    /// Lists the NICs on networks that span hosts, with their positions.
+    pub fn routed_nics(&self) -> impl Iterator<Item = (u8, RoutedNic)> {
+        self.connections.iter().filter_map(|(position, connection)| match connection {
+            Connection::Routed(nic) => Some((*position, *nic)),
+            Connection::HostNat | Connection::Bridge(_) | Connection::Vlan(_) => None,
+        })
+    }
+
     /// The MAC address of a NIC. Derived from the VM's id if the node is too old to send addresses.
     #[must_use]
     pub fn mac(&self, nic: u8) -> Mac {

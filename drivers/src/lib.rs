@@ -33,7 +33,7 @@ pub use capability::{
 pub use error::{DriverError, ErrorKind};
 pub use guard::{Guard, GuardProcess};
 pub use instrumented::InstrumentedDriver;
-pub use launch_spec::LaunchSpec;
+pub use launch_spec::{Connection, LaunchSpec, RoutedNic};
 pub use migration::{Migration, OutgoingMigration};
 pub use observation::{
     FOREIGN_MAX, ForeignVm, HaltReason, HostObservation, Inventory, Observation, Usage,
@@ -208,6 +208,11 @@ pub trait Driver: Send + Sync + 'static {
         Err(unsupported(Capability::GuestAccess))
     }
 
+    /// Whether the driver provides [`Connection::Vlan`] and [`Connection::Routed`]. Only [`Driver::lacks`] reads it.
+    fn has_networks(&self) -> bool {
+        false
+    }
+
     /// Gives access to offers and prices, if the host is a provider's zone.
     fn market(&self) -> Option<&dyn Market> {
         None
@@ -226,7 +231,7 @@ pub trait Driver: Send + Sync + 'static {
             Capability::MigrateLayers => !self.migration().is_ok_and(Migration::sends_layers),
             Capability::Rebuild => !self.reconfiguring().is_ok_and(Reconfigure::rebuilds),
             Capability::GuestAccess => self.guest_access().is_err(),
-            Capability::Networks => true,
+            Capability::Networks => !self.has_networks(),
             // These depend on the host's software, not on the driver.
             Capability::Uefi | Capability::Tpm => false,
             // A driver that cannot adopt refuses in `adoptable`.

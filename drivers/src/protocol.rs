@@ -235,6 +235,7 @@ fn read_launch(order: &pb::Order) -> Result<LaunchSpec, DriverError> {
             .iter()
             .map(|mac| mac.parse().map_err(protocol_error))
             .collect::<Result<_, _>>()?,
+        connections: machine::read_connections(order)?,
         always_seed: order.seeded,
         image: std::sync::Arc::new(codec::decode(&order.image).map_err(protocol_error)?),
         image_paths: order.files.iter().map(file).collect::<Result<_, DriverError>>()?,
@@ -313,6 +314,7 @@ mod tests {
             disks_created: false,
             disks: DesiredDisks::default(),
             macs: Vec::new(),
+            connections: Default::default(),
             always_seed: false,
             image_paths: Default::default(),
             rebuild_from: None,

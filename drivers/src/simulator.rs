@@ -74,6 +74,8 @@ pub struct Options {
     pub guard_socket: Option<PathBuf>,
     /// Whether a foreign guest runs on the host.
     pub has_foreign_guest: bool,
+    /// Whether the driver has the capability `networks`.
+    pub has_networks: bool,
 }
 
 /// Latency range of a slow call, milliseconds.
@@ -94,6 +96,7 @@ impl Default for Options {
             connector: None,
             guard_socket: None,
             has_foreign_guest: false,
+            has_networks: false,
         }
     }
 }

@@ -17,6 +17,9 @@ use domain::{alert::Severity, name::Name};
 use serde::Deserialize;
 use toml::Spanned;
 
+/// The socket of `novacron-net` under its systemd unit.
+pub const NETWORK_SOCKET: &str = "/run/novacron/net.sock";
+
 /// The whole file.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -138,6 +141,11 @@ pub struct HostSection {
     /// an unreachable host, so its VMs start elsewhere only once it is confirmed to be off.
     #[serde(default)]
     pub guard: Option<PathBuf>,
+    /// The socket of `novacron-net`, which connects the host's guests to [networks](networks.md) that span hosts. One
+    /// process serves one host. Default: `/run/novacron/net.sock` for the first libvirt host whose `guard` is in
+    /// `/run/novacron`; other hosts then have only their own NAT and bridges.
+    #[serde(default)]
+    pub network_socket: Option<PathBuf>,
     /// Pools: each name with the directory where the pool is mounted on this machine, as in `pools = { fast =
     /// "/mnt/fast" }`. Hosts that share a pool use the same name for it. `novacron node make-pool` turns a
     /// directory into a pool.
@@ -361,6 +369,7 @@ impl Config {
         config.is_drafted = text.starts_with(draft::HEADER);
         problems::check(&config, text)?;
         config.set_default_migration_uris();
+        config.set_default_network_socket();
         Ok(config)
     }
 }

@@ -14,9 +14,14 @@ use std::{
     time::{Duration, Instant},
 };
 
-use actors::LocalHost;
+use actors::{LocalHost, LocalNetwork};
 use anyhow::{Context, Result};
-use domain::{host::Capacity, id::HostId, name::Name};
+use domain::{
+    Feature, State,
+    host::{Capability, Capacity},
+    id::HostId,
+    name::Name,
+};
 use drivers::simulator::Options as SimulatorOptions;
 use newtype_uuid::GenericUuid;
 use raft_store::{DataDirError, StoreError, Timing, WalOptions};
@@ -42,6 +47,8 @@ pub struct DevOptions {
     pub directory: PathBuf,
     /// Calls of a simulated driver that fail, out of a thousand.
     pub failures_per_mille: u64,
+    /// Whether the hosts have networks that span hosts.
+    pub has_networks: bool,
     /// Raft's timeouts and snapshot thresholds.
     pub timing: Timing,
     /// A hook that modifies each host before its node starts.
@@ -157,15 +164,26 @@ impl DevCluster {
         Ok(cluster)
     }
 
-    /// Waits until all hosts are registered. Nodes register them after starting, and a client must find them at once.
+    /// Waits until all hosts are registered, with their networks. Nodes register them after starting, and a client must
+    /// find them at once.
     async fn wait_for_hosts(&self) -> Result<()> {
         const REGISTER_TIMEOUT: Duration = Duration::from_secs(120);
         let first = self.daemons.first().and_then(Option::as_ref).context("no node runs")?;
         // A reused cluster keeps its original nodes, whatever the options say now.
         let (hosts, nodes, existing) = (self.options.hosts, self.options.nodes, self.members.len());
         let expected_hosts = (0..hosts).filter(|host| host % nodes < existing).count();
+        let local = self.hosts();
+        let is_connected = |state: &State, host: &LocalHost| {
+            host.network.is_none()
+                || !state.has(Feature::Networks)
+                || state.host_links.contains_key(&host.id)
+                    && state.hosts.get(&host.id).is_some_and(|it| it.supports(Capability::Networks))
+        };
         let mut views = first.store.views();
-        let known = views.wait_for(|view| view.state.hosts.len() >= expected_hosts);
+        let known = views.wait_for(|view| {
+            view.state.hosts.len() >= expected_hosts
+                && local.iter().all(|host| is_connected(&view.state, host))
+        });
         tokio::time::timeout(REGISTER_TIMEOUT, known).await.with_context(|| {
             format!("not all hosts registered within {REGISTER_TIMEOUT:?}; try fewer")
         })??;
@@ -227,7 +245,9 @@ impl DevCluster {
                 has_foreign_guest: number == 0,
                 ..SimulatorOptions::default()
             };
-            let mut host = hosts::simulated_host(id, name, Capacity::default(), options);
+            let link = u16::try_from(number + 1).ok().filter(|_| self.options.has_networks);
+            let network = link.map(|number| LocalNetwork::Simulated(hosts::simulated_link(number)));
+            let mut host = hosts::simulated_host(id, name, Capacity::default(), options, network);
             if let (Some(host_hook), Some(host)) =
                 (&self.options.host_hook, Arc::get_mut(&mut host))
             {

@@ -4,6 +4,7 @@ mod guards;
 
 use std::{
     ffi::{OsStr, OsString},
+    net::{IpAddr, Ipv4Addr, SocketAddr},
     os::unix::ffi::OsStrExt,
     path::{Path, PathBuf},
     process::Stdio,
@@ -11,12 +12,13 @@ use std::{
     time::Duration,
 };
 
-use actors::LocalHost;
+use actors::{LocalHost, LocalNetwork, NetworkHandle};
 use anyhow::{Context, Result};
 use domain::{
     host::Capacity,
     id::{BootId, ClusterId, HostId, PoolId},
     name::Name,
+    network::{LinkReport, PublicKey},
 };
 use drivers::{
     Guard, GuardProcess, InstrumentedDriver,
@@ -57,11 +59,16 @@ pub fn local_hosts(
                     connector: Some(links.clone()),
                     ..defaults
                 };
-                simulated_host(id, name, reserved, options)
+                simulated_host(id, name, reserved, options, network_process(section))
             }
         });
     }
     Ok(hosts)
+}
+
+fn network_process(section: &HostSection) -> Option<LocalNetwork> {
+    let client = net_protocol::Client::new(section.network_socket.as_ref()?);
+    Some(LocalNetwork::Process(NetworkHandle::new(Arc::new(client))))
 }
 
 /// Creates a host whose driver is a separate, supervised process.
@@ -85,6 +92,7 @@ fn with_driver_process(
         migration_uri: section.migration_uri.clone(),
         virt_type: section.virt_type.as_str(),
         guard: section.guard.clone(),
+        network_socket: section.network_socket.clone(),
         pools: section.pools.iter().map(|(name, at)| format!("{name}={}", at.display())).collect(),
         host: name.clone(),
     };
@@ -95,6 +103,7 @@ fn with_driver_process(
     let former_guard = guards::former_guard(data, &name, guard_socket.as_deref())?;
     let guard = section.guard.clone().map(GuardProcess::new);
     let guard = guard.map(|guard| Arc::new(guard) as Arc<dyn Guard>);
+    let network = network_process(section);
     let section = section.clone();
     let allocatable = Box::new(move |total| section.capacity(total));
     Ok(Arc::new(LocalHost {
@@ -110,6 +119,7 @@ fn with_driver_process(
         lease_deadline_ns: AtomicU64::new(0),
         drive_failure: Default::default(),
         former_guard,
+        network,
         suspended: false.into(),
     }))
 }
@@ -147,6 +157,7 @@ struct DriverProcess {
     migration_uri: Option<String>,
     virt_type: &'static str,
     guard: Option<PathBuf>,
+    network_socket: Option<PathBuf>,
     /// `NAME=DIRECTORY` each.
     pools: Vec<String>,
     host: Name,
@@ -214,6 +225,7 @@ impl DriverProcess {
         self.migration_uri.iter().for_each(|uri| add("--migration-uri", uri.as_ref()));
         self.pools.iter().for_each(|pool| add("--pool", pool.as_ref()));
         self.guard.iter().for_each(|socket| add("--guard", socket.as_ref()));
+        self.network_socket.iter().for_each(|socket| add("--network-socket", socket.as_ref()));
         arguments
     }
 
@@ -251,7 +263,9 @@ pub fn simulated_host(
     name: Name,
     reserved: Capacity,
     options: Options,
+    network: Option<LocalNetwork>,
 ) -> Arc<LocalHost> {
+    let options = Options { has_networks: network.is_some(), ..options };
     let boot = BootId::from_untyped_uuid(uuid::Uuid::now_v7());
     let driver = Arc::new(Simulator::new(options, boot));
     let guard = Some(driver.clone() as Arc<dyn Guard>);
@@ -271,8 +285,28 @@ pub fn simulated_host(
         lease_deadline_ns: AtomicU64::new(0),
         drive_failure: Default::default(),
         former_guard: None,
+        network,
         suspended: false.into(),
     })
+}
+
+/// Returns the link of a simulated host. Hosts with different numbers get different keys and endpoints.
+#[must_use]
+pub fn simulated_link(number: u16) -> LinkReport {
+    const PORT: u16 = 4_790;
+    let [high, low] = number.to_be_bytes();
+    // 198.18.0.0/15 is reserved for benchmarks, so it is no real host's.
+    let address = IpAddr::from(Ipv4Addr::new(198, 18, high, low));
+    let mut key = [0; 32];
+    key[..2].copy_from_slice(&[high, low]);
+    LinkReport {
+        key: PublicKey(key),
+        endpoint: Some(SocketAddr::new(address, PORT)),
+        mtu: 1_500,
+        addresses: [address].into(),
+        prefixes: [address.into()].into(),
+        ports: Default::default(),
+    }
 }
 
 /// Returns a pool for simulated hosts, with an id derived from its name.

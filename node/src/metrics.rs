@@ -2,6 +2,7 @@
 
 mod backups;
 mod cost;
+mod networks;
 mod rented;
 
 use std::{
@@ -219,13 +220,14 @@ static NODE_METRICS: &[MetricDesc] = &[
 /// Returns the metrics of all crates in a node.
 #[must_use]
 pub fn inventory() -> &'static [&'static [MetricDesc]] {
-    static ALL: std::sync::OnceLock<[&[MetricDesc]; 9]> = std::sync::OnceLock::new();
+    static ALL: std::sync::OnceLock<[&[MetricDesc]; 10]> = std::sync::OnceLock::new();
     ALL.get_or_init(|| {
         [
             NODE_METRICS,
             rented::INVENTORY,
             cost::INVENTORY,
             backups::INVENTORY,
+            networks::INVENTORY,
             raft_store::metrics::INVENTORY,
             actors::metrics::INVENTORY,
             drivers::metrics::INVENTORY,
@@ -259,6 +261,7 @@ impl ScrapeSources {
             rented::sample(&view.state);
             cost::sample(&view.state);
             backups::sample(&view.state);
+            networks::sample(&view.state, &self.hosts);
             for host in &self.hosts {
                 if let Some(remaining) = host.guard_time_left() {
                     GUARD_REMAINING.set([host.name.to_string()], remaining);

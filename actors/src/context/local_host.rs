@@ -19,6 +19,8 @@ use drivers::{Driver, Guard};
 use guard::since_boot;
 use tokio::time::Instant;
 
+use super::LocalNetwork;
+
 /// A host that this node drives: a hypervisor, or a cloud provider's zone.
 pub struct LocalHost {
     /// The id, which is stored on the host.
@@ -45,6 +47,8 @@ pub struct LocalHost {
     pub drive_failure: Mutex<Option<(Instant, String)>>,
     /// A previously configured guard that must be dismissed.
     pub former_guard: Option<FormerGuard>,
+    /// `None` if the host has only its own NAT and bridges.
+    pub network: Option<LocalNetwork>,
     /// Whether the node neither renews nor claims the host's lease. `novacron dev` kills a host this way.
     pub suspended: AtomicBool,
 }

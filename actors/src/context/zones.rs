@@ -99,6 +99,7 @@ impl Zones {
             lease_deadline_ns: AtomicU64::new(0),
             drive_failure: Mutex::default(),
             former_guard: None,
+            network: None,
             suspended: false.into(),
         });
         self.hosts().insert(id, local.clone());

@@ -9,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
 use domain::{
-    Feature, State,
+    Feature, Revision, State,
     id::VmId,
     image::Image,
     instance::{Action, Instance, Liveness, MigrationEndpoint, ObservedState, Phase, Report},
@@ -23,7 +23,7 @@ use drivers::{Driver, DriverError, ErrorKind, LaunchSpec, Observation, OutgoingM
 use raft_store::{Consistency, Store};
 use telemetry::trace::Span;
 
-use super::{LocalHost, launch::add_image_paths, launch_spec, rented};
+use super::{LocalHost, launch::add_image_paths, launch_spec, network_wait::needs_plan, rented};
 use crate::{context::AuthFailures, files::ImageFiles, reporter::Reporter};
 
 /// Exit reason: the action is done.
@@ -74,6 +74,8 @@ pub(super) struct InstanceTask {
     pub(super) action: Option<Action>,
     /// An image whose files must be fetched first.
     missing_image: Option<Arc<Image>>,
+    /// The state whose network plan must be in effect first, if the action needs that.
+    pub(super) plan_revision: Option<Revision>,
     /// Whether an operation is waiting, so that every failure is reported.
     pub(super) operation_waits: bool,
     /// Whether the VM is being deleted.
@@ -142,6 +144,8 @@ impl InstanceTask {
             pooled: vm.pool.is_some(),
         });
         let missing_image = add_image_paths(context, state, action, &mut launch_spec);
+        let needs_plan =
+            action.is_some_and(|action| needs_plan(action, instance, vm, &launch_spec));
         let (context, row, operation_waits) =
             (context.clone(), instance.clone(), vm.operation.is_some());
         let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
@@ -157,6 +161,7 @@ impl InstanceTask {
             outgoing,
             action,
             missing_image,
+            plan_revision: needs_plan.then(|| state.revision()),
             operation_waits,
             vm_is_deleting: vm.deleting,
             discards_pool_disks: vm.deleting
@@ -180,6 +185,7 @@ impl InstanceTask {
         if let Some(provider) = &self.context.provider {
             return self.run_at_provider(provider).await;
         }
+        self.wait_for_plan().await?;
         match self.action {
             Some(Action::Send) => return self.send().await,
             Some(Action::Observe) => return self.observe_arrival().await,

@@ -6,8 +6,10 @@ use domain::{
     State,
     image::{FileKind, Image},
     instance::{Action, Instance, Role},
+    network,
+    vm::Vm,
 };
-use drivers::LaunchSpec;
+use drivers::{Connection, LaunchSpec, RoutedNic};
 
 use super::instance::HostContext;
 
@@ -35,11 +37,30 @@ pub(crate) fn launch_spec(state: &State, instance: &Instance) -> Option<LaunchSp
         rental: instance.rental.clone(),
         disks: state.disks_of(vm),
         macs: vm.nic_macs(),
+        connections: connections(state, vm),
         always_seed: vm.seeded,
         image: state.images.get(&vm.image)?.clone(),
         image_paths: BTreeMap::new(),
         rebuild_from: None,
     })
+}
+
+fn connections(state: &State, vm: &Vm) -> BTreeMap<u8, Connection> {
+    let routed = |position: u8| {
+        let address = vm.addresses.iter().find(|address| address.nic == position)?;
+        let namespace = state.network_numbered(address.network)?.namespace();
+        Some(Connection::Routed(RoutedNic {
+            mtu: state.guest_mtu(),
+            ipv4: address.ipv4,
+            namespace,
+        }))
+    };
+    let for_driver = |(position, connection)| match connection {
+        network::Connection::HostNat | network::Connection::Bridge(_) => None,
+        network::Connection::Vlan(vlan) => Some((position, Connection::Vlan(vlan))),
+        network::Connection::Routed => Some((position, routed(position)?)),
+    };
+    (0..).zip(state.connections(vm)).filter_map(for_driver).collect()
 }
 
 /// Adds the paths of the image files that are on this node. Returns an image that the action needs and the node lacks.

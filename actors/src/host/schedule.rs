@@ -11,8 +11,9 @@ use domain::{
 use tokio::{sync::broadcast::error::RecvError, time::Instant};
 
 use super::{
-    BLOCKED_RETRY_DELAY, HostState, MIN_PASS_INTERVAL, POLL_INTERVAL, PROVIDER_POLL_INTERVAL,
-    RETRY_DELAY, SHUTDOWN_INTERVAL, instance, rented::BLOCKED,
+    BLOCKED_RETRY_DELAY, HostState, MIN_PASS_INTERVAL, NETWORK_POLL_INTERVAL, POLL_INTERVAL,
+    PROVIDER_POLL_INTERVAL, RETRY_DELAY, SHUTDOWN_INTERVAL, instance, network_wait::AWAITS_NETWORK,
+    rented::BLOCKED,
 };
 use crate::metrics;
 
@@ -72,6 +73,9 @@ impl HostState {
             }
             Some(instance::PENDING) => {
                 self.recheck_at.insert((Instant::now() + PROVIDER_POLL_INTERVAL, instance));
+            }
+            Some(AWAITS_NETWORK) => {
+                self.recheck_at.insert((Instant::now() + NETWORK_POLL_INTERVAL, instance));
             }
             Some(cause) => {
                 metrics::count_failure(instance::NAME);

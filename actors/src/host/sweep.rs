@@ -11,7 +11,7 @@ use domain::{
     id::VmId,
     instance::{Failure, Instance, ObservedState, Phase, Report, Role},
 };
-use drivers::Observation;
+use drivers::{DriverError, Observation};
 use raft_store::until_next_interval;
 use tokio::time::Instant;
 
@@ -163,7 +163,6 @@ impl HostState {
     /// from the state. Checked when the actor starts, and then every 10 minutes in case another hypervisor was
     /// installed.
     async fn report_capabilities(&mut self, state: &State) {
-        const TIMEOUT: Duration = Duration::from_secs(5);
         const MIN_INTERVAL: Duration = Duration::from_secs(600);
         let host = &self.context.host;
         let Some(row) = state.hosts.get(&host.id).filter(|_| state.has(Feature::Capabilities))
@@ -175,25 +174,39 @@ impl HostState {
         {
             return;
         }
-        let both = async { tokio::try_join!(host.driver.cpus(), host.driver.lacks()) };
-        let Ok(Ok((cpus, lacks))) = tokio::time::timeout(TIMEOUT, both).await else {
-            tracing::debug!(host = %host.name, "cannot get the capabilities of the host's driver");
-            return;
-        };
+        let (cpus, lacks) = tokio::join!(ask(host.driver.cpus()), ask(host.driver.lacks()));
+        let failure = lacks.as_ref().err().or(cpus.as_ref().err()).cloned();
+        if let Some(error) = failure.as_ref().filter(|_| !self.has_driver_check_failed) {
+            tracing::warn!(host = %host.name, error, "cannot get the CPUs or capabilities of the host's driver, so the host may get no VMs that need them; retrying");
+        }
+        self.has_driver_check_failed = failure.is_some();
         let (id, fence) = (host.id, row.fence);
-        let cpus = (cpus != *row.cpus()).then_some(HostCommand::Cpus { host: id, fence, cpus });
-        for command in cpus.into_iter().chain(row.capability_reports(state, &lacks)) {
+        let capabilities = lacks.map(|lacks| row.capability_reports(state, &lacks));
+        let cpus = cpus.ok().filter(|cpus| cpus != row.cpus());
+        let cpus = cpus.map(|cpus| HostCommand::Cpus { host: id, fence, cpus });
+        for command in cpus.into_iter().chain(capabilities.unwrap_or_default()) {
             if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
                 tracing::debug!(host = %host.name, %error, "cannot report the capabilities of the host's driver");
                 return;
             }
         }
-        self.next_driver_check = Instant::now() + MIN_INTERVAL;
-        self.checked_protocol = state.protocol_version;
+        if failure.is_none() {
+            self.next_driver_check = Instant::now() + MIN_INTERVAL;
+            self.checked_protocol = state.protocol_version;
+        }
     }
 
     pub(super) fn belongs_here(&self, state: &State, vm: VmId) -> bool {
         state.instance_on(vm, self.context.host.id).is_some()
+    }
+}
+
+/// Limits a question about the driver's abilities to 5 s, because the host's actor waits for it.
+async fn ask<T>(call: impl Future<Output = Result<T, DriverError>>) -> Result<T, String> {
+    const TIMEOUT: Duration = Duration::from_secs(5);
+    match tokio::time::timeout(TIMEOUT, call).await {
+        Ok(result) => result.map_err(|error| error.to_string()),
+        Err(_) => Err(format!("no answer in {TIMEOUT:?}")),
     }
 }
 

@@ -21,6 +21,8 @@ pub const PROGRAM: &str = "novacron-backup";
 pub const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(2);
 /// The time without a heartbeat after which the program ends.
 pub const HEARTBEAT_TIMEOUT: Duration = Duration::from_secs(20);
+/// The longest [`Message`] that a node reads, bytes. A list of backups contains all their manifests.
+pub const MESSAGE_BYTES_MAX: usize = 256 << 20;
 
 /// One task in one store.
 #[derive(Clone, Debug, Serialize, Deserialize)]

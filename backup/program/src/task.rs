@@ -8,7 +8,7 @@ mod save;
 
 use std::collections::HashSet;
 
-use backup_job::{Entry, Job, Output, Task};
+use backup_job::{Entry, Job, MESSAGE_BYTES_MAX, Output, Task};
 use rustic_core::{FileType, repofile::BlobType};
 
 use crate::{
@@ -22,9 +22,6 @@ use crate::{
         tree::{self, MANIFEST},
     },
 };
-
-/// The longest message that a node reads: `LINE_BYTES_MAX` in `actors/src/backup_program.rs`.
-const LIST_BYTES_MAX: usize = 256 << 20;
 
 pub fn run(Job { store, task, work_directory, bandwidth_mib_s }: Job) -> Result<Output> {
     let open = |access| Repository::open(access, &work_directory, bandwidth_mib_s);
@@ -66,7 +63,7 @@ fn list(repository: &Repository) -> Result<Output> {
     } else {
         all.into_iter().map(|backup| backup.entry).collect()
     };
-    check_list_size(&backups, LIST_BYTES_MAX)?;
+    check_list_size(&backups, MESSAGE_BYTES_MAX)?;
     let (used_bytes, free_bytes) = (repository.used_bytes()?, repository.storage.free_bytes());
     Ok(Output::Listed { backups, used_bytes, free_bytes })
 }

@@ -6,7 +6,7 @@ use crate::{Draft, Feature, Revision, label::Labels, limit, name::Name};
 /// A rule's name, signal, condition, `for_ms`, severity and summary.
 type DefaultRule = (&'static str, Signal, RuleCondition, u64, Severity, &'static str);
 
-const RULES_OF_PROTOCOL_6: [DefaultRule; 10] = [
+const RULES_OF_PROTOCOL_6: [DefaultRule; 12] = [
     (
         "budget-50",
         Signal::BudgetUsedPercent,
@@ -87,6 +87,22 @@ const RULES_OF_PROTOCOL_6: [DefaultRule; 10] = [
         86_400_000,
         Severity::Warning,
         "the credential expires within 14 days: create a new one for its users, and revoke it",
+    ),
+    (
+        "host-network-problem",
+        Signal::HostNetworkProblem,
+        RuleCondition::Above(0),
+        60_000,
+        Severity::Warning,
+        "the host cannot apply its network plan",
+    ),
+    (
+        "peer-unheard",
+        Signal::UnheardPeers,
+        RuleCondition::Above(0),
+        60_000,
+        Severity::Warning,
+        "heartbeats do not arrive through the host's tunnels: check that their UDP port is open, and the MTU",
     ),
 ];
 

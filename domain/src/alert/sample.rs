@@ -142,7 +142,16 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             sample_stores(state, |it| Some(state.store_problem(it).is_some().into()))
         }
         Signal::StoreUsedPercent => sample_stores(state, |it| it.usage?.used_percent()),
+        Signal::HostNetworkProblem => {
+            sample_links(state, |host| state.network_problem(host).iter().count())
+        }
+        Signal::UnheardPeers => sample_links(state, |host| state.unheard_peers(host).count()),
     }
+}
+
+fn sample_links(state: &State, count: impl Fn(&Host) -> usize) -> Vec<Sample> {
+    let hosts = state.hosts.values().filter(|host| state.current_link(host).is_some());
+    hosts.map(|it| (Subject::Host(it.id), i64::try_from(count(it)).unwrap_or(i64::MAX))).collect()
 }
 
 fn days_until(until_wall_ms: u64, wall_ms: u64) -> i64 {

@@ -61,6 +61,10 @@ pub enum Signal {
     StoreUsedPercent,
     /// Days until a credential expires.
     CredentialDays,
+    /// Whether a host cannot apply its network plan.
+    HostNetworkProblem,
+    /// The number of peers whose heartbeats a host does not receive.
+    UnheardPeers,
 }
 
 variants!(Signal: ALL);
@@ -244,6 +248,16 @@ impl Signal {
                 "credential",
                 "days until the credential expires; only for valid ones that expire, without sign-ins and emergency access",
             ),
+            Signal::HostNetworkProblem => boolean_signal(
+                "host-network-problem",
+                "host",
+                "1 for a host whose novacron-net is down or cannot apply its plan, else 0; only for reachable hosts with networks",
+            ),
+            Signal::UnheardPeers => gauge_signal(
+                "unheard-peers",
+                "host",
+                "number of working hosts whose heartbeats have not arrived through the tunnel for 30 s; only for reachable hosts with networks",
+            ),
         }
     }
 
@@ -270,6 +284,7 @@ impl Signal {
             | Signal::EmergencyAccess => Some(Feature::MoreSignals),
             Signal::BudgetUsedPercent | Signal::PricesDoubted => Some(Feature::Costs),
             Signal::CredentialDays => Some(Feature::CredentialAlerts),
+            Signal::HostNetworkProblem | Signal::UnheardPeers => Some(Feature::Networks),
             Signal::VmMisplaced => Some(Feature::PlaceRules),
             Signal::VmBackupOverdue
             | Signal::VmBootTestFailed

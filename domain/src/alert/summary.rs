@@ -46,6 +46,17 @@ fn detail(state: &State, signal: Signal, subject: &Subject) -> Option<String> {
             let project = state.credentials.get(id)?.scope.project()?;
             Some(format!("it is for project {project}"))
         }
+        (Signal::HostNetworkProblem, Subject::Host(id)) => {
+            state.network_problem(state.hosts.get(id)?)
+        }
+        (Signal::UnheardPeers, Subject::Host(id)) => {
+            let mut peers = state.unheard_peers(state.hosts.get(id)?);
+            let (first, _) = peers.next()?;
+            Some(match peers.count() {
+                0 => format!("from host {}", first.name),
+                more => format!("from host {} and {more} more", first.name),
+            })
+        }
         _ => None,
     }
 }

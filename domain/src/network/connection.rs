@@ -74,6 +74,11 @@ pub fn network_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     if let Some(refusal) = vm.addresses.first().and_then(|_| host_refusal(state, host)) {
         return Some(refusal.to_owned());
     }
+    // This is not in `host_refusal`: a short outage must not leave a new VM on its host's NAT for good.
+    let is_down = state.host_links.get(&host.id).is_some_and(|link| link.health.down);
+    if is_down && !vm.addresses.is_empty() {
+        return Some("with novacron-net down".to_owned());
+    }
     let mut vlans = vm.spec.nics.iter().filter_map(|nic| state.vlan_of(vm, nic));
     vlans.find_map(|Vlan { bridge, .. }| {
         if !host.supports(Capability::Networks) {

@@ -7,7 +7,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use super::{HostNumber, Prefix, Protocol, PublicKey};
+use super::{HostNumber, LinkHealth, Prefix, Protocol, PublicKey};
 use crate::{
     Draft, Feature, Fence, Revision, State,
     host::{Host, host_of_caller},
@@ -33,6 +33,9 @@ pub struct HostLink {
     pub number: HostNumber,
     /// The host's last report.
     pub report: LinkReport,
+    /// The host's last report about its health.
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+    pub health: LinkHealth,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -77,7 +80,8 @@ impl Resource for HostLink {
     }
     fn text_bytes(&self) -> usize {
         let LinkReport { addresses, prefixes, ports, .. } = &self.report;
-        (addresses.len() + prefixes.len() + ports.len()) * size_of::<Prefix>()
+        let items = addresses.len() + prefixes.len() + ports.len() + self.health.unheard.len();
+        items * size_of::<Prefix>() + self.health.problem.as_ref().map_or(0, String::len)
     }
 }
 
@@ -105,6 +109,15 @@ pub enum LinkCommand {
         /// The announced address.
         address: IpAddr,
     },
+    /// Replaces the host's health. Ignored if the host has no link.
+    Health {
+        /// The host.
+        host: HostId,
+        /// The lease.
+        fence: Fence,
+        /// The new health.
+        health: LinkHealth,
+    },
 }
 
 impl ResourceCommand for LinkCommand {
@@ -122,6 +135,13 @@ impl ResourceCommand for LinkCommand {
                 host_of_caller(draft, host, fence)?;
                 if let Some(instance) = with_claim(draft.state(), host, mac, address) {
                     draft.put(instance);
+                }
+                Ok(())
+            }
+            LinkCommand::Health { host, fence, health } => {
+                host_of_caller(draft, host, fence)?;
+                if let Some(link) = draft.state().host_links.get(&host).cloned() {
+                    draft.put(HostLink { health: health.truncated(), ..HostLink::clone(&link) });
                 }
                 Ok(())
             }
@@ -158,7 +178,8 @@ fn record(draft: &mut Draft, host: &Host, report: LinkReport) -> Result<(), Reje
             format!("networks connect at most {HOST_NUMBER_MAX} hosts; remove some first");
         Rejected::new(Reason::LimitReached, message)
     })?;
-    draft.put(HostLink { host: host.id, number, report, revision: Revision::ZERO });
+    let health = links.get(&host.id).map(|old| old.health.clone()).unwrap_or_default();
+    draft.put(HostLink { host: host.id, number, report, health, revision: Revision::ZERO });
     Ok(())
 }
 

@@ -309,6 +309,16 @@ fn tunnel(state: &State, question: &Question, from: &Vm, to: &Vm) -> Option<Chec
             Answer::No,
             format!("one of {hosts} is behind NAT, which needs the setting network-encryption"),
         ),
+        _ if one.health.down || other.health.down => (
+            Answer::Unknown,
+            format!("novacron-net is down on one of {hosts}, so its routes may be outdated"),
+        ),
+        _ if one.health.unheard.contains_key(&other.number)
+            || other.health.unheard.contains_key(&one.number) =>
+        {
+            let remedy = "check that their UDP port for tunnels is open, and the MTU between them";
+            (Answer::No, format!("heartbeats do not pass the tunnel between {hosts}; {remedy}"))
+        }
         _ => {
             let mtu = state.tunnel_mtu([one, other]);
             (Answer::Yes, format!("the tunnel between {hosts} carries packets of {mtu} bytes"))

@@ -112,6 +112,7 @@ fn build_launch_spec(
         disks_created: false,
         disks: Default::default(),
         macs: Vec::new(),
+        connections: Default::default(),
         always_seed: true,
         image: Arc::new(Image {
             id: new_id(),

@@ -37,6 +37,7 @@ pub fn launch_spec(n: u64, fence: Fence) -> LaunchSpec {
         disks_created: false,
         disks: Default::default(),
         macs: Vec::new(),
+        connections: Default::default(),
         always_seed: true,
         image: Arc::new(Image {
             id: ImageId::from_untyped_uuid(Uuid::from_u128(1)),

@@ -1,13 +1,16 @@
 //! Describes a VM in plain protobuf fields, which a driver in any language can read.
 
+use std::collections::BTreeMap;
+
 use domain::{
     image::FileKind,
-    vm::{CPU_DEFAULT, Network, VmSpec},
+    network::Vlan,
+    vm::{BridgeName, CPU_DEFAULT, Network, VmSpec},
 };
 use proto::driver as pb;
 
-use super::path_text;
-use crate::LaunchSpec;
+use super::{path_text, protocol_error};
+use crate::{Connection, DriverError, LaunchSpec, RoutedNic};
 
 /// Destructures the whole spec, so that each new field forces a decision on whether drivers get it.
 pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
@@ -52,6 +55,7 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
             Network::Named(name) => name.to_string(),
         },
         mac: launch.mac(index).to_string(),
+        connection: write_connection(launch, index),
     });
     let path = |part| file(launch, &[part]).map(|(path, _)| path).unwrap_or_default();
     pb::Machine {
@@ -71,6 +75,43 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
         disk_bus: disk_bus.as_str().to_owned(),
         image: image.to_string(),
     }
+}
+
+fn write_connection(launch: &LaunchSpec, nic: u8) -> Option<pb::card::Connection> {
+    match launch.connections.get(&nic)? {
+        Connection::HostNat | Connection::Bridge(_) => None,
+        Connection::Vlan(vlan) => Some(pb::card::Connection::Vlan(pb::Vlan {
+            bridge: vlan.bridge.to_string(),
+            id: vlan.id.into(),
+        })),
+        Connection::Routed(routed) => Some(pb::card::Connection::Routed(pb::Routed {
+            device: launch.mac(nic).tap_name(),
+            mtu: routed.mtu.into(),
+            ipv4: routed.ipv4.to_string(),
+            namespace: routed.namespace,
+        })),
+    }
+}
+
+pub(super) fn read_connections(order: &pb::Order) -> Result<BTreeMap<u8, Connection>, DriverError> {
+    let cards = order.machine.iter().flat_map(|machine| &machine.cards);
+    let given = (0..=u8::MAX).zip(cards);
+    let given = given.filter_map(|(nic, card)| Some((nic, card.connection.as_ref()?)));
+    given.map(|(nic, connection)| Ok((nic, read_connection(connection)?))).collect()
+}
+
+fn read_connection(connection: &pb::card::Connection) -> Result<Connection, DriverError> {
+    Ok(match connection {
+        pb::card::Connection::Vlan(vlan) => Connection::Vlan(Vlan {
+            bridge: BridgeName::new(&vlan.bridge).map_err(protocol_error)?,
+            id: vlan.id.try_into().map_err(protocol_error)?,
+        }),
+        pb::card::Connection::Routed(routed) => Connection::Routed(RoutedNic {
+            mtu: routed.mtu.try_into().map_err(protocol_error)?,
+            ipv4: routed.ipv4.parse().map_err(protocol_error)?,
+            namespace: routed.namespace,
+        }),
+    })
 }
 
 /// Finds the image's file of one of these kinds. The path is empty if no call has needed the file yet.
@@ -119,6 +160,7 @@ mod tests {
             disks_created: false,
             disks: Default::default(),
             macs: vec!["52:54:00:00:00:01".parse().unwrap()],
+            connections: BTreeMap::new(),
             always_seed: true,
             image_paths: files.iter().map(path).collect(),
             rebuild_from: None,
@@ -133,6 +175,22 @@ mod tests {
                 revision: Revision::ZERO,
             }),
         }
+    }
+
+    #[test]
+    fn connections_survive_the_protocol() {
+        let name = |text: &str| Name::new(text).unwrap();
+        let named = |text| Network::Named(name(text));
+        let networks = [Network::Nat, Network::Nat, named("office"), named("unknown")];
+        let nics = networks.map(Nic::on).into();
+        let routed = RoutedNic { mtu: 1_370, ipv4: [10, 192, 16, 2].into(), namespace: 1 };
+        let routed = Connection::Routed(routed);
+        let vlan = Connection::Vlan(Vlan { bridge: name("br0").into(), id: 7 });
+        let mut sent = launch(VmSpec { nics, ..VmSpec::new(name("debian"), 1, 64) }, &[]);
+        sent.connections = [(1, routed.clone()), (2, vlan.clone())].into();
+        let received = super::super::read_launch(&super::super::write_launch(&sent)).unwrap();
+        let connections = [0, 1, 2, 3].map(|nic| received.connection(nic).ok());
+        assert_eq!(connections, [Some(Connection::HostNat), Some(routed), Some(vlan), None]);
     }
 
     #[test]
@@ -159,6 +217,7 @@ mod tests {
             cards: vec![pb::Card {
                 network: "bridge:br0".to_owned(),
                 mac: "52:54:00:00:00:01".to_owned(),
+                connection: None,
             }],
             cmdline: "quiet".to_owned(),
             user_data: "#cloud-config".into(),

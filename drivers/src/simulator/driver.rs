@@ -112,7 +112,7 @@ impl Driver for Simulator {
                     domain.starts += 1;
                     domain.reboots = domain.reboots.max(launch.reboots);
                     domain.failover = launch.spec.failover;
-                    domain.has_network = !launch.spec.nics.is_empty();
+                    domain.apply_nics(&launch);
                     domain.apply_disks(&launch);
                     let line = format!("GUEST-UP id={}\n", domain.name);
                     domain.console.extend_from_slice(line.as_bytes());
@@ -279,13 +279,17 @@ impl Driver for Simulator {
         Ok(Cpus { own: "simulated".to_owned(), models: models.into() })
     }
 
-    /// Derived from the VM's id, so the address is the same on every host and rarely collides.
+    /// Routed NICs have their assigned addresses. The others share one that is derived from the VM's id, so it is the
+    /// same on every host and rarely collides.
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
         let mut state = lock(&self.shared.state);
         let domain = state.domain(vm)?;
         let [.., a, b, c] = vm.into_untyped_uuid().into_bytes();
-        let is_reachable = domain.state == ObservedState::Running && domain.has_network;
-        Ok(is_reachable.then(|| IpAddr::from([10, a, b, c])).into_iter().collect())
+        if domain.state != ObservedState::Running {
+            return Ok(Vec::new());
+        }
+        let derived = domain.has_network.then(|| IpAddr::from([10, a, b, c]));
+        Ok(domain.addresses.iter().copied().map(IpAddr::from).chain(derived).collect())
     }
 
     async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
@@ -318,6 +322,10 @@ impl Driver for Simulator {
 
     fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
         Ok(self)
+    }
+
+    fn has_networks(&self) -> bool {
+        self.options.has_networks
     }
 }
 

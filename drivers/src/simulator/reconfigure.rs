@@ -30,7 +30,7 @@ impl Reconfigure for Simulator {
                 domain.frozen = newest;
             }
             domain.apply_disks(&launch);
-            domain.has_network = !launch.spec.nics.is_empty();
+            domain.apply_nics(&launch);
             Ok(())
         })
         .await

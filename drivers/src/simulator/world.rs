@@ -3,6 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     io,
+    net::Ipv4Addr,
     sync::Arc,
 };
 
@@ -36,8 +37,12 @@ pub(super) struct Domain {
     pub(super) name: Name,
     pub(super) memory_mib: u64,
     pub(super) failover: Failover,
+    /// Whether it has a NIC that is not routed.
     #[serde(default)]
     pub(super) has_network: bool,
+    /// The addresses of its routed NICs.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) addresses: Vec<Ipv4Addr>,
     /// This field and the next have the same meaning as in [`Observation`](crate::Observation).
     #[serde(default)]
     pub(super) changes: u32,
@@ -65,6 +70,14 @@ fn volumes(launch: &LaunchSpec) -> Vec<DiskFiles> {
     launch.disks.volumes.iter().map(AttachedVolume::files).collect()
 }
 
+fn has_unrouted_nic(launch: &LaunchSpec) -> bool {
+    launch.spec.nics.len() > launch.routed_nics().count()
+}
+
+fn addresses(launch: &LaunchSpec) -> Vec<Ipv4Addr> {
+    launch.routed_nics().map(|(_, nic)| nic.ipv4).collect()
+}
+
 fn local_copy(launch: &LaunchSpec) -> Option<u64> {
     launch.pool.is_none().then_some(launch.disks.copy)
 }
@@ -81,7 +94,8 @@ impl Domain {
             name: launch.name.clone(),
             memory_mib: u64::from(launch.spec.memory_mib),
             failover: launch.spec.failover,
-            has_network: !launch.spec.nics.is_empty(),
+            has_network: has_unrouted_nic(launch),
+            addresses: addresses(launch),
             changes: launch.disks.changes,
             frozen: Layer::FIRST,
             volumes: volumes(launch),
@@ -98,6 +112,12 @@ impl Domain {
         self.volumes = volumes(launch);
         self.layers.clone_from(&launch.disks.kept_layers);
         self.local_copy = local_copy(launch);
+    }
+
+    /// Brings its NICs in line with `launch`.
+    pub(super) fn apply_nics(&mut self, launch: &LaunchSpec) {
+        self.has_network = has_unrouted_nic(launch);
+        self.addresses = addresses(launch);
     }
 
     /// Whether its disks may hold data.

@@ -101,6 +101,7 @@ async fn serve(options: Dev) -> Result<()> {
         hosts: usize::from(options.hosts),
         directory: directory.clone(),
         failures_per_mille: options.failures_per_mille,
+        has_networks: true,
         timing: Timing::relaxed(),
         host_hook: None,
         receivers: std::sync::Arc::default(),

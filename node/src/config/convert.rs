@@ -89,6 +89,23 @@ impl Config {
         receivers.collect()
     }
 
+    /// Gives the packaged `novacron-net` to a host that was set up before networks existed.
+    pub(super) fn set_default_network_socket(&mut self) {
+        let socket = std::path::Path::new(super::NETWORK_SOCKET);
+        let is_taken = |host: &HostSection| {
+            [&host.network_socket, &host.guard].iter().any(|path| path.as_deref() == Some(socket))
+        };
+        let is_packaged = |host: &&mut HostSection| {
+            host.driver.get_ref() == "libvirt"
+                && host.guard.as_ref().is_some_and(|guard| guard.parent() == socket.parent())
+        };
+        if !self.host.iter().any(is_taken)
+            && let Some(host) = self.host.iter_mut().find(is_packaged)
+        {
+            host.network_socket.get_or_insert_with(|| socket.to_owned());
+        }
+    }
+
     /// The names of the hosts that this node drives.
     ///
     /// # Panics

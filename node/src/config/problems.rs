@@ -100,9 +100,13 @@ pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
 }
 
 fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
-    let mut names = BTreeSet::new();
+    let (mut names, mut network_sockets) = (BTreeSet::new(), BTreeSet::new());
     for host in hosts {
         problems.check_name("host.name", &host.name);
+        if host.network_socket.as_ref().is_some_and(|socket| !network_sockets.insert(socket)) {
+            let problem = "has another host's network_socket; one novacron-net serves one host";
+            problems.add("host.name", &host.name, problem);
+        }
         if !names.insert(host.name.get_ref()) {
             problems.add("host.name", &host.name, "is used twice; choose another name");
         }
@@ -317,6 +321,27 @@ driver = "simulator"
         ] {
             let uri = Config::parse(&text).map(|config| config.host[0].migration_uri.clone());
             assert!(format!("{uri:?}").contains(expected), "{expected}: {uri:?}");
+        }
+    }
+
+    #[test]
+    fn one_host_gets_the_packaged_network_socket() {
+        let host = |name: &str, key: &str, socket: &str| {
+            format!("[[host]]\nname = \"{name}\"\ndriver = \"libvirt\"\n{key} = \"{socket}\"\n")
+        };
+        let packaged = |name: &str| host(name, "guard", &format!("/run/novacron/{name}.sock"));
+        let own = |name: &str| host(name, "network_socket", "/n");
+        // The hosts after a simulated one, and a part of their sockets or of the error.
+        for (hosts, expected) in [
+            (packaged("a") + &packaged("b"), r#"[None, Some("/run/novacron/net.sock"), None]"#),
+            (host("a", "guard", "/lab/a.sock") + &own("b"), r#"[None, None, Some("/n")]"#),
+            (packaged("net"), "[None, None]"),
+            (own("a") + &own("b"), "has another host's network_socket"),
+        ] {
+            let sockets = Config::parse(&format!("{GOOD}{hosts}")).map(|config| {
+                config.host.into_iter().map(|host| host.network_socket).collect::<Vec<_>>()
+            });
+            assert!(format!("{sockets:?}").contains(expected), "{expected}: {sockets:?}");
         }
     }
 

@@ -27,12 +27,12 @@ pub struct Lab {
 impl Lab {
     /// Starts a cluster. Of 1,000 driver calls, `failures_per_mille` fail at random.
     pub async fn start(nodes: usize, hosts: usize, failures_per_mille: u64) -> Lab {
-        Lab::launch(nodes, hosts, failures_per_mille, None, Vec::new(), Vec::new()).await
+        Lab::launch(nodes, hosts, |options| options.failures_per_mille = failures_per_mille).await
     }
 
     /// Like `start`, with fencing agents.
     pub async fn start_with_fencing(nodes: usize, hosts: usize, agents: Vec<FencingAgent>) -> Lab {
-        Lab::launch(nodes, hosts, 0, None, Vec::new(), agents).await
+        Lab::launch(nodes, hosts, |options| options.fencing_agents = agents.into()).await
     }
 
     /// Like `start`, with alert receivers.
@@ -41,33 +41,34 @@ impl Lab {
         hosts: usize,
         receivers: Vec<AlertReceiver>,
     ) -> Lab {
-        Lab::launch(nodes, hosts, 0, None, receivers, Vec::new()).await
+        Lab::launch(nodes, hosts, |options| options.receivers = receivers.into()).await
     }
 
     /// Like `start`, with a hook that can change each host, for example to wrap its driver.
     pub async fn start_with_hook(nodes: usize, hosts: usize, hook: HostHook) -> Lab {
-        Lab::launch(nodes, hosts, 0, Some(hook), Vec::new(), Vec::new()).await
+        Lab::launch(nodes, hosts, |options| options.host_hook = Some(hook)).await
     }
 
-    async fn launch(
-        nodes: usize,
-        hosts: usize,
-        failures_per_mille: u64,
-        hook: Option<HostHook>,
-        receivers: Vec<AlertReceiver>,
-        agents: Vec<FencingAgent>,
-    ) -> Lab {
+    /// Like `start`, with hosts that have networks. Host n has the address 198.18.0.n.
+    pub async fn start_with_networks(nodes: usize, hosts: usize) -> Lab {
+        Lab::launch(nodes, hosts, |options| options.has_networks = true).await
+    }
+
+    /// Starts a cluster with the options as `change` leaves them.
+    pub async fn launch(nodes: usize, hosts: usize, change: impl FnOnce(&mut DevOptions)) -> Lab {
         let directory = tempfile::tempdir().unwrap();
-        let options = DevOptions {
+        let mut options = DevOptions {
             nodes,
             hosts,
             directory: directory.path().to_owned(),
-            failures_per_mille,
+            failures_per_mille: 0,
+            has_networks: false,
             timing: Timing::relaxed(),
-            host_hook: hook,
-            receivers: receivers.into(),
-            fencing_agents: agents.into(),
+            host_hook: None,
+            receivers: [].into(),
+            fencing_agents: [].into(),
         };
+        change(&mut options);
         let cluster = Box::pin(DevCluster::start(options)).await.unwrap();
         Lab { cluster, directory }
     }

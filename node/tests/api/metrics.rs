@@ -91,6 +91,12 @@ const OPTIONAL: &[&str] = &[
     "novacron_store_backups",
     "novacron_store_bytes",
     "novacron_store_problem",
+    // These exist only with `novacron-net`.
+    "novacron_host_network_heard_seconds",
+    "novacron_host_network_problems",
+    "novacron_host_network_unheard_peers",
+    "novacron_host_network_up",
+    "novacron_network_plan_duration_seconds",
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

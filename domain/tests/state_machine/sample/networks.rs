@@ -6,8 +6,9 @@ use novacron_domain::{
     Revision,
     envelope::Command,
     network::{
-        AddressCommand, AddressPoolCommand, FirewallCommand, FirewallSpec, LinkCommand, LinkReport,
-        NetworkCommand, NetworkSpec, Ports, Prefix, ProjectKey, Protocol, PublicKey, Publish, Vlan,
+        AddressCommand, AddressPoolCommand, FirewallCommand, FirewallSpec, LinkCommand, LinkHealth,
+        LinkReport, NetworkCommand, NetworkSpec, Ports, Prefix, ProjectKey, Protocol, PublicKey,
+        Publish, Vlan,
     },
     vm::{Mac, Network, Nic, SpecPatch, VmCommand, VmSpec},
 };
@@ -73,6 +74,15 @@ pub fn commands() -> Vec<Command> {
         }),
         Command::Vm(VmCommand::Update { vm, patch, etag: None }),
         Command::Link(LinkCommand::Claim { host, fence, mac, address: floating.into() }),
+        Command::Link(LinkCommand::Health {
+            host,
+            fence,
+            health: LinkHealth {
+                down: true,
+                problem: Some("nft is missing".to_owned()),
+                unheard: [(2, Some(1_000)), (3, None)].into(),
+            },
+        }),
         Command::Firewall(FirewallCommand::Create { firewall: key("db"), spec: firewall.clone() }),
         Command::Firewall(FirewallCommand::Update { firewall: key("db"), spec: firewall, etag }),
         Command::Firewall(FirewallCommand::Delete { firewall: key("db"), etag }),
