@@ -15,6 +15,7 @@ pub mod issuer;
 pub mod lock;
 pub mod member;
 pub mod migration_policy;
+pub mod network;
 pub mod operation;
 pub mod place;
 pub mod pool;

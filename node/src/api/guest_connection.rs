@@ -201,6 +201,12 @@ impl Api {
         Box::pin(async move {
             let view = self.view(None).await?;
             let instance = find_instance(&view, &first.project, &first.vm, port.capability())?;
+            let vm = view.vm_by_id(instance.vm);
+            if port == GuestPort::Ssh && vm.is_some_and(|vm| view.has_only_private_nics(vm)) {
+                let message = "the VM is only on private networks, which its host does not reach; use \
+                               `novacron vm console` or `novacron vm exec`, or add a NIC on another network";
+                return Err(errors::status(Code::FailedPrecondition, message, "NO_GUEST_SSH"));
+            }
             let location = self.locate_host(&view, instance.host, metadata)?;
             let permit = self.guest_connections.acquire(instance.vm, GuestChannel::Port(port))?;
             let host = match location {

@@ -9,6 +9,7 @@ mod disks;
 mod events;
 mod guests;
 mod images;
+mod networks;
 mod nodes;
 mod operations;
 mod places;
@@ -206,6 +207,7 @@ impl CallerView {
         command: Command,
     ) -> Result<Outcome, Rejected> {
         let state = self.state();
+        state.ensure_protocol(command.protocol())?;
         let envelope = Envelope {
             at_ms: state.now_ms,
             wall_ms: crate::clock::wall_ms(),

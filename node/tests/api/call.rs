@@ -109,7 +109,7 @@ impl Call {
 }
 
 /// Calls the method of this name over gRPC.
-async fn call(client: &Client, name: &str, message: &Value) -> Reply {
+pub async fn call(client: &Client, name: &str, message: &Value) -> Reply {
     let pool = DescriptorPool::decode(proto::DESCRIPTORS).unwrap();
     let method = pool.services().find_map(|service| service.methods().find(|it| it.name() == name));
     let (call, mut message) = (Call::from_method(&method.unwrap()).unwrap(), message.clone());

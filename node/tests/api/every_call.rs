@@ -1,7 +1,7 @@
 //! Every call with an HTTP annotation gets identical responses over gRPC and REST.
 //!
 //! The test also checks that no annotated method is left out, and that each refuses a caller with too low a role.
-//! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. The table
+//! The cluster runs in this process, with simulated hosts that have networks and no driver failures. The table
 //! creates the project `both` with the VM `web`, and names missing objects `none`. The simulator provides the pool
 //! `shared` and the foreign VM `legacy`.
 
@@ -44,6 +44,11 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
             "vcpusMax": 4, "priceMaxMicrosPerHour": "1000000"})
     };
     let spec = |memory_mib: u32| json!({"vcpus": 1, "memoryMib": memory_mib, "image": "tiny"});
+    let network = || json!({"project": "both", "network": "lab"});
+    let pair = |other: &str| json!({"project": "both", "network": "lab", "other": {"name": other}});
+    let firewall = || json!({"project": "both", "firewall": "db"});
+    let address = || json!({"project": "both", "address": "www"});
+    let range = |last: &str| json!({"name": "office", "first": "198.51.100.1", "last": last});
     vec![
         ("GetVersion", json!({}), 200),
         // Before any VM runs.
@@ -128,6 +133,49 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("UpdateVm", json!({"project": "both", "vm": "web", "spec": spec(96)}), 200),
         ("UpdateVm", json!({"project": "both", "vm": "web", "spec": spec(96), "etag": "1"}), 409),
         ("StartVm", vm(), 200),
+        ("CreateNetwork", json!({"project": "both", "name": "lab"}), 200),
+        ("CreateNetwork", json!({"project": "both", "name": "lab"}), 409),
+        ("CreateNetwork", json!({"project": "both", "name": "dmz", "prefix": "10.77.0.0/24"}), 200),
+        (
+            "UpdateNetwork",
+            json!({"project": "both", "network": "lab", "routed": ["10.78.0.0/24"]}),
+            200,
+        ),
+        ("JoinNetworks", pair("dmz"), 200),
+        ("JoinNetworks", pair("none"), 404),
+        ("GetNetwork", network(), 200),
+        ("ListNetworks", json!({"project": "-", "page": {"filter": "kind=routed"}}), 200),
+        ("LeaveNetwork", pair("dmz"), 200),
+        ("DeleteNetwork", network(), 200),
+        ("DeleteNetwork", network(), 404),
+        ("DeleteNetwork", json!({"project": "both", "network": "dmz"}), 200),
+        ("PreviewNatConversion", json!({"project": "both"}), 200),
+        ("ConvertNat", json!({"project": "both"}), 200),
+        (
+            "ExplainConnection",
+            json!({"project": "both", "vm": "web", "from": "192.0.2.7", "port": "53/udp"}),
+            200,
+        ),
+        ("ExplainConnection", json!({"project": "both", "vm": "web", "from": "none"}), 404),
+        (
+            "CreateFirewall",
+            json!({"project": "both", "name": "db", "spec": {"ports": ["5432"]}}),
+            200,
+        ),
+        ("UpdateFirewall", json!({"project": "both", "firewall": "db", "spec": {"from": {}}}), 200),
+        ("GetFirewall", firewall(), 200),
+        ("ListFirewalls", json!({"project": "both"}), 200),
+        ("DeleteFirewall", firewall(), 200),
+        ("SetAddressPool", range("198.51.100.9"), 200),
+        ("SetAddressPool", range("9"), 400),
+        ("CreateAddress", json!({"project": "both", "name": "www", "pool": "office"}), 200),
+        ("UpdateAddress", address(), 200),
+        ("GetAddress", address(), 200),
+        ("ListAddresses", json!({"project": "both"}), 200),
+        ("ListAddressPools", json!({}), 200),
+        ("DeleteAddressPool", json!({"name": "office"}), 400),
+        ("DeleteAddress", address(), 200),
+        ("DeleteAddressPool", json!({"name": "office"}), 200),
         ("CreateVolume", json!({"project": "both", "name": "data", "sizeMib": 9}), 200),
         ("CreateVolume", json!({"project": "both", "name": "data", "sizeMib": 9}), 409),
         ("CreateVolume", json!({"project": "both", "name": "none", "sizeMib": 0}), 400),
@@ -417,6 +465,15 @@ const OPERATOR_CALLS: &[&str] = &[
     "AttachVolume",
     "DetachVolume",
     "MoveVolume",
+    "CreateNetwork",
+    "UpdateNetwork",
+    "DeleteNetwork",
+    "CreateFirewall",
+    "UpdateFirewall",
+    "DeleteFirewall",
+    "CreateAddress",
+    "UpdateAddress",
+    "DeleteAddress",
     "CreateSnapshot",
     "DeleteSnapshot",
     "RollBackVm",
@@ -446,6 +503,11 @@ const ADMIN_CALLS: &[&str] = &[
     "CreateProject",
     "UpdateProject",
     "DeleteProject",
+    "JoinNetworks",
+    "LeaveNetwork",
+    "ConvertNat",
+    "SetAddressPool",
+    "DeleteAddressPool",
     "SetSetting",
     "CreateCredential",
     "ListCredentials",
@@ -542,7 +604,7 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
     let pool = DescriptorPool::decode(proto::DESCRIPTORS).unwrap();
     let methods = pool.services().flat_map(|service| service.methods().collect::<Vec<_>>());
     let methods: Vec<_> = methods.filter(|method| !method.is_server_streaming()).collect();
-    let lab = Lab::start(3, 3, 0).await;
+    let lab = Lab::start_with_networks(3, 3).await;
     lab.await_voters(3).await;
     // gRPC uses the same node as REST, because some responses name the node.
     let mut access = lab.cluster.access.clone();

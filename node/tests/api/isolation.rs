@@ -1,9 +1,9 @@
 //! Project isolation. For every call and role, the names and ids of another project's objects get the same response as
 //! those of missing objects.
 //!
-//! Callers belong to the project `blue`. The project `xenon` has a VM, image, lock and credential, all named `xenon`;
-//! nothing is named `argon`. A `Target` fills any request with such names. `Lab::start(nodes, hosts, 0)` runs a cluster
-//! in this process, with simulated hosts and no driver failures.
+//! Callers belong to the project `blue`. The project `xenon` has a VM, image, lock, credential, network, firewall and
+//! external address, all named `xenon`; nothing is named `argon`. A `Target` fills any request with such names. The
+//! cluster runs in this process, with simulated hosts.
 
 mod target;
 
@@ -13,12 +13,12 @@ use client::{Client, v1};
 use futures_util::{StreamExt, stream};
 use http::Method;
 use prost_reflect::{DescriptorPool, DynamicMessage, MethodDescriptor, SerializeOptions};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tonic::Status;
 use v1::{locks_client::LocksClient, projects_client::ProjectsClient, vms_client::VmsClient};
 
 use crate::{
-    call::{Call, DynamicCodec, Reply},
+    call::{Call, DynamicCodec, Reply, ok},
     harness::{Lab, spec, wait_done},
     transports::rest_as,
 };
@@ -195,6 +195,9 @@ async fn populate_project(lab: &Lab, name: &str) -> [String; 4] {
     let held = admin
         .call(lock, async |channel, request| LocksClient::new(channel).acquire_lock(request).await);
     held.await.unwrap();
+    let row = json!({"project": name, "name": name});
+    ok(&admin, "CreateNetwork", row).await;
+    ok(&admin, "CreateFirewall", json!({"project": name, "name": name, "spec": {}})).await;
     let credential = lab.credential(name, "operator", name).await.outcome.unwrap();
     [created.object, image, created.operation, credential.object]
 }
@@ -207,10 +210,16 @@ fn methods() -> Vec<MethodDescriptor> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_call_reveals_objects_of_another_project() {
-    let lab = Lab::start(2, 2, 0).await;
+    let lab = Lab::start_with_networks(2, 2).await;
     lab.await_voters(2).await;
     let other_ids = populate_project(&lab, OTHER_PROJECT).await;
     populate_project(&lab, OWN_PROJECT).await;
+    let (admin, quotas) = (lab.client(), json!({OTHER_PROJECT: 2, OWN_PROJECT: 2}));
+    let pool = json!({"name": "office", "first": "198.51.100.1", "last": "198.51.100.9", "quotas": quotas});
+    ok(&admin, "SetAddressPool", pool).await;
+    for name in [OTHER_PROJECT, OWN_PROJECT] {
+        ok(&admin, "CreateAddress", json!({"project": name, "name": name, "pool": "office"})).await;
+    }
     let unused_ids = [(); 4].map(|()| uuid::Uuid::new_v4().to_string());
     // Pairs of an existing and a missing target: the other project by name, its objects' names in the own project, and
     // its objects' ids in the own project.
@@ -297,6 +306,20 @@ async fn requests_reach_their_objects(
         "AcquireLock",
         "RevokeCredential",
         "MakeChanges",
+        "GetNetwork",
+        "UpdateNetwork",
+        "DeleteNetwork",
+        "JoinNetworks",
+        "LeaveNetwork",
+        "PreviewNatConversion",
+        "ConvertNat",
+        "ExplainConnection",
+        "GetFirewall",
+        "UpdateFirewall",
+        "DeleteFirewall",
+        "GetAddress",
+        "UpdateAddress",
+        "DeleteAddress",
     ] {
         assert!(reached.contains(name), "{name} does not reach its object: {reached:?}");
     }

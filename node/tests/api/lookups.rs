@@ -33,7 +33,7 @@ async fn search_finds_what_the_caller_may_see_by_any_field() {
     lab.create_image("tiny").await;
     let admin = lab.client();
     let spec = v1::VmSpec {
-        nics: vec![v1::Nic { network: "nat".to_owned() }],
+        nics: vec![v1::Nic { network: "nat".to_owned(), ..Default::default() }],
         labels: [("tier".to_owned(), "Gold".to_owned())].into(),
         description: "Takes orders.\nAsk Zoë.".to_owned(),
         ..spec()

@@ -127,7 +127,7 @@ async fn manifest_changes_only_the_fields_that_it_has() {
     let client = lab.client();
     let old = v1::VmSpec {
         root_disk_mib: 100,
-        nics: vec![v1::Nic { network: "nat".to_owned() }],
+        nics: vec![v1::Nic { network: "nat".to_owned(), ..Default::default() }],
         deletion_protection: true,
         labels: [("tier".to_owned(), "gold".to_owned())].into(),
         ..spec()

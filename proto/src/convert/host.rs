@@ -1,10 +1,13 @@
 //! Hosts.
 
+use base64::{Engine, engine::general_purpose::STANDARD};
 use domain::{
     State,
     host::{Capability, Host, Kind, Schedule},
+    network::LinkReport,
 };
 
+use super::{format_time, text_or_empty};
 use crate::v1;
 
 /// A host as the API shows it.
@@ -14,6 +17,10 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
     let (total, used) =
         (host.machine_allocatable().unwrap_or_default(), state.allocated_on(host.id));
     let capabilities = Capability::ALL.into_iter().filter(|it| host.supports(*it));
+    let unheard_peers = state.unheard_peers(host).map(|(peer, heard_wall_ms)| v1::UnheardPeer {
+        host: peer.name.to_string(),
+        heard_at: heard_wall_ms.map(format_time).unwrap_or_default(),
+    });
     v1::Host {
         id: host.id.to_string(),
         name: host.name.to_string(),
@@ -49,5 +56,16 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
         description: host.description.clone(),
         bridges: host.bridges().into_iter().flatten().map(ToString::to_string).collect(),
         bridges_known: host.bridges().is_some(),
+        link: state.host_links.get(&host.id).map(|row| link(&row.report)),
+        network_problem: state.network_problem(host).unwrap_or_default(),
+        unheard_peers: unheard_peers.collect(),
+    }
+}
+
+fn link(report: &LinkReport) -> v1::HostLink {
+    v1::HostLink {
+        key: STANDARD.encode(report.key.0),
+        endpoint: text_or_empty(report.endpoint),
+        mtu: report.mtu.into(),
     }
 }

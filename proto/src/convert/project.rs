@@ -34,6 +34,7 @@ pub fn project(state: &State, project: &Project) -> v1::Project {
         budget: cost::budget(state, &Payer::Project(project.name.clone())),
         cost_label: project.cost_label.as_ref().map(ToString::to_string).unwrap_or_default(),
         description: project.description.clone(),
+        nat_spans_hosts: project.nat_spans_hosts,
     }
 }
 

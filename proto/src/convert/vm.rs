@@ -2,11 +2,12 @@
 
 mod read;
 
-pub use read::{read_rebuild, read_spec};
+pub use read::{read_network, read_rebuild, read_spec};
+
+use std::net::IpAddr;
 
 use domain::{
     State,
-    instance::Instance,
     limit::{DOWNTIME_MS_MAX, PRIORITY_MAX},
     operation::{CopyOverrides, Status},
     rejected::Rejected,
@@ -18,7 +19,11 @@ use domain::{
     },
 };
 
-use super::{format_time, label_map};
+use super::{
+    format_time, label_map,
+    network::{NAMES_MAX, nic_address, texts},
+    text_or_empty,
+};
 use crate::v1;
 
 /// A VM as the API shows it.
@@ -28,6 +33,9 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
     let host = instance.and_then(|instance| state.hosts.get(&instance.host));
     // Lists convert every VM, so skip the lookups if it cannot have a price.
     let priced = instance.filter(|it| it.rental.is_some() || !state.host_prices.is_empty());
+    let has_address = !vm.addresses.is_empty();
+    let firewalls = has_address.then(|| state.firewalls_of(vm)).into_iter().flatten();
+    let external = has_address.then(|| state.external_address_of(vm.id)).flatten();
     v1::Vm {
         id: vm.id.to_string(),
         project: vm.project.to_string(),
@@ -45,15 +53,22 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         restart_needed: instance.is_some_and(|instance| {
             (instance.is_freshly_adopted() && instance.phase.is_in_memory())
                 || instance.generation != vm.generation && needs_restart(&instance.spec, &vm.spec)
+                || vm.addresses.iter().any(|nic| state.awaits_restart(vm, nic))
         }),
         created_at: format_time(vm.created_wall_ms),
         etag: vm.revision.as_u64(),
         macs: vm.nic_macs().iter().map(ToString::to_string).collect(),
-        addresses: instance.map(|instance| addresses(instance)).unwrap_or_default(),
+        addresses: addresses(state, vm),
         rental: instance.and_then(|it| it.current_rental()).map(|it| rental(state, &it)),
         adopted: vm.is_adopted_original(),
         cost_micros_per_hour: priced.and_then(|_| state.vm_micros_per_hour(vm)),
         misplacement: state.misplacement(vm).unwrap_or_default(),
+        nic_addresses: vm.addresses.iter().filter_map(|nic| nic_address(state, vm, nic)).collect(),
+        dns_name: text_or_empty(
+            has_address.then(|| format!("{}.{}.internal", vm.name, vm.project)),
+        ),
+        external_address: text_or_empty(external.map(|address| address.ip)),
+        firewalls: texts(firewalls.take(NAMES_MAX).map(|firewall| &firewall.name)),
     }
 }
 
@@ -96,10 +111,17 @@ pub fn rental(state: &State, rental: &Rental) -> v1::Rental {
     }
 }
 
-/// The guest's IP addresses, while it runs.
-fn addresses(instance: &Instance) -> Vec<String> {
-    let known = instance.addresses.iter().filter(|_| instance.phase.is_in_memory());
-    known.map(ToString::to_string).collect()
+/// A VM's IP addresses: those from the cluster, then the others that its running guest has.
+#[must_use]
+pub fn addresses(state: &State, vm: &Vm) -> Vec<String> {
+    let mut all: Vec<IpAddr> = Vec::new();
+    for nic in vm.addresses.iter().filter(|nic| !state.awaits_restart(vm, nic)) {
+        all.push(nic.ipv4.into());
+        all.extend(state.network_numbered(nic.network).map(|it| IpAddr::V6(it.ipv6_of(nic.ipv4))));
+    }
+    let instance = state.instance_of(vm.id).filter(|instance| instance.phase.is_in_memory());
+    let reported = instance.into_iter().flat_map(|instance| &instance.addresses);
+    texts(all.iter().chain(reported.filter(|address| !all.contains(address))))
 }
 
 /// Why a VM is not in its desired state, if that is known.
@@ -156,6 +178,7 @@ pub fn spec(spec: &VmSpec) -> v1::VmSpec {
         rent: spec.rent.as_ref().map(rent),
         until: spec.until_wall_ms.map(format_time).unwrap_or_default(),
         description: spec.description.clone(),
+        publish: texts(&spec.publish),
     }
 }
 
@@ -202,7 +225,13 @@ fn nic(nic: &Nic) -> v1::Nic {
         Network::Bridge(name) => format!("bridge:{name}"),
         Network::Named(name) => name.to_string(),
     };
-    v1::Nic { network }
+    v1::Nic {
+        network,
+        address: text_or_empty(nic.address),
+        mac: text_or_empty(nic.mac),
+        allowed: texts(&nic.allowed),
+        bandwidth_mbit: nic.bandwidth_mbit.unwrap_or_default(),
+    }
 }
 
 const fn run_policy(policy: RunPolicy) -> &'static str {

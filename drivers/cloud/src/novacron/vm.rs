@@ -25,7 +25,7 @@ pub(super) fn spec(wanted: &MachineRequest) -> Result<v1::VmSpec, DriverError> {
         memory_mib: size.memory_mib,
         image: wanted.image.clone(),
         root_disk_mib: wanted.disk_mib,
-        nics: vec![v1::Nic { network: "nat".to_owned() }],
+        nics: vec![v1::Nic { network: "nat".to_owned(), ..Default::default() }],
         user_data,
         user_data_bytes,
         // Only our cluster decides whether a stopped guest is restarted.

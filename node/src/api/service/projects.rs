@@ -1,4 +1,8 @@
-//! Projects.
+//! Projects, and their networks.
+
+mod addresses;
+mod firewalls;
+mod networks;
 
 use domain::{envelope::Command, project::ProjectCommand};
 use proto::{convert, v1, v1::projects_server::Projects};

@@ -8,6 +8,7 @@ use domain::{
     name::Name,
     rejected::{Reason, Rejected},
     restore::{RestoreCommand, RestoreRequest, RestoreTarget},
+    vm::VmSpec,
 };
 use proto::{convert, v1, v1::vm_backups_server::VmBackups};
 use tonic::{Request, Response, Status};
@@ -165,7 +166,14 @@ fn read_new_vm(
     };
     let name = convert::optional_name("new_vm.name", &wanted.name)?;
     let spec = match wanted.spec.clone() {
-        None => manifest.spec_for_restore(wanted.network),
+        _ if !wanted.on_network.is_empty() => spec_on_network(manifest, wanted)?,
+        None => {
+            let mut spec = manifest.spec_for_restore(wanted.network);
+            if project != manifest.project || has_original_or_heir(view, manifest) {
+                spec.remove_unique_addresses();
+            }
+            spec
+        }
         Some(spec) => {
             let image = manifest.spec.image.to_string();
             let mut spec = view.read_spec(Some(v1::VmSpec { image, ..spec }))?;
@@ -176,6 +184,25 @@ fn read_new_vm(
     };
     let name = name.unwrap_or_else(|| manifest.name.clone());
     Ok(RestoreTarget::NewVm { project, name, spec: spec.into(), start: !wanted.stopped })
+}
+
+/// Whether the original still exists, or another restore of it has taken its addresses.
+fn has_original_or_heir(view: &CallerView, manifest: &Manifest) -> bool {
+    view.vms_from(&manifest.project, None)
+        .any(|vm| vm.id == manifest.vm || vm.macs.iter().any(|mac| manifest.macs.contains(mac)))
+}
+
+/// The backup's spec with all NICs on the chosen network.
+fn spec_on_network(manifest: &Manifest, wanted: &v1::RestoreToNewVm) -> Result<VmSpec, Rejected> {
+    const FIELD: &str = "new_vm.on_network";
+    if wanted.network || wanted.spec.is_some() {
+        return Err(convert::invalid(FIELD, "conflicts with network and spec; use one of them"));
+    }
+    let network = convert::vm::read_network(FIELD, &wanted.on_network)?;
+    let mut spec = manifest.spec_for_restore(true);
+    spec.remove_unique_addresses();
+    spec.nics.iter_mut().for_each(|nic| nic.network = network.clone());
+    Ok(spec)
 }
 
 /// Redacts a refusal for a project's member. The state machine quotes the reason why a backup has failed.

@@ -156,16 +156,19 @@ impl CallerView {
     }
 }
 
-/// Clears the fields of a VM that depend on events which are no longer kept, and its price, whose history is never
-/// kept.
+/// Clears the fields of a VM that depend on events which are no longer kept, and those whose history is never
+/// kept: price, firewalls and external address.
 fn clear_unknown(past: &PastState, vm: &mut v1::Vm) {
     vm.cost_micros_per_hour = None;
+    vm.firewalls.clear();
+    vm.external_address.clear();
     let Ok(id) = vm.id.parse() else { return };
     if past.unknown_phase.contains(&id) {
         vm.phase.clear();
         vm.message.clear();
         vm.addresses.clear();
         vm.restart_needed = false;
+        vm.nic_addresses.iter_mut().for_each(|nic| nic.restart_pending = false);
     }
     if past.unknown_spec.contains(&id) {
         vm.spec = None;

@@ -21,7 +21,7 @@ use domain::{
     project::Project,
     provider::Provider,
     setting::DEFINITIONS,
-    table::Resource,
+    table::{Resource, RowId},
     vm::Vm,
     volume::Volume,
 };
@@ -62,6 +62,15 @@ impl Hits<'_> {
             })
         });
         self.found.extend(hits.take(self.max_hits));
+    }
+
+    /// Adds the rows whose name has the prefix. Their ids begin with their project, which must not match.
+    fn add_named<'a, R: Resource + 'a>(&mut self, rows: impl Iterator<Item = &'a R>) {
+        let (prefix, is_anywhere) = (self.prefix, self.is_anywhere);
+        let rows = rows.filter(|row| {
+            row.name().starts_with(prefix) || (is_anywhere && row.name().contains(prefix))
+        });
+        self.add(R::KIND, rows.map(|row| (row.project(), row.name(), row.key().text(), "")));
     }
 }
 
@@ -136,10 +145,18 @@ impl CallerView {
             let rows = rows.map(|row| (row.scope.project(), row.name.as_str(), row.id, ""));
             hits.add(Credential::KIND, rows);
         }
+        self.search_networks(&mut hits);
         if self.caller_project().is_none() {
             self.search_cluster(&mut hits);
         }
         hits.found
+    }
+
+    fn search_networks(&self, hits: &mut Hits<'_>) {
+        hits.add_named(self.networks(None));
+        hits.add_named(self.firewalls(None));
+        hits.add_named(self.addresses(None));
+        hits.add_named(self.address_pools());
     }
 
     /// Searches the resources that need a cluster role.

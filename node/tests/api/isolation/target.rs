@@ -10,14 +10,15 @@ use crate::call::Reply;
 
 /// Text fields that name no object of a project.
 const PLAIN_TEXTS: &str = "\
-    add address api_address at attested author bought_at by called class client_id client_secret \
+    add api_address at attested author bought_at by called class client_id client_secret \
     cmdline code console_text copy_to cost_label countries cpu disk_bus endpoint extra failover failover_after filter \
     firmware group groups_claim holder hosts hours job kind kinds latency machine month \
     network_config of origin peer_address profile proof query reason recovery_key region regions \
     remove remove_labels run_policy scopes secret severity sha256 signal signing_request since \
     skip_disks state store_id summary test test_console_text ticket time_zone \
     unset until upload url user_data when_silent \
-    description group_by order_by parts receiver";
+    description group_by order_by parts receiver \
+    first from_prefixes ip ipv6 last port ports prefix publish routed";
 
 /// The project and objects that a request names.
 #[derive(Clone, Debug)]
@@ -38,7 +39,7 @@ impl Target {
         let [vm, image, operation, credential] = &self.objects;
         let text = |text: &str| Some(text.into());
         match field.name() {
-            "project" => text(self.project),
+            "project" | "from_project" => text(self.project),
             "vm" => text(vm),
             "image" => text(image),
             "operation" => text(operation),
@@ -47,6 +48,7 @@ impl Target {
             | "migration_policy" | "silence" | "host" | "node" | "orphan" | "provider"
             | "token" | "setting" | "pool" | "issuer" | "user" | "domain" => text(vm),
             "backup" | "backup_policy" | "deleted_vm" | "store" => text(vm),
+            "network" | "firewall" | "address" | "from" if field.kind() == Kind::String => text(vm),
             // A search must not find it either.
             "q" | "object" => text(vm),
             "anywhere" | "before" => Some(true.into()),
@@ -56,7 +58,7 @@ impl Target {
             "step" => text("discard"),
             "territory" | "location" => text("europe"),
             "role" => text("viewer"),
-            "to" => text("console"),
+            "to" if field.kind() == Kind::String => text("console"),
             "action" => text("stop"),
             "vms" if field.kind() == Kind::String => text(vm),
             "owner" => text("somebody"),
@@ -81,9 +83,10 @@ impl Target {
                 ("host", _) if descriptor.name() == "VmSpec" => None,
                 ("pool", _) if descriptor.name() != "GetPoolRequest" => None,
                 ("mutation", _) => Some(json!({"validateOnly": true})),
-                ("spec" | "policy" | "rule" | "what" | "vms", Kind::Message(descriptor)) => {
-                    Some(self.message(&descriptor))
-                }
+                (
+                    "spec" | "policy" | "rule" | "what" | "vms" | "other",
+                    Kind::Message(descriptor),
+                ) => Some(self.message(&descriptor)),
                 _ => self.value(&field),
             };
             let value = value.map(|value| if field.is_list() { json!([value]) } else { value });

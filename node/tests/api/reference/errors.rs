@@ -93,7 +93,7 @@ const NODE_REASONS: [(&str, Code, &str, &str); 20] = [
     (
         "NO_GUEST_SSH",
         Code::FailedPrecondition,
-        "The guest has not accepted a connection to port 22.",
+        "The guest has not accepted a connection to port 22, or is only on private networks.",
         "Wait until it has booted, or install `openssh-server` in it. [Guest access](guest-access.md#ssh) has more.",
     ),
     (

@@ -63,6 +63,7 @@ fn needs_name_lookup(event: &Event, change: &Change) -> bool {
             | Change::Charge(_)
             | Change::Bill(_)
             | Change::HostPrice(_)
+            | Change::HostLink(_)
     );
     change.name().is_none() && !is_anonymous
 }
@@ -96,7 +97,7 @@ pub fn name_of<'a>(
     }
     let name = if let RowKey::Session((credential, _)) = change.key() {
         state.credentials.get(&credential).map_or("", |row| row.name.as_str())
-    } else if let RowKey::HostPrice(host) = change.key() {
+    } else if let RowKey::HostPrice(host) | RowKey::HostLink(host) = change.key() {
         state.hosts.get(&host).map_or("", |row| row.name.as_str())
     } else if let Change::Alert(Row::Delete((_, subject))) = change {
         alert_subject_name(state, subject)
@@ -165,6 +166,10 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
         | Change::Territory(_)
         | Change::MigrationPolicy(_)
         | Change::BackupPolicy(_)
+        | Change::Network(_)
+        | Change::Firewall(_)
+        | Change::AddressPool(_)
+        | Change::Address(_)
         | Change::AlertRule(_)
         | Change::Silence(_) => "set",
         _ => "changed",

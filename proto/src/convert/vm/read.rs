@@ -5,6 +5,7 @@ use domain::{
     label::{LabelKey, Labels},
     limit::PRIORITY_MAX,
     name::Name,
+    network::NAT,
     rejected::{Rejected, Violation},
     rental::RentalPolicy,
     vm::{
@@ -14,7 +15,11 @@ use domain::{
 };
 
 use crate::{
-    convert::{invalid, name, place, read_time},
+    convert::{
+        invalid, name,
+        network::{parse_all, parse_optional, read_ipv4},
+        place, read_time,
+    },
     v1,
 };
 
@@ -57,6 +62,7 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         failover_after.extend(problems.name("spec.failover_after", name));
     }
     let nics = read_nics(&mut problems, &spec.nics);
+    let publish = problems.or_default(parse_all("spec.publish", &spec.publish));
     let user_data = read_user_data(&mut problems, spec.user_data, &spec.user_data_bytes);
     let labels = problems.labels("spec.labels", spec.labels);
     let placement = read_rules(&mut problems, state, spec.placement.unwrap_or_default());
@@ -91,7 +97,7 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         rent,
         until_wall_ms,
         description: spec.description,
-        publish: Default::default(),
+        publish,
     })
 }
 
@@ -147,17 +153,31 @@ fn read_user_data(problems: &mut Problems, text: String, bytes: &[u8]) -> UserDa
 fn read_nics(problems: &mut Problems, desired: &[v1::Nic]) -> Vec<Nic> {
     let mut nics = Vec::new();
     for (index, nic) in desired.iter().enumerate() {
-        let field = format!("spec.nics[{index}].network");
-        match nic.network.split_once(':') {
-            None if nic.network == "nat" => nics.push(Nic::on(Network::Nat)),
-            Some(("bridge", bridge)) => match BridgeName::new(bridge) {
-                Ok(bridge) => nics.push(Nic::on(Network::Bridge(bridge))),
-                Err(error) => problems.add(&field, &error.to_string()),
-            },
-            _ => problems.add(&field, "use nat or bridge:NAME"),
-        }
+        let field = |name: &str| format!("spec.nics[{index}].{name}");
+        let network = problems.or_default(read_network(&field("network"), &nic.network).map(Some));
+        let address = problems.or_default(read_ipv4(&field("address"), &nic.address));
+        let mac = problems.or_default(parse_optional(&field("mac"), &nic.mac));
+        let allowed = problems.or_default(parse_all(&field("allowed"), &nic.allowed));
+        let bandwidth_mbit = Some(nic.bandwidth_mbit).filter(|mbit| *mbit > 0);
+        nics.extend(network.map(|network| Nic { network, address, mac, allowed, bandwidth_mbit }));
     }
     nics
+}
+
+/// Reads the network of a NIC.
+///
+/// # Errors
+/// If it is not `nat`, a name or `bridge:NAME`; reported for `field`.
+pub fn read_network(field: &str, text: &str) -> Result<Network, Rejected> {
+    match text.strip_prefix("bridge:") {
+        Some(bridge) => {
+            BridgeName::new(bridge).map(Network::Bridge).map_err(|it| invalid(field, it))
+        }
+        None if text == NAT => Ok(Network::Nat),
+        None => Name::new(text)
+            .map(Network::Named)
+            .map_err(|_| invalid(field, "use nat, the name of a network, or bridge:NAME")),
+    }
 }
 
 fn read_rent(problems: &mut Problems, rent: v1::Rent) -> RentalPolicy {

@@ -16,7 +16,7 @@ use tonic::Status;
 use super::{create_command, explain::show_host_fit, update};
 use crate::api::{Api, change::new_id, errors, filter::camel_case, visible::CallerView};
 
-/// Most VMs in one plan.
+/// Most VMs in one plan, and most networks.
 const VMS_MAX: usize = 1_000;
 
 /// Longest value shown, bytes. User data can be long.
@@ -36,23 +36,34 @@ impl Api {
         &self,
         message: v1::PlanVmsRequest,
     ) -> Result<v1::PlanVmsResponse, Status> {
-        if message.vms.len() > VMS_MAX {
-            let rejected = convert::invalid("vms", format!("must be at most {VMS_MAX}"));
-            return Err(errors::rejected(rejected));
+        for (field, count) in [("vms", message.vms.len()), ("networks", message.networks.len())] {
+            if count > VMS_MAX {
+                let rejected = convert::invalid(field, format!("must be at most {VMS_MAX}"));
+                return Err(errors::rejected(rejected));
+            }
         }
-        let view = self.view(message.freshness.as_ref()).await?;
+        let mut view = self.view(message.freshness.as_ref()).await?;
         let revision = view.revision();
         let planned = tokio::task::spawn_blocking(move || {
+            for network in &message.networks {
+                view.plan_network(network).map_err(|rejected| {
+                    let name = limit::truncate_to(&network.name, VALUE_BYTES_MAX);
+                    Rejected {
+                        message: format!("network {name}: {}", rejected.message),
+                        ..rejected
+                    }
+                })?;
+            }
             let mut plan =
                 Plan { view, rows: Vec::new(), row_indexes: BTreeMap::new(), has_clones: false };
             for (index, desired) in message.vms.into_iter().enumerate() {
                 plan.add_vm(index, desired, message.exact);
             }
             plan.place();
-            plan.rows
+            Ok(plan.rows)
         });
         let vms = planned.await.map_err(|_| Status::internal("planning failed unexpectedly"))?;
-        Ok(v1::PlanVmsResponse { vms, revision })
+        Ok(v1::PlanVmsResponse { vms: vms.map_err(errors::rejected)?, revision })
     }
 }
 
@@ -74,7 +85,11 @@ fn field_changes(fields: &[String], old: &VmSpec, new: &VmSpec) -> Vec<v1::Field
 
 /// Fills in the fields that an update changes, and when it takes effect.
 fn describe_update(row: &mut v1::PlannedVm, old: &VmSpec, new: &VmSpec) {
-    let changed: Vec<_> = FIELDS.iter().filter(|(_, _, differs)| differs(old, new)).collect();
+    // `FIELDS` compares only the parts of NICs that guests notice.
+    let changed = FIELDS.iter().filter(|(field, _, differs)| {
+        differs(old, new) || (*field == "nics" && old.nics != new.nics)
+    });
+    let changed: Vec<_> = changed.collect();
     // The API has times as text, and names them without a unit.
     let fields = changed.iter().map(|(field, ..)| field.trim_end_matches("_wall_ms").to_owned());
     row.fields = fields.collect();

@@ -1,10 +1,17 @@
 //! Search for a text anywhere in names, addresses, labels and descriptions. No index helps, so every row is read.
 
 use domain::{
-    host::Host, image::Image, label::Labels, limit::truncate_to, project::Project,
-    snapshot::Snapshot, table::Resource, vm::Vm, volume::Volume,
+    host::Host,
+    image::Image,
+    label::Labels,
+    limit::truncate_to,
+    project::Project,
+    snapshot::Snapshot,
+    table::{Resource, RowId},
+    vm::Vm,
+    volume::Volume,
 };
-use proto::v1::SearchHit;
+use proto::{convert, v1::SearchHit};
 
 use super::{CallerView, Hits};
 
@@ -91,6 +98,7 @@ impl CallerView {
             })
         });
         hits.found.extend(snapshots.take(hits.max_hits));
+        self.search_networks(hits);
         if self.caller_project().is_none() {
             self.search_cluster(hits);
         }
@@ -103,17 +111,26 @@ impl CallerView {
             ..hit(vm, vm.id.to_string(), self.phase(vm), found)
         };
         // 10.0.0.1 must not be crowded out by 10.0.0.10 to 10.0.0.199.
-        let exact = self.all_vms().filter(|vm| self.addresses(vm).any(|address| address == text));
+        let exact =
+            self.all_vms().filter(|vm| self.addresses_of(vm).any(|address| address == text));
         hits.found.extend(exact.map(|vm| vm_hit(vm, ("address", text.to_owned()))).take(max_hits));
         let vms = self.all_vms().filter_map(|vm| {
             let macs = || vm.nic_macs().into_iter().map(|mac| mac.to_string());
-            let found = in_values("address", self.addresses(vm), text)
+            let found = in_values("address", self.addresses_of(vm), text)
                 .or_else(|| in_values("mac", macs(), text))
                 .or_else(|| in_labels(&vm.spec.labels, text))
                 .or_else(|| in_description(&vm.spec.description, text))?;
             Some(vm_hit(vm, found))
         });
         hits.found.extend(vms.take(max_hits));
+        let addresses = self.addresses(None).filter_map(|row| {
+            let found = in_values("address", [row.ip.to_string()].into_iter(), text)?;
+            Some(SearchHit {
+                project: row.project.to_string(),
+                ..hit(row, row.key().text(), "", found)
+            })
+        });
+        hits.found.extend(addresses.take(max_hits));
         let projects = self.projects().filter_map(|row| {
             Some(hit(row, row.name.to_string(), "", in_description(&row.description, text)?))
         });
@@ -127,9 +144,9 @@ impl CallerView {
         hits.found.extend(hosts.take(max_hits));
     }
 
-    /// The addresses of a running guest.
-    fn addresses<'a>(&'a self, vm: &Vm) -> impl Iterator<Item = String> + use<'a> {
-        let instance = self.instance(vm).filter(|instance| instance.phase.is_in_memory());
-        instance.into_iter().flat_map(|instance| &instance.addresses).map(ToString::to_string)
+    /// A VM's own addresses, and its external one.
+    fn addresses_of(&self, vm: &Vm) -> impl Iterator<Item = String> + use<> {
+        let external = self.state().external_address_of(vm.id).map(|it| it.ip.to_string());
+        convert::vm::addresses(self.state(), vm).into_iter().chain(external)
     }
 }
