@@ -26,21 +26,21 @@ release: ## The packages, the archive, their checksums and a list of their conte
 .PHONY: package-test
 package-test: ## Install the package on fresh Debian 12 and 13 roots, reboot, upgrade and remove it with a VM running; needs root. PROGRAMS=… RELEASES=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup)
+	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net)
 	scripts/cargo-all build --bin novacron-lab-watchdog
 	scripts/package-test
 
 .PHONY: upgrade-test
 upgrade-test: ## Upgrade three machines with the previous release, installed by hand, to the package, with a VM running; needs root. PROGRAMS=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup)
+	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net)
 	scripts/previous
 	scripts/upgrade-test
 
 .PHONY: quickstart-test
 quickstart-test: ## Follow the quickstart on two fresh Debian roots, up to a live migration; needs root. PROGRAMS=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup)
+	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net)
 	scripts/quickstart-test
 
 .PHONY: demo
@@ -143,6 +143,12 @@ machine: ## Run a guest under AppArmor, and back it up to NFS, on an emulated De
 	$(if $(PROGRAMS),,scripts/cargo-all build)
 	scripts/machine
 
+.PHONY: machine-networks
+machine-networks: ## Test tunnels with the kernel's WireGuard, and a guest on a VLAN, on an emulated Debian machine; needs root. PROGRAMS=…
+	scripts/packages
+	$(if $(PROGRAMS),,scripts/cargo-all build --bin 'novacron*' --test packets)
+	scripts/machine-networks
+
 .PHONY: debian
 debian: ## Build a standard Debian 12 disk image from packages, boot it as a VM and connect over SSH; needs root.
 	scripts/packages openssh-client
@@ -168,6 +174,11 @@ bench-growth: ## Measure scaling with nodes, VMs and network latency, and write 
 .PHONY: bench-entries
 bench-entries: ## Check that no command's cost grows with the cluster, by applying each at 2,500 and at 20,000 VMs. About 5 minutes.
 	cargo bench -p novacron-domain --bench entries
+
+.PHONY: bench-networks
+bench-networks: ## Measure networks across hosts beside a plain bridge, and a changed label among 10,000 VMs; needs root.
+	scripts/packages
+	cargo bench -p novacron-net --bench networks
 
 # The built pages are committed, so that `cargo build` does not need Node.
 .PHONY: web

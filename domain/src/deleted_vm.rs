@@ -74,6 +74,9 @@ pub struct DeletedVm {
     /// The attachments of the volumes that outlived it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<(VolumeId, Attachment)>,
+    /// The external address that led to it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_address: Option<Name>,
     /// The copies that hosts have yet to remove. Until it is purged, these are unused copies of its volumes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub removals: Vec<(DiskOwner, CopyLocation)>,

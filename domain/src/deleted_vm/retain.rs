@@ -73,7 +73,8 @@ pub(crate) fn check_retention(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// Stores what is left of a VM whose row was just deleted. Call it before its snapshots and volumes are released.
+/// Stores what is left of a VM whose row was just deleted. Call it before its snapshots, volumes and external
+/// address are released.
 pub(crate) fn record(draft: &mut Draft, vm: &Vm) {
     let state = draft.state();
     let host = vm.retention.map(|retention| retention.host).or(vm.undeleted_on);
@@ -85,6 +86,7 @@ pub(crate) fn record(draft: &mut Draft, vm: &Vm) {
         snapshots: Vec::new(),
         volumes: Vec::new(),
         attachments: Vec::new(),
+        external_address: state.external_address_of(vm.id).map(|address| address.name.clone()),
         removals: Vec::new(),
         project_deleted: false,
         deleted: draft.revision(),

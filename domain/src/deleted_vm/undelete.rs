@@ -11,6 +11,7 @@ use crate::{
     instance::{self, Instance, PlacementProposal, placement_refusal},
     limit,
     name::Name,
+    network,
     operation::{Kind, Operation},
     project,
     reconcile::Effect,
@@ -55,6 +56,9 @@ pub(super) fn begin(
     draft.put(vm.clone());
     restore_snapshots(draft, row)?;
     attach_again(draft, row, &vm, &host);
+    if let Some(address) = &row.external_address {
+        network::vm_undeleted(draft, &vm, address, row.deleted);
+    }
     if let Some(reason) = placement_refusal(draft.state(), &vm, &host) {
         return Err(refuse(&reason));
     }
@@ -66,12 +70,12 @@ pub(super) fn begin(
     Ok(())
 }
 
-/// Drops an end that has passed, which would delete the VM again at once. Also drops the published ports that were taken
-/// since: they may be another project's, and must not keep the user from the disks.
+/// Drops an end that has passed, which would delete the VM again at once. Also drops the addresses and ports that were
+/// taken since: the user cannot change a deleted VM's spec, and they must not keep the user from the disks.
 fn spec_for_undelete(draft: &Draft, vm: &Vm) -> Arc<VmSpec> {
     let mut spec = VmSpec::clone(&vm.spec);
     spec.until_wall_ms = spec.until_wall_ms.filter(|end| *end > draft.wall_ms());
-    spec.publish.retain(|publish| !draft.state().is_port_taken(*publish));
+    network::drop_unavailable(draft.state(), vm, &mut spec);
     Arc::new(spec)
 }
 

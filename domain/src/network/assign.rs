@@ -15,7 +15,7 @@ use crate::{
     id::VmId,
     limit,
     rejected::{Rejected, Violation},
-    vm::{self, Mac, Nic, Vm},
+    vm::{self, Mac, Nic, Vm, VmSpec},
 };
 
 /// The address of a NIC on a network that spans hosts. It stays while the NIC is on that network.
@@ -112,6 +112,22 @@ pub(crate) fn assign(draft: &mut Draft, vm: &mut Vm, previous: Previous) -> Resu
     let mut violations = allowed_violations(state, vm.id, &requests);
     violations.extend(publish::violations(state, vm));
     Rejected::check_violations(violations)
+}
+
+/// Removes the ports, MAC addresses and IP addresses that a deleted VM can no longer have from its spec.
+pub(crate) fn drop_unavailable(state: &State, vm: &Vm, spec: &mut VmSpec) {
+    spec.publish.retain(|publish| !state.is_port_taken(*publish));
+    for nic in &mut spec.nics {
+        nic.mac = nic.mac.filter(|mac| !state.is_mac_of_other_vm(*mac, vm.id));
+        let key = match &nic.network {
+            vm::Network::Bridge(_) => continue,
+            vm::Network::Nat => nat::key(&vm.project),
+            vm::Network::Named(name) => (vm.project.clone(), name.clone()),
+        };
+        let Some(network) = state.networks.get(&key) else { continue };
+        nic.address = nic.address.filter(|ipv4| is_free(state, vm.id, &[], network, *ipv4));
+        nic.allowed.retain(|it| allowed_problem(state, vm.id, &[], network, *it).is_none());
+    }
 }
 
 /// Finds the NICs' networks, and checks the fields that do not depend on addresses.

@@ -19,6 +19,7 @@ use crate::{
     resource::{Facts, ResourceCommand},
     scope::CommandScope,
     table::{Resource, RowId},
+    vm::Vm,
 };
 
 /// An external address. It belongs to its project until it is deleted, and outlives its VM.
@@ -241,5 +242,15 @@ fn put(draft: &mut Draft, address: Address) -> Result<(), Rejected> {
 pub(crate) fn vm_deleted(draft: &mut Draft, vm: VmId) {
     if let Some(address) = draft.state().external_address_of(vm) {
         draft.put(Address { vm: None, ..Address::clone(address) });
+    }
+}
+
+/// Attaches an undeleted VM's external address again, unless it has changed since the entry `deleted` detached it.
+pub(crate) fn vm_undeleted(draft: &mut Draft, vm: &Vm, name: &Name, deleted: Revision) {
+    let state = draft.state();
+    let address = state.addresses.get(&(vm.project.clone(), name.clone()));
+    let address = address.filter(|it| it.vm.is_none() && it.revision <= deleted);
+    if let Some(address) = address.filter(|_| state.outward_nic(vm).is_some()) {
+        draft.put(Address { vm: Some(vm.id), ..Address::clone(address) });
     }
 }

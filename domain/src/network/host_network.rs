@@ -119,7 +119,7 @@ pub struct LocalNic {
     pub ipv6: Ipv6Addr,
     /// Whether the guest gets its default routes through this NIC.
     pub default_route: bool,
-    /// The prefixes of `networks`, for a guest that needs routes to them because `default_route` is false.
+    /// The prefixes to which the guest needs routes through this NIC, because `default_route` is false.
     pub reachable: BTreeSet<Prefix>,
     /// Further addresses from which it may send.
     pub allowed: BTreeSet<Prefix>,

@@ -151,7 +151,7 @@ impl<'a> Planner<'a> {
 
     fn local_nic(
         &self,
-        vm: &Vm,
+        vm: &'a Vm,
         instance: &Instance,
         address: &NicAddress,
         network: &Network,
@@ -160,7 +160,8 @@ impl<'a> Planner<'a> {
         let prefix = network.prefix_of(address.ipv4)?;
         let reached = || state.networks_reached_by(network);
         let default_route = state.default_route_nic(vm) == usize::from(address.nic);
-        let reachable = reached().filter(|_| !default_route).flat_map(Network::all_prefixes);
+        let reachable =
+            reached().filter(|other| !default_route && self.nic_for(vm, other) == Some(address));
         Some(LocalNic {
             vm: vm.id,
             name: vm.name.clone(),
@@ -171,13 +172,20 @@ impl<'a> Planner<'a> {
             gateway: prefix.gateway(),
             ipv6: network.ipv6_of(address.ipv4),
             default_route,
-            reachable: reachable.collect(),
+            reachable: reachable.flat_map(Network::all_prefixes).collect(),
             allowed: spec.allowed.clone(),
             bandwidth_mbit: spec.bandwidth_mbit,
             firewall: None,
             moving: self.moving(instance),
             came_from: instance.came_from.iter().find_map(|host| self.number_of(*host)),
         })
+    }
+
+    /// The NIC through which a guest must reach a network: the first one on it, or else the first that is joined to it.
+    /// With a second route, responses could leave through a NIC that may not send from their address.
+    fn nic_for(&self, vm: &'a Vm, network: &Network) -> Option<&'a NicAddress> {
+        let nics = self.nics(vm).filter(|(_, own)| own.reaches(network));
+        nics.min_by_key(|(_, own)| own.number != network.number).map(|(nic, _)| nic)
     }
 
     fn moving(&self, instance: &Instance) -> Option<Move> {

@@ -81,7 +81,7 @@ impl State {
     }
 
     /// Whether a VM publishes this port or a host uses it.
-    pub(crate) fn is_port_taken(&self, publish: Publish) -> bool {
+    pub(super) fn is_port_taken(&self, publish: Publish) -> bool {
         self.indexes.networks.publisher(publish.protocol, publish.port).is_some()
             || self.host_links.values().any(|link| link.uses_port(publish.protocol, publish.port))
     }

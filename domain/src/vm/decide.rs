@@ -128,7 +128,7 @@ pub(crate) fn create_from(
     let image = admission::admit(state, &project, offers, &spec, source.as_ref())?;
     let seeded = state.has(Feature::StoredMacs);
     let macs = match undeleted {
-        Some(old) => mac::allocate_again(state, old),
+        Some(old) => mac::allocate_again(state, old, &spec.nics),
         None if seeded => mac::allocate(state, id, None, &spec.nics),
         None => Vec::new(),
     };

@@ -11,6 +11,7 @@ use crate::{
     host::{Capability, Schedule, migration_refusal},
     id::{HostId, OperationId, VmId},
     instance::Phase as InstancePhase,
+    network::network_refusal,
     operation::{self, CopyOverrides, Kind, Migration, Operation, StepName},
     reconcile::Effect,
     rejected::{Reason, Rejected},
@@ -42,7 +43,8 @@ pub(super) fn migrate(
         return Err(Rejected::new(Reason::HostUnfit, message));
     }
     if let Some(to) = to.and_then(|to| state.hosts.get(&to))
-        && let Some(reason) = vm_demand_refusal(state, &vm, to)
+        && let Some(reason) =
+            vm_demand_refusal(state, &vm, to).or_else(|| network_refusal(state, &vm, to))
     {
         let message = format!("host {} cannot run VM {}: it is {reason}", to.name, vm.name);
         return Err(Rejected::new(Reason::HostUnfit, message));

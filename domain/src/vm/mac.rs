@@ -113,14 +113,14 @@ pub(super) fn allocate(state: &State, id: VmId, vm: Option<&Vm>, nics: &[Nic]) -
     assign(id, previous.unwrap_or_default(), nics, is_taken)
 }
 
-/// Allocates addresses for a VM that is undeleted. It keeps those that no other VM has asked for since.
-pub(super) fn allocate_again(state: &State, old: &Vm) -> Vec<Mac> {
+/// Allocates addresses for a VM that is undeleted with these NICs. It keeps those that no other VM has asked for since.
+pub(super) fn allocate_again(state: &State, old: &Vm, nics: &[Nic]) -> Vec<Mac> {
     let unless_taken = |(nic, mac): (&Nic, Mac)| {
         let kept =
             Some(mac).filter(|mac| old.macs.is_empty() || !state.is_mac_of_other_vm(*mac, old.id));
         Nic { mac: nic.mac.or(kept), ..nic.clone() }
     };
-    let nics: Vec<Nic> = old.spec.nics.iter().zip(old.nic_macs()).map(unless_taken).collect();
+    let nics: Vec<Nic> = nics.iter().zip(old.nic_macs()).map(unless_taken).collect();
     allocate(state, old.id, None, &nics)
 }
 

@@ -326,7 +326,7 @@ fn members_use_only_offered_bridges_and_pools() {
     let nics_on = |bridges: &[&str]| {
         let bridges = bridges.iter().map(|bridge| Network::Bridge(name(bridge).into()));
         let networks = std::iter::once(Network::Nat).chain(bridges);
-        networks.map(|network| Nic::on(network)).collect::<Vec<_>>()
+        networks.map(Nic::on).collect::<Vec<_>>()
     };
     let (bridges, pools) = ([name("br1").into()].into(), [name("fast")].into());
     let offers = Offers { bridges, pools, ..Offers::default() };

@@ -92,6 +92,7 @@ impl Server {
             },
             Ok(Request::Link(address)) => encode(kernel.link(address)),
             Ok(Request::Status) => encode(kernel.status()),
+            Ok(Request::Plan) => encode(Ok(kernel.plan())),
             Ok(Request::Clear) => encode(kernel.clear(&self.plan_file)),
             Err(error) => encode::<()>(
                 Err(error)

@@ -219,6 +219,10 @@ impl Kernel {
         link::read(&self.host.netns, address, key, self.options.port)
     }
 
+    pub fn plan(&self) -> Option<&HostNetwork> {
+        self.plan.as_deref()
+    }
+
     pub fn status(&self) -> Result<Status> {
         let (has_plan, problems) = (self.plan.is_some(), self.problems.clone());
         let mut status = Status { has_plan, problems, ..Status::default() };

@@ -17,7 +17,7 @@ pub const TAP: &str = "nvt";
 /// The shared namespace's end of the veth pair that leads to the host.
 pub const UPLINK: &str = "uplink";
 /// The host's end of that pair.
-pub const DOWNLINK: &str = "nvo";
+pub const DOWNLINK: &str = net_protocol::HOST_DEVICE;
 
 pub const UPLINK_MAC: Mac = Mac::from_bytes([2, 0x6e, 0x76, 1, 0, 1]);
 pub const DOWNLINK_MAC: Mac = Mac::from_bytes([2, 0x6e, 0x76, 1, 0, 2]);

@@ -88,6 +88,14 @@ impl Client {
         self.call(&Request::Status)
     }
 
+    /// Returns the last plan. `None` after a reboot, until the node sends one.
+    ///
+    /// # Errors
+    /// If the process does not respond.
+    pub fn plan(&self) -> Result<Option<HostNetwork>, Error> {
+        self.call(&Request::Plan)
+    }
+
     /// Removes the plan with its namespaces, tunnels, routes and rules. The key stays.
     ///
     /// # Errors

@@ -23,6 +23,9 @@ use serde::{Deserialize, Serialize};
 /// The largest request or response, bytes.
 pub const MESSAGE_BYTES_MAX: u64 = 256 << 20;
 
+/// The host's device that leads to the guests in the shared namespace.
+pub const HOST_DEVICE: &str = "nvo";
+
 /// A request. Each has a method of the same name in [`Client`].
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -35,6 +38,8 @@ pub enum Request<'a> {
     Link(IpAddr),
     /// Asks for the [`Status`].
     Status,
+    /// Asks for the last plan.
+    Plan,
     /// Removes the plan, and everything that was created for it.
     Clear,
 }

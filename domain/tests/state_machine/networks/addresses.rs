@@ -7,7 +7,7 @@ use novacron_domain::deleted_vm::DeletedVmCommand;
 use super::*;
 use crate::disks::snapshot;
 
-fn undelete(world: &mut World, n: u128) -> Reply {
+pub(super) fn undelete(world: &mut World, n: u128) -> Reply {
     let (operation, instance) = (new_id(&world.state), new_id(&world.state));
     let undelete =
         DeletedVmCommand::Undelete { vm: id(n), name: None, stopped: false, operation, instance };
@@ -128,6 +128,19 @@ fn undeleted_vm_gives_up_what_was_asked_for_since() {
     check_refused(undelete(&mut world, 1), Reason::Invalid, "novacron network create lab");
     admin(&mut world, create_network("lab", NetworkSpec::default())).unwrap();
     undelete(&mut world, 1).unwrap();
+}
+
+#[test]
+fn undeleted_vm_gives_up_the_fixed_addresses_that_its_replacement_has() {
+    let mut world = cluster();
+    let text = "lab ip:10.200.0.7 mac:52:54:00:00:00:01 allow:10.200.0.100";
+    run(&mut world, 1, 1, &format!("{text} allow:10.200.0.101"));
+    delete(&mut world, 1);
+    run(&mut world, 2, 1, &format!("{text} lab ip:10.200.0.101"));
+    undelete(&mut world, 1).unwrap();
+    let [undeleted, replacement] = [1, 2].map(|n| world.state.vms[&id(n)].clone());
+    assert_eq!(*undeleted.spec, vm_spec("lab allow:10.200.0.100"));
+    assert!(undeleted.macs[0] != replacement.macs[0] && ips(&world, 1)[0] != ips(&world, 2)[0]);
 }
 
 #[test]

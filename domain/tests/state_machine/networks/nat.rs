@@ -112,6 +112,10 @@ fn vm_goes_only_to_hosts_that_can_connect_it() {
         }
         place(&mut world, id(n), 1);
         settle(&mut world);
+        let (vm, to, overrides) = (id(n), Some(id(2)), Default::default());
+        let operation = new_id(&world.state);
+        let migrate = VmCommand::Migrate { vm, to, overrides, priority: 0, operation };
+        check_refused(admin(&mut world, Command::Vm(migrate)), Reason::HostUnfit, expected[0]);
         begin_migration(&mut world, n, 2);
         assert!(world.state.secondary_of(id(n)).is_none());
     }

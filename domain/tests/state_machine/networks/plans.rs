@@ -34,7 +34,8 @@ fn nic_gets_its_settings_and_the_names_that_it_can_reach() {
     assert_eq!((first.gateway, first.ipv4_length), (Ipv4Addr::new(10, 200, 0, 1), 24));
     assert_eq!((first.bandwidth_mbit, first.default_route), (Some(10), true));
     assert!(first.ipv6.to_string().ends_with("::ac8:7"), "{}", first.ipv6);
-    assert!(!second.default_route && second.reachable.contains(&prefix("10.200.0.0/24")));
+    let tools = world.state.networks[&key("tools")].all_prefixes().collect();
+    assert_eq!((second.default_route, second.reachable), (false, tools), "lab is on the first NIC");
     let plan = plan_of(&world, 1);
     let names = &plan.namespaces[&SHARED].names;
     let resolved = first.networks.iter().flat_map(|network| &names[network]);

@@ -1,4 +1,5 @@
 //! Packets in random states. Each host applies its plan at random times, and always before it acts on an instance.
+//! Every second history is an upgrade: in its first half, half of the hosts have drivers without networks.
 //!
 //! To run more: `NETWORK_SEEDS=300 scripts/cargo-all test --test state_machine networks::property`
 
@@ -129,6 +130,23 @@ impl Model {
             moves.host = host;
         }
         reply.is_ok()
+    }
+
+    /// Gives the upper half of the hosts drivers with networks, or without.
+    fn set_drivers(&mut self, have_networks: bool) {
+        for host in (HOSTS / 2 + 1..=HOSTS).map(|host| id(host.into())) {
+            let has = have_networks.then_some(Capability::Networks).into_iter().collect();
+            let fence = self.state().hosts[&host].fence;
+            assert!(self.apply(Command::Host(HostCommand::OptIns { host, fence, has })));
+        }
+    }
+
+    fn check_half_upgraded(&mut self) {
+        let state = self.applier.state();
+        for row in state.instances.values().filter(|row| !state.vms[&row.vm].addresses.is_empty()) {
+            assert!(host_number(state, row) <= HOSTS / 2, "entry {}: {row:?}", state.index);
+            *self.seen.entry("half upgraded").or_default() += 1;
+        }
     }
 
     fn step(&mut self) {
@@ -402,8 +420,15 @@ fn packets_reach_their_vms_and_no_others_as_why_says() {
     for seed in 0..seeds {
         println!("seed {seed}");
         let mut model = Model::new(seed);
+        let upgrade = if seed % 2 == 1 { STEPS / 2 } else { 0 };
+        model.set_drivers(upgrade == 0);
         for step in 1..=STEPS {
             model.step();
+            if step < upgrade {
+                model.check_half_upgraded();
+            } else if step == upgrade {
+                model.set_drivers(true);
+            }
             let current =
                 (1..=HOSTS).map(|host| (host, plan(model.state(), id(host.into())).unwrap()));
             let current = current.collect();
@@ -419,7 +444,8 @@ fn packets_reach_their_vms_and_no_others_as_why_says() {
         model.seen.iter().for_each(|(case, count)| *seen.entry(case).or_default() += count);
     }
     println!("{seen:#?}");
-    for case in ["two hops", "failover", "joined", "firewall accepts", "firewall drops", "way in"] {
+    let cases = "two hops,failover,joined,firewall accepts,firewall drops,way in,half upgraded";
+    for case in cases.split(',') {
         assert!(seen.contains_key(case), "the histories have no case of {case}");
     }
 }

@@ -2,7 +2,7 @@
 
 use novacron_domain::network::{AddressCommand, AddressPoolCommand, Protocol};
 
-use super::*;
+use super::{addresses::undelete, *};
 
 fn ip(last: u8) -> Ipv4Addr {
     Ipv4Addr::new(192, 0, 2, last)
@@ -114,4 +114,13 @@ fn external_address_is_announced_by_one_host_and_outlives_its_vm() {
     assert_eq!(announced(&world), [None, None, Some(true)]);
     delete(&mut world, 2);
     assert_eq!(world.state.addresses[&key("www")].vm, None);
+    undelete(&mut world, 2).unwrap();
+    assert_eq!(announced(&world), [None, None, Some(true)]);
+
+    // An address that has led to another VM since is not taken back, even if it is free again.
+    delete(&mut world, 2);
+    admin(&mut world, move_address("www", 1)).unwrap();
+    delete(&mut world, 1);
+    undelete(&mut world, 2).unwrap();
+    assert_eq!(announced(&world), [None; 3]);
 }

@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 use domain::network::{Allow, Prefix, Protocol, PublishedPort, SHARED};
 
 use crate::{
-    lab::{Lab, client, eventually, guests_of, isolated, sh},
+    lab::Lab,
+    machine::{client, delete_namespace, eventually, guests_of, isolated, sh},
     model::{BLUE, Guest, PRIVATE, RED},
     probe::{Connection, check},
     services::resolve,
@@ -138,6 +139,88 @@ fn rules_return_after_a_flush_and_other_firewalls_cut_only_the_outside() {
             "nft 'add rule filter FORWARD iifname nvo accept; add rule filter FORWARD oifname nvo accept'",
         );
         check(&lab, "yes web outside@10.77.0.200 80");
+    });
+}
+
+#[test]
+fn firewall_that_rejects_the_tunnels_port_is_left_alone() {
+    /// As firewalld does it when it starts or reloads.
+    const RULES: &str = "nft -f - <<END
+        flush ruleset
+        table inet other {
+            chain input {
+                type filter hook input priority filter + 10
+                ct state established,related accept
+                ct state invalid drop
+                reject with icmpx admin-prohibited
+            }
+        }\nEND";
+    isolated(|| {
+        let lab = Lab::start(false, 2, &[("web", RED, 1), ("db", RED, 2), ("cache", RED, 2)]);
+        let mut connection = Connection::open("web", "db@10.202.0.12", 80, 80);
+        sh("h2", RULES);
+        let foreign = || sh("h2", "nft --handle list table inet other");
+        let before = foreign();
+        eventually("the table is back", || sh("h2", "nft list tables").contains("novacron"));
+        assert_eq!(foreign(), before);
+        check(&lab, "no web db 9/udp\nyes cache db 80\nyes db outside@10.77.0.200 80");
+        assert_eq!(resolve("db", &lab.model.guests["db"], "web A"), ["NoError 10.202.0.11"; 2]);
+
+        sh("h2", "nft insert rule inet other input udp dport 4790 accept");
+        connection.exchange(true, "after the port was opened");
+    });
+}
+
+#[test]
+fn host_that_was_cut_off_works_with_its_old_plan_until_it_gets_a_new_one() {
+    isolated(|| {
+        let guests = [
+            ("web", RED, 3),
+            ("db", RED, 1),
+            ("cache", RED, 3),
+            ("mail", RED, 3),
+            ("shop", BLUE, 1),
+        ];
+        let mut lab = Lab::start(true, 3, &guests);
+        lab.model.joined = true;
+        lab.guest("mail").external = "10.77.0.150".parse().ok();
+        lab.apply();
+        check(&lab, "yes web shop 80\nyes outside mail@10.77.0.150 25");
+        let mut connection = Connection::open("web", "db@10.202.0.12", 80, 80);
+
+        sh("lan", "ip link set h3 down");
+        lab.cut_off = Some(3);
+        check(&lab, "yes web cache 80\nno web db 9/udp");
+        assert_eq!(resolve("web", &lab.model.guests["web"], "db A"), ["NoError 10.202.0.12"; 2]);
+        lab.migrate("db", 2);
+        lab.model.joined = false;
+        lab.guest("db").firewall = Some([Allow { from: None, ports: "80".parse().ok() }].into());
+        // The guard ends one guest, and it fails over.
+        sh("mail", "ip link delete eth0");
+        delete_namespace("mail");
+        eventually("the address is released", || sh("h3", "ip neighbour show proxy").is_empty());
+        lab.guest("mail").host = Some(2);
+        lab.apply();
+        lab.boot("mail");
+        check(&lab, "yes db mail 25\nyes outside mail@10.77.0.150 25");
+
+        sh("lan", "ip link set h3 up");
+        connection.exchange(true, "through the host that the guest has left");
+        sh("outside", "ip neighbour flush all");
+        let with_any_plan = "yes web db 80
+            no web db 9/udp
+            no web shop 9/udp
+            no shop web 9/udp
+            yes outside mail@10.77.0.150 25";
+        check(&lab, with_any_plan);
+        check(&lab, "no web mail 9/udp");
+
+        lab.cut_off = None;
+        lab.apply();
+        check(&lab, with_any_plan);
+        check(&lab, "yes web mail 25");
+        sh("lan", "ip link set h1 down");
+        connection.exchange(false, "without that host");
     });
 }
 

@@ -6,17 +6,15 @@ use domain::network::{Allow, Prefix};
 use net_protocol::{Client, Error};
 
 use crate::{
-    lab::{Lab, client, eventually, guests_of, isolated, sh, within},
+    commands::prefix,
+    lab::Lab,
+    machine::{client, eventually, guests_of, isolated, sh, within},
     model::{BLUE, Guest, PRIVATE, RED},
     probe::check,
 };
 
 const GUESTS: &[(&str, u32, u16)] =
     &[("web", RED, 1), ("db", RED, 2), ("cache", RED, 2), ("shop", BLUE, 1), ("till", BLUE, 2)];
-
-fn prefix(text: &str) -> Prefix {
-    text.parse().unwrap()
-}
 
 #[test]
 fn guests_reach_only_their_networks_and_the_outside() {
@@ -61,6 +59,36 @@ fn guests_reach_only_their_networks_and_the_outside() {
         check(&lab, "yes shop web 80\nno shop db 9/udp\nno db shop 9/udp");
         lab.apply();
         check(&lab, "yes shop db 80\nyes db shop 9/udp");
+    });
+}
+
+#[test]
+fn guest_with_the_addresses_of_another_gets_none_of_its_packets() {
+    isolated(|| {
+        let mut lab = Lab::start(false, 2, &GUESTS[..3]);
+        // `cache` was cloned from `db`, and has kept its network configuration.
+        let (db, own) = (lab.guest("db").mac(), lab.guest("cache").mac());
+        let configure = format!(
+            "echo 1 > /proc/sys/net/ipv6/conf/eth0/ndisc_notify
+            ip address add 10.202.0.12/16 dev eth0; ip address add fd00:202::c/128 dev eth0
+            ip link set eth0 address {db}
+            busybox arping -U -c 1 -w 1 -I eth0 10.202.0.12 >/dev/null"
+        );
+        sh("cache", &configure);
+        check(
+            &lab,
+            "yes web db 80
+            yes db web 80
+            yes h2 db@10.202.0.12 22
+            no web cache@10.202.0.12 9/udp
+            no web cache@fd00:202::c 9/udp
+            no cache@10.202.0.12 web@10.202.0.11 9/udp
+            no cache@fd00:202::c web@fd00:202::b 9/udp
+            no cache@10.202.0.12 outside@10.77.0.200 9/udp",
+        );
+        assert!(client(2).status().unwrap().claims.is_empty());
+        sh("cache", &format!("ip link set eth0 address {own}"));
+        check(&lab, "yes web cache 80");
     });
 }
 

@@ -2,11 +2,22 @@
 //! outside.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
+extern crate domain as novacron_domain;
+
+mod cluster;
+#[path = "../../../../domain/tests/state_machine/networks/commands.rs"]
+#[allow(dead_code, reason = "the state machine's tests use the rest")]
+mod commands;
 mod faults;
 mod isolation;
 mod lab;
+mod machine;
 mod model;
 mod outside;
 mod probe;
 mod services;
 mod tunnels;
+mod why;
+#[path = "../../../../domain/tests/state_machine/world.rs"]
+#[allow(dead_code, reason = "the state machine's tests use the rest")]
+mod world;

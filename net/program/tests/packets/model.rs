@@ -15,6 +15,8 @@ use domain::{
     vm::Mac,
 };
 
+use crate::{machine::host_address, world::name};
+
 /// The networks of the projects `red` and `blue`.
 pub const RED: u32 = 2;
 pub const BLUE: u32 = 3;
@@ -48,14 +50,6 @@ pub struct Model {
     pub published: BTreeSet<PublishedPort>,
     /// The guest to which an allowed prefix leads, if several have it.
     pub holders: BTreeMap<Prefix, String>,
-}
-
-pub fn name(text: &str) -> Name {
-    Name::new(text).unwrap()
-}
-
-pub fn host_address(host: u16) -> Ipv4Addr {
-    Ipv4Addr::new(10, 77, 0, host.try_into().unwrap())
 }
 
 /// Returns 10.202.0.0/16 and fd00:202::/64, or the same with 203 for [`BLUE`].
@@ -168,7 +162,7 @@ impl Model {
         namespace
     }
 
-    fn nic(&self, host: u16, text: &str, guest: &Guest) -> LocalNic {
+    pub fn nic(&self, host: u16, text: &str, guest: &Guest) -> LocalNic {
         let is_target = guest.target == Some(host);
         let networks = self.networks(guest.network);
         LocalNic {

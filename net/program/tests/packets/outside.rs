@@ -5,7 +5,8 @@ use std::net::UdpSocket;
 use domain::network::{Allow, Prefix, Protocol, PublishedPort};
 
 use crate::{
-    lab::{Lab, OUTSIDE, TIMEOUT, client, eventually, isolated, sh, within},
+    lab::Lab,
+    machine::{OUTSIDE, TIMEOUT, client, eventually, isolated, sh, within},
     model::{BLUE, RED},
     probe::{Connection, check},
 };

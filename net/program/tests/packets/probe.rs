@@ -9,7 +9,10 @@ use std::{
 
 use socket2::{Domain, SockRef, Socket, Type};
 
-use crate::lab::{Lab, TIMEOUT, within};
+use crate::{
+    lab::Lab,
+    machine::{TIMEOUT, within},
+};
 
 /// The wait for a packet that must not arrive. Without encryption, the kernel delivers one before `send` returns.
 const SILENCE: Duration = Duration::from_millis(40);

@@ -12,7 +12,8 @@ use hickory_proto::{
 };
 
 use crate::{
-    lab::{Lab, TIMEOUT, eventually, isolated, sh, within},
+    lab::Lab,
+    machine::{TIMEOUT, eventually, isolated, sh, within},
     model::{BLUE, Guest, PRIVATE, RED},
 };
 

@@ -2,13 +2,16 @@
 
 use std::{io::Read, os::unix::fs::PermissionsExt};
 
-use domain::network::{Protocol, SHARED};
+use domain::network::{Protocol, PublishedPort, SHARED};
 use net_protocol::Error;
 use socket2::{Domain, Socket, Type};
 
 use crate::{
-    lab::{Lab, client, eventually, guests_of, isolated, plug, sh, within},
-    model::{Guest, RED, host_address},
+    lab::Lab,
+    machine::{
+        client, create_namespace, eventually, guests_of, host_address, isolated, plug, sh, within,
+    },
+    model::{Guest, RED},
     probe::{Connection, check},
 };
 
@@ -91,11 +94,11 @@ fn nothing_leaves_unencrypted_when_wireguard_ends() {
 }
 
 #[test]
-fn host_behind_nat_opens_its_tunnel() {
+fn host_behind_nat_opens_its_tunnel_and_keeps_it_open() {
     isolated(|| {
         let mut lab = Lab::start(true, 1, &GUESTS[..1]);
         plug("router", "10.77.0.99");
-        std::process::Command::new("ip").args(["netns", "add", "h2"]).status().unwrap();
+        create_namespace("h2");
         sh(
             "router",
             "ip link add inner up type veth peer name lan netns h2
@@ -110,11 +113,31 @@ fn host_behind_nat_opens_its_tunnel() {
         lab.add_host(2);
         lab.model.hosts.get_mut(&2).unwrap().endpoint = None;
         let db = Guest { network: RED, number: 12, host: Some(2), ..Guest::default() };
+        let (protocol, to) = (Protocol::Tcp, db.ipv4());
+        lab.model.published.insert(PublishedPort { protocol, port: 8080, to, to_port: 80 });
         lab.model.guests.insert("db".to_owned(), db);
         lab.apply();
         lab.boot("db");
         await_heartbeats(&lab);
-        check(&lab, "yes web db 80\nyes db web 80");
+        check(
+            &lab,
+            "yes web db 80
+            yes db web 80
+            10.77.0.200 outside db@10.77.0.1 8080:80
+            10.77.0.99 db outside@10.77.0.200 80",
+        );
+        let mut connection = Connection::open("web", "db@10.202.0.12", 80, 80);
+        for target in [1, 2] {
+            lab.migrate("db", target);
+            connection.exchange(true, "after a migration");
+        }
+
+        // A host that does not know of the NAT reports an address that its peers cannot reach.
+        lab.model.hosts.get_mut(&2).unwrap().endpoint = "192.168.5.2:4790".parse().ok();
+        lab.apply();
+        // After a reboot of the router, the tunnel has another port.
+        sh("router", "conntrack --flush 2>&1");
+        connection.exchange(true, "after the router has lost its mappings");
     });
 }
 
