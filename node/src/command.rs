@@ -41,7 +41,7 @@ Commands by topic:
   This program  context, version, completion, man
 
 Exit codes: 0 done, 1 error, 2 wrong usage, 3 no host can run the VM or its operation is stuck (for \
-`run`: the data directory is damaged), 4 not found, 5 conflict, 6 not allowed, 7 timeout, 130 Ctrl-C.", cli::TOPICS)
+`network why`: no; for `run`: the data directory is damaged), 4 not found, 5 conflict, 6 not allowed, 7 timeout, 130 Ctrl-C.", cli::TOPICS)
 )]
 pub(crate) struct Cli {
     #[command(subcommand)]
