@@ -3,7 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     net::IpAddr,
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
     time::Duration,
 };
@@ -26,6 +26,7 @@ use tokio::sync::broadcast;
 
 pub(crate) use crate::calls::CallContext;
 use crate::{
+    Options,
     background::BackgroundTasks,
     calls::{CallKind, CallLimits},
     disk::removals::Removals,
@@ -35,14 +36,14 @@ use crate::{
         pool::Pools,
         user::QemuUser,
     },
-    guest::firmware,
+    guest::{firmware, firmware_state},
     instance_locks::InstanceLocks,
     libvirt::{
         connections::{Connections, unreachable},
         event::{self, EventHandler, Listener},
     },
     migration::MigrationJob,
-    network::bridges,
+    network::{bridges, taps::NetProcess},
     record::{IdleRecords, Records},
 };
 
@@ -59,6 +60,7 @@ pub(crate) struct Host {
     pub(crate) migration_address: Option<String>,
     /// The socket of the host's guard, if any: the process that kills guests when the host's lease expires.
     pub(crate) guard_socket: Option<PathBuf>,
+    pub(crate) net: Option<NetProcess>,
     pub(crate) pools: Pools,
     /// The directory in which libvirt keeps the state of TPMs.
     pub(crate) tpm_state_dir: PathBuf,
@@ -95,24 +97,19 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl LibvirtHost {
-    pub(crate) fn open(
-        uri: &str,
-        state: &Path,
-        virt_type: &str,
-        migration_address: Option<String>,
-        guard_socket: Option<PathBuf>,
-        pools: Pools,
-        tpm_state_dir: PathBuf,
-    ) -> Result<LibvirtHost> {
+    pub(crate) fn open(options: &Options) -> Result<LibvirtHost> {
+        let Options { uri, state, .. } = options;
         let instances = state.join("bodies");
         std::fs::create_dir_all(&instances)
             .with_context(|| format!("cannot create {}", instances.display()))?;
         let host = Host {
-            virt_type: virt_type.to_owned(),
-            migration_address,
-            guard_socket,
-            pools,
-            tpm_state_dir,
+            virt_type: options.virt_type.clone(),
+            migration_address: options.migration_uri.clone(),
+            guard_socket: options.guard.clone(),
+            net: options.network_socket.clone().map(NetProcess::new),
+            pools: Pools::new(options.pools.clone()),
+            tpm_state_dir: (options.tpm_state.clone())
+                .unwrap_or_else(|| firmware_state::default_tpm_state_dir(uri)),
             connections: Connections::new(uri),
             events: Arc::new(EventHandler::new()),
             listener: Mutex::default(),
@@ -324,7 +321,12 @@ impl Driver for LibvirtHost {
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {
         let mut lacks = self.run_read_only(|_| Ok(firmware::missing_capabilities())).await?;
         lacks.extend((!self.sends_layers()).then_some(Capability::MigrateLayers));
+        lacks.extend((!self.has_networks()).then_some(Capability::Networks));
         Ok(lacks)
+    }
+
+    fn has_networks(&self) -> bool {
+        self.host.net.is_some()
     }
 
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {

@@ -27,8 +27,8 @@ fn still_running_error() -> DriverError {
 }
 
 impl CallContext {
-    /// Observes an instance, and ends a leftover QEMU: one whose guest has crashed, or that was started only to send a
-    /// stopped instance's disks. Runs under the instance's lock.
+    /// Observes an instance, and ends a leftover QEMU: one whose guest has crashed, whose start was interrupted, or that
+    /// was started only to send a stopped instance's disks. Runs under the instance's lock.
     pub(crate) fn inspect(
         &self,
         id: VmId,
@@ -55,7 +55,12 @@ impl CallContext {
         let state = self.domain_state(id, domain.as_ref(), record)?;
         self.record_state(id, record, &state)?;
         if let Some(domain) = domain.filter(|_| state.has_leftover_qemu) {
-            if !record.offline {
+            if state.is_unfinished_start(record) {
+                // The node starts the guest again, with its newest spec and the guard's permission.
+                self.end_guest(id, Some(&domain), record)?;
+                (record.starts, record.starting) = (record.starts.saturating_sub(1), false);
+                self.records.write(id, record)?;
+            } else if !record.offline {
                 record.ended = Some(EndReason::Crashed);
                 self.records.write(id, record)?;
                 self.end_guest(id, Some(&domain), record)?;
@@ -138,6 +143,7 @@ impl CallContext {
         state: &DomainState,
     ) -> Result<(), DriverError> {
         let mut updated = record.clone();
+        updated.starting = state.is_unfinished_start(record);
         match state.observed {
             ObservedState::Running
             | ObservedState::Paused
@@ -167,9 +173,10 @@ impl CallContext {
         record: &Record,
     ) -> Result<(), DriverError> {
         let ended = match state.observed {
-            // A QEMU that was started only to send a stopped instance's disks runs no guest code.
+            // A QEMU that was started only to send a stopped instance's disks, or is still starting, has run no
+            // guest code.
             ObservedState::Absent | ObservedState::Ready | ObservedState::Stopped(_) => {
-                !(state.has_leftover_qemu && record.offline)
+                !(state.has_leftover_qemu && record.offline || state.is_unfinished_start(record))
             }
             ObservedState::Running
             | ObservedState::Paused

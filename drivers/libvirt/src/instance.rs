@@ -19,7 +19,11 @@ use crate::{
         xml::{self, InstanceFiles},
     },
     host::CallContext,
-    libvirt::error::{io, is_no_domain},
+    libvirt::{
+        error::{io, is_no_domain},
+        live,
+    },
+    network::nics,
     record::{HoldReason, Record},
 };
 
@@ -99,7 +103,7 @@ impl CallContext {
         launch: &LaunchSpec,
         instance_files: &InstanceFiles,
     ) -> Result<Domain, DriverError> {
-        let text = xml::domain(launch, instance_files, &self.virt_type)?;
+        let text = xml::domain(launch, instance_files, &nics::desired(launch)?, &self.virt_type)?;
         self.rename_domain(launch)?;
         let connect = self.connect()?;
         connect.define_domain_xml(&text).map_err(|error| self.failed(&error))
@@ -132,8 +136,20 @@ impl CallContext {
         let domain = self.define(launch, &instance_files)?;
         self.install_restored_firmware(id, &domain)?;
         self.record_changes(launch, &mut record)?;
+        self.boot(launch, &domain, record)
+    }
+
+    /// Starts a new guest from the instance's definition.
+    fn boot(
+        &self,
+        launch: &LaunchSpec,
+        domain: &Domain,
+        mut record: Record,
+    ) -> Result<(), DriverError> {
+        let (id, nics) = (launch.vm, live::nics(domain)?);
         let before = record.clone();
         record.starts += 1;
+        record.starting = nics.iter().any(|nic| nic.attachment.is_connected_by_driver());
         record.reboots = record.reboots.max(launch.reboots);
         record.generation = Some(launch.generation);
         record.ended = None;
@@ -147,8 +163,8 @@ impl CallContext {
             ..record
         };
         self.records.write(id, &record)?;
-        // Start paused, so that the last fence check precedes the guest's first instruction. Force a fresh boot: a
-        // managed save of an earlier guest must not be restored.
+        // Start paused, so that the NICs' rules and the last fence check precede the guest's first instruction. Force a
+        // fresh boot: a managed save of an earlier guest must not be restored.
         let flags = sys::VIR_DOMAIN_START_PAUSED | sys::VIR_DOMAIN_START_FORCE_BOOT;
         if let Err(error) = domain.create_with_flags(flags) {
             // Restore the record, so that a failed start does not look like a guest that ended.
@@ -159,17 +175,23 @@ impl CallContext {
         }
         record.process = Process::find_qemu(id);
         self.records.write(id, &record)?;
+        let connected = nics.iter().try_for_each(|nic| self.connect_new_tap(id, nic));
         if let Err(fenced) = self.records.claim(id, launch.fence) {
-            let _ = self.end_guest(id, Some(&domain), &mut record);
+            let _ = self.end_guest(id, Some(domain), &mut record);
             return Err(fenced);
         }
-        if let Err(refused) = self.check_guard_allows(id, launch.lease_fence) {
+        let allowed = connected.and_then(|()| self.check_guard_allows(id, launch.lease_fence));
+        if let Err(refused) = allowed {
             // The guest has not run, so record neither a start nor an end.
-            self.end_guest(id, Some(&domain), &mut record)?;
+            self.end_guest(id, Some(domain), &mut record)?;
             self.records.write(id, &before)?;
             return Err(refused);
         }
-        domain.resume().map(drop).map_err(|error| self.failed(&error))
+        domain.resume().map_err(|error| self.failed(&error))?;
+        if std::mem::take(&mut record.starting) {
+            self.records.write(id, &record)?;
+        }
+        Ok(())
     }
 
     pub(crate) fn shutdown(&self, id: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -260,6 +282,7 @@ impl CallContext {
             // The guest stays paused. The next observation shows why.
             ObservedState::Paused if self.waits_for_space(id, &domain, &state)? => Ok(()),
             ObservedState::Paused | ObservedState::Arrived => {
+                self.connect_taps(id, &domain)?;
                 // The guard (which kills guests when the host's lease expires) does not know an adopted guest before
                 // its next start, so there is nothing to ask it.
                 if !record.runs_as_adopted() {

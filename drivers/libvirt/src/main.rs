@@ -28,7 +28,6 @@ use clap::Parser;
 use rustix::fs::{FlockOperation, flock};
 
 use disk::pool;
-use guest::firmware_state;
 use host::LibvirtHost;
 use libvirt::event;
 
@@ -61,6 +60,9 @@ struct Options {
     /// The socket of the host's guard. Guests then run only with the guard's permission.
     #[arg(long, value_name = "PATH")]
     guard: Option<PathBuf>,
+    /// The socket of the host's `novacron-net`. Without it, guests cannot use networks that span hosts, or VLANs.
+    #[arg(long, value_name = "PATH")]
+    network_socket: Option<PathBuf>,
     /// The directory in which libvirt keeps the state of TPMs, if that is not the usual one for the URI.
     #[arg(long, value_name = "DIRECTORY", env = "NOVACRON_TPM_STATE")]
     tpm_state: Option<PathBuf>,
@@ -95,16 +97,7 @@ fn run(options: Options) -> Result<()> {
         )
     })?;
     event::start_event_loop()?;
-    let host = LibvirtHost::open(
-        &options.uri,
-        &options.state,
-        &options.virt_type,
-        options.migration_uri,
-        options.guard,
-        pool::Pools::new(options.pools),
-        options.tpm_state.unwrap_or_else(|| firmware_state::default_tpm_state_dir(&options.uri)),
-    )?;
-    let host = Arc::new(host);
+    let host = Arc::new(LibvirtHost::open(&options)?);
     host.listen()?;
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
@@ -124,6 +117,9 @@ fn run(options: Options) -> Result<()> {
     });
     runtime.spawn(LibvirtHost::clone(&host).run_background_tasks());
     runtime.spawn(LibvirtHost::clone(&host).receive_layers());
+    if options.network_socket.is_some() {
+        runtime.spawn(LibvirtHost::clone(&host).connect_taps_of_new_processes());
+    }
     tracing::info!(uri = options.uri, "the driver is ready");
     runtime.block_on(drivers::protocol::serve(host, &options.socket))?;
     Ok(())

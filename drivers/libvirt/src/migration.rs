@@ -175,7 +175,7 @@ impl CallContext {
             record.offline = true;
             self.records.write(vm, &record)?;
             self.install_restored_firmware(vm, &domain)?;
-            self.start_for_offline_migration(&domain, &record)?;
+            self.start_for_offline_migration(&domain)?;
         }
         record.process = Process::find_qemu(vm);
         self.records.write(vm, &record)?;

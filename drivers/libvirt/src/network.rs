@@ -3,9 +3,12 @@
 
 pub(crate) mod address;
 pub(crate) mod bridges;
+pub(crate) mod interface;
 mod nat;
 pub(crate) mod nics;
 mod subnet;
+pub(crate) mod taps;
+pub(crate) mod vlan;
 
 use drivers::{DriverError, LaunchSpec};
 use virt::network::Network;
@@ -52,17 +55,6 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         self.create_network(launch, record)?;
         record.network.as_ref().map_or(Ok(()), |_| self.ensure_network(nat::SHARED))
-    }
-
-    /// Creates the networks that a definition names, however old the definition is.
-    pub(crate) fn create_named_networks(
-        &self,
-        definition: &str,
-        record: &Record,
-    ) -> Result<(), DriverError> {
-        let names = record.network.iter().map(String::as_str).chain([nat::SHARED]);
-        let mut named = names.filter(|name| definition.contains(&format!("'{name}'")));
-        named.try_for_each(|name| self.ensure_network(name))
     }
 
     /// Ensures that a network exists and is active.

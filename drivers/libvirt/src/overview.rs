@@ -159,7 +159,7 @@ fn to_observation(id: VmId, record: &Record, state: &DomainState) -> Observation
         observed: state.observed,
         generation: record.generation,
         reboots: record.reboots,
-        starts: record.starts,
+        starts: record.starts.saturating_sub(u32::from(state.is_unfinished_start(record))),
         applied_changes: record.changes,
         frozen_layer: record.frozen,
         halt_reason: state.halt_reason,

@@ -27,7 +27,8 @@ use crate::{
 /// | 1, absent | the fields of the first release |
 /// | 2 | `blank`, `network`, `changes`, `frozen`, `stacks`, `held`, `foreign` |
 /// | 3 | `HoldReason::Repair` |
-const VERSION: u32 = 3;
+/// | 4 | `starting` |
+const VERSION: u32 = 4;
 
 /// State of an instance that is kept independently of libvirt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,6 +48,10 @@ pub(crate) struct Record {
     /// The disks were created under this record and the guest has not started since, so they are unwritten.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) blank: bool,
+    /// A start waits for the guest's taps to be connected. If its QEMU is paused, the guest has not run, although
+    /// `starts` counts it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) starting: bool,
     /// A domain with this id is foreign: it has not been adopted yet.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) foreign: bool,
@@ -206,6 +211,7 @@ impl Records {
         let path = self.path(id);
         let temporary = path.with_extension("tmp");
         let has_newer_fields = record.blank
+            || record.starting
             || record.foreign
             || record.network.is_some()
             || record.changes > 0
@@ -213,7 +219,11 @@ impl Records {
             || record.stacks.is_some()
             || record.held.is_some();
         let is_repair = matches!(record.held, Some(HoldReason::Repair(_)));
-        let version = if is_repair { 3 } else { 2 };
+        let version = match (record.starting, is_repair) {
+            (true, _) => 4,
+            (false, true) => 3,
+            (false, false) => 2,
+        };
         let record = Record { version: has_newer_fields.then_some(version), ..record.clone() };
         let text = serde_json::to_vec(&record).map_err(|error| {
             DriverError::new(ErrorKind::Permanent, format!("the record of {id}: {error}"))

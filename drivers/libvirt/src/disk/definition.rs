@@ -32,6 +32,24 @@ pub(crate) fn with_top_layers(definition: &str) -> Result<String, DriverError> {
     String::from_utf8(writer.into_inner()).map_err(|error| xml_error(&error))
 }
 
+/// Removes the NICs.
+pub(crate) fn without_nics(definition: &str) -> Result<String, DriverError> {
+    let mut reader = Reader::from_str(definition);
+    let mut writer = Writer::new(Vec::new());
+    loop {
+        let event = reader.read_event().map_err(|error| xml_error(&error))?;
+        if let Event::Start(nic) = &event
+            && nic.name().as_ref() == b"interface"
+        {
+            reader.read_to_end(nic.name()).map_err(|error| xml_error(&error))?;
+        } else if event == Event::Eof {
+            return String::from_utf8(writer.into_inner()).map_err(|error| xml_error(&error));
+        } else {
+            writer.write_event(event).map_err(|error| xml_error(&error))?;
+        }
+    }
+}
+
 fn update_source(element: BytesStart<'_>) -> Result<BytesStart<'_>, DriverError> {
     let file = file_attribute(&element)?;
     let Some(file) = file.filter(|file| element.name().as_ref() == b"source" && is_qcow2(file))
@@ -84,5 +102,11 @@ mod tests {
             "<disk><source file=\"{at}/root.4.qcow2\" index=\"1\"/></disk><disk><source file='{at}/seed.iso'/></disk>"
         );
         assert_eq!(with_top_layers(&old).unwrap(), new);
+    }
+
+    #[test]
+    fn only_nics_are_removed() {
+        let old = "<devices><disk a='&amp;'/><interface type='bridge'><mac/></interface><video/></devices>";
+        assert_eq!(without_nics(old).unwrap(), "<devices><disk a='&amp;'/><video/></devices>");
     }
 }

@@ -51,7 +51,8 @@ fn files(launch: &LaunchSpec) -> Vec<(&'static str, Vec<u8>)> {
     files
 }
 
-/// Enables DHCP on all NICs; by default cloud-init configures only one. The boot waits only for the first.
+/// Enables DHCP on all NICs; by default cloud-init configures only one. The boot waits only for the first. Only routed
+/// NICs use DHCPv6: on another network a guest could wait for a server that does not exist.
 fn network(launch: &LaunchSpec) -> String {
     let mut text = "version: 2\nethernets:".to_owned();
     for (nic, _) in (0..).zip(&launch.spec.nics) {
@@ -62,6 +63,9 @@ fn network(launch: &LaunchSpec) -> String {
              optional: {}",
             nic > 0
         );
+        if launch.routed_nics().any(|(position, _)| position == nic) {
+            text.push_str("\n    dhcp6: true");
+        }
     }
     if launch.spec.nics.is_empty() {
         text.push_str(" {}");
@@ -201,6 +205,7 @@ mod tests {
             disks_created: false,
             disks: Default::default(),
             macs: vec!["62:00:00:00:00:01".parse().unwrap(), "62:00:00:00:00:02".parse().unwrap()],
+            connections: Default::default(),
             always_seed,
             image_paths: Default::default(),
             rebuild_from: None,
@@ -256,6 +261,10 @@ mod tests {
         let nics = [nic(0, false), nic(1, true)].concat();
         assert_eq!(text(1), format!("version: 2\nethernets:\n{nics}"));
         assert_eq!(files[2].1, gzipped);
+        let routed = drivers::RoutedNic { mtu: 1370, ipv4: [10, 200, 0, 5].into(), namespace: 1 };
+        launch.connections.insert(1, drivers::Connection::Routed(routed));
+        let expected = format!("version: 2\nethernets:\n{nics}    dhcp6: true\n");
+        assert_eq!(seed_files(&launch, true)[1].1, expected.as_bytes());
         Arc::make_mut(&mut launch.spec).network_config = "version: 1\n".to_owned();
         assert_eq!(seed_files(&launch, true)[1].1, b"version: 1\n");
     }

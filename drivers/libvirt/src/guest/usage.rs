@@ -5,7 +5,13 @@ use drivers::{DriverError, ErrorKind, Usage};
 use serde::Deserialize;
 use virt::{domain::Domain, sys};
 
-use crate::host::CallContext;
+use crate::{
+    host::CallContext,
+    network::{
+        interface::{Attachment, Interface, Nic},
+        taps::NetProcess,
+    },
+};
 
 /// The part of a live definition with the target names of disks and NICs.
 #[derive(Deserialize)]
@@ -18,7 +24,7 @@ struct Devices {
     #[serde(default)]
     disk: Vec<Device>,
     #[serde(default)]
-    interface: Vec<Device>,
+    interface: Vec<Interface>,
 }
 
 #[derive(Deserialize)]
@@ -34,7 +40,7 @@ struct Target {
 
 impl CallContext {
     pub(crate) fn usage(&self, id: VmId) -> Result<Usage, DriverError> {
-        read_usage(&self.require_domain(id)?).map_err(|error| match error {
+        read_usage(&self.require_domain(id)?, self.net.as_ref()).map_err(|error| match error {
             UsageError::Libvirt(error) => self.failed(&error),
             UsageError::Definition(error) => {
                 let message = format!("the domain's definition cannot be read: {error}");
@@ -55,7 +61,7 @@ impl From<virt::error::Error> for UsageError {
     }
 }
 
-fn read_usage(domain: &Domain) -> Result<Usage, UsageError> {
+fn read_usage(domain: &Domain, net: Option<&NetProcess>) -> Result<Usage, UsageError> {
     if !domain.is_active()? {
         return Ok(Usage::default());
     }
@@ -74,11 +80,18 @@ fn read_usage(domain: &Domain) -> Result<Usage, UsageError> {
         usage.disk_read_bytes += count(stats.rd_bytes);
         usage.disk_written_bytes += count(stats.wr_bytes);
     }
-    for interface in live.devices.interface.into_iter().filter_map(|nic| nic.target) {
-        // From the guest's point of view: libvirt swaps the directions of the host's tap device.
-        let stats = domain.interface_stats(&interface.name)?;
-        usage.network_received_bytes += count(stats.rx_bytes);
-        usage.network_sent_bytes += count(stats.tx_bytes);
+    for interface in live.devices.interface {
+        if let Some(Nic { mac, attachment: Attachment::Routed(_), .. }) = interface.to_nic() {
+            // libvirt does not see a tap in another network namespace.
+            let counters = net.map(|net| net.counters(mac)).unwrap_or_default();
+            usage.network_received_bytes += counters.received_bytes;
+            usage.network_sent_bytes += counters.sent_bytes;
+        } else if let Some(device) = interface.device() {
+            // From the guest's point of view: libvirt swaps the directions of the host's tap device.
+            let stats = domain.interface_stats(device)?;
+            usage.network_received_bytes += count(stats.rx_bytes);
+            usage.network_sent_bytes += count(stats.tx_bytes);
+        }
     }
     Ok(usage)
 }

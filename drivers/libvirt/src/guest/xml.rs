@@ -16,7 +16,7 @@ use crate::{
         display::{Graphics, Input, Video},
         firmware::Tpm,
     },
-    network::nics::Interface,
+    network::interface::{Interface, Nic},
 };
 
 /// QEMU's machine type for all guests.
@@ -268,6 +268,7 @@ pub(crate) fn metadata_element(launch: &LaunchSpec) -> Result<String, DriverErro
 pub(crate) fn domain(
     launch: &LaunchSpec,
     files: &InstanceFiles,
+    nics: &[Nic],
     virt_type: &str,
 ) -> Result<String, DriverError> {
     let spec = &launch.spec;
@@ -290,14 +291,14 @@ pub(crate) fn domain(
         on_poweroff: "destroy",
         on_reboot: "restart",
         on_crash: "destroy",
-        devices: devices(launch, files),
+        devices: devices(launch, files, nics),
     };
     quick_xml::se::to_string(&domain).map_err(|error| {
         DriverError::new(ErrorKind::Permanent, format!("the definition cannot be written: {error}"))
     })
 }
 
-fn devices(launch: &LaunchSpec, files: &InstanceFiles) -> Devices {
+fn devices(launch: &LaunchSpec, files: &InstanceFiles, nics: &[Nic]) -> Devices {
     let (prefix, bus) = match launch.spec.disk_bus {
         DiskBus::Virtio => ("vd", "virtio"),
         DiskBus::Sata => ("sd", "sata"),
@@ -317,7 +318,7 @@ fn devices(launch: &LaunchSpec, files: &InstanceFiles) -> Devices {
         readonly,
     });
     let disk: Vec<Disk> = disk.collect();
-    let interface = Interface::all(launch);
+    let interface: Vec<Interface> = nics.iter().map(Interface::from).collect();
     let virtio_disks = disk.iter().filter(|disk| disk.target.bus == "virtio").count();
     let pcie_devices = virtio_disks + files.volumes.len() + interface.len();
     Devices {

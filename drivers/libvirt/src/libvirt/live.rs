@@ -6,6 +6,8 @@ use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, de::IgnoredAny};
 use virt::domain::Domain;
 
+use crate::network::interface::{Interface, Nic};
+
 #[derive(Deserialize)]
 struct LiveDomain {
     devices: LiveDevices,
@@ -16,7 +18,7 @@ struct LiveDevices {
     #[serde(default)]
     disk: Vec<LiveDisk>,
     #[serde(default)]
-    interface: Vec<LiveNic>,
+    interface: Vec<Interface>,
 }
 
 #[derive(Deserialize)]
@@ -59,26 +61,6 @@ struct LiveTarget {
     device: String,
 }
 
-#[derive(Deserialize)]
-struct LiveNic {
-    mac: LiveMac,
-    source: Option<LiveNetwork>,
-}
-
-#[derive(Deserialize)]
-struct LiveMac {
-    #[serde(rename = "@address")]
-    address: String,
-}
-
-#[derive(Deserialize)]
-struct LiveNetwork {
-    #[serde(rename = "@network")]
-    network: Option<String>,
-    #[serde(rename = "@bridge")]
-    bridge: Option<String>,
-}
-
 /// A disk attached to a guest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct AttachedDisk {
@@ -111,15 +93,6 @@ impl LiveMirror {
     }
 }
 
-/// A NIC attached to a guest.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct AttachedNic {
-    pub(crate) mac: String,
-    /// The NIC's libvirt network. If `None`, it is on `bridge`.
-    pub(crate) network: Option<String>,
-    pub(crate) bridge: Option<String>,
-}
-
 fn parse_devices(definition: &str) -> Result<LiveDevices, DriverError> {
     let live: LiveDomain = quick_xml::de::from_str(definition).map_err(|error| {
         DriverError::new(ErrorKind::Protocol, format!("libvirt's definition: {error}"))
@@ -137,8 +110,13 @@ pub(crate) fn disks(domain: &Domain) -> Result<Vec<AttachedDisk>, DriverError> {
 }
 
 /// All NICs of a domain.
-pub(crate) fn nics(domain: &Domain) -> Result<Vec<AttachedNic>, DriverError> {
+pub(crate) fn nics(domain: &Domain) -> Result<Vec<Nic>, DriverError> {
     Ok(live(domain)?.nics())
+}
+
+/// The elements of a domain's NICs.
+pub(crate) fn interfaces(domain: &Domain) -> Result<Vec<Interface>, DriverError> {
+    Ok(live(domain)?.interface)
 }
 
 impl LiveDevices {
@@ -156,14 +134,8 @@ impl LiveDevices {
         self.disk.into_iter().map(attached).collect()
     }
 
-    fn nics(self) -> Vec<AttachedNic> {
-        let nic = |nic: LiveNic| {
-            let (network, bridge) =
-                nic.source.map_or((None, None), |source| (source.network, source.bridge));
-            let bridge = bridge.filter(|_| network.is_none());
-            AttachedNic { mac: nic.mac.address.to_lowercase(), network, bridge }
-        };
-        self.interface.into_iter().map(nic).collect()
+    fn nics(self) -> Vec<Nic> {
+        self.interface.iter().filter_map(Interface::to_nic).collect()
     }
 }
 
@@ -183,6 +155,7 @@ pub(crate) fn host_of(address: &str) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::network::interface::Attachment;
 
     #[test]
     fn disks_and_nics_are_parsed_from_live_xml() {
@@ -197,6 +170,8 @@ mod tests {
             <interface type='network'><mac address='52:54:00:AA:00:01'/>\
             <source network='novacron-nat' portid='x' bridge='novacron0'/></interface>\
             <interface type='bridge'><mac address='52:54:00:aa:00:02'/><source bridge='br0'/></interface>\
+            <interface type='direct'><mac address='52:54:00:aa:00:03'/><source dev='eth0' mode='bridge'/>\
+            <virtualport><parameters profileid='x'/></virtualport><alias name='net2'/></interface>\
             </devices></domain>";
         let disks = parse_devices(live).unwrap().disks();
         let summary = disks.iter().map(|disk| (&*disk.target, &*disk.file, disk.is_writable));
@@ -208,13 +183,17 @@ mod tests {
         assert_eq!(disks[2].serial.as_deref(), Some("0199aabb"));
         let mirror = Mirror { file: "/w/1/disk.qcow2".into(), is_ready: true };
         assert_eq!((&disks[0].mirror, &disks[2].mirror), (&None, &Some(mirror)));
-        let text = |text: &str| Some(text.to_owned());
-        let nic = |mac: &str, network, bridge| AttachedNic { mac: mac.to_owned(), network, bridge };
+        let nic = |last: u8, attachment| Nic {
+            mac: domain::vm::Mac::from_bytes([0x52, 0x54, 0, 0xaa, 0, last]),
+            attachment,
+            is_link_down: false,
+        };
         assert_eq!(
             parse_devices(live).unwrap().nics(),
             [
-                nic("52:54:00:aa:00:01", text("novacron-nat"), None),
-                nic("52:54:00:aa:00:02", None, text("br0")),
+                nic(1, Attachment::Network("novacron-nat".to_owned())),
+                nic(2, Attachment::Bridge("br0".to_owned())),
+                nic(3, Attachment::Other),
             ]
         );
     }

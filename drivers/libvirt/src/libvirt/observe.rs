@@ -7,7 +7,7 @@ use virt::{domain::Domain, error::Error, sys};
 use crate::record::{HoldReason, Record};
 
 /// An observed state, and whether a leftover QEMU may have to be ended. QEMU is left over if the guest panicked while
-/// libvirtd was down, or if it was started only to send a stopped instance's disks.
+/// libvirtd was down, if it was started only to send a stopped instance's disks, or if a start was interrupted.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct DomainState {
     pub(crate) observed: ObservedState,
@@ -19,6 +19,11 @@ pub(crate) struct DomainState {
 }
 
 impl DomainState {
+    /// Whether the QEMU belongs to a start that has not resumed the guest.
+    pub(crate) fn is_unfinished_start(&self, record: &Record) -> bool {
+        record.starting && self.has_leftover_qemu && self.observed == ObservedState::Ready
+    }
+
     /// An instance that has no domain.
     pub(crate) fn without_domain(observed: ObservedState) -> DomainState {
         DomainState { observed, has_leftover_qemu: false, halt_reason: None, has_shut_down: false }
@@ -32,9 +37,13 @@ pub(crate) fn observed(domain: &Domain, record: &Record) -> Result<DomainState, 
 
 fn map_state(state: u32, reason: u32, record: &Record) -> DomainState {
     let sends_disks = record.offline && state == sys::VIR_DOMAIN_PAUSED;
-    let has_leftover_qemu = state == sys::VIR_DOMAIN_CRASHED || sends_disks;
+    let has_not_run = record.starting
+        && state == sys::VIR_DOMAIN_PAUSED
+        && matches!(reason, sys::VIR_DOMAIN_PAUSED_USER | sys::VIR_DOMAIN_PAUSED_STARTING_UP);
+    let has_leftover_qemu = state == sys::VIR_DOMAIN_CRASHED || sends_disks || has_not_run;
     let observed = match state {
         _ if sends_disks => ended(sys::VIR_DOMAIN_SHUTOFF_UNKNOWN, record),
+        _ if has_not_run => ObservedState::Ready,
         // The guest has arrived and was not resumed yet. During the migration libvirt gives another reason.
         sys::VIR_DOMAIN_PAUSED if record.receiving => match reason {
             sys::VIR_DOMAIN_PAUSED_USER => ObservedState::Arrived,
@@ -153,6 +162,21 @@ mod tests {
                 DomainState { observed, has_leftover_qemu: false, halt_reason, has_shut_down },
                 "{reason}"
             );
+        }
+    }
+
+    #[test]
+    fn guest_that_a_start_has_not_resumed_is_not_reported_as_paused() {
+        let record = Record { starts: 1, starting: true, ..Record::default() };
+        for (state, reason, observed) in [
+            (sys::VIR_DOMAIN_PAUSED, sys::VIR_DOMAIN_PAUSED_USER, ObservedState::Ready),
+            (sys::VIR_DOMAIN_PAUSED, sys::VIR_DOMAIN_PAUSED_STARTING_UP, ObservedState::Ready),
+            (sys::VIR_DOMAIN_PAUSED, sys::VIR_DOMAIN_PAUSED_IOERROR, ObservedState::Paused),
+            (sys::VIR_DOMAIN_RUNNING, sys::VIR_DOMAIN_RUNNING_UNPAUSED, ObservedState::Running),
+        ] {
+            let actual = map_state(state, reason, &record);
+            assert_eq!(actual.observed, observed, "{state} {reason}");
+            assert_eq!(actual.is_unfinished_start(&record), observed == ObservedState::Ready);
         }
     }
 }

@@ -21,7 +21,7 @@ use domain::{
     image::FileKind,
     instance::{MigrationEndpoint, ObservedState},
 };
-use drivers::{DriverError, ErrorKind, LaunchSpec};
+use drivers::{Connection, DriverError, ErrorKind, LaunchSpec};
 use tokio::task::JoinHandle;
 
 use super::{
@@ -37,6 +37,7 @@ use crate::{
     disk::{self, layer::Disk, volume},
     host::{CallContext, Host, LibvirtHost},
     libvirt::error::io,
+    network::{interface::Attachment, vlan},
     record::Record,
 };
 
@@ -73,6 +74,7 @@ impl CallContext {
             let message = "the host already has an instance of the VM";
             return Err(DriverError::new(ErrorKind::Conflict, message));
         }
+        let open_vswitch = self.check_connections(launch)?;
         let expected = self.expected_disks(launch)?;
         let local_disks = expected.all.iter().map(|first| self.state_directory().join(first));
         let directory = self.incoming_directory(launch.vm);
@@ -103,8 +105,23 @@ impl CallContext {
         self.records.write(launch.vm, &record)?;
         create_mailbox(&directory, &expected).map_err(io("the directory for incoming layers"))?;
         let volumes = local_disks.filter(|first| volume::is_volume(first));
-        let paths = TargetPaths::of(&launch, &files, volumes, directory.join(MAILBOX));
+        let paths =
+            TargetPaths::of(&launch, &files, volumes, directory.join(MAILBOX), open_vswitch);
         Ok(MigrationEndpoint { address, definition: paths.to_json()? })
+    }
+
+    /// Fails if the guest's taps could not be connected here. Returns the bridges of its VLANs that are Open vSwitch's.
+    fn check_connections(&self, launch: &LaunchSpec) -> Result<Vec<String>, DriverError> {
+        let mut open_vswitch = Vec::new();
+        for connection in launch.connections.values() {
+            self.require_net()?;
+            if let Connection::Vlan(vlan) = connection
+                && let Attachment::OpenVswitch { bridge, .. } = vlan::tagged(vlan)?
+            {
+                open_vswitch.push(bridge);
+            }
+        }
+        Ok(open_vswitch)
     }
 
     fn expected_disks(&self, launch: &LaunchSpec) -> Result<ExpectedDisks, DriverError> {

@@ -8,7 +8,6 @@ use crate::{
     disk::definition,
     host::CallContext,
     libvirt::{block_job, live},
-    record::Record,
 };
 
 impl CallContext {
@@ -27,15 +26,12 @@ impl CallContext {
         Ok(())
     }
 
-    /// Starts a paused QEMU for a stopped instance, only to send its disks.
-    pub(crate) fn start_for_offline_migration(
-        &self,
-        domain: &Domain,
-        record: &Record,
-    ) -> Result<(), DriverError> {
+    /// Starts a paused QEMU for a stopped instance, only to send its disks. It has no NICs, because the definition's
+    /// networks may no longer exist; the next start defines them again.
+    pub(crate) fn start_for_offline_migration(&self, domain: &Domain) -> Result<(), DriverError> {
         let flags = sys::VIR_DOMAIN_XML_INACTIVE | sys::VIR_DOMAIN_XML_SECURE;
         let definition = domain.xml_desc(flags).map_err(|error| self.failed(&error))?;
-        self.create_named_networks(&definition, record)?;
+        let definition = definition::without_nics(&definition)?;
         let newest = self.connect()?.define_domain_xml(&definition::with_top_layers(&definition)?);
         newest.map_err(|error| self.failed(&error))?;
         let flags = sys::VIR_DOMAIN_START_PAUSED | sys::VIR_DOMAIN_START_FORCE_BOOT;

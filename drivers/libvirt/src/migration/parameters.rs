@@ -55,7 +55,9 @@ impl CallContext {
         let host = host_of(address).map(|host| format!("tcp://{host}"));
         let live = domain.xml_desc(sys::VIR_DOMAIN_XML_MIGRATABLE | sys::VIR_DOMAIN_XML_SECURE);
         let live = live.map_err(|error| crate::libvirt::error::from_libvirt(&error))?;
-        let definition = TargetPaths::from_json(&outgoing.target.definition)?.apply(&live)?;
+        let target = TargetPaths::from_json(&outgoing.target.definition)?;
+        target.check_bridges(&live::nics(domain)?)?;
+        let definition = target.apply(&live)?;
         let parameters = MigrateParameters {
             parallel_connections: (connections > 1).then_some(connections.into()),
             bandwidth: (bandwidth_mib_s > 0).then_some(u64::from(bandwidth_mib_s)),

@@ -22,6 +22,7 @@ use crate::{
         display::Graphics,
         xml::{self, InstanceFiles},
     },
+    network::interface::{Attachment, Nic},
 };
 
 /// An instance's paths on one host, and the fence under which it was created there.
@@ -39,6 +40,9 @@ pub(crate) struct TargetPaths {
     /// The UEFI variable store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     nvram: Option<PathBuf>,
+    /// The bridges of the guest's VLANs that are Open vSwitch's on this host.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    open_vswitch: Vec<String>,
 }
 
 impl TargetPaths {
@@ -48,6 +52,7 @@ impl TargetPaths {
         files: &InstanceFiles,
         local_volumes: impl Iterator<Item = PathBuf>,
         mailbox: PathBuf,
+        open_vswitch: Vec<String>,
     ) -> TargetPaths {
         TargetPaths {
             fence: launch.fence.as_u64(),
@@ -62,7 +67,24 @@ impl TargetPaths {
             console_socket: xml::console_socket(&files.directory),
             console_log: xml::console_log(&files.directory),
             nvram: files.nvram.clone(),
+            open_vswitch,
         }
+    }
+
+    /// Fails if a NIC's Linux bridge is Open vSwitch's on the target, where the guest could then not be resumed.
+    pub(super) fn check_bridges(&self, nics: &[Nic]) -> Result<(), DriverError> {
+        for nic in nics {
+            if let Attachment::Vlan(vlan) = &nic.attachment
+                && self.open_vswitch.contains(&vlan.bridge.to_string())
+            {
+                let message = format!(
+                    "{} is a Linux bridge here, but not on the target; stop the VM to migrate it",
+                    vlan.bridge
+                );
+                return Err(DriverError::new(ErrorKind::Conflict, message));
+            }
+        }
+        Ok(())
     }
 
     pub(super) const fn fence(&self) -> u64 {
@@ -280,6 +302,7 @@ mod tests {
             console_socket: "/there/sock".into(),
             console_log: "/there/log".into(),
             nvram: Some("/there/nvram".into()),
+            open_vswitch: Vec::new(),
         };
         let live = "<domain type='qemu' id='3'>\
             <metadata><novacron:body vm='v' fence='1'/></metadata>\

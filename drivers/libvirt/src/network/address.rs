@@ -9,12 +9,15 @@ use std::{
     net::{IpAddr, Ipv6Addr},
 };
 
-use domain::{id::VmId, limit::ADDRESSES_MAX};
-use drivers::{DriverError, ErrorKind};
-use serde::Deserialize;
+use domain::{id::VmId, limit::ADDRESSES_MAX, network::SHARED};
+use drivers::DriverError;
 use virt::{domain::Domain, error::Error, sys};
 
-use crate::host::CallContext;
+use crate::{
+    host::CallContext,
+    libvirt::live,
+    network::interface::{Attachment, Interface},
+};
 
 /// Timeout of agent commands, seconds.
 const TIMEOUT_S: i32 = 5;
@@ -22,51 +25,22 @@ const TIMEOUT_S: i32 = 5;
 const NAMESPACE: &str = "urn:novacron:leases";
 const ELEMENT: i32 = sys::VIR_DOMAIN_METADATA_ELEMENT.cast_signed();
 
-/// The part of a live definition with the NICs.
-#[derive(Deserialize)]
-struct LiveDomain {
-    devices: Devices,
-}
-
-#[derive(Deserialize)]
-struct Devices {
-    #[serde(default)]
-    interface: Vec<Nic>,
-}
-
-#[derive(Deserialize)]
-struct Nic {
-    mac: Mac,
-    source: Option<Source>,
-}
-
-#[derive(Deserialize)]
-struct Mac {
-    #[serde(rename = "@address")]
-    address: String,
-}
-
-#[derive(Deserialize)]
-struct Source {
-    /// libvirt also sets it for a NIC on one of its networks.
-    #[serde(rename = "@bridge")]
-    bridge: Option<String>,
-}
-
 /// IP addresses, each with the MAC address of its NIC.
 type NicAddresses = Vec<(String, IpAddr)>;
 
-/// An address at which a guest may be reachable. Only the bridge and the MAC address can be trusted.
+/// An address at which a guest may be reachable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Endpoint {
-    pub(crate) bridge: String,
-    pub(crate) mac: [u8; 6],
+    /// The host's device that leads to the NIC.
+    pub(crate) device: String,
+    /// Set on a bridge, where only the MAC address can be trusted. A routed NIC can use no other NIC's address.
+    pub(crate) mac: Option<[u8; 6]>,
     pub(crate) address: IpAddr,
 }
 
-impl Nic {
+impl Interface {
     fn has_mac(&self, mac: &str) -> bool {
-        self.mac.address.eq_ignore_ascii_case(mac)
+        self.to_nic().is_some_and(|nic| nic.mac.to_string().eq_ignore_ascii_case(mac))
     }
 
     /// `None` if the NIC is on no bridge, or a packet to the address could leave the bridge's network.
@@ -79,20 +53,24 @@ impl Nic {
             // Linux ignores SO_DONTROUTE for IPv6.
             IpAddr::V6(v6) => v6.is_unicast_link_local(),
         };
-        let bridge = self.source.as_ref()?.bridge.clone().filter(|_| is_on_link)?;
-        Some(Endpoint { bridge, mac: self.octets()?, address })
+        let device = self.bridge().filter(|_| is_on_link)?.to_owned();
+        Some(Endpoint { device, mac: Some(self.to_nic()?.mac.bytes()), address })
     }
 
-    fn octets(&self) -> Option<[u8; 6]> {
-        let octets = self.mac.address.split(':').map(|octet| u8::from_str_radix(octet, 16).ok());
-        octets.collect::<Option<Vec<u8>>>()?.try_into().ok()
+    /// The assigned address of a routed NIC. `None` on a private network: for the host, that address may be another
+    /// guest's.
+    fn routed_endpoint(&self) -> Option<Endpoint> {
+        let Attachment::Routed(nic) = self.to_nic()?.attachment else { return None };
+        let (device, address) = (net_protocol::HOST_DEVICE.to_owned(), nic.ipv4.into());
+        (nic.namespace == SHARED).then_some(Endpoint { device, mac: None, address })
     }
 
     /// The link-local address that many guests derive from the MAC address (EUI-64).
     fn link_local(&self) -> Option<(String, IpAddr)> {
-        let [a, b, c, d, e, f] = self.octets()?;
+        let mac = self.to_nic()?.mac;
+        let [a, b, c, d, e, f] = mac.bytes();
         let octets = [0xfe, 0x80, 0, 0, 0, 0, 0, 0, a ^ 2, b, c, 0xff, 0xfe, d, e, f];
-        Some((self.mac.address.clone(), Ipv6Addr::from(octets).into()))
+        Some((mac.to_string(), Ipv6Addr::from(octets).into()))
     }
 }
 
@@ -101,7 +79,7 @@ impl CallContext {
     /// reachable.
     pub(crate) fn addresses(&self, id: VmId) -> Result<Vec<IpAddr>, DriverError> {
         let domain = self.require_domain(id)?;
-        let nics = self.live_nics(&domain)?;
+        let nics = live::interfaces(&domain)?;
         if nics.is_empty() || !domain.is_active().map_err(|error| self.failed(&error))? {
             return Ok(Vec::new());
         }
@@ -121,35 +99,27 @@ impl CallContext {
     pub(crate) fn known_endpoints(&self, id: VmId) -> Result<Vec<Endpoint>, DriverError> {
         self.check_running(id)?;
         let domain = self.require_domain(id)?;
-        let nics = self.live_nics(&domain)?;
+        let nics = live::interfaces(&domain)?;
         let mut found = lookup(&domain, sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_LEASE);
         found.extend(stored_leases(&domain));
         // libvirt 9.0 can fail to read this table.
         found.extend(parse_neighbours(
             &std::fs::read_to_string("/proc/net/arp").unwrap_or_default(),
         ));
-        found.extend(nics.iter().filter_map(Nic::link_local));
-        Ok(endpoints(&nics, found))
+        found.extend(nics.iter().filter_map(Interface::link_local));
+        let routed = nics.iter().filter_map(Interface::routed_endpoint);
+        Ok(routed.chain(endpoints(&nics, found)).collect())
     }
 
     /// The endpoints that the guest's agent reports.
     pub(crate) fn reported_endpoints(&self, id: VmId) -> Result<Vec<Endpoint>, DriverError> {
         let domain = self.require_domain(id)?;
         let found = lookup(&domain, sys::VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_AGENT);
-        Ok(endpoints(&self.live_nics(&domain)?, found))
-    }
-
-    fn live_nics(&self, domain: &Domain) -> Result<Vec<Nic>, DriverError> {
-        let live = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
-        let live: LiveDomain = quick_xml::de::from_str(&live).map_err(|error| {
-            let message = format!("the domain's definition cannot be read: {error}");
-            DriverError::new(ErrorKind::Protocol, message)
-        })?;
-        Ok(live.devices.interface)
+        Ok(endpoints(&live::interfaces(&domain)?, found))
     }
 }
 
-fn endpoints(nics: &[Nic], found: NicAddresses) -> Vec<Endpoint> {
+fn endpoints(nics: &[Interface], found: NicAddresses) -> Vec<Endpoint> {
     let mut endpoints = Vec::new();
     for (mac, address) in found {
         let endpoint =
@@ -263,16 +233,16 @@ mod tests {
 
     #[test]
     fn endpoints_are_on_the_link_of_the_guests_own_nics() {
-        let live = "<domain><devices>\
-            <interface><mac address='52:54:00:aa:00:01'/><source network='n' bridge='br&amp;0'/></interface>\
-            <interface><mac address='52:54:00:aa:00:02'/><source dev='eth0'/></interface>\
-            </devices></domain>";
-        let nics = quick_xml::de::from_str::<LiveDomain>(live).unwrap().devices.interface;
+        let nics = [
+            "<interface><mac address='52:54:00:aa:00:01'/><source network='n' bridge='br&amp;0'/></interface>",
+            "<interface><mac address='52:54:00:aa:00:02'/><source dev='eth0'/></interface>",
+        ];
+        let nics = nics.map(|xml| quick_xml::de::from_str::<Interface>(xml).unwrap());
         let check = |nic: u8, address: &str, is_tried: bool| {
             let address = address.parse().unwrap();
             let found = endpoints(&nics, vec![(format!("52:54:00:AA:00:0{nic}"), address); 2]);
-            let mac = [0x52, 0x54, 0, 0xaa, 0, 1];
-            let expected = Endpoint { bridge: "br&0".to_owned(), mac, address };
+            let mac = Some([0x52, 0x54, 0, 0xaa, 0, 1]);
+            let expected = Endpoint { device: "br&0".to_owned(), mac, address };
             assert_eq!(found, Vec::from_iter(is_tried.then_some(expected)), "{address}");
         };
         check(1, "192.168.222.10", true);
@@ -283,6 +253,18 @@ mod tests {
             check(1, address, false);
         }
         assert_eq!(nics[0].link_local().unwrap().1.to_string(), "fe80::5054:ff:feaa:1");
+    }
+
+    #[test]
+    fn routed_nic_is_reached_only_at_its_assigned_address_in_the_shared_namespace() {
+        let (mac, ipv4) = (domain::vm::Mac::from_bytes([2; 6]), [10, 200, 0, 5].into());
+        for (namespace, expected) in [(SHARED, Some(IpAddr::V4(ipv4))), (7, None)] {
+            let attachment = Attachment::Routed(drivers::RoutedNic { mtu: 1370, ipv4, namespace });
+            let nic = crate::network::interface::Nic { mac, attachment, is_link_down: false };
+            let nic = Interface::from(&nic);
+            assert_eq!(nic.routed_endpoint().map(|endpoint| endpoint.address), expected);
+            assert_eq!(endpoints(&[nic], vec![(mac.to_string(), [10, 200, 0, 6].into())]), []);
+        }
     }
 
     #[test]

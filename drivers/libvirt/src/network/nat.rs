@@ -5,8 +5,7 @@
 
 use std::net::Ipv4Addr;
 
-use domain::vm;
-use drivers::{DriverError, ErrorKind, LaunchSpec};
+use drivers::{Connection, DriverError, ErrorKind, LaunchSpec};
 use serde::{Deserialize, Serialize};
 
 use crate::network::subnet::{self, Subnet};
@@ -19,13 +18,18 @@ const SHARED_SUBNET: Subnet = Subnet::of(Ipv4Addr::new(192, 168, 222, 0), 24);
 /// a migrating guest keeps it.
 pub(crate) const PROJECT_PREFIX: &str = "novacron-nat-";
 
-/// The network for a VM's `nat` NICs; `None` if it has none.
+/// The network for a VM's NICs on its host's NAT; `None` if it has none.
 pub(crate) fn name(launch: &LaunchSpec) -> Option<String> {
-    let has_nic = launch.spec.nics.iter().any(|nic| nic.network == vm::Network::Nat);
-    has_nic.then(|| match launch.isolated {
+    let is_on_nat = |(position, _)| launch.connection(position) == Ok(Connection::HostNat);
+    (0..).zip(&launch.spec.nics).any(is_on_nat).then(|| network_of(launch))
+}
+
+/// The network that a VM's NIC on its host's NAT gets now.
+pub(crate) fn network_of(launch: &LaunchSpec) -> String {
+    match launch.isolated {
         true => format!("{PROJECT_PREFIX}{}", launch.project),
         false => SHARED.to_owned(),
-    })
+    }
 }
 
 #[derive(Serialize)]

@@ -1,93 +1,44 @@
-//! NICs: their XML, and hotplug. A NIC is identified by its MAC address.
+//! The NICs that a guest should have, and hotplug. A NIC is identified by its MAC address.
 
-use domain::vm::Network;
-use drivers::{DriverError, LaunchSpec};
-use serde::Serialize;
+use drivers::{Connection, DriverError, LaunchSpec};
 use virt::domain::Domain;
 
 use crate::{
     disk::volume::not_released_error,
     host::CallContext,
-    libvirt::live::{self, AttachedNic},
-    network::nat,
+    libvirt::live,
+    network::{
+        interface::{Attachment, Nic},
+        nat, vlan,
+    },
     record::Record,
 };
 
-/// An `<interface>` element, for a definition or for hotplug.
-#[derive(Serialize)]
-#[serde(rename = "interface")]
-pub(crate) struct Interface {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    mac: Mac,
-    source: Source,
-    model: Model,
-}
-
-#[derive(Serialize)]
-struct Mac {
-    #[serde(rename = "@address")]
-    address: String,
-}
-
-#[derive(Serialize)]
-struct Source {
-    #[serde(rename = "@network", skip_serializing_if = "Option::is_none")]
-    network: Option<String>,
-    #[serde(rename = "@bridge", skip_serializing_if = "Option::is_none")]
-    bridge: Option<String>,
-}
-
-#[derive(Serialize)]
-struct Model {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-}
-
-impl Interface {
-    fn new(AttachedNic { mac, network, bridge }: AttachedNic) -> Interface {
-        Interface {
-            kind: if network.is_some() { "network" } else { "bridge" },
-            mac: Mac { address: mac },
-            source: Source { network, bridge },
-            model: Model { kind: "virtio" },
-        }
-    }
-
-    /// The NICs that a guest should have.
-    pub(crate) fn all(launch: &LaunchSpec) -> Vec<Interface> {
-        desired_nics(launch).into_iter().map(Interface::new).collect()
-    }
-
-    fn to_xml(nic: &AttachedNic) -> Result<String, DriverError> {
-        quick_xml::se::to_string(&Interface::new(nic.clone()))
-            .map_err(|error| DriverError::new(drivers::ErrorKind::Permanent, error.to_string()))
-    }
-}
-
-fn desired_nics(launch: &LaunchSpec) -> Vec<AttachedNic> {
-    let attached_nic = |(nic, number): (&domain::vm::Nic, u8)| {
-        let (network, bridge) = match &nic.network {
-            Network::Nat | Network::Named(_) => (nat::name(launch), None),
-            Network::Bridge(name) => (None, Some(name.to_string())),
+/// The NICs that a guest should have. Fails if a bridge cannot carry its VLAN.
+pub(crate) fn desired(launch: &LaunchSpec) -> Result<Vec<Nic>, DriverError> {
+    let nic = |(position, _)| {
+        let attachment = match launch.connection(position)? {
+            Connection::HostNat => Attachment::Network(nat::network_of(launch)),
+            Connection::Bridge(bridge) => vlan::untagged(&bridge),
+            Connection::Vlan(vlan) => vlan::tagged(&vlan)?,
+            Connection::Routed(routed) => Attachment::Routed(routed),
         };
-        AttachedNic { mac: launch.mac(number).to_string(), network, bridge }
+        Ok(Nic { mac: launch.mac(position), attachment, is_link_down: false })
     };
-    launch.spec.nics.iter().zip(0..).map(attached_nic).collect()
+    (0..).zip(&launch.spec.nics).map(nic).collect()
 }
 
-/// Whether two NICs are equivalent. All `nat` networks count as equal: a guest keeps the one that it was started with.
-fn is_same(one: &AttachedNic, other: &AttachedNic) -> bool {
-    one.mac.eq_ignore_ascii_case(&other.mac)
-        && one.network.is_some() == other.network.is_some()
-        && one.bridge == other.bridge
-}
-
-/// Whether a guest has exactly the NICs in `launch`.
+/// Whether a guest has exactly the NICs in `launch`, and no hotplug is incomplete.
 pub(crate) fn are_as_desired(launch: &LaunchSpec, domain: &Domain) -> Result<bool, DriverError> {
-    let (attached, wanted) = (live::nics(domain)?, desired_nics(launch));
+    let (attached, wanted) = (live::nics(domain)?, desired(launch)?);
     Ok(attached.len() == wanted.len()
-        && wanted.iter().all(|nic| attached.iter().any(|has| is_same(has, nic))))
+        && !attached.iter().any(awaits_connection)
+        && wanted.iter().all(|nic| attached.iter().any(|has| has.is_same(nic))))
+}
+
+/// A NIC whose tap the driver connects is hotplugged with its link down.
+const fn awaits_connection(nic: &Nic) -> bool {
+    nic.is_link_down && nic.attachment.is_connected_by_driver()
 }
 
 impl CallContext {
@@ -98,24 +49,35 @@ impl CallContext {
         record: &mut Record,
         domain: &Domain,
     ) -> Result<(), DriverError> {
-        let (attached, wanted) = (live::nics(domain)?, desired_nics(launch));
-        // An adopted guest keeps its networks until its next start.
+        let (attached, wanted) = (live::nics(domain)?, desired(launch)?);
+        // An adopted guest keeps its own networks and bridges until its next start.
         let is_adopted = record.runs_as_adopted();
-        let is_same = |one: &AttachedNic, other: &AttachedNic| {
-            is_same(one, other) || is_adopted && one.mac.eq_ignore_ascii_case(&other.mac)
+        let is_same = |has: &Nic, wanted: &Nic| {
+            let is_kept = is_adopted
+                && !has.attachment.is_connected_by_driver()
+                && launch.connections.keys().all(|position| launch.mac(*position) != wanted.mac);
+            has.is_same(wanted) || is_kept && has.mac == wanted.mac
         };
         for nic in &attached {
-            if !wanted.iter().any(|wanted| is_same(wanted, nic)) {
-                self.unplug(domain, &Interface::to_xml(nic)?, &format!("NIC {}", nic.mac), || {
+            if !wanted.iter().any(|wanted| is_same(nic, wanted)) {
+                self.unplug(domain, &nic.to_xml()?, &format!("NIC {}", nic.mac), || {
                     Ok(live::nics(domain)?.contains(nic))
                 })?;
             }
         }
         for nic in wanted.iter().filter(|nic| !attached.iter().any(|has| is_same(has, nic))) {
-            if nic.network.is_some() {
+            if matches!(nic.attachment, Attachment::Network(_)) {
                 self.create_network(launch, record)?;
             }
-            self.plug(domain, &Interface::to_xml(nic)?)?;
+            let is_link_down = nic.attachment.is_connected_by_driver();
+            self.plug(domain, &Nic { is_link_down, ..nic.clone() }.to_xml()?)?;
+        }
+        for nic in live::nics(domain)?.into_iter().filter(awaits_connection) {
+            self.connect_new_tap(launch.vm, &nic)?;
+            let up = Nic { is_link_down: false, ..nic }.to_xml()?;
+            let updated = domain.update_device_flags(&up, virt::sys::VIR_DOMAIN_AFFECT_LIVE);
+            updated.map_err(|error| self.failed(&error))?;
+            log_config_error(domain.update_device_flags(&up, virt::sys::VIR_DOMAIN_AFFECT_CONFIG));
         }
         Ok(())
     }
@@ -153,42 +115,5 @@ impl CallContext {
 fn log_config_error(changed: Result<(), virt::error::Error>) {
     if let Err(error) = changed {
         tracing::debug!(%error, "cannot update the guest's persistent definition");
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn nics_are_compared_by_mac_and_attachment() {
-        let nic = |mac: &str, network: Option<&str>, bridge: Option<&str>| AttachedNic {
-            mac: mac.to_owned(),
-            network: network.map(str::to_owned),
-            bridge: bridge.map(str::to_owned),
-        };
-        let nat = nic("52:54:00:aa:00:01", Some("novacron-nat"), None);
-        for (other, same) in [
-            (nic("52:54:00:AA:00:01", Some("novacron-nat-web"), None), true),
-            (nic("52:54:00:aa:00:02", Some("novacron-nat"), None), false),
-            (nic("52:54:00:aa:00:01", None, Some("br0")), false),
-        ] {
-            assert_eq!(is_same(&nat, &other), same, "{other:?}");
-        }
-        assert_eq!(
-            Interface::to_xml(&nat).unwrap(),
-            "<interface type=\"network\"><mac address=\"52:54:00:aa:00:01\"/>\
-             <source network=\"novacron-nat\"/><model type=\"virtio\"/></interface>"
-        );
-    }
-
-    #[test]
-    fn bridge_name_stays_text() {
-        for name in ["br_lan", "vmbr0.100", "a\"b'<c>&d", "brücke"] {
-            let (mac, bridge) = ("52:54:00:aa:00:01".to_owned(), Some(name.to_owned()));
-            let xml = Interface::to_xml(&AttachedNic { mac, network: None, bridge }).unwrap();
-            let document = roxmltree::Document::parse(&xml).unwrap();
-            assert_eq!(document.descendants().find_map(|it| it.attribute("bridge")), Some(name));
-        }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A guest can claim any address. So a socket is bound to the bridge of the guest's NIC, uses no router, and accepts
 //! only frames from that NIC's MAC address. No other machine can complete the handshake, whatever the guest does to the
-//! host's neighbour table.
+//! host's neighbour table. A routed NIC needs none of that: `novacron-net` checks its addresses.
 
 use std::{
     io,
@@ -33,8 +33,8 @@ const ATTEMPTS_MAX: usize = 32;
 /// Interval between checks that the guest is still on this host.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
-const NO_NIC: &str =
-    "the VM has no NIC on `nat` or a bridge; add one with `novacron vm update --nic nat`";
+const NO_NIC: &str = "the VM has no NIC that its host can reach, which excludes VLANs and private networks; add \
+                      one with `novacron vm update --nic nat`";
 const REFUSED: &str = "no SSH server listens in the guest; install the package openssh-server there, or wait \
                        until the guest has booted";
 const SILENT: &str = "the guest does not respond on port 22; it may still be booting, have a firewall, or be on \
@@ -115,21 +115,23 @@ async fn attempt((endpoint, position): (Endpoint, u32)) -> (IpAddr, io::Result<T
 }
 
 async fn connect(endpoint: &Endpoint) -> io::Result<TcpStream> {
-    let (target, bridge) = (SocketAddr::new(endpoint.address, PORT), endpoint.bridge.as_bytes());
+    let (target, device) = (SocketAddr::new(endpoint.address, PORT), endpoint.device.as_bytes());
     let (socket, any) = match endpoint.address {
         IpAddr::V4(_) => (TcpSocket::new_v4()?, IpAddr::from(Ipv4Addr::UNSPECIFIED)),
         IpAddr::V6(_) => (TcpSocket::new_v6()?, IpAddr::from(Ipv6Addr::UNSPECIFIED)),
     };
     // This only looks up the route. The host's own addresses are their own source.
     let lookup = UdpSocket::bind((any, 0)).await?;
-    lookup.bind_device(Some(bridge))?;
+    lookup.bind_device(Some(device))?;
     lookup.connect(target).await?;
     if lookup.local_addr()?.ip() == endpoint.address {
         return Err(io::Error::other("the address is the host's own"));
     }
-    socket.bind_device(Some(bridge))?;
-    set_option(&socket, libc::SO_DONTROUTE, &1_i32)?;
-    accept_only(&socket, endpoint.mac)?;
+    socket.bind_device(Some(device))?;
+    if let Some(mac) = endpoint.mac {
+        set_option(&socket, libc::SO_DONTROUTE, &1_i32)?;
+        accept_only(&socket, mac)?;
+    }
     let stream = socket.connect(target).await?;
     stream.set_nodelay(true)?;
     Ok(stream)

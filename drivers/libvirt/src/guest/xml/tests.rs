@@ -14,7 +14,7 @@ use super::*;
 fn definition(change: fn(&mut VmSpec, &mut InstanceFiles)) -> String {
     let name = |text: &str| Name::new(text).unwrap();
     let mut spec = VmSpec::new(name("disk"), 1, 64);
-    spec.nics = vec![Nic::on(Network::Nat), Nic::on(Network::Bridge(name("br0").into()))];
+    spec.nics = vec![Nic::on(Network::Nat), Nic::on(Network::Nat)];
     let mut files = InstanceFiles {
         kernel: None,
         initrd: None,
@@ -32,7 +32,7 @@ fn definition(change: fn(&mut VmSpec, &mut InstanceFiles)) -> String {
         generation: 1,
         ..drivers::conformance::launch_spec(7, Fence::new(1, 1))
     };
-    domain(&launch, &files, "qemu").unwrap()
+    domain(&launch, &files, &crate::network::nics::desired(&launch).unwrap(), "qemu").unwrap()
 }
 
 #[test]
