@@ -1,6 +1,7 @@
 //! The support bundle: one archive with the doctor's findings, the configuration, the cluster's state, metrics and the
 //! journal. Secrets are removed before anything is written. The admin should review it before sending it.
 
+mod network;
 mod redact;
 
 use std::{fs::OpenOptions, io::Write, os::unix::fs::OpenOptionsExt, path::Path, time::Duration};
@@ -15,7 +16,7 @@ use v1::{
     settings_client::SettingsClient, vms_client::VmsClient,
 };
 
-use crate::config::problems;
+use crate::config::{Config, problems};
 use redact::redacted;
 
 /// Number of newest events to include.
@@ -58,6 +59,12 @@ pub async fn collect(file: &Path, common: &GlobalOptions) -> Vec<Part> {
         Part::new("machine.txt", &machine_info()),
         Part::new("journal.txt", &read_journal().await),
     ];
+    for host in Config::read(file).map(|config| config.host).unwrap_or_default() {
+        if let Some(socket) = &host.network_socket {
+            let name = format!("network/{}.txt", host.name.get_ref());
+            parts.push(Part::new(&name, &network::describe(socket).await));
+        }
+    }
     match client {
         Ok(client) => {
             parts.extend(fetch_cluster_parts(&client).await);
@@ -107,13 +114,14 @@ fn machine_info() -> String {
     files.map(|file| format!("## {file}\n{}\n", read_or_error(Path::new(file)))).concat()
 }
 
-/// Returns the systemd journal of the node and of its hosts' guards (self-fencing services), newest last.
+/// Returns the systemd journal of the node, its hosts' guards (self-fencing services) and `novacron-net`, newest last.
 async fn read_journal() -> String {
     /// On a broken disk, `journalctl` may hang.
     const TIMEOUT: Duration = Duration::from_secs(30);
     let command = tokio::process::Command::new("journalctl")
         .args(["--no-pager", "--output=short-iso-precise", "--lines", JOURNAL_LINES])
         .args(["--unit=novacron.service", "--unit=novacron-guard@*.service"])
+        .arg("--unit=novacron-net.service")
         .kill_on_drop(true)
         .output();
     match tokio::time::timeout(TIMEOUT, command).await {

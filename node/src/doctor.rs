@@ -6,6 +6,7 @@ mod disk;
 mod hosts;
 mod identity;
 mod migration;
+mod networks;
 mod places;
 mod ports;
 mod system_limits;
@@ -44,6 +45,7 @@ pub async fn check_all(file: &Path, client: Result<Client, String>) -> Vec<Findi
     findings.extend(identity::check(&config));
     findings.extend(ports::check_ports(&config).await);
     findings.extend(migration::check(&config).await);
+    findings.extend(networks::check(&config).await);
     let programs = Programs::of(&config);
     // Blocks: it connects to the sockets of libvirt and the guards.
     let hosts = tokio::task::spawn_blocking(move || {

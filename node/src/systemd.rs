@@ -28,14 +28,22 @@ pub async fn systemctl(arguments: &[&str]) -> Result<()> {
 
 /// Runs a program. The error has its command line and its standard error.
 pub(crate) async fn run(program: &str, arguments: &[&str], timeout: Duration) -> Result<()> {
+    output(program, arguments, timeout).await.map(drop)
+}
+
+/// Runs a program like [`run`], and returns its standard output.
+pub(crate) async fn output(program: &str, arguments: &[&str], timeout: Duration) -> Result<String> {
     let command_line = format!("{program} {}", arguments.join(" "));
     let mut command = Command::new(program);
-    command.args(arguments).stdin(Stdio::null()).kill_on_drop(true);
+    // After `su`, root's PATH lacks the directories of `nft` and `iptables`.
+    let mut path = std::env::var_os("PATH").unwrap_or_else(|| "/usr/bin:/bin".into());
+    path.push(":/usr/sbin:/sbin");
+    command.args(arguments).env("PATH", path).stdin(Stdio::null()).kill_on_drop(true);
     let output = tokio::time::timeout(timeout, command.output())
         .await
         .with_context(|| format!("`{command_line}` did not finish within {timeout:?}"))?
         .with_context(|| format!("cannot run `{command_line}`"))?;
     let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "`{command_line}` failed: {}", stderr.trim());
-    Ok(())
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

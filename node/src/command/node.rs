@@ -1,13 +1,16 @@
 //! `novacron node …`: maintenance of this machine's node, mostly while it is stopped.
 
-use std::path::{Path, PathBuf};
+use std::{
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
 
 use anyhow::{Context, Result, bail};
 use clap::Subcommand;
 use domain::name::Name;
 use novacron::{
     adoption::HostInventory,
-    config::{Config, location},
+    config::{Config, NETWORK_SOCKET, location},
     emergency, managed_tls, node_setup,
 };
 
@@ -24,9 +27,13 @@ pub(super) enum Node {
     /// Close the migration port that a node has opened. The package runs this when it is removed.
     #[command(hide = true)]
     CloseMigrationPort,
+    /// Remove the namespaces, devices and rules of novacron-net. The package runs this when it is removed.
+    #[command(hide = true)]
+    ClearNetworks,
     /// Delete this node's data, so that the machine can join a cluster again.
     ///
-    /// It also closes the migration port, if the node has opened it. Guests keep running.
+    /// It also closes the migration port, if the node has opened it, and removes the hosts' networks, unless guests use
+    /// them. Guests keep running.
     Reset {
         #[command(flatten)]
         config: ConfigFile,
@@ -105,6 +112,7 @@ pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
         Node::List => cli::run(cli::Command::Status, common).await,
         Node::Reset { config, yes } => reset(&config, yes).await,
         Node::CloseMigrationPort => close_migration_port().await,
+        Node::ClearNetworks => clear_networks(NETWORK_SOCKET.into()).await,
         Node::MakePool { directory } => make_pool(&directory),
         Node::AdoptHost { name, config, id } => {
             let inventory = HostInventory::read(&Config::read(&config.find()?)?, &name).await?;
@@ -198,6 +206,33 @@ async fn close_migration_port() -> Result<()> {
     Ok(())
 }
 
+async fn clear_networks(socket: PathBuf) -> Result<()> {
+    match tokio::task::spawn_blocking(|| net_protocol::Client::new(socket).clear()).await? {
+        // The process has not run since the machine booted.
+        Err(net_protocol::Error::Unreachable(_, error)) if error.kind() == ErrorKind::NotFound => {
+            Ok(())
+        }
+        cleared => cleared.context("the host's networks are kept"),
+    }
+}
+
+/// Removes the hosts' networks and the WireGuard key. Both stay for running guests, as during a restore of the cluster.
+async fn reset_networks(config: &Config) -> Result<()> {
+    for socket in config.host.iter().filter_map(|host| host.network_socket.clone()) {
+        if let Err(error) = clear_networks(socket).await {
+            println!("Note: {error:#}.");
+            println!("To remove them later, run this command again.");
+            return Ok(());
+        }
+    }
+    // The cluster refuses a new host with the key of a former one.
+    let key = config.node.data_directory.join("net/wireguard.key");
+    match std::fs::remove_file(&key) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        removed => removed.with_context(|| format!("cannot delete {}", key.display())),
+    }
+}
+
 async fn reset(file: &ConfigFile, yes: bool) -> Result<()> {
     let file = file.find()?;
     let config = Config::read(&file)?;
@@ -214,6 +249,7 @@ async fn reset(file: &ConfigFile, yes: bool) -> Result<()> {
     if file == Path::new(location::SYSTEM) || config.host.iter().any(|host| host.managed_tls) {
         close_migration_port().await?;
     }
+    reset_networks(&config).await?;
     println!("The machine's name and address are still in {}.", file.display());
     println!("To change them, edit or delete that file first.");
     println!("Add this machine to a cluster:  novacron join TOKEN");

@@ -252,10 +252,11 @@ impl MachineOptions {
             Some(Driver::None) => Hypervisor::None,
             None => detect::hypervisor().unwrap_or(Hypervisor::None),
         };
-        if let Hypervisor::Libvirt { guard, managed_tls, .. } = &mut hypervisor
+        if let Hypervisor::Libvirt { guard, managed_tls, networks, .. } = &mut hypervisor
             && is_service_config(file).await
         {
             *guard = service::is_guard_installed().await;
+            *networks = service::is_network_installed().await;
             *managed_tls = managed_tls::check_machine().await.is_ok();
         }
         let cluster = cluster.cloned().map_or_else(|| Name::new("novacron"), Ok)?;

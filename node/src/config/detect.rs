@@ -102,10 +102,10 @@ pub fn libvirt_host() -> Hypervisor {
     libvirt(find_driver().flatten())
 }
 
-/// Builds the settings, without a guard and TLS. `program` is the driver's path; `None`: beside this program.
+/// Builds the settings, without a guard, TLS and networks. `program` is the driver's path; `None`: beside this program.
 fn libvirt(program: Option<PathBuf>) -> Hypervisor {
     let kvm = Path::new("/dev/kvm").exists();
-    Hypervisor::Libvirt { program, kvm, guard: false, managed_tls: false }
+    Hypervisor::Libvirt { program, kvm, guard: false, managed_tls: false, networks: false }
 }
 
 /// Finds the libvirt driver's program. Returns:

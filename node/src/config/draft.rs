@@ -8,6 +8,8 @@ use std::{
 
 use domain::name::Name;
 
+use super::NETWORK_SOCKET;
+
 /// The data directory in a generated configuration. The guard's unit uses the same path.
 const DATA_DIRECTORY: &str = "/var/lib/novacron";
 /// With longer names, the paths of QEMU's sockets exceed the kernel's limit.
@@ -56,6 +58,8 @@ pub enum Hypervisor {
         guard: bool,
         /// Whether the node sets up TLS for migration.
         managed_tls: bool,
+        /// Whether `novacron-net` runs as a service.
+        networks: bool,
     },
 }
 
@@ -63,7 +67,7 @@ impl Draft {
     /// Renders the configuration as TOML.
     ///
     /// # Errors
-    /// If the host's name is too long for libvirt.
+    /// If the host's name is not possible for a libvirt host.
     pub fn text(&self) -> Result<String, String> {
         let Draft { cluster, node, address, port, hypervisor, memory_mib } = self;
         let [api, peer] =
@@ -78,26 +82,24 @@ impl Draft {
         );
         let host = format!("[[host]]\nname = \"{node}\"\ndriver = ");
         let reserve = format!("reserved_memory_mib = {}", reserved_memory_mib(*memory_mib));
+        let network = format!("network_socket = \"{NETWORK_SOCKET}\"");
         match hypervisor {
             Hypervisor::None => {
                 text.push_str(
                     "# No VMs run on this machine. To run some, install libvirt and novacron-driver-libvirt, uncomment the lines\n\
                      # below and restart the node.\n",
                 );
-                for line in format!("{host}\"libvirt\"\n{reserve}\nmanaged_tls = true").lines() {
+                let section =
+                    format!("{host}\"libvirt\"\n{reserve}\nmanaged_tls = true\n{network}");
+                for line in section.lines() {
                     let _ = writeln!(text, "# {line}");
                 }
             }
             Hypervisor::Simulator => {
                 let _ = writeln!(text, "# VMs on this host are simulated.\n{host}\"simulator\"");
             }
-            Hypervisor::Libvirt { program, kvm, guard, managed_tls } => {
-                if node.as_str().len() > LIBVIRT_NAME_MAX {
-                    return Err(format!(
-                        "{node} is too long as the name of a libvirt host; choose one of at most \
-                         {LIBVIRT_NAME_MAX} characters with --node"
-                    ));
-                }
+            Hypervisor::Libvirt { program, kvm, guard, managed_tls, networks } => {
+                check_libvirt_name(node)?;
                 let _ = writeln!(text, "# VMs run on this machine.\n{host}\"libvirt\"");
                 let _ = writeln!(text, "# Memory that VMs do not get, MiB.\n{reserve}");
                 if let Some(program) = program {
@@ -122,10 +124,29 @@ impl Draft {
                          # start elsewhere.\nguard = \"/run/novacron/{node}.sock\""
                     );
                 }
+                if *networks {
+                    let comment = "# The service novacron-net connects guests across hosts.";
+                    let _ = writeln!(text, "{comment}\n{network}");
+                }
             }
         }
         Ok(text)
     }
+}
+
+fn check_libvirt_name(name: &Name) -> Result<(), String> {
+    if name.as_str().len() > LIBVIRT_NAME_MAX {
+        return Err(format!(
+            "{name} is too long as the name of a libvirt host; choose one of at most \
+             {LIBVIRT_NAME_MAX} characters with --node"
+        ));
+    }
+    if format!("/run/novacron/{name}.sock") == NETWORK_SOCKET {
+        return Err(format!(
+            "the guard of a host named {name} would have the socket of novacron-net; choose another name with --node"
+        ));
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -147,8 +168,13 @@ mod tests {
             );
             Ok::<_, String>(Config::parse(&text).unwrap_or_else(|error| panic!("{error}\n{text}")))
         };
-        let libvirt =
-            |kvm, guard| Hypervisor::Libvirt { program: None, kvm, guard, managed_tls: guard };
+        let libvirt = |kvm, guard| Hypervisor::Libvirt {
+            program: None,
+            kvm,
+            guard,
+            managed_tls: guard,
+            networks: guard,
+        };
 
         let config = check("n1", "127.0.0.1", Hypervisor::None).unwrap();
         assert!(config.host.is_empty());
@@ -171,13 +197,17 @@ mod tests {
             kvm: false,
             guard: false,
             managed_tls: false,
+            networks: true,
         };
         let config = check("n1", "127.0.0.1", slow).unwrap();
         let host = &config.host[0];
         assert_eq!((&host.program, host.virt_type, &host.guard), (&program, VirtType::Qemu, &None));
+        assert_eq!(host.network_socket, Some(NETWORK_SOCKET.into()));
 
         let long = "n".repeat(LIBVIRT_NAME_MAX + 1);
         assert!(check(&long, "127.0.0.1", Hypervisor::None).is_ok());
-        assert!(check(&long, "127.0.0.1", libvirt(true, false)).unwrap_err().contains("--node"));
+        for name in [long.as_str(), "net"] {
+            assert!(check(name, "127.0.0.1", libvirt(true, true)).unwrap_err().contains("--node"));
+        }
     }
 }

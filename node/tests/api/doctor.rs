@@ -213,6 +213,31 @@ const FAULTS: &[FaultCase] = &[
         "novacron-guard",
     ),
     (
+        |it| it.add_libvirt_host(""),
+        "host.h1.network",
+        CheckStatus::Warning,
+        "network_socket is not set",
+        "/run/novacron/net.sock",
+    ),
+    (
+        |it| it.add_libvirt_host("network_socket = \"/nowhere/net.sock\""),
+        "host.h1.network",
+        CheckStatus::Warning,
+        "has not been started at /nowhere/net.sock",
+        "systemctl enable --now novacron-net",
+    ),
+    (
+        |it| {
+            let socket = it.directory.path().join("net.sock");
+            drop(std::os::unix::net::UnixListener::bind(&socket).unwrap());
+            it.add_libvirt_host(&format!("network_socket = {socket:?}"));
+        },
+        "host.h1.network",
+        CheckStatus::Bad,
+        "does not respond",
+        "systemctl restart novacron-net",
+    ),
+    (
         |it| it.add_libvirt_host("pools = { fast = \"/nowhere\" }"),
         "host.h1.pool.fast",
         CheckStatus::Bad,

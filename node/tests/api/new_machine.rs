@@ -23,8 +23,13 @@ fn new_host_reserves_memory_and_an_existing_one_keeps_its_value() {
     };
     // The machine's memory and the reserved part, MiB.
     for (memory_mib, expected) in [(1_024, 512), (24_105, 2_229), (1 << 20, 53_452)] {
-        let libvirt =
-            Hypervisor::Libvirt { program: None, kvm: true, guard: false, managed_tls: false };
+        let libvirt = Hypervisor::Libvirt {
+            program: None,
+            kvm: true,
+            guard: false,
+            managed_tls: false,
+            networks: false,
+        };
         let written = text(libvirt, memory_mib);
         assert_eq!(reserved(&written), expected);
         assert_eq!(reserved(&written.replace("reserved_memory_mib", "# removed")), 0);
