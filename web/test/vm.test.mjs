@@ -78,7 +78,7 @@ test("Change sets placement rules, renting, networks, the root disk and the prio
   await dialog.waitFor();
   await dialog.locator("details").evaluateAll((groups) => groups.forEach((group) => (group.open = true)));
   const typed = { "Root disk": "2G", Networks: "nat", "Failover priority": "70", "Apart from VMs labelled": "app=db", "Price an hour, at most": "0.05" };
-  for (const [label, value] of Object.entries(typed)) await dialog.getByLabel(label).fill(value);
+  for (const [label, value] of Object.entries(typed)) await dialog.getByLabel(new RegExp(`^${label}`)).fill(value);
   await dialog.getByRole("button", { name: "Save" }).click();
   await dialog.waitFor({ state: "detached" });
   const { spec } = await call(cluster, "GET", path("seed-00005"));
