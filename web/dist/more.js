@@ -716,6 +716,8 @@ var networkTexts = {
     letsIn: "Lets in",
     unprotected: "Cannot protect NICs on a bridge, a VLAN or a host's NAT:",
     noVm: "no VM",
+    and: "and",
+    moreVms: (count2) => `${n(count2)} more`,
     open: "Open to their network",
     openHint: "No firewall protects these VMs. They accept everything from their own and joined networks, at their published ports and at their external address.",
     noneOpen: "None.",
@@ -780,7 +782,7 @@ var networkTexts = {
     bandwidth: "Bandwidth",
     mbit: (limit) => `${n(limit)} Mbit/s`,
     access: "Name and ways in",
-    published: (outer, inner) => `port ${outer} of every host leads to its port ${inner}`,
+    published: (outer, inner) => `${outer} of every host → ${inner}`,
     nothing: "none"
   },
   hostNetwork: {
@@ -5587,7 +5589,7 @@ function Link({ host }) {
         of: [
           [t55.silent, unheard.length > 0 && [unheard, unheardPeers.length > PEERS_MAX && text2.history.more(unheardPeers.length - PEERS_MAX)]],
           [t55.endpoint, link4.endpoint || t55.behindNat],
-          [text2.networks.mtu, count(link4.mtu)],
+          [text2.networks.mtu, link4.mtu],
           [t55.key, a("code", { children: link4.key })]
         ]
       }
@@ -5665,7 +5667,10 @@ function HostPage({ names: [name = ""] }) {
     ] }),
     t57.meaning[state3] && a("p", { class: `message ${state3 === "drained" ? "fine" : ""}`, children: t57.meaning[state3] }),
     a("div", { class: "two", children: [
-      a(UsageCharts, { path: urlPath`/v1/hosts/${name}`, id: host.id, cpus: cpus[1], memoryBytes: Number(host.memoryMib ?? 0) * 1024 * 1024 }),
+      a("div", { children: [
+        a(UsageCharts, { path: urlPath`/v1/hosts/${name}`, id: host.id, cpus: cpus[1], memoryBytes: Number(host.memoryMib ?? 0) * 1024 * 1024 }),
+        !isZone(host) && a(Link, { host })
+      ] }),
       a("div", { children: [
         a(Notes, { notes: host.description, edit: hasRole("admin", "cluster") ? () => editHostNotes(host) : void 0 }),
         a("section", { children: [
@@ -5691,8 +5696,7 @@ function HostPage({ names: [name = ""] }) {
             }
           ),
           a(Command, { line: novacron("host get", [name]) })
-        ] }),
-        !isZone(host) && a(Link, { host })
+        ] })
       ] })
     ] }),
     a("section", { children: [
@@ -6241,7 +6245,7 @@ var Checks = ({ explanation: { checks = [] } }) => a("table", { class: "plain ch
   a("tbody", { children: checks.map(({ subject, answer, reason: reason2 }) => a("tr", { children: [
     a("td", { children: subject }),
     a("td", { children: a(State, { state: STATES3[answer], word: t65.answers[answer].toLowerCase() }) }),
-    a("td", { children: formatMessage(reason2) })
+    a("td", { children: reason2 })
   ] }, subject)) })
 ] });
 
@@ -6285,7 +6289,7 @@ function NetworkPage({ names: [project = "", name = ""] }) {
     a("div", { class: "two", children: [
       a("section", { children: [
         a("h2", { children: text2.vm.what }),
-        a(Facts, { of: [[t67.kind, vlan ? t67.vlanOn(vlan.id, vlan.bridge) : t67.kinds[kind]], [t67.ipv4, prefixes2?.join(", ")], [t67.ipv6, ipv6], [t67.routed, routed?.join(", ")], [t67.mtu, mtu && count(mtu)]] }),
+        a(Facts, { of: [[t67.kind, vlan ? t67.vlanOn(vlan.id, vlan.bridge) : t67.kinds[kind]], [t67.ipv4, prefixes2?.join(", ")], [t67.ipv6, ipv6], [t67.routed, routed?.join(", ")], [t67.mtu, mtu]] }),
         a(Command, { line: novacron("network get", [name], { project: inProject(project) }) })
       ] }),
       kind === "routed" && a(Joined, { network })
@@ -6458,7 +6462,7 @@ function Selected2({ project, labels: labels2, vms: { count: count2 = 0, names =
   if (!count2) return a($, { children: t69.noVm });
   return a($, { children: [
     names.slice(0, NAMES_MAX).map((name, index) => [index > 0 && ", ", a("a", { href: urlPath`/vms/${project}/${name}/network`, children: name })]),
-    count2 > NAMES_MAX && [" ", a("a", { href: urlPath`/vms?q=${[`project:${project}`, ...pairs(labels2)].join(" ")}`, children: text2.history.more(count2 - NAMES_MAX).trim() })]
+    count2 > NAMES_MAX && [` ${t69.and} `, a("a", { href: urlPath`/vms?q=${[`project:${project}`, ...pairs(labels2)].join(" ")}`, children: t69.moreVms(count2 - NAMES_MAX) })]
   ] });
 }
 

@@ -7,14 +7,19 @@ import { audit } from "./axe.mjs";
 import { open } from "./browser.mjs";
 
 const PAGES =
-  "/ /vms /vms/new /vms/default/seed-00001 /vms/default/seed-00001/console /vms/default/seed-00001/screen /vms/default/seed-00001/disks /vms/default/seed-00001/network /vms/default/seed-00001/backups /vms/deleted /vms/usage /backups /vms/default/seed-00001/placement /vms/default/seed-00001/history /hosts /hosts/host-0001 /operations /alerts /events /cost /cost/budgets /cost/prices /networks /networks/default/lab /networks/firewalls /networks/check?project=default&from=seed-00001&to=seed-00002 /networks/addresses /images /volumes /pools /providers /policies /projects /projects/default /access /settings /settings/nodes /settings/secrets /settings/places /nowhere".split(" ");
+  "/ /vms /vms/new /vms/default/seed-00001 /vms/default/seed-00001/console /vms/default/seed-00001/screen /vms/default/seed-00001/disks /vms/default/db/network /vms/default/seed-00001/backups /vms/deleted /vms/usage /backups /vms/default/seed-00001/placement /vms/default/seed-00001/history /hosts /hosts/host-0001 /operations /alerts /events /cost /cost/budgets /cost/prices /networks /networks/default/lab /networks/firewalls /networks/check?project=default&from=192.0.2.1&to=db&port=5432 /networks/addresses /images /volumes /pools /providers /policies /projects /projects/default /access /settings /settings/nodes /settings/secrets /settings/places /nowhere".split(" ");
 
 let cluster;
 let browser;
 
 before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "3", "--seed-vms", "20");
-  await call(cluster, "POST", "/v1/projects/default/networks", { name: "lab" });
+  const create = (list, body) => call(cluster, "POST", `/v1/projects/default/${list}`, body);
+  await create("networks", { name: "lab" });
+  await create("vms", { name: "db", spec: { vcpus: 1, memoryMib: 64, image: "seed", nics: [{ network: "lab" }], publish: ["5432"] } });
+  await create("firewalls", { name: "postgres", spec: { from: {}, ports: ["5432"] } });
+  await call(cluster, "PUT", "/v1/address-pools/office", { first: "192.0.2.10", last: "192.0.2.19" });
+  await create("addresses", { name: "www", pool: "office", vm: "db" });
   browser = await open(cluster);
 });
 after(() => browser.end());

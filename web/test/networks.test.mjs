@@ -1,7 +1,7 @@
 // From a new network to firewalls and external addresses. The tests run in order.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { after, before, test } from "node:test";
+import { after, afterEach, before, test } from "node:test";
 import { promisify } from "node:util";
 import { program, start } from "../dev/cluster.mjs";
 import { call } from "./api.mjs";
@@ -32,7 +32,18 @@ before(async () => {
 });
 after(() => browser.end());
 
-const visit = (path, options) => browser.visit(path, { bypassCSP: true, ...options });
+let pages = [];
+// An open page keeps reading, which slows the later tests.
+afterEach(async () => {
+  for (const page of pages) await page.context().close();
+  pages = [];
+});
+
+async function visit(path, options) {
+  pages.push(await browser.visit(path, { bypassCSP: true, ...options }));
+  return pages.at(-1);
+}
+
 const button = (place, name) => place.getByRole("button", { name, exact: true });
 const link = (place, name) => place.getByRole("link", { name, exact: true });
 const heading = (page, name) => page.getByRole("heading", { name, level: 1, exact: true }).waitFor();
@@ -137,7 +148,7 @@ test("a VM gets a network, an address and ports, and is found by its address", a
   await button(page, "Create").click();
   await heading(page, "web");
   await link(page, "Network").click();
-  for (const text of ["10.200.0.5", "web.shop.internal", "100 Mbit/s", "port 8443 of every host leads to its port 443", "port 5353/udp of every host leads to its port 5353/udp"]) await page.getByText(text, { exact: true }).waitFor();
+  for (const text of ["10.200.0.5", "web.shop.internal", "100 Mbit/s", "8443 of every host → 443", "5353/udp of every host → 5353/udp"]) await page.getByText(text, { exact: true }).waitFor();
   await page.getByText("No firewall protects it.").waitFor();
 
   await page.goto(`${browser.address}/networks/shop/lab?q=address:10.200.0.5`);
@@ -233,7 +244,6 @@ test("an external address comes from a pool, moves to another VM, and returns", 
   await act(button(row(page, "External addresses", "192.0.2.10"), "Move"), { "Leads to": "front" });
   await link(front, "192.0.2.10").click();
   await link(row(front, "External addresses", "www"), "front").waitFor();
-  await front.context().close();
   await actByCommand(button(row(page, "External addresses", "www"), "Move"), { "Leads to": "" });
   await link(row(page, "External addresses", "www"), "front").waitFor({ state: "detached" });
   await act(button(row(page, "External addresses", "www"), "Delete"), { Type: "www" });
@@ -261,7 +271,7 @@ test("events and the search lead to networks", async () => {
   const page = await visit("/events?kind=firewall");
   await page.getByRole("listitem").filter({ hasText: "firewall postgres deleted" }).waitFor();
   await button(page, "network").click();
-  await link(page.getByRole("listitem").filter({ hasText: "network drill created" }), "drill").click();
+  await link(page.getByRole("listitem").filter({ hasText: "network drill set" }), "drill").click();
   await heading(page, "drill");
   await page.keyboard.press("Control+k");
   await page.getByRole("dialog").getByRole("combobox").fill("tools");
@@ -290,9 +300,9 @@ test("each role is offered only what it may do", async () => {
   const operator = ["Create network", "Change", "Delete", "Create firewall", "Change", "Delete", "Create address"];
   const offered = { viewer: [], operator, admin: [...operator, "Join", "Leave"] };
   for (const [role, expected] of Object.entries(offered)) {
-    const { secret } = await api("POST", "/v1/credentials", { name: `shop-${role}`, role, project: "shop" });
+    const { bearer } = await api("POST", "/v1/credentials", { name: `shop-${role}`, role, project: "shop" });
     const page = await visit("/", { signedIn: false });
-    await page.getByLabel("Credential").fill(secret);
+    await page.getByLabel("Credential").fill(bearer);
     await button(page, "Sign in").click();
     await link(page, "Networks").waitFor();
     const found = [];
@@ -303,6 +313,5 @@ test("each role is offered only what it may do", async () => {
       found.push(...(await page.locator("main .actions button").allInnerTexts()));
     }
     assert.deepEqual(found.sort(), [...expected].sort(), role);
-    await page.context().close();
   }
 });

@@ -100,6 +100,8 @@ export const networkTexts = {
     letsIn: "Lets in",
     unprotected: "Cannot protect NICs on a bridge, a VLAN or a host's NAT:",
     noVm: "no VM",
+    and: "and",
+    moreVms: (count: number) => `${n(count)} more`,
     open: "Open to their network",
     openHint: "No firewall protects these VMs. They accept everything from their own and joined networks, at their published ports and at their external address.",
     noneOpen: "None.",
@@ -164,7 +166,7 @@ export const networkTexts = {
     bandwidth: "Bandwidth",
     mbit: (limit: number) => `${n(limit)} Mbit/s`,
     access: "Name and ways in",
-    published: (outer: string, inner: string) => `port ${outer} of every host leads to its port ${inner}`,
+    published: (outer: string, inner: string) => `${outer} of every host → ${inner}`,
     nothing: "none",
   },
   hostNetwork: {

@@ -47,7 +47,10 @@ export function HostPage({ names: [name = ""] }: PageProps) {
       </Heading>
       {t.meaning[state] && <p class={`message ${state === "drained" ? "fine" : ""}`}>{t.meaning[state]}</p>}
       <div class="two">
-        <UsageCharts path={urlPath`/v1/hosts/${name}`} id={host.id} cpus={cpus[1]} memoryBytes={Number(host.memoryMib ?? 0) * 1024 * 1024} />
+        <div>
+          <UsageCharts path={urlPath`/v1/hosts/${name}`} id={host.id} cpus={cpus[1]} memoryBytes={Number(host.memoryMib ?? 0) * 1024 * 1024} />
+          {!isZone(host) && <Link host={host} />}
+        </div>
         <div>
           <Notes notes={host.description} edit={hasRole("admin", "cluster") ? () => editHostNotes(host) : undefined} />
           <section>
@@ -71,7 +74,6 @@ export function HostPage({ names: [name = ""] }: PageProps) {
             />
             <Command line={novacron("host get", [name])} />
           </section>
-          {!isZone(host) && <Link host={host} />}
         </div>
       </div>
       <section>

@@ -7,7 +7,6 @@ import { useFetch } from "../../ui/fetch";
 import { HostName } from "../../ui/host-name";
 import { formatMessage } from "../../ui/message";
 import { Time } from "../../ui/time";
-import { count } from "../../ui/units";
 
 const t = text.hostNetwork;
 const PEERS_MAX = 10;
@@ -30,7 +29,7 @@ export function Link({ host }: { host: Host }) {
           of={[
             [t.silent, unheard.length > 0 && [unheard, unheardPeers.length > PEERS_MAX && text.history.more(unheardPeers.length - PEERS_MAX)]],
             [t.endpoint, link.endpoint || t.behindNat],
-            [text.networks.mtu, count(link.mtu)],
+            [text.networks.mtu, link.mtu],
             [t.key, <code>{link.key}</code>],
           ]}
         />

@@ -13,7 +13,6 @@ import { errorMessage } from "../../ui/errors";
 import { useFetch } from "../../ui/fetch";
 import { Field, type FieldSpec } from "../../ui/field";
 import { Groups } from "../../ui/groups";
-import { formatMessage } from "../../ui/message";
 import { State, StateIcon } from "../../ui/state";
 import { connectedNames, useProjects } from "./data";
 import { Head } from "./head";
@@ -96,7 +95,7 @@ const Checks = ({ explanation: { checks = [] } }: { explanation: ConnectionExpla
           <td>
             <State state={STATES[answer]} word={t.answers[answer].toLowerCase()} />
           </td>
-          <td>{formatMessage(reason)}</td>
+          <td>{reason}</td>
         </tr>
       ))}
     </tbody>

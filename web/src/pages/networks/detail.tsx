@@ -15,7 +15,6 @@ import { useFetch } from "../../ui/fetch";
 import { Filter } from "../../ui/filter";
 import { Heading } from "../../ui/heading";
 import { ActionGroup } from "../../ui/outdated";
-import { count } from "../../ui/units";
 import { parse } from "../vms/filter";
 import { keyOf, matching, useExtras } from "../vms/matching";
 import { nameIn, networkPage } from "./data";
@@ -40,7 +39,7 @@ export function NetworkPage({ names: [project = "", name = ""] }: PageProps) {
       <div class="two">
         <section>
           <h2>{text.vm.what}</h2>
-          <Facts of={[[t.kind, vlan ? t.vlanOn(vlan.id, vlan.bridge) : t.kinds[kind]], [t.ipv4, prefixes?.join(", ")], [t.ipv6, ipv6], [t.routed, routed?.join(", ")], [t.mtu, mtu && count(mtu)]]} />
+          <Facts of={[[t.kind, vlan ? t.vlanOn(vlan.id, vlan.bridge) : t.kinds[kind]], [t.ipv4, prefixes?.join(", ")], [t.ipv6, ipv6], [t.routed, routed?.join(", ")], [t.mtu, mtu]]} />
           <Command line={novacron("network get", [name], { project: inProject(project) })} />
         </section>
         {kind === "routed" && <Joined network={network} />}

@@ -68,7 +68,7 @@ function Selected({ project, labels, vms: { count = 0, names = [] } = {} }: { pr
   return (
     <>
       {names.slice(0, NAMES_MAX).map((name, index) => [index > 0 && ", ", <a href={urlPath`/vms/${project}/${name}/network`}>{name}</a>])}
-      {count > NAMES_MAX && [" ", <a href={urlPath`/vms?q=${[`project:${project}`, ...pairs(labels)].join(" ")}`}>{text.history.more(count - NAMES_MAX).trim()}</a>]}
+      {count > NAMES_MAX && [` ${t.and} `, <a href={urlPath`/vms?q=${[`project:${project}`, ...pairs(labels)].join(" ")}`}>{t.moreVms(count - NAMES_MAX)}</a>]}
     </>
   );
 }
