@@ -35,7 +35,7 @@ pub struct Change {
     pub plan: Duration,
     /// Includes sending the plan to `novacron-net`.
     pub kernel: Duration,
-    /// Of a second change: the entry, and then plan and kernel on all real hosts at the same time.
+    /// A second change: the entry, and then plan and kernel on all real hosts at the same time.
     pub all: Duration,
 }
 

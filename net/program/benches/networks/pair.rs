@@ -159,7 +159,7 @@ impl Pair {
         started.elapsed()
     }
 
-    /// Moves the server's device while nobody sends, as in the pause of a migration, and then resumes it.
+    /// Moves the server's device while both guests are idle, as in the pause of a migration, and then resumes it.
     pub fn migrate(&mut self) -> Migration {
         let ([source, target], vm) = (self.hosts, self.server);
         self.hosts = [target, source];

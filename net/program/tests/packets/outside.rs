@@ -59,7 +59,7 @@ fn published_ports_and_external_addresses_lead_to_their_guests() {
         // The outside has a larger MTU than the guests.
         sh(
             "db",
-            "ip link set eth0 mtu 1500; ip route change default via 10.202.0.1 mtu 1450 advmss 1460",
+            "ip link set eth0 mtu 1500; ip route change default via 10.202.0.1 metric 2000 mtu 1450 advmss 1460",
         );
         Connection::open("outside", "db@10.77.0.1", 8080, 80).exchange(true, &"x".repeat(1 << 20));
 
