@@ -36,8 +36,8 @@ async fn create_vm(client: &Client, name: &str, fields: Value) -> Value {
 }
 
 fn db_spec() -> Value {
-    let nic = json!({"network": "lab", "address": "10.70.0.10", "mac": "52:54:00:00:00:0a",
-        "allowed": ["10.70.0.64/30"], "bandwidthMbit": 100});
+    let nic = json!({"network": "lab", "address": "10.200.0.10", "mac": "52:54:00:00:00:0a",
+        "allowed": ["10.200.0.64/30"], "bandwidthMbit": 100});
     json!({"nics": [nic], "publish": ["8443:443", "53/udp"], "labels": {"role": "db"}})
 }
 
@@ -49,9 +49,9 @@ async fn networks_are_managed_through_the_api() {
     for name in ["blue", "red"] {
         ok(&admin, "CreateProject", json!({"name": name})).await;
     }
-    ok(&admin, "CreateNetwork", json!({"project": "red", "name": "back"})).await;
     let (blue, _) = lab.client_in("blue", "admin", "blue").await;
-    ok(&blue, "CreateNetwork", json!({"name": "lab", "prefix": "10.70.0.0/24"})).await;
+    ok(&blue, "CreateNetwork", json!({"name": "lab", "prefix": "10.200.0.0/24"})).await;
+    ok(&admin, "CreateNetwork", json!({"project": "red", "name": "back"})).await;
     create_vm(&blue, "db", db_spec()).await;
     create_vm(&blue, "web", json!({"nics": [{"network": "lab"}], "labels": {"role": "web"}})).await;
 
@@ -88,8 +88,8 @@ async fn mistakes_are_refused(blue: &Client) {
     let cases = [
         (
             "CreateNetwork",
-            json!({"name": "new", "prefix": "10.70.0.1/24"}),
-            "prefix: \"10.70.0.1/24\" is not",
+            json!({"name": "new", "prefix": "10.200.0.1/24"}),
+            "prefix: \"10.200.0.1/24\" is not",
         ),
         ("CreateNetwork", json!({"name": "new", "routed": ["pods"]}), "routed: \"pods\" is not"),
         (
@@ -110,8 +110,8 @@ async fn mistakes_are_refused(blue: &Client) {
         ),
         (
             "CreateVm",
-            nic(json!({"network": "lab", "address": "10.70.0.10"})),
-            "VM db has 10.70.0.10",
+            nic(json!({"network": "lab", "address": "10.200.0.10"})),
+            "VM db has 10.200.0.10",
         ),
         ("CreateVm", nic(json!({"network": "lab", "mac": "52:54"})), "spec.nics[0].mac"),
         ("CreateVm", nic(json!({"network": "lab", "allowed": ["all"]})), "spec.nics[0].allowed"),
@@ -149,7 +149,7 @@ async fn firewalls_show_their_vms_and_explain_connections(admin: &Client, blue: 
             let found = ok(client, "ExplainConnection", question.clone()).await;
             assert_eq!(
                 [&found["answer"], &found["destination"]],
-                [answer, "10.70.0.10"],
+                [answer, "10.200.0.10"],
                 "{found}"
             );
             assert!(found["sentence"].as_str().unwrap().contains(sentence), "{found}");
@@ -208,7 +208,7 @@ async fn plans_know_new_networks_and_every_change_of_a_nic(blue: &Client) {
         "{plan}"
     );
     assert_eq!(plan["vms"][1]["fields"], json!(["nics"]));
-    let taken = json!({"networks": [{"name": "next", "prefix": "10.70.0.0/24"}]});
+    let taken = json!({"networks": [{"name": "next", "prefix": "10.200.0.0/24"}]});
     let cases = [
         ("PlanVms", taken, "network next: "),
         ("GetNetwork", json!({"network": "next"}), "NOT_FOUND"),
@@ -217,7 +217,7 @@ async fn plans_know_new_networks_and_every_change_of_a_nic(blue: &Client) {
 }
 
 async fn private_networks_have_no_ssh(blue: &Client) {
-    let network = json!({"name": "closed", "private": true, "prefix": "10.70.0.0/24"});
+    let network = json!({"name": "closed", "private": true, "prefix": "10.200.0.0/24"});
     ok(blue, "CreateNetwork", network).await;
     let inside = create_vm(blue, "inside", json!({"nics": [{"network": "closed"}]})).await;
     assert_eq!(inside["nicAddresses"][0]["private"], true);
@@ -232,8 +232,8 @@ async fn addresses_stay_with_their_vm(blue: &Client) {
     done(blue, "StopVm", json!({"vm": "db", "force": true})).await;
     let stopped = vm(blue, "db").await;
     let nic = &stopped["nicAddresses"][0];
-    assert_eq!(stopped["addresses"], json!(["10.70.0.10", nic["ipv6"]]));
-    assert_eq!([&nic["gateway"], &stopped["dnsName"]], ["10.70.0.1", "db.blue.internal"]);
+    assert_eq!(stopped["addresses"], json!(["10.200.0.10", nic["ipv6"]]));
+    assert_eq!([&nic["gateway"], &stopped["dnsName"]], ["10.200.0.1", "db.blue.internal"]);
     let wanted = db_spec();
     let choices = |spec: &Value| json!([spec["nics"], spec["publish"]]);
     assert_eq!(choices(&stopped["spec"]), choices(&wanted));
@@ -270,7 +270,7 @@ async fn searches_and_events_have_the_new_kinds(admin: &Client, blue: &Client) {
         ("lab", &["network lab"][..]),
         ("gres", &["firewall postgres"]),
         ("offi", &["address pool office"]),
-        ("10.70.0.10", &["vm db"]),
+        ("10.200.0.10", &["vm db"]),
         ("198.51.100.2", &["vm web", "address www"]),
         ("lobby", &[]),
         ("198.51.100.1", &[]),
