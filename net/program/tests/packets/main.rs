@@ -1,6 +1,7 @@
 //! Runs `novacron-net` on hosts that are network namespaces, and sends real packets between guests, hosts and a machine
 //! outside.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
+#![allow(clippy::print_stdout, reason = "each test shows the output of its isolated copy")]
 
 extern crate domain as novacron_domain;
 
