@@ -192,6 +192,7 @@ impl Cluster {
             has_guard: real && self.options.fencing != Fencing::None,
             watchdog: has_watchdog.then(|| Watchdog::create(&directory)).transpose()?,
             guard: None,
+            net: None,
             wall_clock: self
                 .options
                 .movable_clocks
@@ -210,6 +211,7 @@ impl Cluster {
         };
         node.create_data()?;
         node.start_guard()?;
+        node.start_net(real && self.options.networks)?;
         let driver =
             real_too.then(|| hypervisor::write_driver_wrapper(&node.directory, &node.programs));
         let driver = driver.transpose()?;
@@ -229,6 +231,7 @@ impl Cluster {
                 hypervisor,
                 state: &node.real_state,
                 program: driver.as_deref(),
+                net: node.net.as_ref(),
             }),
             pool: &self.pool(),
             profile: self.options.profile,

@@ -13,7 +13,8 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
     hypervisor::{Hypervisor, LIBVIRT_DRIVER},
-    network::Network,
+    net_process::NetProcess,
+    network::{Netns, Network},
     root::Root,
 };
 
@@ -23,6 +24,8 @@ pub struct DriverHost {
     /// The command that starts the driver.
     command: Mutex<Command>,
     hypervisor: Hypervisor,
+    net: Option<NetProcess>,
+    netns: Arc<Netns>,
     directory: PathBuf,
     shared: Arc<SharedEnvironment>,
 }
@@ -47,7 +50,16 @@ impl DriverHost {
     /// If it cannot be started or is not ready in time.
     pub fn start(programs: &Path) -> Result<DriverHost> {
         let shared = SharedEnvironment::create(1, programs)?;
-        DriverHost::start_in(&shared, 0, programs)
+        DriverHost::start_in(&shared, 0, programs, false)
+    }
+
+    /// Starts a host with `novacron-net`.
+    ///
+    /// # Errors
+    /// As [`DriverHost::start`].
+    pub fn start_with_networks(programs: &Path) -> Result<DriverHost> {
+        let shared = SharedEnvironment::create(1, programs)?;
+        DriverHost::start_in(&shared, 0, programs, true)
     }
 
     /// Starts two hosts between which guests can migrate.
@@ -56,7 +68,7 @@ impl DriverHost {
     /// If either cannot be started or is not ready in time.
     pub fn start_pair(programs: &Path) -> Result<[DriverHost; 2]> {
         let shared = SharedEnvironment::create(2, programs)?;
-        let start = |number| DriverHost::start_in(&shared, number, programs);
+        let start = |number| DriverHost::start_in(&shared, number, programs, false);
         Ok([start(0)?, start(1)?])
     }
 
@@ -64,6 +76,7 @@ impl DriverHost {
         shared: &Arc<SharedEnvironment>,
         number: usize,
         programs: &Path,
+        has_networks: bool,
     ) -> Result<DriverHost> {
         let (network, root) = (&shared.network, shared.root.path());
         let directory = root.join(number.to_string());
@@ -72,7 +85,13 @@ impl DriverHost {
         let files = directory.join("h");
         let hypervisor = Hypervisor::start(&files, number, network, programs, &ledgers)?;
         let log = std::fs::File::create(directory.join("driver.log"))?;
-        let mut command = network.netns(number).command(programs.join(LIBVIRT_DRIVER));
+        let netns = network.netns(number);
+        let net = has_networks.then(|| NetProcess::start(&directory, programs, netns.clone()));
+        let net = net.transpose()?;
+        let mut command = netns.command(programs.join(LIBVIRT_DRIVER));
+        if let Some(net) = &net {
+            command.arg("--network-socket").arg(net.socket());
+        }
         command
             .arg("--socket")
             .arg(directory.join("driver.sock"))
@@ -89,7 +108,8 @@ impl DriverHost {
             .stderr(log);
         let driver = Mutex::new(command.spawn().context("cannot start the driver")?);
         let command = Mutex::new(command);
-        let host = DriverHost { driver, command, hypervisor, directory, shared: shared.clone() };
+        let shared = shared.clone();
+        let host = DriverHost { driver, command, hypervisor, net, netns, directory, shared };
         host.await_ready()?;
         Ok(host)
     }
@@ -149,6 +169,20 @@ impl DriverHost {
     #[must_use]
     pub fn socket(&self) -> PathBuf {
         self.directory.join("driver.sock")
+    }
+
+    /// Returns the socket of the host's `novacron-net`, if it has one.
+    #[must_use]
+    pub fn network_socket(&self) -> Option<PathBuf> {
+        self.net.as_ref().map(NetProcess::socket)
+    }
+
+    /// Runs `ip` on the host.
+    ///
+    /// # Errors
+    /// If it fails.
+    pub fn ip(&self, arguments: &[&str]) -> Result<()> {
+        self.netns.run(&[&["ip"], arguments].concat(), "").map(drop)
     }
 
     /// Returns the directory with the driver's disks and records.

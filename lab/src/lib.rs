@@ -12,6 +12,7 @@ mod guard;
 mod guest;
 mod host_process;
 mod hypervisor;
+mod net_process;
 mod network;
 mod node;
 mod pki;

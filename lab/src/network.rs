@@ -8,7 +8,7 @@ use std::{
     ffi::OsStr,
     fs::File,
     io::Write,
-    net::{Ipv4Addr, SocketAddr, TcpListener},
+    net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream},
     os::fd::{AsFd, AsRawFd},
     process::{Command, Stdio},
     sync::Arc,
@@ -168,12 +168,26 @@ impl Network {
 
     /// Listens on the bridge's address, which all hosts reach even during a partition.
     pub(crate) fn listen(&self, port: u16) -> Result<TcpListener> {
+        self.on_bridge(move || TcpListener::bind((BRIDGE, port)))
+    }
+
+    /// Connects to a host from the bridge's address.
+    pub(crate) fn connect(&self, host: usize, port: u16) -> Result<TcpStream> {
+        let address = SocketAddr::from((Network::address(host), port));
+        self.on_bridge(move || TcpStream::connect_timeout(&address, FORWARD_TIMEOUT))
+    }
+
+    /// Opens a socket in the bridge's namespace.
+    fn on_bridge<T: Send + 'static>(
+        &self,
+        open: impl FnOnce() -> std::io::Result<T> + Send + 'static,
+    ) -> Result<T> {
         let netns = self.bridge.0.try_clone()?;
-        let listening = std::thread::spawn(move || -> Result<TcpListener> {
+        let opening = std::thread::spawn(move || -> Result<T> {
             move_into_link_name_space(netns.as_fd(), Some(LinkNameSpaceType::Network))?;
-            Ok(TcpListener::bind((BRIDGE, port))?)
+            Ok(open()?)
         });
-        listening.join().map_err(|_| anyhow!("the thread that listens has panicked"))?
+        opening.join().map_err(|_| anyhow!("the thread that opens a socket has panicked"))?
     }
 
     /// Atomically replaces the set of cut links. Each is a pair of hosts, from and to.

@@ -18,6 +18,7 @@ use crate::{
     guard::{self, BootId},
     host_process::HostProcess,
     hypervisor::{self, Hypervisor},
+    net_process::NetProcess,
     network::Netns,
     power,
     watchdog::Watchdog,
@@ -57,6 +58,7 @@ pub(crate) struct Node {
     /// Its guard's watchdog, if it has one.
     pub(crate) watchdog: Option<Watchdog>,
     pub(crate) guard: Option<Child>,
+    pub(crate) net: Option<NetProcess>,
     pub(crate) process: Option<Child>,
 }
 
@@ -146,6 +148,14 @@ impl Node {
                 command.arg("--watchdog").arg(watchdog.path());
             }
             self.guard = Some(guard::start(command, &self.directory, &self.instances_dir())?);
+        }
+        Ok(())
+    }
+
+    /// Starts its host's first `novacron-net`, if the host has networks.
+    pub(crate) fn start_net(&mut self, has_networks: bool) -> Result<()> {
+        if let Some(netns) = self.netns.clone().filter(|_| has_networks) {
+            self.net = Some(NetProcess::start(&self.directory, &self.programs, netns)?);
         }
         Ok(())
     }

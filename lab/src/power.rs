@@ -10,7 +10,14 @@ use rustix::process::{Pid, Signal, kill_process};
 
 /// The process names to kill, truncated to 15 characters. libvirtd is spared: it starts nothing by itself, and a real
 /// one would be back after the boot.
-const PROGRAMS: &[&str] = &["novacron", "novacron-driver", "novacron-guard", "qemu-system-x86"];
+const PROGRAMS: &[&str] = &[
+    "novacron",
+    "novacron-driver",
+    "novacron-guard",
+    "novacron-net",
+    "qemu-system-x86",
+    "wireguard-go",
+];
 
 /// Cuts the power of the host in `directory`. Returns the number of killed processes.
 ///

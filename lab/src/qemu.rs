@@ -26,17 +26,32 @@ const RECORDS: &str = "/var/log/libvirt/witness";
 ///
 /// A guest with `g.witness=1` on its kernel command line gets an extra disk, which is the same unlocked file on every
 /// host. Its PCI address is fixed, far above those that libvirt assigns.
+///
+/// A guest with `g.unaligned=1` gets 8 KiB more memory. Without KVM, QEMU 7.2 misses some writes during a migration if
+/// the size is a multiple of 256 KiB: it then clears dirty bits by words, and does not reset the CPU's TLB.
 const SCRIPT: &str = r#"#!/bin/sh
-before= vm= ledger=
+before= vm= ledger= unaligned= bytes=
 for word; do
     case $before in
         -uuid) vm=$word ;;
-        -append) case " $word " in *" g.witness=1 "*) ledger=yes ;; esac ;;
+        -append)
+            case " $word " in *" g.witness=1 "*) ledger=yes ;; esac
+            case " $word " in *" g.unaligned=1 "*) unaligned=yes ;; esac ;;
+        -object) case $word in *'"pc.ram","size":'*) bytes=${word##*:} bytes=$((${bytes%\}} + 8192)) ;; esac ;;
     esac
     before=$word
 done
 # libvirt probes QEMU's capabilities.
 [ -n "$vm" ] || exec "@REAL@" "$@"
+[ -z "$unaligned" ] || for word; do
+    shift
+    case $before$word in
+        -m[0-9]* | -msize=*) word=${bytes}B ;;
+        -object*'"pc.ram","size":'*) word="${word%:*}:$bytes}" ;;
+    esac
+    set -- "$@" "$word"
+    before=$word
+done
 if [ -n "$ledger" ]; then
     [ -e "@LEDGERS@/$vm" ] || truncate -s @SIZE@ "@LEDGERS@/$vm"
     set -- "$@" \

@@ -6,7 +6,7 @@ use std::{
 };
 
 use super::options::{Profile, Traces};
-use crate::{host_process::HostProcess, hypervisor::Hypervisor};
+use crate::{host_process::HostProcess, hypervisor::Hypervisor, net_process::NetProcess};
 
 /// The settings of one node.
 pub(crate) struct Config<'a> {
@@ -47,6 +47,7 @@ pub(crate) struct RealHost<'a> {
     pub(crate) state: &'a Path,
     /// The driver's binary, if it is not the one beside the node's.
     pub(crate) program: Option<&'a Path>,
+    pub(crate) net: Option<&'a NetProcess>,
 }
 
 impl Config<'_> {
@@ -112,18 +113,21 @@ impl Config<'_> {
         text
     }
 
-    fn libvirt_settings(&self, RealHost { hypervisor, state, program }: RealHost<'_>) -> String {
+    fn libvirt_settings(&self, real: RealHost<'_>) -> String {
+        let RealHost { hypervisor, state, program, net } = real;
+        let net = net.map(|net| format!("network_socket = \"{}\"\n", net.socket().display()));
         let program = program.map(|program| format!("program = \"{}\"\n", program.display()));
         format!(
             "driver = \"libvirt\"\nvirt_type = \"qemu\"\nuri = \"{}\"\n\
              migration_uri = \"{}\"\n\
              state_directory = \"{}\"\ncpus = 8\nmemory_mib = 2048\n\
-             pools = {{ shared = \"{}\" }}\n{}",
+             pools = {{ shared = \"{}\" }}\n{}{}",
             hypervisor.uri(),
             hypervisor.migration_uri(),
             state.display(),
             self.pool.display(),
             program.unwrap_or_default(),
+            net.unwrap_or_default(),
         )
     }
 }

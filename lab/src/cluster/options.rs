@@ -35,6 +35,8 @@ pub struct ClusterOptions {
     pub more_hosts: usize,
     /// Whether each node also has a real hypervisor (`r1`, `r2` …) beside its simulated host. These have no guards.
     pub with_hypervisors: bool,
+    /// Whether each real host runs `novacron-net`, and so has networks that span hosts.
+    pub networks: bool,
     /// The log level for JSON logs; `None` for text logs at `info`.
     pub json_log: Option<&'static str>,
     /// Where nodes export traces, if they do.
@@ -64,6 +66,7 @@ impl ClusterOptions {
             profile: Profile::default(),
             more_hosts: 0,
             with_hypervisors: false,
+            networks: false,
             json_log: None,
             traces: None,
             previous_binary: None,

@@ -4,7 +4,7 @@
 use anyhow::{Context, Result};
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::{cluster::Cluster, power, watchdog::Watchdog};
+use crate::{cluster::Cluster, net_process::NetProcess, power, watchdog::Watchdog};
 
 impl Cluster {
     /// Cuts the power of a node's host, which kills all its processes. Returns their number.
@@ -16,6 +16,7 @@ impl Cluster {
         let killed = power::cut(&host.directory)?;
         host.kill()?;
         host.kill_guard()?;
+        host.net.as_mut().map_or(Ok(()), NetProcess::lose_power)?;
         if let Some(watchdog) = &host.watchdog {
             watchdog.power_off();
         }
@@ -37,6 +38,7 @@ impl Cluster {
         let host = &mut self.nodes[node];
         host.boot_id.as_ref().context("the host has no boot id of its own")?.renew()?;
         host.start_guard()?;
+        host.net.as_mut().map_or(Ok(()), NetProcess::restart)?;
         self.start_node(node)
     }
 

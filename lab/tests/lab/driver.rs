@@ -8,6 +8,7 @@
 mod adopt;
 mod relocate;
 mod repair;
+mod taps;
 
 use std::{
     collections::BTreeMap,

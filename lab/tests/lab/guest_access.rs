@@ -6,7 +6,7 @@ mod freeze;
 use std::{
     fs,
     os::unix::fs::PermissionsExt,
-    path::Path,
+    path::{Path, PathBuf},
     process::Command,
     sync::Once,
     time::{Duration, Instant},
@@ -27,22 +27,22 @@ const SSH: &str = "#!/bin/sh\nexec /usr/bin/ssh -F none -o IdentityFile=none -o 
                    -o GlobalKnownHostsFile=/dev/null \"$@\"\n";
 
 /// A user's machine, which has no route to any guest.
-struct User<'a> {
-    cluster: &'a Cluster,
+pub struct User {
+    access: PathBuf,
     directory: TempDir,
 }
 
-impl User<'_> {
-    fn new(cluster: &Cluster) -> User<'_> {
+impl User {
+    pub fn new(cluster: &Cluster) -> User {
         let directory = tempfile::tempdir().unwrap();
         let ssh = directory.path().join("ssh");
         fs::write(&ssh, SSH).unwrap();
         fs::set_permissions(ssh, fs::Permissions::from_mode(0o755)).unwrap();
-        User { cluster, directory }
+        User { access: cluster.access_file(), directory }
     }
 
     /// Runs a shell script. Returns its exit code, and its output followed by its errors.
-    fn run(&self, script: &str) -> (i32, String) {
+    pub fn run(&self, script: &str) -> (i32, String) {
         let directory = self.directory.path();
         let path = format!("{}:{}:/usr/bin:/bin", directory.display(), programs().display());
         let mut shell = Command::new("sh");
@@ -51,14 +51,14 @@ impl User<'_> {
             .current_dir(directory)
             .env("PATH", path)
             .env("SHELL", "/bin/sh");
-        shell.env("NOVACRON_ACCESS", self.cluster.access_file()).env("XDG_CONFIG_HOME", directory);
+        shell.env("NOVACRON_ACCESS", &self.access).env("XDG_CONFIG_HOME", directory);
         let output = shell.output().unwrap();
         let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
         (output.status.code().unwrap(), text)
     }
 
     #[track_caller]
-    fn check(&self, script: &str, code: i32, words: &[&str]) {
+    pub fn check(&self, script: &str, code: i32, words: &[&str]) {
         let (found, text) = self.run(script);
         assert!(
             found == code && words.iter().all(|it| text.contains(it)),
@@ -68,7 +68,7 @@ impl User<'_> {
 
     /// Repeats a script until its output has these words.
     #[track_caller]
-    fn until(&self, script: &str, words: &str) {
+    pub fn until(&self, script: &str, words: &str) {
         let begun = Instant::now();
         loop {
             let (_, text) = self.run(script);
@@ -82,7 +82,7 @@ impl User<'_> {
 }
 
 /// Creates the image `access`.
-fn import_image(cluster: &Cluster) {
+pub fn import_image(cluster: &Cluster) {
     static BUILD: Once = Once::new();
     let directory = guest().initrd.parent().unwrap();
     BUILD.call_once(|| {
@@ -116,7 +116,7 @@ async fn two_guests_with_one_client_id_get_two_addresses(cluster: &Cluster) {
     let mut addresses = Vec::new();
     for vm in ["one", "two"] {
         let cmdline = "g.dhcp=1 g.client=ff01020304 g.tick=0 g.noshell=1".to_owned();
-        let nics = vec![v1::Nic { network: "nat".to_owned() }];
+        let nics = vec![v1::Nic { network: "nat".to_owned(), ..Default::default() }];
         TickingGuest::create_from(&client, vm, v1::VmSpec { cmdline, nics, ..spec("tiny") }).await;
         user.until(&format!("novacron vm logs {vm}"), "guest-ip ");
         let (_, address) = user.run(&format!("novacron vm logs {vm} | grep -o 'guest-ip [0-9.]*'"));
@@ -128,7 +128,7 @@ async fn two_guests_with_one_client_id_get_two_addresses(cluster: &Cluster) {
 async fn reach(cluster: &Cluster, vm: &str) -> bool {
     let (client, user) = (cluster.client().unwrap(), User::new(cluster));
     let cmdline = format!("g.id={vm} g.dhcp=1 g.tick=0.5 g.noshell=1");
-    let nics = vec![v1::Nic { network: "nat".to_owned() }];
+    let nics = vec![v1::Nic { network: "nat".to_owned(), ..Default::default() }];
     let wanted = v1::VmSpec { cmdline, nics, memory_mib: 160, ..spec("access") };
     let mut ticking = TickingGuest::create_from(&client, vm, wanted).await;
     let (ssh, exec) = (format!("novacron vm ssh {vm} --"), format!("novacron vm exec {vm}"));

@@ -30,7 +30,7 @@ async fn guest_sees_its_cpu_model_and_mac_address() {
     guest().import(&cluster, "tiny").unwrap();
     let bridge = ["link", "add", "lan0", "up", "type", "bridge"];
     assert!(cluster.host_command(0, "ip").args(bridge).status().unwrap().success());
-    let nics = vec![v1::Nic { network: "bridge:lan0".to_owned() }];
+    let nics = vec![v1::Nic { network: "bridge:lan0".to_owned(), ..Default::default() }];
     // CPU flags of the levels x86-64-v2 and x86-64-v3.
     let v2: &[&str] = &["ssse3", "sse4_1", "sse4_2", "popcnt", "cx16", "lahf_lm"];
     let v3: &[&str] = &["avx2", "bmi2", "fma", "movbe"];

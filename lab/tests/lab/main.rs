@@ -19,6 +19,7 @@ mod migration;
 mod migration_cases;
 mod migration_faults;
 mod migration_layers;
+mod networks;
 mod orphans;
 mod partitions;
 mod picture;

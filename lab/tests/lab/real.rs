@@ -182,7 +182,7 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     };
     change_links(&["add", "nowhere", "up", "type", "bridge"]);
     let run = |line: &str| cluster.novacron(0, &line.split(' ').collect::<Vec<_>>()).unwrap();
-    let nics = vec![v1::Nic { network: "bridge:nowhere".to_owned() }];
+    let nics = vec![v1::Nic { network: "bridge:nowhere".to_owned(), ..Default::default() }];
     let unplugged = v1::VmSpec { nics, run_policy: "manual".to_owned(), ..spec_of("") };
     // It is placed once a host has reported the bridge, and then stays there with its disks.
     create(&client, "unplugged", unplugged).await.unwrap();
@@ -235,7 +235,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     virsh(&["start", "theirs"]);
     std::fs::remove_file(&foreign).unwrap();
 
-    let nic = |network: &str| v1::Nic { network: network.to_owned() };
+    let nic = |network: &str| v1::Nic { network: network.to_owned(), ..Default::default() };
     let full_spec = v1::VmSpec {
         nics: vec![nic("nat"), nic("bridge:lan0")],
         disks: vec![v1::Disk { size_mib: 64 }],

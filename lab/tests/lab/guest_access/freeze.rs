@@ -42,10 +42,10 @@ async fn snapshots_freeze_a_guest_and_never_leave_it_frozen() {
     user.until(&format!("{EXEC} sh -c 'echo $((40 + 2))up'"), "42up");
     user.check(&format!("{EXEC} sh -c 'mke2fs /dev/vda && mount -t ext4 /dev/vda /mnt'"), 0, &[]);
 
-    layers_are_merged_if_the_agent_may_not_freeze(&user, &files);
+    layers_are_merged_if_the_agent_may_not_freeze(&cluster, &user, &files);
     snapshot_has_unsynced_data(&user, &files);
-    late_freeze_is_thawed_by_the_next_driver(&user);
-    agent_that_died_is_asked_to_thaw_when_it_returns(&user);
+    late_freeze_is_thawed_by_the_next_driver(&cluster, &user);
+    agent_that_died_is_asked_to_thaw_when_it_returns(&cluster, &user);
 
     for victim in [Victim::Driver, Victim::Libvirtd, Victim::Node] {
         let (user, marker) = (User::new(&cluster), format!("freezing for {victim:?}"));
@@ -68,14 +68,14 @@ async fn snapshots_freeze_a_guest_and_never_leave_it_frozen() {
     }
 }
 
-fn layers_are_merged_if_the_agent_may_not_freeze(user: &User, files: &Path) {
-    restart_agent(user.cluster, "--block-rpcs=guest-fsfreeze-freeze,guest-fsfreeze-thaw");
+fn layers_are_merged_if_the_agent_may_not_freeze(cluster: &Cluster, user: &User, files: &Path) {
+    restart_agent(cluster, "--block-rpcs=guest-fsfreeze-freeze,guest-fsfreeze-thaw");
     await_thaw(user);
     snapshot(user, "blocked", "no");
     assert_eq!(layers(files).len(), 2);
     user.check("novacron snapshot delete db blocked", 0, &[]);
     wait_for("the merge", || layers(files).len() == 1);
-    restart_agent(user.cluster, "");
+    restart_agent(cluster, "");
     await_thaw(user);
 }
 
@@ -89,20 +89,20 @@ fn snapshot_has_unsynced_data(user: &User, files: &Path) {
 }
 
 /// The snapshot is complete before the guest freezes, so only the driver's record shows that a thaw is due.
-fn late_freeze_is_thawed_by_the_next_driver(user: &User) {
+fn late_freeze_is_thawed_by_the_next_driver(cluster: &Cluster, user: &User) {
     before_freeze(user, "until [ -e /run/continue ]; do sleep 0.2; done");
     snapshot(user, "late", "no");
-    user.cluster.kill_real_driver(0).unwrap();
+    cluster.kill_real_driver(0).unwrap();
     user.until("novacron vm logs db", "GUEST-UP");
-    shell(user.cluster, "touch /run/continue");
+    shell(cluster, "touch /run/continue");
     await_thaw(user);
 }
 
-fn agent_that_died_is_asked_to_thaw_when_it_returns(user: &User) {
+fn agent_that_died_is_asked_to_thaw_when_it_returns(cluster: &Cluster, user: &User) {
     before_freeze(user, "fsfreeze --freeze /mnt; killall -9 qemu-ga");
     snapshot(user, "dying", "no");
     snapshot(user, "without-agent", "no");
-    restart_agent(user.cluster, "");
+    restart_agent(cluster, "");
     await_thaw(user);
 }
 
