@@ -23,7 +23,7 @@ _novacron_names() {
         *\ price\ host\ *) noun=host ;;
         *\ network\ why\ [34]) noun=vm ;;
         *\ network\ join\ 4 | *\ network\ leave\ 4) noun=network ;;
-        *\ address\ pool\ 3) ;;
+        *\ address\ pool\ 3 | *\ network\ convert\ 3) ;;
         *\ address\ pool\ 4) noun='address pool' ;;
         *\ network\ *\ 3 | *\ firewall\ *\ 3 | *\ address\ *\ 3) noun=${COMP_WORDS[1]} ;;
         *\ setting\ *\ 3 | *\ project\ *\ 3 | *\ operation\ *\ 3 | *\ volume\ *\ 3 | *\ pool\ *\ 3) noun=${COMP_WORDS[1]} ;;

@@ -131,9 +131,13 @@ impl Spec {
     /// Returns the fields that the spec determines, by their names in a file.
     pub(crate) fn fields(&self) -> serde_json::Result<Map<String, Value>> {
         let mut fields: Map<String, Value> = serde_json::from_value(serde_json::to_value(self)?)?;
-        if matches!(self, Spec::Firewall(_)) {
-            for name in ["from", "fromPrefixes"] {
-                fields.entry(name).or_insert(Value::Null);
+        if let Spec::Firewall(spec) = self {
+            // An empty field opens the firewall, which a plan must not show as a removal.
+            let from = if spec.from_prefixes.is_empty() { "any".into() } else { Value::Null };
+            fields.entry("from").or_insert(from);
+            fields.entry("fromPrefixes").or_insert(Value::Null);
+            if spec.ports.is_empty() {
+                fields.insert("ports".to_owned(), "all".into());
             }
         }
         Ok(fields)

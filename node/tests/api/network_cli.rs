@@ -72,7 +72,7 @@ fn networks(shell: &Shell) {
         ("network why wbe db", 4, "wbe"),
         ("network why web db:22 -o json", 3, "\"answer\": \"no\""),
         ("network why 192.0.2.7 web:443", 0, "YES: "),
-        ("event list -l network=shop --columns kind,name,event -o csv", 0, "network,shop,created"),
+        ("event list -l network=shop --columns kind,name,event -o csv", 0, "network,shop,set"),
         ("host get host-0001", 0, "198.18.0.1:4790"),
         ("setting set network-encryption no", 2, "use on or off"),
         ("setting set network-encryption off", 0, ""),
@@ -192,7 +192,7 @@ fn manifests(shell: &Shell) {
         assert!(again.lines().all(|line| line.ends_with(": unchanged")), "{line}: {again}");
     }
     shell.check(&[
-        ("plan -f open.yaml -p blue", 0, "from {} → -"),
+        ("plan -f open.yaml -p blue", 0, "from {} → \"any\""),
         ("apply -f open.yaml -p blue", 0, "networks front and back separated"),
         ("firewall get http -p blue -o csv --columns from", 0, "any"),
     ]);
