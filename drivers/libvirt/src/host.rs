@@ -159,6 +159,10 @@ impl Host {
             *listener = None;
             let listening = event::listen(self.connections.open()?, &self.events);
             *listener = Some(listening.map_err(|error| unreachable(&error))?);
+            if self.net.is_some() {
+                // libvirt may have restored a guest meanwhile, whose taps must be connected.
+                self.records.ids().into_iter().for_each(|vm| drop(self.events.changes.send(vm)));
+            }
         }
         Ok(())
     }

@@ -317,8 +317,9 @@ fn hotplugged_nics_work(lab: &mut Lab) {
         plug("web", ",mac=02:aa:00:00:00:01", address);
         lab.user.until(&Lab::exec("db", &format!("reach {address}")), ": web");
     }
-    let script = "cat /sys/class/net/eth1/address; dmesg | grep -c \"Card present\"";
-    lab.user.check(&Lab::exec("web", script), 0, &["02:aa:00:00:00:01\n2\n"]);
+    // The guest has had three devices before: `lo`, `eth0` and the first `eth1`.
+    let script = "cd /sys/class/net/eth1; cat address ifindex";
+    lab.user.check(&Lab::exec("web", script), 0, &["02:aa:00:00:00:01\n4\n"]);
     lab.check_connections();
 }
 

@@ -128,5 +128,7 @@ async fn guest_runs_only_after_its_taps_are_connected() {
     host.virsh(&["managedsave", &id]).unwrap();
     libvirt.until("detached", || !is_attached()).await;
     host.virsh(&["start", &id]).unwrap();
+    // As a node's next poll does, this subscribes to the events of the new libvirtd.
+    driver.observe_all().await.unwrap();
     libvirt.until("attached again", is_attached).await;
 }
