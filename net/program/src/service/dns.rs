@@ -25,7 +25,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 enum Action {
     Respond(Vec<u8>),
-    /// Has the response for the case that no upstream server gives one.
+    /// `failure` is the response if no upstream server responds.
     Forward {
         failure: Vec<u8>,
     },

@@ -65,7 +65,7 @@ fn advertise_changes(
 
 fn advertisement(nic: &LocalNic, mtu: u16) -> Vec<u8> {
     const HOP_LIMIT: u8 = 64;
-    /// The flag that tells the guest to use DHCPv6.
+    /// The managed flag: guests get their addresses by DHCPv6.
     const MANAGED: u8 = 0x80;
     let lifetime = if nic.default_route { LIFETIME_SECONDS } else { 0 };
     // The kernel fills in the checksum.

@@ -1,4 +1,4 @@
-//! What a guest may not reach.
+//! Isolation: the addresses that a guest must not reach or use.
 
 use std::{net::UdpSocket, time::Instant};
 
