@@ -277,7 +277,7 @@ async fn conforms_over_the_driver_protocol() {
     // The metrics wrapper must not change behaviour.
     let remote = InstrumentedDriver::new("simulator", Arc::new(RemoteDriver::new(&socket)));
     assert_eq!(remote.inventory().await.unwrap(), local.inventory().await.unwrap());
-    let lacks = BTreeSet::from([Capability::Console, Capability::Screen]);
+    let lacks = BTreeSet::from([Capability::Console, Capability::Screen, Capability::Networks]);
     assert_eq!(remote.lacks().await.unwrap(), lacks);
     // The stream of changes is opened in the background.
     tokio::time::sleep(Duration::from_millis(700)).await;
