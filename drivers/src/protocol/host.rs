@@ -101,7 +101,7 @@ pub(super) const fn read_usage(usage: &pb::Usage) -> Usage {
 
 #[cfg(test)]
 mod tests {
-    use Capability::{Backup, GuestAccess, MigrateLayers, Pause, Rebuild, Undelete};
+    use Capability::{Backup, GuestAccess, MigrateLayers, Networks, Pause, Rebuild, Undelete};
 
     use super::*;
 
@@ -114,14 +114,26 @@ mod tests {
                 pb::Inventory { lacks: names(lacks), has: names(has), ..Default::default() };
             assert_eq!(Vec::from_iter(read_lacks(&inventory)), expected);
         }
-        check(&[], &[], &[Backup, Undelete, MigrateLayers, Rebuild, GuestAccess]);
-        check(&["pause"], &["backup"], &[Pause, Undelete, MigrateLayers, Rebuild, GuestAccess]);
-        let all = ["backup", "undelete", "migrate_layers", "rebuild", "guest_access", "unknown"];
+        check(&[], &[], &[Backup, Undelete, MigrateLayers, Rebuild, GuestAccess, Networks]);
+        check(
+            &["pause"],
+            &["backup"],
+            &[Pause, Undelete, MigrateLayers, Rebuild, GuestAccess, Networks],
+        );
+        let all = [
+            "backup",
+            "undelete",
+            "migrate_layers",
+            "rebuild",
+            "guest_access",
+            "networks",
+            "unknown",
+        ];
         check(&["unknown"], &all, &[]);
         check(
             &["pause", "backup"],
             &["pause", "backup", "undelete"],
-            &[Pause, Backup, MigrateLayers, Rebuild, GuestAccess],
+            &[Pause, Backup, MigrateLayers, Rebuild, GuestAccess, Networks],
         );
     }
 }
