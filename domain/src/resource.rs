@@ -232,7 +232,8 @@ commands! {
     ],
     // An undelete admits each row that the deleted VM has kept.
     DeletedVm(deleted_vm::DeletedVmCommand) since 6 writes [
-        deleted_vm::DeletedVm, vm::Vm, volume::Volume, snapshot::Snapshot, network::Network
+        deleted_vm::DeletedVm, vm::Vm, volume::Volume, snapshot::Snapshot, network::Network,
+        network::Address
     ],
     // A conversion gives addresses to VMs, and can be refused for each.
     Network(network::NetworkCommand) since 6 writes [network::Network, vm::Vm, project::Project],
