@@ -8,7 +8,7 @@ use tokio::time::Instant;
 
 use super::RESTART_GRACE;
 
-/// A peer is unheard after this time without a heartbeat. It sends one every 5 s.
+/// A peer counts as unreachable after this time without a heartbeat. It sends one every 5 s.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// Least time between two reports.
 const MIN_INTERVAL: Duration = Duration::from_secs(2);
@@ -51,7 +51,7 @@ impl HealthTracker {
             if let Some(age_ms) = status.heard_ms.get(&peer).copied() {
                 let age = Duration::from_millis(age_ms);
                 silence.since = silence.since.max(now.checked_sub(age).unwrap_or(silence.since));
-                // Keep the time of an unheard peer: computed again, it would differ by a few milliseconds.
+                // Keep the time of the peer's last heartbeat: recomputing it would shift it by milliseconds.
                 if age < SILENCE_MAX || silence.heard_wall_ms.is_none() {
                     silence.heard_wall_ms = Some(wall_ms.saturating_sub(age_ms));
                 }

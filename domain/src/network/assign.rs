@@ -51,7 +51,7 @@ impl NicAddress {
 /// The addresses that a VM had before.
 #[derive(Clone, Copy)]
 pub(crate) enum Previous<'a> {
-    /// It is new.
+    /// The VM is new.
     None,
     /// Its row before an update or a deletion.
     Row(&'a Vm),
@@ -179,7 +179,7 @@ fn resolve(state: &State, vm: &Vm, has_nat_network: bool) -> Result<Vec<Request>
     Rejected::check_violations(violations).map(|()| requests)
 }
 
-/// Whether a NIC of the VM may have this address: it is no gateway's, and no other NIC has it or is allowed it.
+/// Whether the address is free for the VM: not a gateway, and neither assigned nor allowed to another NIC.
 fn is_free(state: &State, vm: VmId, all: &[Request], network: &Network, ipv4: Ipv4Addr) -> bool {
     let (index, number) = (&state.indexes.networks, network.number);
     let prefix = network.prefix_of(ipv4).filter(|it| it.nic_bits().contains(&ipv4.to_bits()));

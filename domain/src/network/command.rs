@@ -35,9 +35,9 @@ pub struct NetworkSpec {
 pub enum NetworkCommand {
     /// Creates a network.
     Create {
-        /// Its project and name.
+        /// The network's project and name.
         network: ProjectKey,
-        /// Its kind and prefixes.
+        /// The network's kind and prefixes.
         spec: NetworkSpec,
     },
     /// Replaces its routed prefixes.
@@ -56,7 +56,7 @@ pub enum NetworkCommand {
         /// The revision that the decision is based on.
         etag: Option<Revision>,
     },
-    /// Lets the guests of two networks reach each other. It is not transitive.
+    /// Allows traffic between two networks. It is not transitive.
     Join {
         /// One network.
         network: ProjectKey,

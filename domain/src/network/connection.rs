@@ -1,4 +1,4 @@
-//! What a host must provide for a VM's NICs.
+//! The requirements of a VM's NICs on its host.
 
 use super::{NicAddress, Vlan};
 use crate::{
