@@ -30,6 +30,10 @@ use crate::{
 
 /// Longest wait for a majority. After it, the read falls back to openraft's ReadIndex.
 const TIMEOUT: Duration = Duration::from_millis(250);
+/// A round first asks only the majority that confirmed the last one. The other voters are asked after this delay.
+const HEDGE_DELAY: Duration = Duration::from_millis(10);
+/// One of this many rounds asks all voters at once, to find the fastest majority.
+const ASK_ALL_EVERY: u64 = 64;
 /// Delay before reconnecting to an unreachable peer.
 const RECONNECT_DELAY: Duration = Duration::from_millis(100);
 /// Most queued checks. Further reads fall back to ReadIndex.
@@ -52,8 +56,10 @@ impl LeadershipCheck {
     pub(crate) fn start(me: NodeId, pool: Arc<PeerPool>, log: Arc<dyn Journal>) -> LeadershipCheck {
         let (sender, checks) = mpsc::channel(QUEUED_MAX);
         let (streams, responses, round_number) = (BTreeMap::new(), SelectAll::new(), 0);
+        let fastest = BTreeSet::new();
         tokio::spawn(
-            ConfirmationTask { me, pool, log, streams, responses, round_number }.run(checks),
+            ConfirmationTask { me, pool, log, streams, responses, round_number, fastest }
+                .run(checks),
         );
         LeadershipCheck(sender)
     }
@@ -82,6 +88,8 @@ struct ConfirmationTask {
     responses: SelectAll<BoxStream<'static, PeerResponse>>,
     /// Number of the current round.
     round_number: u64,
+    /// The majority that confirmed the last round.
+    fastest: BTreeSet<NodeId>,
 }
 
 /// The stream to a peer.
@@ -121,30 +129,46 @@ impl ConfirmationTask {
         }
     }
 
-    /// Asks every voter, and waits for a majority of each set.
+    /// Asks the voters, and waits for a majority of each set.
     async fn poll_voters(&mut self, ballot: Ballot, voters: BTreeSet<BTreeSet<NodeId>>) -> bool {
-        let others: BTreeSet<NodeId> =
+        let mut unasked: BTreeSet<NodeId> =
             voters.iter().flatten().copied().filter(|node| *node != self.me).collect();
         self.round_number += 1;
         let frame = wire::encode(&ConfirmRequest { number: self.round_number, ballot });
         // Close the streams to nodes that are no longer voters.
-        self.streams.retain(|node, _| others.contains(node));
-        let mut failed = BTreeSet::new();
-        for node in others {
-            if !self.send_to(node, frame.clone()) {
-                failed.insert(node);
-            }
-        }
-        let mut agree: BTreeSet<NodeId> = [self.me].into();
+        self.streams.retain(|node, _| unasked.contains(node));
+        let mut asks_all = self.round_number.is_multiple_of(ASK_ALL_EVERY);
+        let hedge_at = Instant::now() + HEDGE_DELAY;
+        let (mut agree, mut failed) = (BTreeSet::from([self.me]), BTreeSet::new());
         loop {
+            unasked.retain(|node| {
+                let is_due = asks_all || self.fastest.contains(node);
+                if is_due && !self.send_to(*node, frame.clone()) {
+                    failed.insert(*node);
+                }
+                !is_due
+            });
             if is_majority(&voters, |node| agree.contains(&node)) {
+                self.fastest = agree;
                 // This node counts towards the majority, so check its own vote too, after all the others.
                 return holds(&*self.log, ballot);
             }
-            if !is_majority(&voters, |node| !failed.contains(&node)) {
-                return false;
+            if !is_majority(&voters, |node| !failed.contains(&node) && !unasked.contains(&node)) {
+                if unasked.is_empty() {
+                    return false;
+                }
+                asks_all = true;
+                continue;
             }
-            let Some((node, response)) = self.responses.next().await else { return false };
+            let next = tokio::select! {
+                biased;
+                next = self.responses.next() => next,
+                () = tokio::time::sleep_until(hedge_at), if !unasked.is_empty() => {
+                    asks_all = true;
+                    continue;
+                }
+            };
+            let Some((node, response)) = next else { return false };
             match response {
                 Ok(ConfirmResponse { number: round_number, holds })
                     if round_number == self.round_number =>
