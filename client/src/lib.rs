@@ -139,6 +139,12 @@ impl Client {
         Client { traceparent: traceparent.parse().ok(), ..self.clone() }
     }
 
+    /// The certificate authority against which it verifies the nodes, PEM.
+    #[must_use]
+    pub fn ca_pem(&self) -> &str {
+        &self.nodes.ca_pem
+    }
+
     /// Sets the timeout of each call.
     #[must_use]
     pub fn with_timeout(self, deadline: Duration) -> Client {

@@ -24,6 +24,7 @@ pub(crate) struct Node {
 }
 
 pub(crate) struct Nodes {
+    pub(crate) ca_pem: String,
     tls: ClientTlsConfig,
     all: RwLock<Vec<Node>>,
     /// Index of the node that responded last, modulo the number of nodes.
@@ -44,7 +45,8 @@ impl Nodes {
             .domain_name(server_name)
             .timeout(Duration::from_secs(5));
         let all = addresses.iter().map(|address| node(address, &tls)).collect::<Result<_, _>>()?;
-        Ok(Nodes { tls, all: RwLock::new(all), current: AtomicUsize::new(0) })
+        let ca_pem = ca_pem.to_owned();
+        Ok(Nodes { ca_pem, tls, all: RwLock::new(all), current: AtomicUsize::new(0) })
     }
 
     /// The same nodes, over new connections.
@@ -52,6 +54,7 @@ impl Nodes {
         let known = self.all.read().unwrap_or_else(PoisonError::into_inner);
         let all = known.iter().map(|known| node(&known.address, &self.tls));
         Ok(Nodes {
+            ca_pem: self.ca_pem.clone(),
             tls: self.tls.clone(),
             all: RwLock::new(all.collect::<Result<_, _>>()?),
             current: AtomicUsize::new(self.current()),

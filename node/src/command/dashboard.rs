@@ -1,6 +1,7 @@
 //! `novacron dashboard`: a local proxy from the browser to any reachable node. The proxy verifies the nodes'
 //! certificates, so the browser need not trust the cluster's CA.
 
+mod cookies;
 mod everywhere;
 mod lists;
 mod session;
@@ -21,6 +22,8 @@ use http::{
 };
 use hyper_util::rt::TokioIo;
 use tokio::net::TcpListener;
+
+use cookies::CookieSuffix;
 
 /// Timeout for reaching a node.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -59,12 +62,14 @@ struct Proxy {
     common: cli::GlobalOptions,
     /// Accepted values of the `Host` header.
     allowed_hosts: Vec<String>,
+    cookie_suffix: CookieSuffix,
 }
 
 impl Proxy {
     fn new(client: Client, common: &cli::GlobalOptions, allowed_hosts: Vec<String>) -> Arc<Proxy> {
+        let cookie_suffix = CookieSuffix::new(client.ca_pem());
         let client = client.with_timeout(REQUEST_TIMEOUT);
-        Arc::new(Proxy { client, common: common.clone(), allowed_hosts })
+        Arc::new(Proxy { client, common: common.clone(), allowed_hosts, cookie_suffix })
     }
 }
 
@@ -113,7 +118,14 @@ fn open_browser(address: &str) {
     }
 }
 
-async fn forward(State(proxy): State<Arc<Proxy>>, request: Request) -> Response {
+async fn forward(State(proxy): State<Arc<Proxy>>, mut request: Request) -> Response {
+    proxy.cookie_suffix.remove(request.headers_mut());
+    let mut response = send_to_node(&proxy, request).await;
+    proxy.cookie_suffix.add(response.headers_mut());
+    response
+}
+
+async fn send_to_node(proxy: &Proxy, request: Request) -> Response {
     const BODY_BYTES_MAX: usize = 1 << 20;
     let (mut parts, body) = request.into_parts();
     // Prevents DNS rebinding: another site's name may resolve to this address.
@@ -128,7 +140,7 @@ async fn forward(State(proxy): State<Arc<Proxy>>, request: Request) -> Response 
     let is_upgrade = parts.headers.contains_key(UPGRADE);
     strip_headers(&mut parts.headers, &own_origin);
     if is_upgrade {
-        return forward_websocket(&proxy, Request::from_parts(parts, body)).await;
+        return forward_websocket(proxy, Request::from_parts(parts, body)).await;
     }
     let Ok(body) = axum::body::to_bytes(body, BODY_BYTES_MAX).await else {
         return error_response(

@@ -293,8 +293,8 @@ async fn dashboard_command_proxies_the_cluster_on_localhost() {
         let mut response = String::new();
         tcp.read_to_string(&mut response).await.unwrap();
         assert_eq!(response.split(' ').nth(1), Some(status), "{head}{response}");
-        // Only a successful sign-in sets the session cookie.
-        assert_eq!(response.contains("__Host-novacron="), status == "200" && !body.is_empty());
+        // Only a successful sign-in sets the session cookie, whose name gets this cluster's suffix.
+        assert_eq!(response.contains("__Host-novacron."), status == "200" && !body.is_empty());
     }
     lab.cluster.stop().await;
 }
