@@ -133,6 +133,8 @@ pub fn read_when(text: &str) -> Result<When, Rejected> {
 #[must_use]
 pub fn saving(state: &State, row: &Saving) -> v1::Saving {
     let (vm, host) = subject_names(state, row.subject, &row.name);
+    // An ended row has the prices of its last moment, which can be the middle of an undo.
+    let current = |price| if row.end.is_some() { 0 } else { price };
     v1::Saving {
         advice: row.advice,
         project: text_or_empty(row.project.as_ref()),
@@ -144,8 +146,8 @@ pub fn saving(state: &State, row: &Saving) -> v1::Saving {
             Source::Provider(name) => name.to_string(),
         },
         region: row.region.clone(),
-        before_micros_per_hour: row.before_micros_per_hour,
-        after_micros_per_hour: row.after_micros_per_hour,
+        before_micros_per_hour: current(row.before_micros_per_hour),
+        after_micros_per_hour: current(row.after_micros_per_hour),
         saved_micros: row.saved_micros(state.last_wall_ms),
         started_at: format_time(row.started_wall_ms),
         ended_at: text_or_empty(row.end.map(|_| format_time(row.since_wall_ms))),

@@ -3444,7 +3444,7 @@ export interface components {
             afterMicrosPerHour?: string;
             /**
              * Format: uint64
-             * @description The current price without the change. Both prices apply only until the saving ends.
+             * @description The current price without the change. Both prices are 0 once the saving has ended.
              */
             beforeMicrosPerHour?: string;
             /** @description The change in a few words. */
