@@ -245,3 +245,44 @@ async fn drain_and_missing_voter_wake_a_host() {
     site.lab.await_voters(2).await;
     site.lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn host_is_woken_instead_of_renting_and_for_a_failover() {
+    let mut site = Site::start(3, 1).await;
+    site.shell.write("token", "secret");
+    site.check(
+        0,
+        &[
+            ("secret init", 0, ""),
+            (
+                "provider create sim --kind simulator --region trial --credentials token --vcpus-max 8 --price-max 1.00/h",
+                0,
+                "",
+            ),
+            ("project update default --rent sim=0.10/h,1.00/h", 0, ""),
+            ("host cordon HOST", 0, ""),
+        ],
+    );
+    site.sleep(1).await;
+    site.sleep(2).await;
+    site.shell.ok("vm create web --image tiny --rent 0.10/h --failover rebuild --async");
+    site.await_run("wake", 1).await;
+    site.lab.cluster.start_node(1).await.unwrap();
+    site.await_host(1, |host| host.status == "ready" && host.vms == 1).await;
+    site.await_output("vm get web", "running").await;
+    assert!(!site.file("wake2.ran").exists());
+
+    site.lab.cluster.stop_node(1).await;
+    let confirm = format!("host confirm-dead {}", host(1));
+    eventually("the lease to expire", || site.shell.run(&confirm).code == Some(0)).await;
+    site.await_run("wake", 2).await;
+    site.check(2, &[("host get HOST", 0, "must fail over")]);
+    site.lab.cluster.start_node(2).await.unwrap();
+    site.await_host(2, |host| host.status == "ready" && host.vms == 1).await;
+    // With no host left to wake, the provider does take such a VM.
+    site.check(
+        2,
+        &[("host cordon HOST", 0, ""), ("vm create db --image tiny --rent 0.10/h", 0, "")],
+    );
+    site.lab.cluster.stop().await;
+}
