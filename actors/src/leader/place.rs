@@ -135,7 +135,10 @@ fn state_for_planning(store: &Store) -> State {
         let is_unreachable =
             follower.is_some_and(|it| it.last_contact_ms.is_none_or(|ms| ms > UNREACHABLE_MS));
         let is_away = || view.state.absence_left_ms(host.id).is_some();
-        if is_unreachable && host.machine().is_some() && host.is_reachable() && !is_away() {
+        // A woken host gets its lease before the leader's heartbeats resume. Its VMs would be rented meanwhile.
+        let is_starting = host.has_just_woken(state.now_ms);
+        let is_machine = host.machine().is_some();
+        if is_unreachable && is_machine && host.is_reachable() && !is_starting && !is_away() {
             let lost = Host { status: Status::Lost, ..Host::clone(host) };
             state.hosts.insert(host.id, Arc::new(lost));
         }

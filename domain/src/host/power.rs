@@ -142,6 +142,13 @@ impl Host {
         self.power().phase == PowerPhase::Waking
     }
 
+    /// Whether it has come back from sleep within the last ten seconds.
+    #[must_use]
+    pub fn has_just_woken(&self, now_ms: u64) -> bool {
+        let Power { phase, since_ms, .. } = *self.power();
+        phase == PowerPhase::Awake && since_ms > 0 && now_ms < since_ms + 10_000
+    }
+
     /// Whether the cluster may count on it: it is not awake, has not failed, and would take VMs if it were woken.
     #[must_use]
     pub fn is_on_standby(&self) -> bool {
