@@ -42,6 +42,8 @@ pub struct NodeContext {
     pub fencing_agents: Arc<[FencingAgent]>,
     /// The programs that let the hosts of any node sleep and wake them.
     pub power_programs: Arc<[PowerPrograms]>,
+    /// The program that follows a failover to this cluster, and its timeout.
+    pub standby_program: Option<(ProgramCall, Duration)>,
     /// The receivers that this node notifies while it leads.
     pub receivers: Arc<[AlertReceiver]>,
     /// Returns the expiry of this node's certificate, Unix milliseconds. 0: unreadable.

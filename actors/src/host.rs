@@ -53,6 +53,7 @@ use claim::Claim;
 pub(crate) use instance::with_timeout;
 use instance::{HostContext, InstanceActor, InstanceTask};
 pub(crate) use launch::launch_spec;
+pub use launch::local_launch_spec;
 use probe::{Probe, ProbeActor};
 use shutdown_grace::ShutdownGrace;
 use timed_waits::TimedWaits;

@@ -33,6 +33,8 @@ mod network;
 mod operation_log;
 mod periodic;
 mod power_program;
+mod program;
+mod remote;
 mod reporter;
 mod root;
 mod series;
@@ -50,6 +52,7 @@ pub use context::{
 pub use disk::{FsUsage, used_percent};
 pub use files::{ImageFiles, IncomingFile};
 pub use group_loads::{GroupForecast, GroupLoads};
+pub use host::local_launch_spec;
 pub use leader::membership;
 pub use monitor::{Allocated, GroupSample, Monitor, SeriesSubject};
 pub use periodic::{PeriodicTask, RunsOn, TaskEntry};

@@ -30,7 +30,10 @@ mod task {
     mod peaks;
     mod power_off;
     mod protocol;
+    mod remote_migrations;
     mod replicas;
+    mod standby_copies;
+    mod standbys;
     mod vm_groups;
     mod vm_schedules;
     mod wake;

@@ -42,7 +42,7 @@ use crate::{Session, output::Output, source::catalogue};
 pub const TOPICS: &str =
     "  VMs           vm, vm-group, volume, snapshot, image, project, apply, plan
   Networks      network, firewall, address
-  Backups       backup, backup-policy, store, replica
+  Backups       backup, backup-policy, store, replica, standby
   Hosts         host, pool, migration-policy, provider, territory, location
   Costs         cost, price, advice, commitment
   Cluster       cluster, setting, token, secret, lock
@@ -88,13 +88,16 @@ pub enum Command {
     /// Show and update the replicas of VMs' disks on other hosts.
     #[command(subcommand)]
     Replica(backup::replica::Verb),
+    /// Keep copies of a project in another cluster, rehearse its recovery, and fail over to it.
+    #[command(subcommand)]
+    Standby(backup::standby::Verb),
     /// Manage the images that VMs boot from.
     #[command(subcommand)]
     Image(image::ImageVerb),
     /// Manage projects, which keep the VMs, images and credentials of several teams apart.
     #[command(subcommand)]
     Project(project::Verb),
-    /// Create and update VMs, VM groups, networks, firewalls and addresses from a manifest.
+    /// Create and update VMs, VM groups, networks, firewalls, addresses and standbys from a manifest.
     ///
     /// Fields that the manifest does not set keep their values. A new VM that no host can run is created, but the
     /// command waits for it only with --timeout.
@@ -203,10 +206,11 @@ impl Command {
             || matches!(self, Command::Host(host::HostVerb::Label(flags)) if flags.selector.is_some())
     }
 
-    /// Whether the command waits for work in a backup store, which can take hours.
-    pub(crate) fn waits_for_store(&self) -> bool {
+    /// Whether the command waits for work in a backup store or at a standby site, which can take hours.
+    pub(crate) fn waits_for_long_work(&self) -> bool {
         matches!(self, Command::Backup(verb) if verb.copies_disks())
             || matches!(self, Command::Store(verb) if verb.runs_job())
+            || matches!(self, Command::Standby(verb) if verb.starts_vms())
             || matches!(self, Command::Cluster(cluster::Verb::Backup { store: Some(_), .. }))
     }
 
@@ -234,6 +238,7 @@ pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> 
         Command::Backup(verb) => backup::run(session, verb).await,
         Command::BackupPolicy(verb) => backup::policy::run(session, verb).await,
         Command::Replica(verb) => backup::replica::run(session, verb).await,
+        Command::Standby(verb) => backup::standby::run(session, verb).await,
         Command::Store(verb) => backup::store::run(session, verb).await,
         Command::Host(verb) => host::run(session, verb).await,
         Command::Provider(verb) => provider::run(session, verb).await,

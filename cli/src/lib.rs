@@ -222,7 +222,7 @@ async fn execute(command: Command, common: GlobalOptions) -> Result<()> {
     if let Some(done) = command.run_offline(&common.output) {
         return done;
     }
-    let default_timeout = if command.waits_for_store() { STORE_TIMEOUT } else { TIMEOUT };
+    let default_timeout = if command.waits_for_long_work() { STORE_TIMEOUT } else { TIMEOUT };
     let timeout = common.timeout.unwrap_or(default_timeout);
     if common.stale {
         eprintln!("--stale: lists show the data of one node, which may be outdated");

@@ -3,6 +3,7 @@
 mod field;
 pub(crate) mod object;
 mod space;
+pub(crate) mod standby;
 mod tree;
 pub(crate) mod vm_group;
 
@@ -270,9 +271,12 @@ fn read_schedule(value: Option<Value>) -> Result<Patch<v1::VmSchedule>, String> 
     }
     let [times, zone] =
         ["times", "timeZone"].map(|field| value[field].as_str().unwrap_or_default());
-    let now_ms = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or_default();
-    let schedule = Schedule::parse(times, zone, now_ms)?;
+    let schedule = Schedule::parse(times, zone, now_ms())?;
     Ok(Patch::Set(v1::VmSchedule { times: schedule.to_string(), time_zone: schedule.time_zone }))
+}
+
+fn now_ms() -> u64 {
+    u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or_default()
 }
 
 /// Merges the `fields` of a manifest into `old`, or into the defaults.

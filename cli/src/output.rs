@@ -44,7 +44,7 @@ pub enum Format {
     Csv,
     /// Only names.
     Name,
-    /// VMs, VM groups, networks, firewalls or addresses as a manifest for `apply -f`.
+    /// VMs, VM groups, networks, firewalls, addresses or standbys as a manifest for `apply -f`.
     Manifest,
     /// Costs as CSV by FOCUS, the format of the FinOps Foundation.
     Focus,
@@ -351,7 +351,7 @@ pub(crate) fn escape_formula(cell: &str) -> String {
 }
 
 fn no_manifest_error() -> anyhow::Error {
-    let text = "only VMs, VM groups, networks, firewalls and addresses have a manifest, as in `vm list -o manifest`";
+    let text = "only VMs, VM groups, networks, firewalls, addresses and standbys have a manifest, as in `vm list -o manifest`";
     Exit::Usage(text.to_owned()).into()
 }
 

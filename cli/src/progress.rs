@@ -247,7 +247,8 @@ fn progress_text(current: &v1::Operation) -> String {
     }
     let mib = |bytes: u64| bytes >> 20;
     let progress = current.progress.filter(|_| current.step == "copy");
-    if matches!(current.kind.as_str(), "backup" | "restore_backup" | "store_job") {
+    if matches!(current.kind.as_str(), "backup" | "restore_backup" | "store_job" | "remote_migrate")
+    {
         if let Some(progress) = progress.filter(|progress| progress.total_bytes > 0) {
             let total = progress.total_bytes;
             let done = total.saturating_sub(progress.remaining_bytes);

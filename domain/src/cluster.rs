@@ -195,6 +195,7 @@ pub(crate) fn tick(draft: &mut Draft) {
         backup_store::continue_deletions,
         vm_group::tick,
         advice::tick,
+        crate::standby::tick,
     ] {
         expire(draft);
         reconcile(draft);

@@ -51,8 +51,10 @@ pub mod backup;
 pub mod backup_policy;
 pub mod backup_store;
 pub mod deleted_vm;
+pub mod remote;
 pub mod replica;
 pub mod restore;
+pub mod standby;
 
 // These resources say what VMs cost, and where they may run.
 pub mod advice;

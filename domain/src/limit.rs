@@ -2,8 +2,10 @@
 //! shows them to users: a new one needs its row in node/tests/api/reference/limits.rs.
 
 mod advice;
+mod sites;
 
 pub use advice::*;
+pub use sites::*;
 
 /// Time between two attempts to migrate a VM away from a host that is being drained, milliseconds.
 pub const EVACUATION_RETRY_MS: u64 = 30_000;

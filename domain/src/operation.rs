@@ -12,6 +12,7 @@
 //! rolled back continues if its guest has already left the source: RollingBack ──▶ Running. Cancelling is a request,
 //! not a status: it restores the VM's previous desired state.
 
+mod cancel;
 mod class;
 mod command;
 mod decide;

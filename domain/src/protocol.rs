@@ -182,6 +182,8 @@ features! {
         ProviderOptions,
         /// A VM can get a new root disk from another image.
         Rebuilds,
+        /// VMs migrate to other clusters, and projects have a standby there.
+        Remote,
         /// A VM can be renamed.
         Renames,
         /// A change to a provider reopens its closed machine types.

@@ -21,7 +21,7 @@ use crate::{
     advice::{self, AdviceId, AdviceSubject},
     backup, cost, disk, host,
     id::{HostId, VmId},
-    operation, replica, restore, vm, vm_group,
+    operation, remote, replica, restore, vm, vm_group,
 };
 
 /// The key of something to evaluate again after a change. The lowest key runs first.
@@ -100,9 +100,12 @@ fn run_rechecks(draft: &mut Draft) {
 fn reconcile_vm(draft: &mut Draft, id: VmId) {
     let Some(vm) = draft.state().vms.get(&id) else { return };
     let (deleting, has_changes) = (vm.deleting, vm.has_disk_changes());
-    let is_member = vm.group.is_some();
+    let (is_member, is_remote) = (vm.group.is_some(), vm.remote.is_some());
     if vm.restore.is_some() {
         restore::reconcile(draft, id);
+    }
+    if is_remote {
+        remote::reconcile(draft, id);
     }
     if has_changes {
         backup::reconcile(draft, id);

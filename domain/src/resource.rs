@@ -15,9 +15,9 @@ use crate::{
     principal::Access,
     project, provider, region,
     rejected::Rejected,
-    replica, restore, schedule,
+    remote, replica, restore, schedule,
     scope::CommandScope,
-    session, setting, snapshot,
+    session, setting, snapshot, standby,
     table::{AnyRow, Resource, Row, Table},
     territory, token, vm, vm_group, volume,
 };
@@ -197,6 +197,7 @@ resources! {
     cpu_use: CpuUse(advice::CpuUse) = 44,
     savings: Saving(advice::Saving) = 45,
     commitments: Commitment(advice::Commitment) = 46,
+    standbys: Standby(standby::Standby) = 47,
 }
 
 // `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.
@@ -259,6 +260,14 @@ commands! {
         advice::Advice, advice::AdvicePlan, advice::VmNeeds, advice::CpuUse, advice::Saving
     ],
     Commitment(advice::CommitmentCommand) since 6 writes [advice::Commitment],
+    // As in a restore, admission can refuse each row that arrives.
+    Remote(remote::RemoteCommand) since 6 writes [
+        vm::Vm, volume::Volume, image::Image, snapshot::Snapshot, network::Network
+    ],
+    // A failover activates all copies in one entry, and a rehearsal gives them private networks.
+    Standby(standby::StandbyCommand) since 6 writes [
+        standby::Standby, vm::Vm, volume::Volume, snapshot::Snapshot, network::Network
+    ],
 }
 
 fn rows_of<'a, R>(state: &'a State) -> impl Iterator<Item = Change> + Send + 'a

@@ -12,8 +12,10 @@ mod command;
 mod lifecycle;
 mod new_vm;
 
+pub(crate) use begin::create_volume;
 pub use command::{RestoreCommand, RestoreRequest, RestoreTarget};
 pub(crate) use lifecycle::{failed, hold_all, host_refusal, reconcile};
+pub(crate) use new_vm::with_addresses;
 
 use std::{collections::BTreeMap, sync::Arc};
 

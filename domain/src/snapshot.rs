@@ -9,7 +9,7 @@ mod decide;
 mod volumes;
 
 pub use automatic::Purpose;
-pub(crate) use automatic::{dated_name, release_for_backups};
+pub(crate) use automatic::{dated_name, release, release_for_backups};
 pub use command::SnapshotCommand;
 pub use decide::ensure_can_take;
 pub(crate) use decide::{
@@ -25,7 +25,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Revision, State,
     disk::Layer,
-    id::{VmId, VolumeId},
+    id::{Digest, VmId, VolumeId},
     name::Name,
     reconcile::{Recheck, RecheckQueue},
     table::{Resource, shift},
@@ -59,6 +59,9 @@ pub struct Snapshot {
     /// The reason for which the cluster took it. `None`: a user did. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub purpose: Option<Purpose>,
+    /// The id that it had in the cluster from which it came. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<Digest>,
     /// The VM's spec at that time.
     pub spec: Arc<VmSpec>,
     /// The volumes that it covers besides the disks in `spec`. Their names are stored here, since a volume may be

@@ -43,7 +43,8 @@ pub use bridge::{BridgeName, InvalidBridgeName};
 pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
 pub(crate) use decide::{
-    create, create_from, ensure_idle, ensure_no_disk_move, ensure_no_rollback, find_vm,
+    create, create_from, ensure_idle, ensure_no_disk_move, ensure_no_operation, ensure_no_rollback,
+    find_vm,
 };
 pub use defaults::VmDefaults;
 pub(crate) use deletion::{continue_deletion, delete, discard};
@@ -54,6 +55,7 @@ pub(crate) use evacuate::{can_migrate, evacuate, migrate_home};
 pub(crate) use expiry::{expire, hold_expiries};
 pub use failover::{awaits_failover, failovers, is_failing_over, why_unknown};
 pub(crate) use failover::{fail_over, has_ended, recreate};
+pub use guest::Restarts;
 pub(crate) use guest::{guest_halted, instance_ended};
 pub use hardware::{DiskBus, Firmware};
 pub use host_shutdown::is_down_with_host;
@@ -87,6 +89,7 @@ use crate::{
     network::NicAddress,
     project,
     reconcile::{Recheck, RecheckQueue},
+    remote::Remote,
     restore::Restore,
     schedule::VmSchedule,
     table::{Resource, replace_name, shift},
@@ -105,25 +108,6 @@ pub enum Desired {
     Stopped,
     /// The guest's power is cut at once.
     Killed,
-}
-
-/// The restart backoff of a crashing guest.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-pub struct Restarts {
-    /// Restarts in a row.
-    pub count: u32,
-    /// Lease time (the cluster's clock) before which the guest is not started again, milliseconds.
-    pub not_before_ms: u64,
-    /// Lease time of the last start, milliseconds.
-    pub started_ms: u64,
-}
-
-impl Restarts {
-    #[must_use]
-    pub(crate) const fn reset_backoff(self) -> Restarts {
-        Restarts { count: 0, not_before_ms: 0, ..self }
-    }
 }
 
 /// A VM.
@@ -221,7 +205,7 @@ pub struct Vm {
     /// Whether its disks came with a guest that was adopted, and not from its image.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
-    /// Whether it was created from a backup. Since protocol 6.
+    /// Whether it was created from a backup, or has come from another cluster. Since protocol 6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restored: bool,
     /// Whether the end in its spec is from before a recovery or restore. Such an end does not delete it.
@@ -242,6 +226,9 @@ pub struct Vm {
     /// The times at which it is started and stopped. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<Arc<VmSchedule>>,
+    /// Its part in migrations between clusters. Since protocol 6.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remote: Option<Arc<Remote>>,
     /// Why no host takes it, when none does.
     #[serde(default)]
     pub placement_failure: Option<String>,
@@ -340,6 +327,8 @@ impl Resource for Vm {
         shift(&mut state.indexes.pending_clones, old.and_then(clones), new.and_then(clones));
         let restoring = |vm: &Vm| vm.restore.as_ref().map(|_| vm.id);
         shift(&mut state.indexes.restoring_vms, old.and_then(restoring), new.and_then(restoring));
+        let outgoing = |vm: &Vm| vm.outgoing().map(|_| vm.id);
+        shift(&mut state.indexes.outgoing_vms, old.and_then(outgoing), new.and_then(outgoing));
         let deleting_in_pool = |vm: &Vm| (vm.deleting && vm.pool.is_some()).then_some(vm.id);
         shift(
             &mut state.indexes.deleting_in_pools,

@@ -41,7 +41,7 @@ pub use observation::{
     FOREIGN_MAX, ForeignVm, HaltReason, HostObservation, Inventory, Observation, Usage,
 };
 pub use owner::{ORPHANS_MAX, Orphan, Owner, Ownership, ReleaseRequest};
-pub use replicas::Replicas;
+pub use replicas::{Blocks, Extent, Part, Replicas};
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -5,9 +5,17 @@
 //! ```
 //!
 //! The receiver says what it lacks, so a transfer continues after either side has restarted.
+//!
+//! Between clusters, plain [`Blocks`] travel instead, which a driver of any kind and release can store.
+
+use std::{fmt, str::FromStr};
 
 use async_trait::async_trait;
-use domain::{id::VmId, replica::Transfer};
+use domain::{
+    disk::{DiskId, Layer},
+    id::VmId,
+    replica::Transfer,
+};
 
 use crate::{DriverError, LaunchSpec};
 
@@ -40,4 +48,77 @@ pub trait Replicas: Send + Sync {
 
     /// Deletes the replica with this number. Succeeds if it is already missing.
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError>;
+
+    /// Returns the blocks from `offset` on in which the snapshot `until` differs from `since`, or from the image if that
+    /// is [`Layer::FIRST`]. They take at most 900 KiB. The firmware's state is the present one, as a single extent.
+    async fn read_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        (since, until): (Layer, Layer),
+        offset: u64,
+    ) -> Result<Blocks, DriverError>;
+
+    /// Writes blocks durably to a stopped VM, in any order. Blocks without `next` end the writing of their part.
+    async fn write_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        blocks: Blocks,
+    ) -> Result<(), DriverError>;
+}
+
+/// A part of a VM that holds its guest's data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Part {
+    /// A disk.
+    Disk(DiskId),
+    /// `nvram`: the UEFI variables.
+    Nvram,
+    /// `tpm`: the state of the TPM.
+    Tpm,
+}
+
+impl fmt::Display for Part {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Part::Disk(disk) => disk.fmt(f),
+            Part::Nvram => f.write_str("nvram"),
+            Part::Tpm => f.write_str("tpm"),
+        }
+    }
+}
+
+impl FromStr for Part {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Part, String> {
+        match text {
+            "nvram" => Ok(Part::Nvram),
+            "tpm" => Ok(Part::Tpm),
+            disk => disk.parse().map(Part::Disk),
+        }
+    }
+}
+
+/// Some ranges of a [`Part`], with their content.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Blocks {
+    /// The ranges.
+    pub extents: Vec<Extent>,
+    /// The content of the extents that are not zeros, one after the other.
+    pub data: Vec<u8>,
+    /// The offset from which to read on. `None` at the part's end.
+    pub next: Option<u64>,
+}
+
+/// A range of a [`Part`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Extent {
+    /// Its start, bytes.
+    pub offset: u64,
+    /// Its length, bytes.
+    pub length: u32,
+    /// Whether it reads as zeros.
+    pub is_zero: bool,
 }

@@ -3,14 +3,16 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, PoisonError},
+    time::Duration,
 };
 
 use actors::LeaseRemaining;
-use cloud::{Cloud, Credentials, Kind, Options, RentedRegion, ZoneDriver};
+use cloud::{Cloud, Credentials, Kind, Options, PeerCluster, RentedRegion, ZoneDriver};
 use domain::{
     State,
     host::Host,
     id::{ClusterId, ProviderId},
+    name::Name,
     provider::Provider,
 };
 use drivers::{Driver, DriverError, ErrorKind, InstrumentedDriver};
@@ -45,6 +47,18 @@ pub(crate) fn open(
     let options = options.map_err(|problem| problem.to_string())?;
     let cloud = cloud::open(kind, &credentials, &provider.endpoint, region, &options);
     cloud.map_err(|error| error.to_string())
+}
+
+/// Opens a project of a provider that is another cluster.
+pub(crate) fn open_peer(
+    sealer: &Sealer,
+    state: &State,
+    provider: &Provider,
+    project: &Name,
+    timeout: Duration,
+) -> Result<PeerCluster, String> {
+    let credentials = credentials(sealer, state, provider)?;
+    PeerCluster::open(&credentials, &provider.endpoint, project, timeout).map_err(|it| it.message)
 }
 
 /// Creates the drivers of zones, and caches their regions.
@@ -99,6 +113,16 @@ impl actors::Clouds for Clouds {
         let region = self.region(state, provider, &zone.region)?;
         let driver = ZoneDriver::new(region, zone.zone.clone(), self.cluster, lease_remaining);
         Ok(Arc::new(InstrumentedDriver::new(kind.as_str(), Arc::new(driver))))
+    }
+
+    fn peer_cluster(
+        &self,
+        state: &State,
+        provider: &Provider,
+        project: &Name,
+        timeout: Duration,
+    ) -> Result<PeerCluster, String> {
+        open_peer(&self.sealer, state, provider, project, timeout)
     }
 
     fn check_credentials(

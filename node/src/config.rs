@@ -6,6 +6,9 @@ pub mod detect;
 pub mod draft;
 pub mod location;
 pub(crate) mod problems;
+mod programs;
+
+pub use programs::{FencingSection, PowerSection, StandbySection};
 
 use std::{
     collections::BTreeMap,
@@ -37,6 +40,9 @@ pub struct Config {
     /// The hosts that may sleep. The leader wakes them, so every node needs all of them.
     #[serde(default)]
     pub power: Vec<PowerSection>,
+    /// The program that follows a failover to this cluster. The leader runs it, so every node needs it.
+    #[serde(default)]
+    pub standby: Option<StandbySection>,
     /// Where notifications about alerts are sent. The leader sends them, so every node needs all of them.
     #[serde(default)]
     pub receiver: Vec<ReceiverSection>,
@@ -176,43 +182,6 @@ pub struct HostSection {
     /// Simulator only: how many of a thousand calls fail.
     #[serde(default)]
     pub failures_per_mille: u64,
-}
-
-/// A fencing agent: a program that powers a host off.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct FencingSection {
-    /// Name of the host that the agent powers off.
-    pub host: Spanned<String>,
-    /// The fencing agent's program. It must exit with 0 only after it has checked that the power is off, as those
-    /// of the package `fence-agents` do. Any other exit code counts as a failure.
-    pub program: PathBuf,
-    /// The program's arguments.
-    #[serde(default)]
-    pub arguments: Vec<String>,
-    /// How long the program may run, in seconds. After that it is killed and started again.
-    #[serde(default = "default_program_seconds")]
-    pub timeout_seconds: NonZeroU32,
-}
-
-/// The programs that let a host sleep and wake it.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct PowerSection {
-    /// Name of the host that may sleep.
-    pub host: Spanned<String>,
-    /// The absolute path and the arguments of a program that powers off the machine on which it runs. The host's own
-    /// node runs it.
-    pub off: Vec<String>,
-    /// The same for a program that powers the host on, and does nothing if it is on. The leader runs it.
-    pub wake: Vec<String>,
-    /// How long each program may run, in seconds. After that it is killed.
-    #[serde(default = "default_program_seconds")]
-    pub timeout_seconds: NonZeroU32,
-}
-
-fn default_program_seconds() -> NonZeroU32 {
-    NonZeroU32::new(30).unwrap_or(NonZeroU32::MIN)
 }
 
 fn default_uri() -> String {

@@ -59,6 +59,8 @@ pub struct DaemonOptions {
     pub fencing_agents: Arc<[FencingAgent]>,
     /// The programs that let hosts sleep and wake them.
     pub power_programs: Arc<[actors::PowerPrograms]>,
+    /// The program that follows a failover to this cluster, and its timeout.
+    pub standby_program: Option<(actors::ProgramCall, Duration)>,
     /// The receivers of alert notifications.
     pub receivers: Arc<[AlertReceiver]>,
 }
@@ -171,6 +173,7 @@ impl Daemon {
             zones,
             fencing_agents: options.fencing_agents,
             power_programs: options.power_programs,
+            standby_program: options.standby_program,
             receivers: options.receivers,
             certificate_until_wall_ms,
             monitor: monitor.clone(),

@@ -59,6 +59,8 @@ pub struct DevOptions {
     pub fencing_agents: Arc<[actors::FencingAgent]>,
     /// The programs that let hosts sleep and wake them.
     pub power_programs: Arc<[actors::PowerPrograms]>,
+    /// The program that follows a failover to this cluster, and its timeout.
+    pub standby_program: Option<(actors::ProgramCall, Duration)>,
 }
 
 /// Modifies a simulated host, for example to wrap its driver.
@@ -226,6 +228,7 @@ impl DevCluster {
             drives_zones: true,
             fencing_agents: self.options.fencing_agents.clone(),
             power_programs: self.options.power_programs.clone(),
+            standby_program: self.options.standby_program.clone(),
             receivers: self.options.receivers.clone(),
         };
         Daemon::start(options, files).await

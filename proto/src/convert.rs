@@ -25,6 +25,7 @@ pub mod provider;
 pub mod session;
 pub mod setting;
 pub mod snapshot;
+pub mod standby;
 pub mod store;
 pub mod token;
 pub mod vm;

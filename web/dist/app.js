@@ -84,7 +84,7 @@ import {
 
 // src/pages/overview/sections.tsx
 var t = text.overview;
-var ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "deleting", "pending", "failed", "unknown"];
+var ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "passive", "deleting", "pending", "failed", "unknown"];
 function Phases({ vms: vms2 }) {
   const counts = /* @__PURE__ */ new Map();
   for (const { phase = "" } of vms2) counts.set(phase, (counts.get(phase) ?? 0) + 1);
@@ -265,6 +265,8 @@ var PAGES = [
   { path: "/capacity", page: lazy("Capacity") },
   { path: "/backups", page: lazy("BackupsPage") },
   { path: "/backups/*", page: lazy("BackupsPage") },
+  { path: "/recovery", page: lazy("Recovery") },
+  { path: "/recovery/*", page: lazy("Recovery") },
   { path: "/networks", page: lazy("Networks") },
   { path: "/networks/firewalls", page: lazy("Firewalls") },
   { path: "/networks/check", page: lazy("CheckConnection") },

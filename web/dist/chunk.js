@@ -724,6 +724,7 @@ var pages = {
   capacity: "Capacity",
   backups: "Backups",
   stores: "Stores",
+  recovery: "Recovery",
   networks: "Networks",
   images: "Images",
   storage: "Storage",
@@ -786,7 +787,8 @@ var kinds = {
   move: "Move disks",
   backup: "Back up",
   restore_backup: "Restore backup",
-  store_job: "Job in store"
+  store_job: "Job in store",
+  remote_migrate: "Migrate to cluster"
 };
 var shortcuts = [
   ["Ctrl K", "Find anything, or act on it: “reboot web-1”"],
@@ -942,6 +944,8 @@ var actions = {
     best: "The best that fits",
     load: (host, load2) => `${host} (${load2} in use)`,
     noTarget: "No other host can take it now. Placement says why.",
+    cluster: (name) => `Cluster ${name}`,
+    toCluster: "Its disks are copied while it runs. Then the guest shuts down, and starts in the other cluster. A passive copy stays here for 7 days.",
     moveDisks: "The VM is off: its disks move to the other host."
   },
   hostVerbs,
@@ -1963,7 +1967,8 @@ var NAV_ENTRIES = [
   [
     { id: "cost", path: "/cost", key: "m" },
     { id: "capacity", path: "/capacity", key: "f", clusterWide: true },
-    { id: "backups", path: "/backups", key: "b" }
+    { id: "backups", path: "/backups", key: "b" },
+    { id: "recovery", path: "/recovery", key: "y" }
   ],
   [
     { id: "networks", path: "/networks", key: "n" },
@@ -2158,6 +2163,7 @@ var API_STATES = {
   failed: ["bad", "cross"],
   unknown: ["bad", "triangle"],
   deleting: ["busy", "half"],
+  passive: ["still", "ring"],
   queued: ["still", "ring"],
   unwinding: ["warn", "half"],
   done: ["good", "check"],

@@ -162,7 +162,7 @@ var adviceTexts = {
     moves: "Migrations",
     when: "When",
     times: { "quiet-hour": "In each VM's quiet hour", now: "Now", window: "In its project's window" },
-    at: (time) => `from ${time}`,
+    at: (time2) => `from ${time2}`,
     inWindow: "in the window",
     now: "now",
     begin: "Begin",
@@ -308,15 +308,15 @@ var backupTexts = {
     exemptEffect: "No policy backs it up or takes snapshots of it any more. The reason is kept in its label no-backup; remove that label to undo this.",
     reason: "Reason",
     test: "Test",
-    testTitle: (vm, time) => `Test the backup of ${vm} from ${time}`,
+    testTitle: (vm, time2) => `Test the backup of ${vm} from ${time2}`,
     testEffect: "A temporary VM without a network is restored from it. The test passes if its agent responds, or its console shows a text.",
     consoleText: "Text on the console",
     consoleTextHint: "Empty: that of the VM's policy, or “login:”.",
     protect: "Protect",
     unprotect: "Unprotect",
-    unprotectTitle: (vm, time) => `End the protection of the backup of ${vm} from ${time}?`,
+    unprotectTitle: (vm, time2) => `End the protection of the backup of ${vm} from ${time2}?`,
     unprotectEffect: "If a policy made it and no longer keeps it, it is deleted.",
-    deleteTitle: (vm, time) => `Delete the backup of ${vm} from ${time}?`,
+    deleteTitle: (vm, time2) => `Delete the backup of ${vm} from ${time2}?`,
     deleteEffect: "It is removed from all stores that are not append-only. This cannot be undone."
   },
   restore: {
@@ -324,8 +324,8 @@ var backupTexts = {
     title: (vm) => `Restore ${vm}`,
     when: "As it was",
     at: (day2) => `On ${day2} at`,
-    booted: (time) => `${time}, tested`,
-    notBooted: (time) => `${time}, test failed`,
+    booted: (time2) => `${time2}, tested`,
+    notBooted: (time2) => `${time2}, test failed`,
     from: "From",
     anyStore: "Any store that has it",
     to: "To",
@@ -352,7 +352,7 @@ var backupTexts = {
     copiedTo: "Being copied to",
     sent: "Sent",
     failover: "Last failover",
-    lost: (time) => `at most ${time} of writes lost`,
+    lost: (time2) => `at most ${time2} of writes lost`,
     newer: "Newer disks",
     rescue: (host) => `become a snapshot when ${host} is back`,
     update: "Update now",
@@ -753,7 +753,7 @@ var forecastTexts = {
     later: (day2) => `There will be a forecast on ${day2}.`,
     none: "There is no forecast.",
     held: (percent3) => `Yesterday’s forecast held ${percent3} of the time.`,
-    missed: (value, time) => `Its worst miss was ${value} at ${time}.`,
+    missed: (value, time2) => `Its worst miss was ${value} at ${time2}.`,
     expect: "What to expect",
     within: "Within",
     hours: (count2) => counted2(count2, "hour"),
@@ -826,7 +826,7 @@ var groupTexts = {
     bounds: (min, max) => `${n(min)} to ${n(max)}`,
     desired: (count2) => `, ${n(count2)} desired`,
     between: (min, max) => `between ${n(min)} and ${n(max)}`,
-    status: (count2, summary2) => `${vms2(count2)}, ${summary2}`,
+    status: (count2, summary3) => `${vms2(count2)}, ${summary3}`,
     follows: "Follows",
     cpuAt: (percent3) => `CPU at ${percent3}`,
     loadOf: (load) => `a load of ${load} each`,
@@ -846,7 +846,7 @@ var groupTexts = {
     healthy: "VMs that were healthy",
     needed: "needed for the load",
     expected: "expected",
-    peak: (count2, time) => `Up to ${vms2(count2)} expected, at ${time}.`,
+    peak: (count2, time2) => `Up to ${vms2(count2)} expected, at ${time2}.`,
     atMost: (count2) => `${n(count2)} at most`,
     atLeast: (count2) => `${n(count2)} at least`,
     why: (count2) => `Why ${n(count2)}`,
@@ -941,7 +941,7 @@ var historyTexts = {
     kinds: [["", "All"], ["changed", "Changed"], ["happened", "Happened"]],
     periods: [["1h", "1 h"], ["1d", "1 day"], ["7d", "7 days"], ["", "All"]],
     older: "Older events",
-    keptSince: (time) => `Changes are known since ${time}.`,
+    keptSince: (time2) => `Changes are known since ${time2}.`,
     arrow: (before = "", after = "") => `${before} → ${after}`,
     on: (host) => `on ${host}`,
     edited: (label3) => `${label3} edited`,
@@ -959,7 +959,7 @@ var historyTexts = {
     between: (from, until2) => `${from} to ${until2}`,
     help: "Drag to zoom · ← → to read",
     cursor: "Time in the charts; Enter zooms in",
-    highest: (value, time) => `highest ${value} at ${time}`,
+    highest: (value, time2) => `highest ${value} at ${time2}`,
     of: (whole) => `of ${whole}`,
     cpus: "CPUs",
     memory: "Memory",
@@ -971,7 +971,7 @@ var historyTexts = {
     sent: "sent",
     rest: (count2) => count2 === 1 ? "1 other" : `${n(count2)} others`,
     marks: "What happened",
-    mark: (what, time) => `${what}, ${time}`,
+    mark: (what, time2) => `${what}, ${time2}`,
     asTable: "Show as a table",
     meanFrom: "Mean from",
     nothing: "Nothing was measured in this period yet.",
@@ -1161,6 +1161,77 @@ var networkTexts = {
   }
 };
 
+// src/text/recovery.ts
+var recovery = {
+  none: "No project has a standby.",
+  what: "A standby keeps copies of a project's VMs in another cluster, and starts them there if this one is lost.",
+  needsProvider: "Add the other cluster as a provider first.",
+  label: "What needs attention",
+  promise: (site, up, all, time2) => `If ${site} is lost, ${up === all ? vms2(all) : `${up} of ${vms2(all)}`} ${up === 1 && all === 1 ? "is" : "are"} back in ${time2}.`,
+  unproven: (project) => `The recovery of ${project} was never rehearsed.`,
+  copied: (project, site) => `${project} is copied to ${site}.`,
+  idle: (project) => `${project} has no VM to copy.`,
+  overdue: (count2) => `${vms2(count2)} ${count2 === 1 ? "has" : "have"} no recent copy.`,
+  silent: (site, time2) => `${site} has not responded for ${time2}.`,
+  underway: { rehearsal: "A rehearsal is under way.", failover: "The project is failing over.", switchover: "The project is switching over." },
+  loss: (time2) => `A failover now would lose up to ${time2} of data`,
+  objectives: (rpo, rto) => `RPO ${rpo}, RTO ${rto}`,
+  rehearsed: (when) => `rehearsed ${when}`,
+  reportsThere: (site) => `rehearsals and their reports are at ${site}`,
+  finding: "The last rehearsal found a problem",
+  unreachable: "The standby site lacks the current plan",
+  rolledBack: "The last switchover was rolled back",
+  here: (site) => `Copies from ${site}`,
+  there: (site) => `Copies at ${site}`,
+  after: "Starts after",
+  age: "Age of the data",
+  noCopy: "no copy",
+  check: "Counts as up when",
+  noCheck: "its guest runs",
+  timeline: "In the last run",
+  up: "Up after",
+  runs: "Rehearsals and failovers",
+  noRuns: "None yet.",
+  when: "When",
+  kind: "Kind",
+  vmsUp: "VMs up",
+  took: "Took",
+  result: "Result",
+  of: (up, all) => `${up} of ${all}`,
+  add: "Create standby",
+  change: "Change",
+  changeTitle: (project) => `Change the standby of ${project}`,
+  setEffect: "VMs with the label no-standby are left out. The copies take their capacity and quota in the other cluster.",
+  to: "Standby site",
+  toHint: "A provider that is another cluster, and its project if it has several: muc/shop.",
+  rpo: "RPO",
+  rpoHint: "The greatest age of a copy. Copies are updated twice as often.",
+  rto: "RTO",
+  rtoHint: "The time from a failover until the last VM is up.",
+  allCheck: "Check",
+  checkHint: "tcp:PORT, http:PORT/PATH or agent. Without one, a guest only has to run.",
+  checks: "Checks of single VMs",
+  checksHint: "One on each line: db=tcp:5432.",
+  timeout: "Time for each check",
+  rehearsals: "Rehearse",
+  rehearsalsHint: "Once in each of these windows: sun 3-5.",
+  networks: "Networks with another name there",
+  networksHint: "One on each line: lan=lan-muc.",
+  rehearse: "Rehearse",
+  rehearseTitle: (project) => `Rehearse the recovery of ${project}?`,
+  rehearseEffect: "The copies start in private networks and are checked. What they write is discarded, and they are not updated meanwhile.",
+  switchOver: (site) => `Switch over to ${site}`,
+  switchOverEffect: (count2, site) => `${vms2(count2)} shut down, and start at ${site} with all their data.`,
+  failOver: "Fail over",
+  failOverTitle: (site) => `Are all hosts of ${site} off?`,
+  failOverEffect: (site, loss) => `The VMs start here, without up to ${loss} of writes. If ${site} still runs them, they run twice.`,
+  cancel: "Cancel run",
+  cancelTitle: (project) => `Cancel the run of ${project}?`,
+  dismiss: "Let it continue",
+  deleteTitle: (project) => `Delete the standby of ${project}?`,
+  deleteEffect: "Delete it at both sites. Copies stay until you delete them. Guests at the source then start without asking whether the standby site has taken over."
+};
+
 // src/text/verbs.ts
 var verbTexts = {
   verbs: {
@@ -1238,7 +1309,7 @@ var verbTexts = {
     partly: (done, failed) => `${n(done)} done, ${n(failed)} failed`,
     failed: (state3, reason2) => reason2 ? `${state3}: ${reason2}` : state3,
     moved: (count2) => `${vms2(count2)} moved`,
-    left: (time) => `${time} left`,
+    left: (time2) => `${time2} left`,
     unknown: "the result is not known; see Operations",
     cancelled: "cancelled",
     again: "Try again",
@@ -1441,7 +1512,7 @@ var own = {
     behind: "Entries behind",
     address: "API address",
     version: "Version",
-    silent: (time) => `unreachable for ${time}`,
+    silent: (time2) => `unreachable for ${time2}`,
     tolerance: (count2) => count2 === 1 ? "1 more node may fail without stopping changes." : count2 ? `${n(count2)} more nodes may fail without stopping changes.` : "If one more voter fails, nothing can be changed.",
     leaderless: "There is no leader, so it is not known which nodes keep up.",
     undrivenHost: (node, host, reason2) => `${node} does not drive its host ${host}: ${reason2}`,
@@ -1469,7 +1540,7 @@ var own = {
     recoveryHint: "Keep it outside of the cluster: without it, the secrets in a backup cannot be used. It is not shown again."
   }
 };
-var text2 = { ...text, ...own, everywhere, ...adviceTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...historyTexts, ...networkTexts, ...verbTexts };
+var text2 = { ...text, ...own, everywhere, recovery, ...adviceTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...historyTexts, ...networkTexts, ...verbTexts };
 
 // src/ui/menu.tsx
 function below(element) {
@@ -1532,11 +1603,11 @@ function validationError({ kind, format: format2 }, value = "") {
   if (kind === "keys" && value.split("\n").some((line) => line.trim() && !KEY.test(line.trim()))) return text.form.noKey;
   return void 0;
 }
-var allValid = (fields8, values) => fields8.every((field) => !validationError(field, values[field.name]));
+var allValid = (fields9, values) => fields9.every((field) => !validationError(field, values[field.name]));
 
 // src/ui/draft.ts
 var stored = (key) => JSON.parse(sessionStorage.getItem(key) ?? "{}");
-var filled = (fields8, typed) => ({ ...Object.fromEntries(fields8.map(({ name, value = "" }) => [name, value])), ...typed });
+var filled = (fields9, typed) => ({ ...Object.fromEntries(fields9.map(({ name, value = "" }) => [name, value])), ...typed });
 function useDraft(form, preset) {
   const [key] = s(() => `draft:${location.pathname}${location.search} ${form}`);
   const [typed, setTyped] = s(() => preset ?? stored(key));
@@ -1551,17 +1622,17 @@ function useDraft(form, preset) {
 // src/ui/groups.tsx
 var isUsed = ({ name, value = "" }, values) => (values[name] ?? "") !== value;
 var Groups = ({ groups: groups3, values, input }) => a($, { children: groups3.map(
-  ({ id: id2, title: title3, fields: fields8 }) => title3 ? a("details", { open: fields8.some((field) => isUsed(field, values)) || void 0, children: [
+  ({ id: id2, title: title3, fields: fields9 }) => title3 ? a("details", { open: fields9.some((field) => isUsed(field, values)) || void 0, children: [
     a("summary", { children: title3 }),
-    a("div", { class: "fields", children: fields8.map(input) })
-  ] }, id2) : a("div", { class: "fields", children: fields8.map(input) }, id2)
+    a("div", { class: "fields", children: fields9.map(input) })
+  ] }, id2) : a("div", { class: "fields", children: fields9.map(input) }, id2)
 ) });
 
 // src/ui/action-dialog.tsx
 function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups: groups3 = [], preset, preview, command: command6, run, children }) {
-  const fields8 = [...first, ...groups3.flatMap((group) => group.fields)];
+  const fields9 = [...first, ...groups3.flatMap((group) => group.fields)];
   const { typed, set: set3, discard } = useDraft(title3, preset);
-  const values = filled(fields8, typed);
+  const values = filled(fields9, typed);
   const [confirmation, setConfirmation] = s("");
   const [busy2, setBusy] = s(false);
   const [error, setError] = s();
@@ -1574,7 +1645,7 @@ function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, 
   };
   const submit = async (event) => {
     event.preventDefault();
-    if (!allValid(fields8, values)) return;
+    if (!allValid(fields9, values)) return;
     setBusy(true);
     try {
       const next = await run?.(values, typed);
@@ -1586,9 +1657,9 @@ function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, 
       setBusy(false);
     }
   };
-  const onlyChecks = fields8.every(({ kind }) => kind === "check");
+  const onlyChecks = fields9.every(({ kind }) => kind === "check");
   const direct = !danger && !confirm && onlyChecks;
-  const paths = fields8.map(({ name, path: path13 }) => path13 ?? name);
+  const paths = fields9.map(({ name, path: path14 }) => path14 ?? name);
   const input = (field) => a(
     Field,
     {
@@ -1617,25 +1688,25 @@ function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, 
 // src/pages/backups/data.ts
 var MIN_INTERVAL_MS = 3e3;
 var STATUS_POLL_MS = 6e4;
-async function readAll(path13, name, signal) {
+async function readAll(path14, name, signal) {
   const rows = [];
   let token = "";
   do {
-    const page4 = await get(`${path13}&page.pageToken=${encodeURIComponent(token)}`, signal);
+    const page4 = await get(`${path14}&page.pageToken=${encodeURIComponent(token)}`, signal);
     rows.push(...page4[name] ?? []);
     token = page4.nextPageToken ?? "";
   } while (token && rows.length < VMS_MAX);
   return rows;
 }
 var listPath = (project, list, filter = "") => urlPath`/v1/projects/${project}/${list}?page.pageSize=1000&page.filter=${filter}`;
-var useList = (path13, name, kinds, pollMs = 0) => useFetch(path13, { kinds, pollMs, minIntervalMs: MIN_INTERVAL_MS, read: (path14, signal) => readAll(path14, name, signal) }).value;
+var useList = (path14, name, kinds, pollMs = 0) => useFetch(path14, { kinds, pollMs, minIntervalMs: MIN_INTERVAL_MS, read: (path15, signal) => readAll(path15, name, signal) }).value;
 var useStatuses = (project = "-", filter = "") => useList(listPath(project, "backup-statuses", filter), "statuses", ["backup", "backup policy", "store", "vm"], STATUS_POLL_MS);
 var useBackups = (project, filter) => useList(listPath(project, "backups", filter), "backups", ["backup", "vm"]);
 function useSetup() {
-  const path13 = (list) => session.get()?.project ? void 0 : `/v1/${list}?page.pageSize=1000`;
+  const path14 = (list) => session.get()?.project ? void 0 : `/v1/${list}?page.pageSize=1000`;
   return {
-    stores: useList(path13("stores"), "stores", ["store", "backup"]),
-    policies: useList(path13("backup-policies"), "backupPolicies", ["backup policy", "vm"])
+    stores: useList(path14("stores"), "stores", ["store", "backup"]),
+    policies: useList(path14("backup-policies"), "backupPolicies", ["backup policy", "vm"])
   };
 }
 var reason = (message = "") => message && `${formatMessage(message.replace(/(; [^;`]*`|\. [^.:]*: )novacron .*$/, ""))}.`;
@@ -1743,11 +1814,11 @@ function follow(label3, outcome, result, task = new Task(label3)) {
 }
 var OBJECT_POLL_MS = 1500;
 var OBJECT_POLLS_MAX = 2400;
-function followObject(label3, path13, address2, check) {
+function followObject(label3, path14, address2, check) {
   const task = new Task(label3);
   const poll = async () => {
     for (let polls = 0; polls < OBJECT_POLLS_MAX; polls++) {
-      const { progress, failure } = check(await get(path13));
+      const { progress, failure } = check(await get(path14));
       if (!progress) return failure;
       task.progress(progress, { address: address2 });
       await new Promise((wake2) => setTimeout(wake2, OBJECT_POLL_MS));
@@ -1826,9 +1897,9 @@ function silence(alert = {}) {
 var words = (typed = "") => typed.split(/[\s,]+/).filter(Boolean);
 var toLines = (pairs3 = {}) => Object.entries(pairs3).map(([key, value]) => `${key}=${value}`).join("\n");
 function fromLines(typed = "") {
-  const lines3 = typed.split(/[\n,]/).filter((line) => line.trim());
+  const lines4 = typed.split(/[\n,]/).filter((line) => line.trim());
   return Object.fromEntries(
-    lines3.map((line) => {
+    lines4.map((line) => {
       const [key = "", ...value] = line.split("=");
       return [key.trim(), value.join("=").trim()];
     })
@@ -1883,7 +1954,7 @@ var ALLOWED_PHASES = {
   reboot: ["running"],
   pause: ["running"],
   migrate: ["running", "paused", "stopped"],
-  delete: ["running", "paused", "stopped", "pending", "failed", "creating", "starting", "restarting", "unknown", "migrating"]
+  delete: ["running", "paused", "stopped", "pending", "failed", "creating", "starting", "restarting", "unknown", "migrating", "passive"]
 };
 var REQUIRED_CAPABILITY = { migrate: "migrate", pause: "pause" };
 function supports(vm, capability) {
@@ -1954,24 +2025,28 @@ function actOn(action, vm) {
     )
   );
 }
+var CLUSTER = "cluster:";
 function Migrate({ vm }) {
   const clusterWide = !session.get()?.project;
   const { value } = useFetch(clusterWide ? `${vmPath(vm)}:explain` : void 0);
   const hosts3 = value?.hosts?.filter(({ fits, here }) => fits && !here) ?? [];
   const options2 = hosts3.map(({ host = "", freePpm = 0 }) => [host, t4.load(host, percent(1e6 - freePpm, 1e6))]);
-  const fields8 = clusterWide ? [{ name: "host", label: t4.target, kind: "select", options: [["", t4.best], ...options2] }] : [];
+  const providers = useFetch(clusterWide ? "/v1/providers" : void 0).value?.providers ?? [];
+  const clusters = providers.filter(({ kind }) => kind === "novacron").map(({ name = "" }) => [CLUSTER + name, t4.cluster(name)]);
+  const fields9 = clusterWide ? [{ name: "host", label: t4.target, kind: "select", options: [["", t4.best], ...options2, ...clusters] }] : [];
+  const effect = ({ host = "" }) => host.startsWith(CLUSTER) ? a("p", { children: t4.toCluster }) : a($, { children: [
+    a("p", { children: vm.phase === "stopped" ? t4.moveDisks : t4.effects.migrate }),
+    value && !options2.length && a("p", { class: "wrong", children: t4.noTarget })
+  ] });
   return a(
     ActionDialog,
     {
       title: t4.title(t4.verbs.migrate, vm.name ?? ""),
       verb: t4.verbs.migrate,
-      fields: fields8,
+      fields: fields9,
       command: ({ host }) => novacron("vm migrate", [vm.name], { project: inProject(vm.project), to: host }),
-      run: ({ host }) => send2("migrate", vm, { host }),
-      children: [
-        a("p", { children: vm.phase === "stopped" ? t4.moveDisks : t4.effects.migrate }),
-        value && !options2.length && a("p", { class: "wrong", children: t4.noTarget })
-      ]
+      preview: effect,
+      run: ({ host }) => send2("migrate", vm, { host })
     }
   );
 }
@@ -2150,29 +2225,29 @@ var Maintenance = class {
     this.task.succeed();
   }
   async maintain(name) {
-    const path13 = urlPath`/v1/hosts/${name}`;
+    const path14 = urlPath`/v1/hosts/${name}`;
     this.report(t6.draining(name));
-    await this.expect(path13, "ready");
-    await this.operate(`${path13}:drain`, t6.draining(name));
-    await this.expect(path13, "drained");
-    await this.awaitReboot(name, path13);
+    await this.expect(path14, "ready");
+    await this.operate(`${path14}:drain`, t6.draining(name));
+    await this.expect(path14, "drained");
+    await this.awaitReboot(name, path14);
     this.report(t6.restoring(name));
-    await this.operate(`${path13}:restore`, t6.restoring(name));
+    await this.operate(`${path14}:restore`, t6.restoring(name));
   }
-  async operate(path13, step) {
+  async operate(path14, step) {
     const describe2 = progressMeter();
-    await completion(await change("POST", path13), (operation) => this.report([step, describe2(operation)].filter(Boolean).join(", ")));
+    await completion(await change("POST", path14), (operation) => this.report([step, describe2(operation)].filter(Boolean).join(", ")));
   }
-  async expect(path13, wanted) {
-    const state3 = hostState(await get(path13));
+  async expect(path14, wanted) {
+    const state3 = hostState(await get(path14));
     if (state3 !== wanted) throw new Error(t6.unexpected(state3));
   }
   /** Waits until the host was down and is up again, or is up and the user continues. Polls, because a hidden tab gets no events. */
-  async awaitReboot(name, path13) {
+  async awaitReboot(name, path14) {
     let [wasDown, confirmed] = [false, false];
     const proceed = () => void (confirmed = true);
     for (const end = Date.now() + WAIT_MAX_MS; Date.now() < end; await new Promise((wake2) => setTimeout(wake2, POLL_MS2))) {
-      const host = await get(path13).catch(() => void 0);
+      const host = await get(path14).catch(() => void 0);
       wasDown ||= host !== void 0 && !isUp(host);
       if (host && isUp(host) && (wasDown || confirmed)) return;
       this.report(wasDown ? t6.down(name) : t6.drained(name), wasDown ? [] : [[t6.proceed, proceed]]);
@@ -2202,18 +2277,18 @@ function maintain(hosts3, selected) {
 
 // src/ui/merge.ts
 var displayValue = ({ options: options2, kind, value = "" }, typed = value) => kind === "check" ? typed === "true" ? text.merge.on : text.merge.off : options2?.find(([option]) => option === typed)?.[1] ?? (typed || text.merge.nothing);
-function saveWithMerge({ shown: shown2, read: read2, fields: fields8, send: send6 }) {
+function saveWithMerge({ shown: shown2, read: read2, fields: fields9, send: send6 }) {
   let base = shown2;
   return async (_2, typed) => {
     for (; ; ) {
       try {
-        return void await send6(base, filled(fields8(base), typed));
+        return void await send6(base, filled(fields9(base), typed));
       } catch (error) {
         if (!(error instanceof ApiError) || error.reason !== "ETAG_MISMATCH") throw error;
       }
       const now3 = await read2();
-      const before = new Map(fields8(base).map(({ name, value = "" }) => [name, value]));
-      const conflicts = fields8(now3).filter(({ name, value = "" }) => name in typed && value !== before.get(name) && value !== typed[name]);
+      const before = new Map(fields9(base).map(({ name, value = "" }) => [name, value]));
+      const conflicts = fields9(now3).filter(({ name, value = "" }) => name in typed && value !== before.get(name) && value !== typed[name]);
       base = now3;
       if (conflicts.length) throw new Error([...conflicts.map((field) => text.merge.both(field.label, displayValue(field), displayValue(field, typed[field.name]))), text.merge.again].join(" "));
     }
@@ -2222,9 +2297,9 @@ function saveWithMerge({ shown: shown2, read: read2, fields: fields8, send: send
 
 // src/act/notes.tsx
 var t7 = text2.notes;
-function editNotes(shown2, { path: path13, notes, body, verb: verb2, project }) {
-  const fields8 = (row) => [{ name: "description", label: t7.title, kind: "prose", hint: t7.hint, value: notes(row) ?? "" }];
-  const send6 = (row, { description = "" }) => change("PATCH", path13, body(row, description.trim()));
+function editNotes(shown2, { path: path14, notes, body, verb: verb2, project }) {
+  const fields9 = (row) => [{ name: "description", label: t7.title, kind: "prose", hint: t7.hint, value: notes(row) ?? "" }];
+  const send6 = (row, { description = "" }) => change("PATCH", path14, body(row, description.trim()));
   openDialog(
     a(
       ActionDialog,
@@ -2232,9 +2307,9 @@ function editNotes(shown2, { path: path13, notes, body, verb: verb2, project }) 
         title: t7.of(shown2.name),
         verb: text2.form.save,
         large: true,
-        fields: fields8(shown2),
+        fields: fields9(shown2),
         command: ({ description = "" }) => novacron(verb2, [shown2.name], { project, description: description.trim() || null }),
-        run: saveWithMerge({ shown: shown2, read: () => get(path13), fields: fields8, send: send6 })
+        run: saveWithMerge({ shown: shown2, read: () => get(path14), fields: fields9, send: send6 })
       }
     )
   );
@@ -2511,9 +2586,9 @@ function groupsOf(options2, spec = {}) {
     ...group,
     fields: group.fields.filter(({ name }) => !FIXED.includes(name)).map((field) => ({ ...field, value: values[field.name], hint: HINTS[field.name] ?? field.hint }))
   }));
-  return all.filter(({ fields: fields8 }) => fields8.length);
+  return all.filter(({ fields: fields9 }) => fields9.length);
 }
-var fieldsOf = (spec) => groupsOf({}, spec).flatMap(({ fields: fields8 }) => fields8);
+var fieldsOf = (spec) => groupsOf({}, spec).flatMap(({ fields: fields9 }) => fields9);
 function changed(spec, values) {
   const { image: _2, pool: __, disks: ___, userData: ____, description: _____, nics, rent, ...own2 } = toSpec(values);
   return { ...spec, ...own2, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
@@ -2569,13 +2644,13 @@ function Change({ vm, preset }) {
   const providers = useFetch(clusterWide ? "/v1/providers" : void 0).value?.providers ?? [];
   const options2 = { hosts: machines, providers, networks: useNetworks(vm.project) };
   const [first, ...more] = groupsOf(options2, vm.spec);
-  const path13 = vmPath(vm);
+  const path14 = vmPath(vm);
   const [save2] = s(
     () => saveWithMerge({
       shown: vm,
-      read: () => get(path13),
-      fields: ({ spec }) => groupsOf(options2, spec).flatMap(({ fields: fields8 }) => fields8),
-      send: ({ spec, etag }, values) => change("PATCH", path13, { spec: changed(spec ?? {}, values), etag, exact: needsExact(spec) })
+      read: () => get(path14),
+      fields: ({ spec }) => groupsOf(options2, spec).flatMap(({ fields: fields9 }) => fields9),
+      send: ({ spec, etag }, values) => change("PATCH", path14, { spec: changed(spec ?? {}, values), etag, exact: needsExact(spec) })
     })
   );
   return a(ActionDialog, { title: text.vm.changeTitle(vm.name ?? ""), verb: text.form.save, fields: first?.fields, groups: more, preset, command: (values) => command(vm, values), run: save2 });
@@ -2646,7 +2721,7 @@ function detach(volume) {
 }
 function grow(volume) {
   const { name = "", project } = volume;
-  const fields8 = ({ sizeMib }) => [{ name: "size", label: t11.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
+  const fields9 = ({ sizeMib }) => [{ name: "size", label: t11.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
   const read2 = () => get(path3(volume));
   openDialog(
     a(
@@ -2654,9 +2729,9 @@ function grow(volume) {
       {
         title: t11.growTitle(name),
         verb: t11.grow,
-        fields: fields8(volume),
+        fields: fields9(volume),
         command: ({ size: size5 }) => novacron("volume resize", [name, size5], { project: inProject(project) }),
-        run: saveWithMerge({ shown: volume, read: read2, fields: fields8, send: ({ etag }, { size: size5 = "" }) => change("PATCH", path3(volume), { sizeMib: toMib(size5), etag }) }),
+        run: saveWithMerge({ shown: volume, read: read2, fields: fields9, send: ({ etag }, { size: size5 = "" }) => change("PATCH", path3(volume), { sizeMib: toMib(size5), etag }) }),
         children: a("p", { children: t11.growHint })
       }
     )
@@ -2849,14 +2924,14 @@ async function editSpec(shown2, edit2) {
     }
   }
 }
-function openEdit(vms3, { title: title3, verb: verb2 = text2.form.save, fields: fields8, command: command6, apply }) {
+function openEdit(vms3, { title: title3, verb: verb2 = text2.form.save, fields: fields9, command: command6, apply }) {
   const run = async (values) => {
     if (vms3.length > 1 || !vms3[0]) return forEach(title3, vms3, (vm) => apply(vm, values));
     await apply(vms3[0], values);
     new Task(title3).succeed();
   };
   openDialog(
-    a(ActionDialog, { title: title3, verb: verb2, fields: fields8, confirm: confirmationFor(vms3), command: vms3.length > COMMANDS_MAX ? void 0 : (values) => vms3.map((vm) => command6(vm, values)).join("\n"), run, children: vms3.length > 1 && a(Names, { rows: vms3 }) })
+    a(ActionDialog, { title: title3, verb: verb2, fields: fields9, confirm: confirmationFor(vms3), command: vms3.length > COMMANDS_MAX ? void 0 : (values) => vms3.map((vm) => command6(vm, values)).join("\n"), run, children: vms3.length > 1 && a(Names, { rows: vms3 }) })
   );
 }
 var update = (vm, options2) => novacron("vm update", [vm.name], { project: inProject(vm.project), ...options2 });
@@ -3000,9 +3075,9 @@ var OBJECT = /^\/(vms\/[^/]+|hosts|projects|providers)\/[^/]+/;
 var recentPaths = () => stored2("recent", []);
 function recordVisits() {
   const record = () => {
-    const path13 = OBJECT.exec(route.get().path)?.[0];
+    const path14 = OBJECT.exec(route.get().path)?.[0];
     const recent2 = recentPaths();
-    if (path13 && path13 !== recent2.get()[0]) recent2.set([path13, ...recent2.get().filter((other) => other !== path13)].slice(0, RECENT_MAX));
+    if (path14 && path14 !== recent2.get()[0]) recent2.set([path14, ...recent2.get().filter((other) => other !== path14)].slice(0, RECENT_MAX));
   };
   route.listen(record);
   record();
@@ -3416,14 +3491,14 @@ function atItsField(error) {
   throw problem?.includes("no time zone") ? ApiError.invalid("timeZone", problem) : error;
 }
 function changePolicy({ name, advice }) {
-  const path13 = urlPath`/v1/projects/${name}`;
+  const path14 = urlPath`/v1/projects/${name}`;
   const command6 = (values) => {
     const { mode, window, timeZone, dailyPercent, metered } = toPolicy(values);
     return novacron("project update", [name], { advice: mode, window: window || "none", "time-zone": timeZone, "advice-share": dailyPercent, metered: String(metered) });
   };
   const run = async (_2, typed) => {
-    const { etag, advice: advice2 } = await get(path13);
-    await change("PATCH", path13, { etag, advice: toPolicy(filled(fields(advice2), typed)) }).catch(atItsField);
+    const { etag, advice: advice2 } = await get(path14);
+    await change("PATCH", path14, { etag, advice: toPolicy(filled(fields(advice2), typed)) }).catch(atItsField);
   };
   openDialog(
     a(ActionDialog, { title: t19.title(name), verb: text2.form.save, fields: fields(advice), preview: ({ mode }) => mode === "apply" && a("p", { class: "message", children: t19.effect }), command: command6, run, children: advice?.paused && a("p", { children: t19.pausedEffect }) })
@@ -4024,14 +4099,14 @@ function term({ not, field, label: label3, values, compare: compare3 }, names) {
   if (typeof name === "function") return not ? void 0 : name(lower);
   return name && `${name}${not ? "!=" : "="}${lower}`;
 }
-function textAt(row, path13) {
-  const steps = path13.startsWith("labels.") ? [..."labels" in row || !("spec" in row) ? [] : ["spec"], "labels", path13.slice(7)] : path13.split(".");
+function textAt(row, path14) {
+  const steps = path14.startsWith("labels.") ? [..."labels" in row || !("spec" in row) ? [] : ["spec"], "labels", path14.slice(7)] : path14.split(".");
   const found = steps.reduce((at, step) => at?.[step], row);
   return found === void 0 || found === null ? "" : String(found);
 }
 function matchesTerm2(row, term2) {
-  const [, path13 = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
-  const text3 = textAt(row, path13);
+  const [, path14 = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
+  const text3 = textAt(row, path14);
   return sign === ":" ? text3.includes(value) : text3 === value === (sign === "=");
 }
 var terms = (parts, names) => parts.map((part) => term(part, names)?.split(" AND "));
@@ -4161,8 +4236,8 @@ function Rules() {
 var t29 = text2.backupActions;
 var EXEMPT_LABEL = "no-backup";
 var backupPath = ({ project, id: id2 }) => urlPath`/v1/projects/${project}/backups/${id2}`;
-async function begin(verb2, name, path13, body) {
-  follow(`${verb2} ${name}`, await change("POST", path13, body));
+async function begin(verb2, name, path14, body) {
+  follow(`${verb2} ${name}`, await change("POST", path14, body));
 }
 var reportFailure = (action) => void action.catch((error) => showNotice(errorMessage(error)));
 function backUp({ project, vm = "", policy }, stores2 = []) {
@@ -4185,9 +4260,9 @@ function backUp({ project, vm = "", policy }, stores2 = []) {
 var pairs2 = (labels2 = {}) => Object.entries(labels2).map(([key, value]) => `${key}=${value}`);
 var labelCommand = ({ project, vm }, labels2) => novacron("vm update", [vm], { project: inProject(project), label: pairs2(labels2) });
 async function addLabels({ project, vm }, labels2) {
-  const path13 = urlPath`/v1/projects/${project}/vms/${vm}`;
-  const { spec, etag } = await get(path13);
-  await change("PATCH", path13, { spec: { ...spec, labels: { ...spec?.labels, ...labels2 } }, etag });
+  const path14 = urlPath`/v1/projects/${project}/vms/${vm}`;
+  const { spec, etag } = await get(path14);
+  await change("PATCH", path14, { spec: { ...spec, labels: { ...spec?.labels, ...labels2 } }, etag });
 }
 function adoptable({ project, spec }, policies = []) {
   const fits = (labels2 = {}) => Object.entries(labels2).every(([key, value]) => (spec?.labels?.[key] ?? value) === value);
@@ -4330,8 +4405,8 @@ function Restore({ backups, first }) {
   );
 }
 function timeOption(backup) {
-  const [time, result] = [format(backup, { timeStyle: "medium" }), backup.test?.result];
-  return [backup.id ?? "", result === "passed" ? t30.booted(time) : result === "failed" ? t30.notBooted(time) : time];
+  const [time2, result] = [format(backup, { timeStyle: "medium" }), backup.test?.result];
+  return [backup.id ?? "", result === "passed" ? t30.booted(time2) : result === "failed" ? t30.notBooted(time2) : time2];
 }
 function When({ backups, chosen, choose, children }) {
   const days = groupBy(backups, dayOf);
@@ -4518,11 +4593,11 @@ var DAY_S = 86400;
 var path6 = (name) => urlPath`/v1/backup-policies/${name}`;
 var KEEP = { last: "keep-last", hours: "keep-hourly", days: "keep-daily", weeks: "keep-weekly", months: "keep-monthly", years: "keep-yearly" };
 var PERIODS = Object.keys(KEEP);
-var interval = (seconds3 = 0) => seconds3 ? durationInput(seconds3 * 1e3) : "";
+var interval = (seconds4 = 0) => seconds4 ? durationInput(seconds4 * 1e3) : "";
 var toSeconds = (typed = "") => toMs(typed) / 1e3 || 0;
-var intervalField = (name, label3, seconds3, hint) => ({ name, label: label3, hint, value: interval(seconds3), format: [/^\d+[smhd]$/, t33.noInterval] });
+var intervalField = (name, label3, seconds4, hint) => ({ name, label: label3, hint, value: interval(seconds4), format: [/^\d+[smhd]$/, t33.noInterval] });
 function ownMaxAge({ maxAgeSeconds, everySeconds = 0, hours }) {
-  const [from = 0, until2 = 0] = (hours?.split("-") ?? []).map((time) => Date.parse(`1970-01-01T${time}Z`) / 1e3);
+  const [from = 0, until2 = 0] = (hours?.split("-") ?? []).map((time2) => Date.parse(`1970-01-01T${time2}Z`) / 1e3);
   return maxAgeSeconds === 2 * everySeconds + (from - until2 + DAY_S) % DAY_S ? void 0 : maxAgeSeconds;
 }
 var fields3 = (policy, stores2) => [
@@ -5216,8 +5291,8 @@ var t45 = text2.charts;
 var WIDTH = 600;
 var HEIGHT = 64;
 var shareOf = ({ from, until: until2 }, at) => (at - from) / Math.max(1, until2 - from);
-var sumAt = (lines3, index) => lines3.reduce((sum2, { values }) => sum2 + (values[index] ?? 0), 0);
-var reading = ({ lines: lines3, stacked, format: format2 }, index) => stacked ? format2(sumAt(lines3, index)) : lines3.map(({ name, values }) => `${format2(values[index] ?? 0)} ${name}`.trim()).join(" · ");
+var sumAt = (lines4, index) => lines4.reduce((sum2, { values }) => sum2 + (values[index] ?? 0), 0);
+var reading = ({ lines: lines4, stacked, format: format2 }, index) => stacked ? format2(sumAt(lines4, index)) : lines4.map(({ name, values }) => `${format2(values[index] ?? 0)} ${name}`.trim()).join(" · ");
 function roundUp(value, binary) {
   if (binary) return 2 ** Math.ceil(Math.log2(Math.max(value, 2048)));
   const power2 = 10 ** Math.floor(Math.log10(Math.max(value, 0.2)));
@@ -5229,8 +5304,8 @@ function runs({ times, step }) {
   return all;
 }
 function Caption({ chart, period, cursor }) {
-  const { label: label3, lines: lines3, format: format2, limit } = chart;
-  const totals = period.times.map((_2, index2) => sumAt(lines3, index2));
+  const { label: label3, lines: lines4, format: format2, limit } = chart;
+  const totals = period.times.map((_2, index2) => sumAt(lines4, index2));
   const most = Math.max(0, ...totals);
   const last = period.until - (period.times.at(-1) ?? 0) <= 3 * period.step ? totals.length - 1 : void 0;
   const index = cursor ?? last;
@@ -5239,7 +5314,7 @@ function Caption({ chart, period, cursor }) {
     a("span", { class: "label", children: label3 }),
     a("b", { children: value(totals[index ?? 0]) }),
     limit ? a("small", { children: t45.of(format2(limit)) }) : null,
-    lines3.map(({ name, style, values }) => name && a("small", { class: `line-name ${style}`, children: [
+    lines4.map(({ name, style, values }) => name && a("small", { class: `line-name ${style}`, children: [
       name,
       " ",
       value(values[index ?? 0])
@@ -5248,16 +5323,16 @@ function Caption({ chart, period, cursor }) {
   ] });
 }
 function Chart({ chart, period, cursor }) {
-  const { lines: lines3, stacked, format: format2, binary, limit = 0 } = chart;
-  const heights = lines3.map((line, count2) => stacked ? line.values.map((_2, index) => sumAt(lines3.slice(0, count2 + 1), index)) : line.values);
+  const { lines: lines4, stacked, format: format2, binary, limit = 0 } = chart;
+  const heights = lines4.map((line, count2) => stacked ? line.values.map((_2, index) => sumAt(lines4.slice(0, count2 + 1), index)) : line.values);
   const most = Math.max(0, ...heights.flat());
   const top = limit && most <= 1.05 * limit ? limit : roundUp(most, binary);
   const x = (index = 0) => (WIDTH * shareOf(period, period.times[index] ?? 0)).toFixed(1);
-  const path13 = (values = [], run) => `M${run.map((index) => `${x(index)} ${(HEIGHT * (1 - (values[index] ?? 0) / top)).toFixed(1)}`).join("L")}h0`;
+  const path14 = (values = [], run) => `M${run.map((index) => `${x(index)} ${(HEIGHT * (1 - (values[index] ?? 0) / top)).toFixed(1)}`).join("L")}h0`;
   const parts = runs(period);
-  const drawn = lines3.map(({ name, style }, count2) => a("g", { class: style, children: [
-    (stacked || !count2) && a("path", { class: "area", d: parts.map((run) => `${path13(heights[count2], run)}V${HEIGHT}H${x(run[0])}Z`).join("") }),
-    a("path", { class: "line", d: parts.map((run) => path13(heights[count2], run)).join("") })
+  const drawn = lines4.map(({ name, style }, count2) => a("g", { class: style, children: [
+    (stacked || !count2) && a("path", { class: "area", d: parts.map((run) => `${path14(heights[count2], run)}V${HEIGHT}H${x(run[0])}Z`).join("") }),
+    a("path", { class: "line", d: parts.map((run) => path14(heights[count2], run)).join("") })
   ] }, name));
   return a("figure", { class: `chart ${stacked ? "stacked" : ""}`, children: [
     a(Caption, { chart, period, cursor }),
@@ -5283,8 +5358,8 @@ function levelsOf(limit, limitLabel, values, format2) {
   const top = limit || Math.max(0, ...values.map(({ value = 0 }) => value));
   return top ? [{ value: top, label: limit ? limitLabel : format2(top), isLimit: limit > 0 }, { value: top / 2, label: format2(top / 2) }] : [];
 }
-function nearest(points, time, reach) {
-  const distance = ({ at }) => Math.abs(Number(at) - time);
+function nearest(points, time2, reach) {
+  const distance = ({ at }) => Math.abs(Number(at) - time2);
   return points.filter((point) => distance(point) <= reach).sort((a5, b) => distance(a5) - distance(b))[0];
 }
 function Outlook({ label: label3, times: [from, now3, until2], curves: all, band = [], levels, format: format2, formatTime = clockTime }) {
@@ -5349,8 +5424,8 @@ var FORMATS = {
 };
 var availableOn = (at) => t47.later(new Date(1e3 * Number(at)).toLocaleDateString(void 0, { weekday: "long" }));
 var hour = (at) => new Date(1e3 * at).toLocaleTimeString(void 0, { timeStyle: "short" });
-function UsageForecast({ path: path13, command: command6, periods }) {
-  const { value: forecast, error } = useFetch(`${path13}/forecast`, { pollMs: POLL_MS6, showsError: true });
+function UsageForecast({ path: path14, command: command6, periods }) {
+  const { value: forecast, error } = useFetch(`${path14}/forecast`, { pollMs: POLL_MS6, showsError: true });
   const [requested, resources = []] = [useQuery("resource"), forecast?.resources];
   const shown2 = resources.find(({ resource }) => resource === requested) ?? resources[0];
   const choices = resources.map(({ resource }) => ({ value: resource, label: text2.charts[resource] }));
@@ -5495,8 +5570,8 @@ function searchData2(vm) {
   const network = nics.map(({ network: network2 = "" }) => network2);
   if (!memoryTexts.has(memoryMib)) memoryTexts.set(memoryMib, mib(memoryMib).replace(" ", ""));
   const words2 = [vm.name, vm.phase, vm.host || vm.message, vm.project, image, memoryTexts.get(memoryMib), ...vm.addresses ?? [], ...network, ...pairs3, description].join(" ").toLowerCase();
-  const fields8 = { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, group: vm.group, image: [image, family(image)], network, address: vm.addresses, pool, failover };
-  const result = { words: words2, labels: labels2, fields: fields8, ids: [vm.id, ...vm.macs ?? []].join(" ") };
+  const fields9 = { name: vm.name, state: vm.phase, host: vm.host, project: vm.project, group: vm.group, image: [image, family(image)], network, address: vm.addresses, pool, failover };
+  const result = { words: words2, labels: labels2, fields: fields9, ids: [vm.id, ...vm.macs ?? []].join(" ") };
   cache.set(vm, result);
   return result;
 }
@@ -5574,11 +5649,11 @@ function columnsOf(ids2, extras) {
 var t49 = text2.groupFields;
 var COUNT = { kind: "number", format: [/^\d{1,9}$/, t49.noCount] };
 var DURATION = { format: [/^\d{1,4}[smhd]$/, text2.backupPolicies.noInterval] };
-var secondsInput = (seconds3) => seconds3 === void 0 ? "" : seconds3 ? durationInput(1e3 * seconds3) : "0s";
+var secondsInput = (seconds4) => seconds4 === void 0 ? "" : seconds4 ? durationInput(1e3 * seconds4) : "0s";
 var toSeconds2 = (typed = "") => typed.trim() ? toMs(typed) / 1e3 : void 0;
 var lines = (typed = "") => typed.split("\n").map((line) => line.trim()).filter(Boolean);
 var targetOf = ({ follows: follows2, target = "" }) => follows2 && `${follows2}=${target.trim()}`;
-var flat = (all) => all.flatMap(({ fields: fields8 }) => fields8);
+var flat = (all) => all.flatMap(({ fields: fields9 }) => fields9);
 function ruleGroups(spec) {
   const [follows2, target] = spec.target?.split("=") ?? [];
   const size5 = [
@@ -5630,7 +5705,7 @@ function ruleOptions(values, before = {}) {
 }
 var without = (all, names) => all.map((group) => ({ ...group, fields: group.fields.filter(({ name }) => !names.includes(name)) }));
 var mapFields = (all, map) => all.map((group) => ({ ...group, fields: group.fields.map((field) => ({ ...field, ...map(field) })) }));
-var forTemplate = (vmGroups) => mapFields(without(vmGroups, ["until", "stopped", "protected", "publish"]), ({ name, path: path13, hint }) => ({ path: path13?.replace("spec.", "template."), hint: name === "network" ? t49.networkHint : hint }));
+var forTemplate = (vmGroups) => mapFields(without(vmGroups, ["until", "stopped", "protected", "publish"]), ({ name, path: path14, hint }) => ({ path: path14?.replace("spec.", "template."), hint: name === "network" ? t49.networkHint : hint }));
 var templateValues = (spec) => ({
   ...valuesOf(spec),
   image: spec.image ?? "",
@@ -5896,7 +5971,7 @@ var save = (name, v2, row) => change("PUT", path9(name), { vcpus: Number(v2.vcpu
 function add(providers, existing) {
   const regions = providers.flatMap(({ name: name2, tariffs = [] }) => tariffs.map(({ region }) => `${name2}/${region}`));
   const name = ({ region, family: family2 = "" }) => `${region}/${family2.trim()}`;
-  const fields8 = [
+  const fields9 = [
     { name: "region", label: text2.providers.region, kind: "select", options: regions.map((region) => [region, region]), value: regions[0] },
     { name: "family", label: t53.family, hint: t53.familyHint, required: true, format: [/^\w[\w.-]*$/, t53.familyHint] }
   ];
@@ -5905,7 +5980,7 @@ function add(providers, existing) {
     await save(name(values), values);
   };
   openDialog(
-    a(ActionDialog, { title: t53.add, verb: text2.form.save, fields: [...fields8, ...terms2()], command: (values) => command4(name(values), values), run, children: a("p", { children: t53.addEffect }) })
+    a(ActionDialog, { title: t53.add, verb: text2.form.save, fields: [...fields9, ...terms2()], command: (values) => command4(name(values), values), run, children: a("p", { children: t53.addEffect }) })
   );
 }
 var edit = (row) => openDialog(a(ActionDialog, { title: t53.changeTitle(nameOf2(row)), verb: text2.form.save, fields: terms2(row), command: (v2) => command4(nameOf2(row), v2, row), run: (v2) => save(nameOf2(row), v2, row) }));
@@ -6085,12 +6160,12 @@ var quote = (value = "") => `"${value.replace(/(^|;)(?=[\t\r\n]|[\s"]*[=+\-@])/g
 var decimal2 = (micros3 = "0") => micros3.padStart(7, "0").replace(/\d{6}$/, ".$&");
 async function downloadCsv(month) {
   const { costs = [], currency } = await get(`/v1/costs?by=account&month=${month}`);
-  const lines3 = costs.map((row) => [
+  const lines4 = costs.map((row) => [
     ...[month, row.unused ? "(unused)" : row.project, row.provider, row.region, row.labelKey, row.labelValue].map(quote),
     ...[row.ownMicros, row.rentedMicros, row.totalMicros, row.expectedMicros].map(decimal2),
     quote(currency)
   ]);
-  const file = new Blob([HEAD, ...lines3].map((cells2) => `${cells2.join(",")}\r
+  const file = new Blob([HEAD, ...lines4].map((cells2) => `${cells2.join(",")}\r
 `), { type: "text/csv" });
   const link4 = Object.assign(document.createElement("a"), { href: URL.createObjectURL(file), download: `cost-${month}.csv` });
   link4.click();
@@ -6461,18 +6536,18 @@ function useForm({ arrange }) {
   const initial = { project: first, image: defaultImage, sshKeys: sshKeys.get(), ...defaults && defaultValues(defaults, typed) };
   const chosen = projects?.find(({ name }) => name === project);
   const all = arrange(groups({ ...options2, projects: projects ?? [{ name: first }], bridges: chosen?.offers?.bridges, initial }));
-  const fields8 = all.flatMap((group) => group.fields);
-  const values = filled(fields8, typed);
+  const fields9 = all.flatMap((group) => group.fields);
+  const values = filled(fields9, typed);
   const mostUsed = own2.reduce((a5, b) => (a5?.vms ?? -1) >= (b.vms ?? 0) ? a5 : b, void 0)?.name;
   y(() => {
     if (!options2.images || own2.some(({ name }) => name === values.image)) return;
     setDefaultImage(mostUsed ?? "");
     set3({ name: "image" }, "");
   }, [mostUsed, project]);
-  return { all, fields: fields8, values, initial, defaults, budget: chosen?.budget, sshKeys, set: set3, discard };
+  return { all, fields: fields9, values, initial, defaults, budget: chosen?.budget, sshKeys, set: set3, discard };
 }
 function CreateForm({ of: of2, children }) {
-  const { all, fields: fields8, values, initial, defaults, budget, sshKeys, set: set3, discard } = useForm(of2);
+  const { all, fields: fields9, values, initial, defaults, budget, sshKeys, set: set3, discard } = useForm(of2);
   const plan2 = usePlan2(defaults ? of2.planned(values) : {});
   const [submitError, setSubmitError] = s();
   const [busy2, setBusy] = s(false);
@@ -6480,7 +6555,7 @@ function CreateForm({ of: of2, children }) {
   const error = submitError ?? plan2.error;
   const submit = async (event) => {
     event.preventDefault();
-    if (!allValid(fields8, values)) return;
+    if (!allValid(fields9, values)) return;
     setBusy(true);
     try {
       await of2.send(values);
@@ -6511,7 +6586,7 @@ function CreateForm({ of: of2, children }) {
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: all, values, input }),
-        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields8.map(({ name, path: path13 }) => path13 ?? name)) || t63.fixFields }),
+        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields9.map(({ name, path: path14 }) => path14 ?? name)) || t63.fixFields }),
         a("div", { class: "buttons", children: a("button", { class: "main", disabled: busy2 || !defaults || blocker !== void 0, title: blocker, children: busy2 ? text.form.busy : of2.verb }) }),
         a(Command, { line: of2.command(values, initial) })
       ] }),
@@ -6609,9 +6684,9 @@ var ICONS3 = {
 
 // src/pages/operations/steps.tsx
 function StepList({ operation }) {
-  const time = useCell(now);
+  const time2 = useCell(now);
   const steps = operation.steps ?? [];
-  const end = operation.endedAt ? Date.parse(operation.endedAt) : time;
+  const end = operation.endedAt ? Date.parse(operation.endedAt) : time2;
   return a($, { children: [
     steps.length > 0 && a("ol", { class: "steps", children: steps.map((step, index) => a("li", { children: [
       a("span", { children: step.name?.replaceAll("_", " ") }),
@@ -6701,7 +6776,7 @@ function EventsPage() {
   const { value } = useFetch(`/v1/events?${query}`, { kinds: untilRevision ? [] : kind ? [kind, "operation"] : ["vm", "vm group", "operation", "host", "network", "firewall", "address", "address pool"] });
   const events = value?.events ?? [];
   const rows = A(() => entries(events).filter(({ change: change2 }) => kind || !HIDDEN.includes(change2.kind)), [value]);
-  const oldest = events.length === LIMIT && events[0]?.revision;
+  const oldest2 = events.length === LIMIT && events[0]?.revision;
   const set3 = (values) => setQuery({ ...values, until: "" });
   const field = (id2, label3, value2) => a("input", { type: "search", "aria-label": label3, placeholder: label3, value: value2, onChange: (event) => set3({ [id2]: event.currentTarget.value.trim() }) });
   return a($, { children: [
@@ -6714,7 +6789,7 @@ function EventsPage() {
       kind && !untilRevision && a(Command, { line: novacron("event list", [], { selector: name && `${kind}=${name}`, kind: name ? "" : kind, by, since: period, limit: LIMIT }) })
     ] }),
     value && a(HistoryList, { entries: rows }),
-    oldest && a("p", { class: "older", children: a("a", { href: `/events?${new URLSearchParams({ kind, name, by, period, until: String(BigInt(oldest) - 1n) })}`, children: t66.older }) })
+    oldest2 && a("p", { class: "older", children: a("a", { href: `/events?${new URLSearchParams({ kind, name, by, period, until: String(BigInt(oldest2) - 1n) })}`, children: t66.older }) })
   ] });
 }
 
@@ -6842,10 +6917,10 @@ var Selected2 = ({ hosts: hosts3, clear }) => a(ActionGroup, { class: "selected"
 
 // src/pages/everywhere/lists.tsx
 var c5 = text2.columns;
-var ClusterLink = ({ cluster: cluster2, path: path13 = "/", children }) => a("a", { href: `/v1/open?${new URLSearchParams({ cluster: cluster2, path: path13 })}`, target: "_self", children });
+var ClusterLink = ({ cluster: cluster2, path: path14 = "/", children }) => a("a", { href: `/v1/open?${new URLSearchParams({ cluster: cluster2, path: path14 })}`, target: "_self", children });
 var plain = (id2, name, value, share3 = 1) => ({ id: id2, name, share: share3, wide: true, sortKey: (row) => value(row) ?? "", cell: value });
-function firstColumns(path13, state3) {
-  const link4 = (row) => a(ClusterLink, { cluster: row.cluster, path: path13(row), children: row.name || row.cluster });
+function firstColumns(path14, state3) {
+  const link4 = (row) => a(ClusterLink, { cluster: row.cluster, path: path14(row), children: row.name || row.cluster });
   return [
     { id: "name", name: c5.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: link4 },
     { id: "cluster", name: text2.everywhere.cluster, sortKey: ({ cluster: cluster2 }) => cluster2, cell: ({ cluster: cluster2 }) => cluster2 },
@@ -6887,7 +6962,7 @@ var ALERTS2 = {
   columns: [
     ...firstColumns(({ name }) => urlPath`/alerts?q=${name}`, alertState),
     plain("severity", text2.everywhere.severity, ({ severity: severity2 }) => severity2),
-    plain("summary", text2.alerts.summary, ({ summary: summary2, rule }) => summary2 || rule, 4),
+    plain("summary", text2.alerts.summary, ({ summary: summary3, rule }) => summary3 || rule, 4),
     { id: "since", name: text2.alerts.since, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) }
   ]
 };
@@ -6895,9 +6970,9 @@ var ALERTS2 = {
 // src/pages/everywhere/page.tsx
 var t68 = text2.everywhere;
 function Everywhere() {
-  const { path: path13 } = useCell(route);
+  const { path: path14 } = useCell(route);
   if (useCell(signedOut)) return a(Ended, { title: t68.signedOut });
-  return path13 === "/hosts" ? a(View, { list: HOSTS2 }, path13) : path13 === "/alerts" ? a(View, { list: ALERTS2 }, path13) : a(View, { list: VMS });
+  return path14 === "/hosts" ? a(View, { list: HOSTS2 }, path14) : path14 === "/alerts" ? a(View, { list: ALERTS2 }, path14) : a(View, { list: VMS });
 }
 var Ended = ({ title: title3 }) => a("main", { children: [
   a(Heading, { title: title3, children: t68.again }),
@@ -7146,9 +7221,9 @@ function Counts({ group }) {
     history2?.samples ? a(CountChart, { group, history: history2, seconds: Number(period) }) : a("p", { class: "hint", children: history2 ? text2.charts.nothing : text2.footer.connecting })
   ] });
 }
-function CountChart({ group: { spec }, history: history2, seconds: seconds3 }) {
+function CountChart({ group: { spec }, history: history2, seconds: seconds4 }) {
   const [{ samples = [], forecast = [], stepSeconds: step }, { min = 0, max = 0 }, now3] = [history2, spec, Number(history2.until)];
-  const ahead = forecast.filter(({ at }) => Number(at) <= now3 + seconds3 / 2);
+  const ahead = forecast.filter(({ at }) => Number(at) <= now3 + seconds4 / 2);
   const peak = [...ahead].sort((a5, b) => (b.vms ?? 0) - (a5.vms ?? 0))[0];
   const counts = (all) => all.map(({ at, vms: vms3 }) => ({ at, value: vms3 }));
   const lower = min > 0 && min < 0.85 * max ? [{ value: min, label: t72.atLeast(min) }] : [];
@@ -7157,7 +7232,7 @@ function CountChart({ group: { spec }, history: history2, seconds: seconds3 }) {
       Outlook,
       {
         label: t72.chart,
-        times: [now3 - seconds3, now3, Math.max(now3, Number(ahead.at(-1)?.at ?? 0))],
+        times: [now3 - seconds4, now3, Math.max(now3, Number(ahead.at(-1)?.at ?? 0))],
         curves: [
           { name: t72.healthy, style: "measured", points: counts(samples), step, stairs: true },
           { name: t72.needed, style: "compared", points: samples.flatMap(({ at, needed }) => needed === void 0 ? [] : { at, value: needed }), step },
@@ -7212,12 +7287,12 @@ function GroupPage({ names: [project = "", name = "", part] }) {
   const { value: group, error } = useFetch(groupPath({ project, name }), { ...LIVE, showsError: true });
   const within = [text2.pages.groups ?? "", "/groups"];
   if (!group) return a(Heading, { title: name, within, children: placeholderText(error, t73.missing(project)) });
-  const { state: state3, summary: summary2, counts, spec, manualCount, manualUntil = "", costMicrosPerHour } = group;
+  const { state: state3, summary: summary3, counts, spec, manualCount, manualUntil = "", costMicrosPerHour } = group;
   const current = TAB_IDS.find((id2) => id2 === part) ?? "summary";
   const View2 = TABS[current];
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions2, { group }), children: [
-      a(State, { state: ICONS3[state3], word: t73.status(counts.vms ?? 0, summary2) }),
+      a(State, { state: ICONS3[state3], word: t73.status(counts.vms ?? 0, summary3) }),
       a("span", { children: manualCount === void 0 ? t73.between(spec.min ?? 0, spec.max ?? 0) : a4.manual(manualCount, clockTime(Date.parse(manualUntil))) }),
       a("span", { children: [
         text2.columns.project,
@@ -7282,7 +7357,7 @@ var COLUMNS13 = [
   { id: "now", name: t74.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
   { id: "template", name: t74.parts.template, share: 1.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
   { id: "cost", name: c6.month, share: 0.9, wide: true, number: true, descending: true, sortKey: (row) => Number(row.costMicrosPerHour ?? -1), cell: (row) => row.costMicrosPerHour && perMonth(row.costMicrosPerHour) },
-  { id: "state", name: c6.state, share: 1.6, sortKey: ({ state: state3 }) => state3, cell: ({ state: state3, summary: summary2 }) => a(State, { state: ICONS3[state3], word: summary2 }) }
+  { id: "state", name: c6.state, share: 1.6, sortKey: ({ state: state3 }) => state3, cell: ({ state: state3, summary: summary3 }) => a(State, { state: ICONS3[state3], word: summary3 }) }
 ];
 function matching3(all, filter) {
   const parts = parse(filter);
@@ -7440,10 +7515,10 @@ var RESOURCES2 = [
 function useSpan() {
   const [from, until2, requested] = [Number(useQuery("from")), Number(useQuery("until")), useQuery("period")];
   if (from > 0 && until2 > from && Number.isSafeInteger(from) && until2 < 2 ** 32) return { seconds: until2 - from, fixed: { from: String(from), until: String(Math.round(until2)) }, pollMs: 0 };
-  const [seconds3 = HOUR2, , pollMs = 0] = PERIODS3.find(([seconds4]) => seconds4 === (requested || HOUR2)) ?? [];
-  return { seconds: Number(seconds3), fixed: void 0, pollMs };
+  const [seconds4 = HOUR2, , pollMs = 0] = PERIODS3.find(([seconds5]) => seconds5 === (requested || HOUR2)) ?? [];
+  return { seconds: Number(seconds4), fixed: void 0, pollMs };
 }
-var startOf = ({ fixed, seconds: seconds3 }) => Number(fixed?.from ?? Math.floor(Date.now() / 1e3) - seconds3);
+var startOf = ({ fixed, seconds: seconds4 }) => Number(fixed?.from ?? Math.floor(Date.now() / 1e3) - seconds4);
 var zoom = (from, until2) => navigate(`${location.pathname}?${new URLSearchParams({ ...Object.fromEntries(new URLSearchParams(location.search)), from: String(from), until: String(until2) })}`);
 function Periods({ current, more }) {
   const choose = (period) => {
@@ -7452,15 +7527,15 @@ function Periods({ current, more }) {
   };
   return a(Choices, { name: t76.period, current, choices: [...PERIODS3.map(([value, label3]) => ({ value, label: label3 })), ...more], choose });
 }
-function Usage({ span: { seconds: seconds3, fixed }, series, error, charts, marks, hasForecast }) {
+function Usage({ span: { seconds: seconds4, fixed }, series, error, charts, marks, hasForecast }) {
   const until2 = Number(series?.until ?? 0);
   const times = series?.samples?.map(({ at }) => Number(at)) ?? [];
-  const period = { from: Math.min(Number(fixed?.from ?? until2 - seconds3), times[0] ?? Infinity), until: until2, step: series?.stepSeconds ?? 10, times };
+  const period = { from: Math.min(Number(fixed?.from ?? until2 - seconds4), times[0] ?? Infinity), until: until2, step: series?.stepSeconds ?? 10, times };
   const zoomed = fixed ? [{ value: "", label: t76.between(clockTime(1e3 * Number(fixed.from)), clockTime(1e3 * Number(fixed.until))) }] : [];
   return a("section", { class: "use", children: [
     a("header", { children: [
       a("h2", { children: t76.title }),
-      a(Periods, { current: fixed ? "" : String(seconds3), more: hasForecast ? [FORECAST, ...zoomed] : zoomed }),
+      a(Periods, { current: fixed ? "" : String(seconds4), more: hasForecast ? [FORECAST, ...zoomed] : zoomed }),
       times.length > 0 && a("small", { class: "wide", children: t76.help })
     ] }),
     times.length ? a(Charts, { charts, period, marks, zoom }) : a("p", { class: "hint", children: series ? series.silent?.length ? "" : t76.nothing : error ? errorMessage(error) : text2.footer.connecting }),
@@ -7468,9 +7543,9 @@ function Usage({ span: { seconds: seconds3, fixed }, series, error, charts, mark
   ] });
 }
 function useMarks(object, span2) {
-  const time = (seconds3) => new Date(1e3 * seconds3).toISOString();
-  const query = new URLSearchParams({ object, before: "true", limit: "500", ...span2.fixed && { until: time(Number(span2.fixed.until)) } });
-  const read2 = (_2, signal) => get(`/v1/events?${query}&since=${time(startOf(span2))}`, signal);
+  const time2 = (seconds4) => new Date(1e3 * seconds4).toISOString();
+  const query = new URLSearchParams({ object, before: "true", limit: "500", ...span2.fixed && { until: time2(Number(span2.fixed.until)) } });
+  const read2 = (_2, signal) => get(`/v1/events?${query}&since=${time2(startOf(span2))}`, signal);
   const events = useFetch(`/v1/events?${query}#${span2.seconds}`, { read: read2, kinds: ["operation", "alert"], minIntervalMs: SLOW_POLL_MS, pollMs: span2.fixed ? 0 : SLOW_POLL_MS }).value?.events;
   const marks = entries(events).flatMap((entry) => {
     const { operation, alert, kind, project, name } = entry.change;
@@ -7486,32 +7561,32 @@ function UsageCharts(subject) {
   if (!useShowsForecast()) return a(MeasuredUsage, { ...subject });
   return a(UsageForecast, { path: subject.path, command: subject.forecastCommand, periods: a(Periods, { current: FORECAST.value, more: [FORECAST] }) });
 }
-function MeasuredUsage({ path: path13, id: id2, cpus, memoryBytes }) {
+function MeasuredUsage({ path: path14, id: id2, cpus, memoryBytes }) {
   const span2 = useSpan();
-  const { value, error } = useFetch(`${path13}/metrics?${new URLSearchParams(span2.fixed ?? { sinceSeconds: String(span2.seconds) })}`, { pollMs: span2.pollMs, showsError: true });
-  const charts = RESOURCES2.map(({ fields: fields8, ...resource }, index) => ({
+  const { value, error } = useFetch(`${path14}/metrics?${new URLSearchParams(span2.fixed ?? { sinceSeconds: String(span2.seconds) })}`, { pollMs: span2.pollMs, showsError: true });
+  const charts = RESOURCES2.map(({ fields: fields9, ...resource }, index) => ({
     ...resource,
     limit: [cpus, memoryBytes][index],
-    lines: fields8.map(([field, name], second) => ({ name, style: second ? "second" : "first", values: value?.samples?.map((sample) => Number(sample[field] ?? 0)) ?? [] }))
+    lines: fields9.map(([field, name], second) => ({ name, style: second ? "second" : "first", values: value?.samples?.map((sample) => Number(sample[field] ?? 0)) ?? [] }))
   }));
   return a(Usage, { span: span2, series: value, error, charts, marks: useMarks(id2, span2), hasForecast: true });
 }
 function areas({ total: total2, parts = [], partCount = 0 }, valueOf) {
   const samples = total2?.samples ?? [];
   const largest = [...parts].sort((a5, b) => valueOf(b.mean) - valueOf(a5.mean)).slice(0, PARTS_MAX);
-  const lines3 = largest.map(({ name, samples: own2 = [] }, index) => {
+  const lines4 = largest.map(({ name, samples: own2 = [] }, index) => {
     const byTime = new Map(own2.map((sample) => [sample.at, sample]));
     return { name, style: `part-${index + 1}`, values: samples.map(({ at }) => valueOf(byTime.get(at))) };
   });
-  const rest = samples.map((sample, index) => Math.max(0, lines3.reduce((left, { values }) => left - (values[index] ?? 0), valueOf(sample))));
-  return partCount > lines3.length ? [...lines3, { name: t76.rest(partCount - lines3.length), style: "rest", values: rest }] : lines3;
+  const rest = samples.map((sample, index) => Math.max(0, lines4.reduce((left, { values }) => left - (values[index] ?? 0), valueOf(sample))));
+  return partCount > lines4.length ? [...lines4, { name: t76.rest(partCount - lines4.length), style: "rest", values: rest }] : lines4;
 }
 function SharedUsage({ query }) {
   const span2 = useSpan();
-  const path13 = `/v1/usage?${new URLSearchParams({ ...query, until: span2.fixed?.until ?? "0" })}`;
-  const read2 = (_2, signal) => get(`${path13}&from=${startOf(span2)}`, signal);
-  const { value = {}, error } = useFetch(`${path13}#${span2.seconds}`, { read: read2, pollMs: span2.pollMs && Math.max(span2.pollMs, SLOW_POLL_MS), showsError: true });
-  const charts = RESOURCES2.map(({ fields: fields8, ...resource }) => ({ ...resource, stacked: true, lines: areas(value, (sample) => fields8.reduce((sum2, [field]) => sum2 + (sample?.[field] ?? 0), 0)) }));
+  const path14 = `/v1/usage?${new URLSearchParams({ ...query, until: span2.fixed?.until ?? "0" })}`;
+  const read2 = (_2, signal) => get(`${path14}&from=${startOf(span2)}`, signal);
+  const { value = {}, error } = useFetch(`${path14}#${span2.seconds}`, { read: read2, pollMs: span2.pollMs && Math.max(span2.pollMs, SLOW_POLL_MS), showsError: true });
+  const charts = RESOURCES2.map(({ fields: fields9, ...resource }) => ({ ...resource, stacked: true, lines: areas(value, (sample) => fields9.reduce((sum2, [field]) => sum2 + (sample?.[field] ?? 0), 0)) }));
   return a(Usage, { span: span2, series: value.total, error, charts });
 }
 
@@ -7847,17 +7922,17 @@ function addVlan(projects) {
 function changeNetwork(network) {
   const { name, project, routed: before = [] } = network;
   const without2 = (all, others) => all.filter((prefix) => !others.includes(prefix));
-  const fields8 = ({ routed }) => [routedField(routed)];
-  const path13 = networkPath(network);
+  const fields9 = ({ routed }) => [routedField(routed)];
+  const path14 = networkPath(network);
   openDialog(
     a(
       ActionDialog,
       {
         title: t83.changeTitle(name),
         verb: text2.form.save,
-        fields: fields8(network),
+        fields: fields9(network),
         command: ({ routed }) => novacron("network update", [name], { project: inProject(project), routed: without2(words(routed), before), "remove-routed": without2(before, words(routed)) }),
-        run: saveWithMerge({ shown: network, read: () => get(path13), fields: fields8, send: ({ etag }, { routed }) => change("PATCH", path13, { routed: words(routed), etag }) })
+        run: saveWithMerge({ shown: network, read: () => get(path14), fields: fields9, send: ({ etag }, { routed }) => change("PATCH", path14, { routed: words(routed), etag }) })
       }
     )
   );
@@ -7908,9 +7983,9 @@ function leave(network, other) {
   );
 }
 function Convert({ project }) {
-  const path13 = urlPath`/v1/projects/${project}/natConversion`;
-  const { value, error } = useFetch(path13, { kinds: ["vm", "host"], showsError: true });
-  const run = async () => follow(`${c8.verb} nat`, await change("POST", path13));
+  const path14 = urlPath`/v1/projects/${project}/natConversion`;
+  const { value, error } = useFetch(path14, { kinds: ["vm", "host"], showsError: true });
+  const run = async () => follow(`${c8.verb} nat`, await change("POST", path14));
   return a(ActionDialog, { title: c8.dialog(project), verb: c8.verb, large: true, danger: true, confirm: value && project, command: () => novacron("network convert", ["nat"], { project }), run: value && run, children: [
     a("p", { children: c8.what }),
     value ? a(Preview, { conversion: value }) : a("p", { class: error === void 0 ? "hint" : "wrong", children: error === void 0 ? text2.vms.loading : errorMessage(error) })
@@ -7960,16 +8035,16 @@ function createAddress(projects, pools) {
 }
 function moveAddress(address2) {
   const { name, project, ip } = address2;
-  const fields8 = ({ vm }) => [vmField(project, vm)];
+  const fields9 = ({ vm }) => [vmField(project, vm)];
   openDialog(
     a(
       ActionDialog,
       {
         title: t84.moveTitle(name),
         verb: t84.move,
-        fields: fields8(address2),
+        fields: fields9(address2),
         command: ({ vm }) => novacron("address update", [name], { project: inProject(project), vm, "no-vm": !vm }),
-        run: saveWithMerge({ shown: address2, read: () => get(path10(address2)), fields: fields8, send: ({ etag }, { vm }) => change("PATCH", path10(address2), { vm: vm?.trim(), etag }) }),
+        run: saveWithMerge({ shown: address2, read: () => get(path10(address2)), fields: fields9, send: ({ etag }, { vm }) => change("PATCH", path10(address2), { vm: vm?.trim(), etag }) }),
         children: a("p", { children: t84.moveEffect(ip) })
       }
     )
@@ -8097,25 +8172,25 @@ function CheckConnection() {
   const project = projectField(useProjects() ?? []);
   const chosen = typed.project ?? asked.project ?? project.value;
   const suggestions = A(() => connectedNames(all, chosen), [all, chosen]);
-  const fields8 = [
+  const fields9 = [
     project,
     { name: "from", label: t87.from, hint: t87.fromHint, required: true, suggestions },
     { name: "to", label: t87.to, required: true, suggestions },
     { name: "port", label: t87.port, hint: t87.portHint },
     { name: "ipv6", label: t87.ipv6, kind: "check" }
   ];
-  const values = filled(fields8, { ...asked, ...typed });
+  const values = filled(fields9, { ...asked, ...typed });
   const { value, error } = useFetch(questionPath(asked), { kinds: KINDS2, pollMs: POLL_MS8, showsError: true });
   const submit = (event) => {
     event.preventDefault();
-    setQuery(Object.fromEntries(fields8.map(({ name }) => [name, values[name]?.trim() ?? ""])));
+    setQuery(Object.fromEntries(fields9.map(({ name }) => [name, values[name]?.trim() ?? ""])));
   };
   const input = (field) => a(Field, { ...field, current: values[field.name] ?? "", onChange: (value2) => setTyped((before) => ({ ...before, [field.name]: value2 })) }, field.name);
   return a($, { children: [
     a(Head, { tab: "check", about: t87.what }),
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
-        a(Groups, { groups: [{ id: "", title: "", fields: fields8 }], values, input }),
+        a(Groups, { groups: [{ id: "", title: "", fields: fields9 }], values, input }),
         a("div", { class: "buttons", children: a("button", { class: "main", children: t87.verb }) }),
         a(Command, { line: novacron("network why", [values.from, [values.to, values.port].filter(Boolean).join(":")], { project: inProject(values.project), ipv6: values.ipv6 === "true" }) })
       ] }),
@@ -8608,13 +8683,13 @@ function setLocation({ name, at = "", address: address2 = "", roundTrips: roundT
     const { at: at2, address: address3, unset } = changes2(v2);
     return novacron("location set", [name ?? v2.name], { at: at2 === "" ? "none" : at2, address: address3 === "" ? "none" : address3, ms: [...words(v2.ms), ...unset.map((from) => `${from}-`)] });
   };
-  const fields8 = [
+  const fields9 = [
     ...nameField2("location", name),
     { name: "at", label: t96.at, hint: t96.atHint, value: at },
     { name: "address", label: text2.columns.address, hint: t96.addressHint, value: address2 },
     { name: "ms", label: t96.overrides, kind: "area", hint: t96.overridesHint, format: MILLISECONDS, value: toLines(overrides) }
   ];
-  openDialog(a(ActionDialog, { title: name ? t96.changeLocation(name) : t96.newLocation, verb: text2.form.save, fields: fields8, command: command6, run: (v2) => change("POST", pathOf("location", name ?? v2.name), changes2(v2)) }));
+  openDialog(a(ActionDialog, { title: name ? t96.changeLocation(name) : t96.newLocation, verb: text2.form.save, fields: fields9, command: command6, run: (v2) => change("POST", pathOf("location", name ?? v2.name), changes2(v2)) }));
 }
 function remove5(kind, name) {
   openDialog(
@@ -9220,7 +9295,7 @@ function addProvider() {
 }
 function changeProvider(provider) {
   const name = provider.name ?? "";
-  const fields8 = (row) => [...limits(row), ...credentials];
+  const fields9 = (row) => [...limits(row), ...credentials];
   const read2 = () => get(path12(provider));
   openDialog(
     a(
@@ -9228,12 +9303,12 @@ function changeProvider(provider) {
       {
         title: t105.changeTitle(name),
         verb: text2.form.save,
-        fields: fields8(provider),
+        fields: fields9(provider),
         command: (v2) => command5("update", name, v2),
         run: saveWithMerge({
           shown: provider,
           read: read2,
-          fields: fields8,
+          fields: fields9,
           send: ({ etag }, v2) => change("PATCH", path12(provider), {
             etag,
             vcpusMax: Number(v2.vcpusMax),
@@ -9484,8 +9559,242 @@ function Providers() {
   ] });
 }
 
+// src/act/standby.tsx
+var t108 = text2.recovery;
+var path13 = (project) => urlPath`/v1/projects/${project}/standby`;
+var DEFAULTS = { rpoSeconds: 900, rtoSeconds: 1800, timeoutSeconds: 300 };
+var lines3 = (typed = "") => toLines(fromLines(typed)).split("\n");
+var time = (name, label3, seconds4, hint) => ({ name, label: label3, hint, required: true, value: interval(seconds4), format: [/^[1-9]\d*[smhd]$/, text2.backupPolicies.noInterval] });
+var fields8 = (spec, project) => [
+  ...project ? [] : [{ name: "project", label: text2.columns.project, required: true }],
+  { name: "to", label: t108.to, hint: t108.toHint, value: spec.to, required: true },
+  time("rpoSeconds", t108.rpo, spec.rpoSeconds, t108.rpoHint),
+  time("rtoSeconds", t108.rto, spec.rtoSeconds, t108.rtoHint),
+  { name: "check", label: t108.allCheck, hint: t108.checkHint, value: spec.check },
+  { name: "checks", label: t108.checks, hint: t108.checksHint, kind: "area", value: toLines(spec.checks) },
+  time("timeoutSeconds", t108.timeout, spec.timeoutSeconds),
+  { name: "rehearsals", label: t108.rehearsals, hint: t108.rehearsalsHint, value: spec.rehearsals },
+  { name: "timeZone", label: text2.backupPolicies.timeZone, value: spec.timeZone },
+  { name: "networks", label: t108.networks, hint: t108.networksHint, kind: "area", value: toLines(spec.remote?.networks), path: "remote.networks" }
+];
+var toSpec3 = (before, v2) => ({
+  ...before,
+  to: v2.to,
+  remote: { ...before.remote, networks: fromLines(v2.networks) },
+  rpoSeconds: toMs(v2.rpoSeconds ?? "") / 1e3,
+  rtoSeconds: toMs(v2.rtoSeconds ?? "") / 1e3,
+  timeoutSeconds: toMs(v2.timeoutSeconds ?? "") / 1e3,
+  check: v2.check,
+  checks: fromLines(v2.checks),
+  rehearsals: v2.rehearsals,
+  timeZone: v2.timeZone
+});
+var setCommand = (project, { remote, bandwidthMibPerSecond }, v2) => novacron("standby set", [project], {
+  to: v2.to,
+  rpo: v2.rpoSeconds,
+  rto: v2.rtoSeconds,
+  check: [v2.check ?? "", ...lines3(v2.checks)],
+  "check-timeout": v2.timeoutSeconds,
+  rehearse: v2.rehearsals,
+  "time-zone": v2.rehearsals && v2.timeZone,
+  "map-network": lines3(v2.networks),
+  "map-pool": toLines(remote?.pools).split("\n"),
+  keep: remote?.keepSeconds === 0 ? 0 : interval(remote?.keepSeconds),
+  bandwidth: bandwidthMibPerSecond || void 0
+});
+function setStandby({ project, outbound, inbound } = {}) {
+  const spec = outbound?.spec ?? inbound?.spec ?? DEFAULTS;
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: project && outbound ? t108.changeTitle(project) : t108.add,
+        verb: text2.form.save,
+        large: true,
+        fields: fields8(spec, project),
+        command: (values) => setCommand(project ?? values.project, spec, values),
+        run: (values) => change("PUT", path13(project ?? values.project), { spec: toSpec3(spec, values) }),
+        children: a("p", { children: t108.setEffect })
+      }
+    )
+  );
+}
+function rehearse({ project = "" }) {
+  openDialog(
+    a(ActionDialog, { title: t108.rehearseTitle(project), verb: t108.rehearse, command: () => novacron("standby rehearse", [project]), run: () => change("POST", `${path13(project)}:rehearse`), children: a("p", { children: t108.rehearseEffect }) })
+  );
+}
+function switchOver({ project = "", outbound }) {
+  const site = outbound?.cluster ?? "";
+  openDialog(
+    a(ActionDialog, { title: `${t108.switchOver(site)}?`, verb: t108.switchOver(site), danger: true, confirm: site, command: () => novacron("standby switchover", [project]), run: () => change("POST", `${path13(project)}:switchOver`), children: a("p", { children: t108.switchOverEffect(outbound?.copies?.length ?? 0, site) }) })
+  );
+}
+function failOver({ project = "", inbound }, loss) {
+  const site = inbound?.cluster ?? "";
+  openDialog(
+    a(ActionDialog, { title: t108.failOverTitle(site), verb: t108.failOver, danger: true, confirm: site, command: () => novacron("standby failover", [project], { "source-is-off": true }), run: () => change("POST", `${path13(project)}:failOver`, { sourceIsOff: true }), children: a("p", { children: t108.failOverEffect(site, loss) }) })
+  );
+}
+function cancelRun({ project = "" }) {
+  openDialog(a(ActionDialog, { title: t108.cancelTitle(project), verb: t108.cancel, dismiss: t108.dismiss, command: () => novacron("standby cancel", [project]), run: () => change("POST", `${path13(project)}:cancel`) }));
+}
+function deleteStandby({ project = "" }) {
+  openDialog(
+    a(ActionDialog, { title: t108.deleteTitle(project), verb: text2.form.delete, danger: true, confirm: project, command: () => novacron("standby delete", [project]), run: () => change("DELETE", path13(project)), children: a("p", { children: t108.deleteEffect }) })
+  );
+}
+
+// src/pages/recovery/tables.tsx
+var t109 = text2.recovery;
+var c12 = text2.columns;
+var RESULT_ICONS = { running: "underway", passed: "done", failed: "failed", cancelled: "stopped" };
+var seconds3 = (value = 0) => Number(value) < 60 ? `${value} s` : formatDuration(1e3 * Number(value));
+function countUp({ vms: vms3 = [] }) {
+  return [vms3.filter(({ state: state3 }) => state3 === "up").length, vms3.filter(({ state: state3 }) => state3 !== "stopped").length];
+}
+function Timeline({ vm, totalMs }) {
+  if (!vm) return null;
+  if (vm.state !== "up") return a("span", { title: vm.message, children: a(State, { state: vm.state === "waiting" ? "queued" : vm.state, word: vm.state }) });
+  const [from = 0, until2 = 0] = [vm.startedMs, vm.upMs].map((ms) => 100 * Number(ms) / (totalMs || 1));
+  return a("span", { class: "timeline", "aria-hidden": "true", children: a("span", { style: { left: `${from}%`, width: `${until2 - from}%` } }) });
+}
+function Copies2({ name, copies, run }) {
+  const inRun = ({ vm }) => run?.vms?.find((other) => other.vm === vm);
+  const upMs = (copy) => Number(inRun(copy)?.upMs ?? Infinity);
+  const age2 = ({ ageSeconds, overdue, message }) => a("span", { title: message, children: [
+    a(State, { state: overdue ? "warning" : "done", word: ageSeconds === void 0 ? t109.noCopy : seconds3(ageSeconds) }),
+    " ",
+    a("span", { class: "reason wide", children: reason(message) })
+  ] });
+  const columns5 = [
+    { id: "name", name: c12.name, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
+    { id: "age", name: t109.age, share: 2, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age2 },
+    { id: "after", name: t109.after, wide: true, cell: ({ after = [] }) => after.join(", ") },
+    { id: "check", name: t109.check, share: 1.2, wide: true, cell: ({ check }) => check || t109.noCheck }
+  ];
+  const results = [
+    { id: "timeline", name: t109.timeline, share: 1.5, wide: true, cell: (copy) => a(Timeline, { vm: inRun(copy), totalMs: Number(run?.recoveryMs ?? 0) }) },
+    { id: "up", name: t109.up, number: true, sortKey: upMs, cell: (copy) => upMs(copy) < Infinity && formatDuration(upMs(copy)) }
+  ];
+  return a(Table, { name, columns: run ? [...columns5, ...results] : columns5, rows: copies, id: ({ vm = "" }) => vm, order: run ? "up" : "name", empty: null, secondary: true });
+}
+var RUN_COLUMNS = [
+  { id: "when", name: t109.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
+  { id: "kind", name: t109.kind, cell: ({ kind }) => kind },
+  { id: "vms", name: t109.vmsUp, wide: true, cell: (run) => t109.of(...countUp(run)) },
+  { id: "took", name: t109.took, wide: true, cell: ({ recoveryMs }) => recoveryMs && formatDuration(Number(recoveryMs)) },
+  { id: "result", name: t109.result, share: 3, cell: ({ result, findings = [] }) => a("span", { title: findings.join("\n"), children: [
+    a(State, { state: RESULT_ICONS[result], word: result }),
+    " ",
+    a("span", { class: "reason wide", children: result === "failed" && findings[0] })
+  ] }) }
+];
+var Runs = ({ runs: runs2 }) => a(Table, { name: t109.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t109.noRuns }), secondary: true });
+
+// src/pages/recovery/page.tsx
+var t110 = text2.recovery;
+var TITLE11 = text2.pages.recovery ?? "";
+var POLL_MS9 = 5e3;
+var SILENT_MS = 45e3;
+var copiesOf = (side) => side?.copies ?? [];
+var oldest = (side) => seconds3(Math.max(0, ...copiesOf(side).map(({ ageSeconds = 0 }) => Number(ageSeconds))));
+var lastRehearsal = ({ runs: runs2 = [] }) => runs2.find(({ kind, result }) => kind === "rehearsal" && (result === "passed" || result === "failed"));
+function Recovery({ names: [project] }) {
+  const all = useList("/v1/standbys?page.pageSize=1000", "standbys", ["standby"], POLL_MS9);
+  const standby = all?.find((row) => row.project === project) ?? all?.[0];
+  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t110.add });
+  if (!all || !standby) {
+    return a($, { children: [
+      a(Heading, { title: all ? t110.none : TITLE11, actions: all && add2, children: all ? a("p", { children: [
+        t110.what,
+        " ",
+        t110.needsProvider
+      ] }) : text2.footer.connecting }),
+      a(Command, { line: novacron("standby list") })
+    ] });
+  }
+  const [title3, sign] = headline5(standby);
+  return a($, { children: [
+    a("div", { class: "verdict", children: [
+      sign && a(StateIcon, { state: sign }),
+      a(Heading, { title: title3, actions: add2, children: a("p", { children: summary2(standby) }) })
+    ] }),
+    all.length > 1 && a(Tabs, { label: TITLE11, base: "/recovery", current: standby.project ?? "", tabs: all.map(({ project: project2 = "" }) => [project2, project2]) }),
+    a(Tasks, { label: t110.label, tasks: problems(standby) }),
+    a(Inbound, { of: standby }),
+    a(Outbound, { of: standby }),
+    standby.inbound && a("section", { children: [
+      a("h2", { children: t110.runs }),
+      a(Runs, { runs: standby.runs ?? [] })
+    ] }),
+    a(Command, { line: novacron("standby get", [standby.project]) })
+  ] });
+}
+function headline5(standby) {
+  const { project = "", state: state3, inbound, outbound } = standby;
+  const [underway, rehearsal, source] = [t110.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
+  const overdue = [...copiesOf(inbound), ...copiesOf(outbound)].filter(({ overdue: overdue2 }) => overdue2).length;
+  const silentMs = Date.now() - Date.parse(inbound?.heardAt ?? "");
+  if (underway) return [underway, "underway"];
+  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t110.silent(source, formatDuration(silentMs)), "critical"];
+  if (overdue) return [t110.overdue(overdue), "warning"];
+  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t110.copied(project, outbound?.cluster ?? ""), "done"] : [t110.idle(project)];
+  if (!rehearsal) return [t110.unproven(project), "warning"];
+  return [t110.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
+}
+function summary2(standby) {
+  const isStandbySite = copiesOf(standby.inbound).length > 0;
+  const side = isStandbySite ? standby.inbound : standby.outbound ?? standby.inbound;
+  const rehearsedAt = lastRehearsal(standby)?.begunAt;
+  const parts = [
+    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t110.loss(oldest(side)),
+    t110.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
+    isStandbySite ? rehearsedAt && t110.rehearsed(ago(rehearsedAt)) : standby.outbound && t110.reportsThere(standby.outbound.cluster ?? "")
+  ];
+  return parts.filter(Boolean).join(" · ");
+}
+function problems({ state: state3, message, outbound }) {
+  const all = [[t110.finding, state3 === "failing" && message], [t110.unreachable, outbound?.problem], [t110.rolledBack, outbound?.rolledBack]];
+  return all.flatMap(([title3, why3]) => why3 ? [{ title: title3, level: "warning", effect: reason(why3), actions: null }] : []);
+}
+var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t110.cancel });
+var Delete = ({ of: of2 }) => a("button", { type: "button", onClick: () => deleteStandby(of2), children: text2.form.delete });
+function Inbound({ of: of2 }) {
+  const { inbound, outbound, state: state3, runs: runs2 = [] } = of2;
+  if (!inbound || outbound && !copiesOf(inbound).length) return null;
+  const [title3, hasCopies] = [t110.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
+  return a("section", { children: [
+    a("header", { children: [
+      a("h2", { children: title3 }),
+      hasRole("operator") && a(ActionGroup, { children: [
+        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t110.rehearse })),
+        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t110.failOver }),
+        !outbound && a(Delete, { of: of2 })
+      ] })
+    ] }),
+    a(Copies2, { name: title3, copies: copiesOf(inbound), run: runs2[0] })
+  ] });
+}
+function Outbound({ of: of2 }) {
+  const { outbound, state: state3 } = of2;
+  if (!outbound) return null;
+  const site = outbound.cluster ?? "";
+  return a("section", { children: [
+    a("header", { children: [
+      a("h2", { children: t110.there(site) }),
+      hasRole("operator") && a(ActionGroup, { children: [
+        a("button", { type: "button", onClick: () => setStandby(of2), children: t110.change }),
+        a(Delete, { of: of2 }),
+        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t110.switchOver(site) }))
+      ] })
+    ] }),
+    a(Copies2, { name: t110.there(site), copies: copiesOf(outbound) })
+  ] });
+}
+
 // src/pages/vm/backups.tsx
-var TITLE11 = text2.pages.backups ?? "";
+var TITLE12 = text2.pages.backups ?? "";
 function VmBackups({ vm }) {
   const setup = useSetup();
   const status2 = useStatuses(vm.project, `vm=${vm.name}`)?.[0];
@@ -9495,11 +9804,11 @@ function VmBackups({ vm }) {
     status2 && status2.state !== "recent" && a(Tasks, { tasks: [aboutVm(status2, setup, true)] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: TITLE11 }),
+        a("h2", { children: TITLE12 }),
         status2 && !vm.rental && canBackUp(status2, setup) && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => backUp(status2, setup.stores), children: text2.backupActions.backUpNow }) }),
         setup.stores?.length === 0 && a("a", { href: "/backups", children: text2.backupTasks.noStore })
       ] }),
-      a(BackupTable, { name: TITLE11, backups, empty: text2.backups.none }),
+      a(BackupTable, { name: TITLE12, backups, empty: text2.backups.none }),
       a(Command, { line: novacron("backup list", [], { project: inProject(vm.project), selector: selector2 }) })
     ] })
   ] });
@@ -9513,7 +9822,7 @@ var VolumeName = ({ volume: { name, readOnly } }) => a($, { children: [
 ] });
 
 // src/pages/vm/disks.tsx
-var t108 = text2.volumes;
+var t111 = text2.volumes;
 var s3 = text2.snapshots;
 function keptFor({ expiresInSeconds = "0", takenForBackup, takenForPolicy }) {
   if (Number(expiresInSeconds)) return formatDuration(Number(expiresInSeconds) * 1e3);
@@ -9539,17 +9848,17 @@ var SNAPSHOTS = [
 var VOLUMES = [
   { id: "name", name: text2.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: text2.columns.state, share: 1.2, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t108.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t111.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t108.detach })
+    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t111.detach })
   }
 ];
 function Disks({ vm }) {
-  const path13 = urlPath`/v1/projects/${vm.project}`;
-  const taken2 = useFetch(`${path13}${urlPath`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
-  const volumes = useFetch(`${path13}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
+  const path14 = urlPath`/v1/projects/${vm.project}`;
+  const taken2 = useFetch(`${path14}${urlPath`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
+  const volumes = useFetch(`${path14}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
   const own2 = volumes.filter((volume) => volume.vm === vm.name);
   const free = volumes.filter((volume) => !volume.vm);
   return a($, { children: [
@@ -9563,21 +9872,21 @@ function Disks({ vm }) {
     ] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t108.title }),
-        hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t108.attach })
+        a("h2", { children: t111.title }),
+        hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t111.attach })
       ] }),
-      a(Table, { secondary: true, name: t108.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t108.noneHere }) })
+      a(Table, { secondary: true, name: t111.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t111.noneHere }) })
     ] })
   ] });
 }
 
 // src/pages/vm/guest.tsx
-var t109 = text.vm;
+var t112 = text.vm;
 var Guest = ({ vm: { name = "", project = "" }, to }) => {
   const address2 = `/console?${new URLSearchParams({ project, vm: name, to })}`;
   return a("section", { children: [
-    a("iframe", { class: "guest", src: address2, title: t109[to] }),
-    a("p", { children: a("a", { href: address2, target: "_blank", children: t109.window }) }),
+    a("iframe", { class: "guest", src: address2, title: t112[to] }),
+    a("p", { children: a("a", { href: address2, target: "_blank", children: t112.window }) }),
     a(Command, { line: novacron(`vm ${to}`, [name], { project: inProject(project) }) })
   ] });
 };
@@ -9585,7 +9894,7 @@ var Console = ({ vm }) => a(Guest, { vm, to: "console" });
 var Screen = ({ vm }) => a(Guest, { vm, to: "screen" });
 
 // src/pages/vm/history.tsx
-var t110 = text2.history;
+var t113 = text2.history;
 var EVENTS_MAX = 1e3;
 var toEntry = (operation) => ({ key: operation.id, at: operation.createdAt, differences: [], change: { kind: "operation", object: operation.id, verb: operation.status, operation } });
 function History({ vm }) {
@@ -9601,27 +9910,27 @@ function History({ vm }) {
   const cut = events?.events?.length === EVENTS_MAX ? events.events[0]?.at : events?.keptSince;
   return a("section", { children: [
     a("div", { class: "toolbar", children: [
-      a(Choices, { name: t110.kind, current: show, choices: t110.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
-      a("select", { "aria-label": t110.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
-        a("option", { value: "", children: t110.anybody }),
+      a(Choices, { name: t113.kind, current: show, choices: t113.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
+      a("select", { "aria-label": t113.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
+        a("option", { value: "", children: t113.anybody }),
         authors.map((author) => a("option", { children: author }, author))
       ] }),
       a(Command, { line: novacron("operation list", [], { selector: decodeURIComponent(filter) }) })
     ] }),
     events && operations2 && a(HistoryList, { entries: shown2, ofOne: true }),
-    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t110.keptSince(exactTime(cut)) })
+    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t113.keptSince(exactTime(cut)) })
   ] });
 }
 
 // src/pages/vm/network.tsx
-var t111 = text2.vmNetwork;
+var t114 = text2.vmNetwork;
 var n2 = text2.networks;
 function VmNetwork({ vm }) {
   const { nics = [] } = vm.spec;
   return a("div", { class: "two", children: [
     a("div", { children: [
       nics.map((nic, position) => a(NicFacts, { vm, nic, position }, position)),
-      !nics.length && a("p", { class: "hint", children: t111.none }),
+      !nics.length && a("p", { class: "hint", children: t114.none }),
       a(Command, { line: novacron("vm describe", [vm.name], { project: inProject(vm.project) }) })
     ] }),
     vm.nicAddresses && a(Access2, { vm })
@@ -9631,20 +9940,20 @@ function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit },
   const address2 = vm.nicAddresses?.find(({ nic = 0 }) => nic === position);
   const isHostNat = network === "nat" && !address2;
   return a("section", { children: [
-    a("h2", { children: t111.nic(position + 1) }),
-    address2?.restartPending && a("p", { class: "message", children: t111.restartPending }),
+    a("h2", { children: t114.nic(position + 1) }),
+    address2?.restartPending && a("p", { class: "message", children: t114.restartPending }),
     a(
       Facts,
       {
         of: [
-          [n2.network, isHostNat ? t111.hostNat : network.startsWith("bridge:") ? network : a("a", { href: networkPage(vm.project, network), children: network })],
+          [n2.network, isHostNat ? t114.hostNat : network.startsWith("bridge:") ? network : a("a", { href: networkPage(vm.project, network), children: network })],
           [n2.ipv4, address2?.ipv4],
           [n2.ipv6, address2?.ipv6],
           [n2.prefix, address2?.prefix],
           [n2.gateway, address2?.gateway],
           [n2.mac, vm.macs?.[position]],
-          [t111.allowed, allowed3?.join(", ")],
-          [t111.bandwidth, bandwidthMbit && t111.mbit(bandwidthMbit)]
+          [t114.allowed, allowed3?.join(", ")],
+          [t114.bandwidth, bandwidthMbit && t114.mbit(bandwidthMbit)]
         ]
       }
     )
@@ -9652,7 +9961,7 @@ function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit },
 }
 function published(port) {
   const [, outer = "", inner = outer, protocol = ""] = /^(\d+)(?::(\d+))?(.*)$/.exec(port) ?? [];
-  return t111.published(outer + protocol, inner + protocol);
+  return t114.published(outer + protocol, inner + protocol);
 }
 function Access2({ vm }) {
   const addresses = useAddresses(vm.project);
@@ -9660,14 +9969,14 @@ function Access2({ vm }) {
   const firewalls = useFirewalls(vm.project)?.filter(({ project, spec }) => selects(project, spec.to, vm));
   return a("div", { children: [
     a("section", { children: [
-      a("h2", { children: t111.access }),
+      a("h2", { children: t114.access }),
       a(
         Facts,
         {
           of: [
             [text2.vm.dnsName, vm.dnsName],
-            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses && t111.nothing],
-            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t111.nothing]
+            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses && t114.nothing],
+            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t114.nothing]
           ]
         }
       )
@@ -9695,7 +10004,7 @@ function Placement({ vm }) {
 }
 
 // src/pages/vm/summary.tsx
-var t112 = text2.vm;
+var t115 = text2.vm;
 var f3 = text2.create.fields;
 var RECENT_MAX3 = 5;
 function Summary3({ vm }) {
@@ -9711,7 +10020,7 @@ function Summary3({ vm }) {
       a(Notes, { notes: spec.description, edit: hasRole("operator") ? () => editVmNotes(vm) : void 0 }),
       a(VmReplica, { vm }),
       a("section", { children: [
-        a("h2", { children: t112.what }),
+        a("h2", { children: t115.what }),
         a(
           Facts,
           {
@@ -9724,32 +10033,32 @@ function Summary3({ vm }) {
               [f3.pool, spec.pool],
               [text2.devices.firmware, text2.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text2.devices.diskBus, spec.diskBus],
-              [text2.devices.tpm, spec.tpm && t112.yes],
-              [t112.addresses, vm.addresses?.join(", ")],
-              [t112.dnsName, vm.dnsName],
+              [text2.devices.tpm, spec.tpm && t115.yes],
+              [t115.addresses, vm.addresses?.join(", ")],
+              [t115.dnsName, vm.dnsName],
               [f3.publish, spec.publish?.join(", ")],
               [f3.network, spec.nics?.map(({ network }, index) => `${network} ${vm.macs?.[index] ?? ""}`).join(", ")],
               [f3.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
-              [t112.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
-              [t112.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t112.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
+              [t115.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
+              [t115.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
+              [t115.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
               [f3.countries, spec.placement?.countries?.join(", ")],
               [f3.attested, spec.placement?.attested?.join(", ")],
               [f3.latency, roundTrips(spec.placement?.latencyMs)],
-              [t112.protected, spec.deletionProtection && t112.yes],
-              [t112.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
-              [t112.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
+              [t115.protected, spec.deletionProtection && t115.yes],
+              [t115.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
+              [t115.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
               [text2.groups.health, vm.membership && a(Health, { of: vm.membership })],
               [text2.vmSchedule.label, vm.schedule && `${vm.schedule.times} (${vm.schedule.timeZone ?? "UTC"})`],
-              [t112.until, spec.until && a(Time, { at: spec.until })],
+              [t115.until, spec.until && a(Time, { at: spec.until })],
               [text2.columns.created, a(Time, { at: vm.createdAt })],
-              [t112.id, a("code", { children: vm.id })]
+              [t115.id, a("code", { children: vm.id })]
             ]
           }
         )
       ] }),
       a("section", { children: [
-        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t112.recent }) }),
+        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t115.recent }) }),
         a("ul", { class: "lately", children: [
           recent2?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
           recent2?.length === 0 && a("li", { class: "hint", children: text2.overview.nothing })
@@ -9773,7 +10082,7 @@ var TABS3 = [
 ];
 
 // src/pages/vm/page.tsx
-var t113 = text2.vm;
+var t116 = text2.vm;
 function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const named2 = useRows(vms).find((vm2) => vm2.name === name && vm2.project === project);
   const shownId = _("");
@@ -9785,7 +10094,7 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const fetched = useFetch(live || !vms.complete ? void 0 : urlPath`/v1/projects/${project}/vms/${name}`, { showsError: true });
   const vm = live ?? fetched.value;
   const within = [text2.pages.vms ?? "", "/vms"];
-  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t113.missing(project)) });
+  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t116.missing(project)) });
   const parts = TABS3.filter(({ allowed: allowed3 }) => allowed3?.(vm) ?? true);
   const current = parts.find(({ id: id2 }) => id2 === part) ?? parts[0];
   const View2 = current?.view;
@@ -9793,7 +10102,7 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
     a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions6, { vm }), children: [
       a(State, { state: vm.phase }),
       vm.host && a("span", { children: [
-        t113.on,
+        t116.on,
         " ",
         a(HostName, { name: vm.host })
       ] }),
@@ -9810,8 +10119,8 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
     ] }),
     vm.message && a("p", { class: "message", children: formatMessage(vm.message) }),
     vm.membership?.message && a("p", { class: "message", children: formatMessage(vm.membership.message) }),
-    vm.misplacement && a("p", { class: "message", children: t113.misplaced(vm.misplacement) }),
-    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t113.startNeeded : t113.restartNeeded }),
+    vm.misplacement && a("p", { class: "message", children: t116.misplaced(vm.misplacement) }),
+    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t116.startNeeded : t116.restartNeeded }),
     a(Tabs, { label: name, base: urlPath`/vms/${project}/${name}`, tabs: parts.map(({ id: id2, name: name2 }) => [id2, name2]), current: current?.id ?? "" }),
     View2 && a(View2, { vm })
   ] });
@@ -9819,7 +10128,7 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
 function Actions6({ vm }) {
   return a($, { children: [
     VM_ACTIONS.filter((action) => action !== "delete" && isAvailable(action, vm)).map((action) => a("button", { type: "button", onClick: () => actOn(action, vm), children: text2.vmActions.verbs[action] }, action)),
-    a("button", { type: "button", onClick: () => changeVm(vm), children: t113.change }),
+    a("button", { type: "button", onClick: () => changeVm(vm), children: t116.change }),
     a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text2.vmActions.verbs.delete }),
     a(MenuButton, { name: vm.name, open: (at) => openVmMenu([vm], at) })
   ] });
@@ -9850,7 +10159,7 @@ function candidates(vms3, term2) {
 var suggest = (vms3, term2) => candidates(vms3, term2).slice(0, SUGGESTIONS_MAX);
 
 // src/pages/vms/views.tsx
-var t114 = text2.filters;
+var t117 = text2.filters;
 var VIEWS_MAX = 12;
 var views = () => stored2("views", []);
 var lastColumns = () => stored2("columns", "");
@@ -9874,9 +10183,9 @@ function SaveView({ settings }) {
     setQuery(settings);
     closeDialog();
   };
-  return a(Dialog, { title: t114.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
-    a("p", { children: t114.saveEffect }),
-    a(Field, { name: "name", label: text2.columns.name, required: true, current: name, onChange: setName, error: full ? t114.full(VIEWS_MAX) : void 0 }),
+  return a(Dialog, { title: t117.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
+    a("p", { children: t117.saveEffect }),
+    a(Field, { name: "name", label: text2.columns.name, required: true, current: name, onChange: setName, error: full ? t117.full(VIEWS_MAX) : void 0 }),
     a("div", { class: "buttons", children: [
       a("button", { type: "button", onClick: closeDialog, children: text2.form.cancel }),
       a("button", { class: "main", disabled: full || !name.trim(), children: text2.form.save })
@@ -9885,7 +10194,7 @@ function SaveView({ settings }) {
 }
 function ViewButton() {
   const [settings, saved2] = useCurrent();
-  const label3 = saved2 ? t114.remove(saved2.name) : t114.save;
+  const label3 = saved2 ? t117.remove(saved2.name) : t117.save;
   return a("button", { type: "button", class: "quiet star", "aria-label": label3, title: label3, onClick: () => saved2 ? views().set(views().get().filter((view) => view !== saved2)) : openDialog(a(SaveView, { settings })), children: a("svg", { viewBox: "0 0 16 16", class: saved2 ? "on" : "", "aria-hidden": "true", children: a("path", { d: "m8 1.8 1.9 4 4.3.6-3.1 3 .7 4.4L8 11.7l-3.8 2.1.7-4.4-3.1-3 4.3-.6z" }) }) });
 }
 function ViewCount({ filter }) {
@@ -9899,7 +10208,7 @@ function ViewLinks() {
   const [, current] = useCurrent();
   const all = views().get();
   if (!all.length) return null;
-  return a("ul", { class: "views", "aria-label": t114.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
+  return a("ul", { class: "views", "aria-label": t117.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
     a("span", { children: view.name }),
     " ",
     a(ViewCount, { filter: view.q })
@@ -9908,24 +10217,24 @@ function ViewLinks() {
 function ColumnChoice({ at }) {
   const ids2 = useColumnIds();
   const [labels2] = s(() => /* @__PURE__ */ new Set([...labelKeys(vms.list()).map((key) => LABEL + key), ...ids2.filter((id2) => id2.startsWith(LABEL))]));
-  const options2 = [...allColumns().slice(1), ...[...labels2].map((id2) => ({ id: id2, name: t114.label(id2.slice(LABEL.length)) }))];
+  const options2 = [...allColumns().slice(1), ...[...labels2].map((id2) => ({ id: id2, name: t117.label(id2.slice(LABEL.length)) }))];
   const show = (columns5) => {
     lastColumns().set(columns5);
     setQuery({ columns: columns5 });
   };
   const toggle2 = (id2) => show(["name", ...options2.map(({ id: id3 }) => id3).filter((other) => ids2.includes(other) !== (other === id2))].join());
-  return a(Dialog, { title: t114.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
+  return a(Dialog, { title: t117.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
     options2.map(({ id: id2, name }) => a("label", { children: [
       a("input", { type: "checkbox", checked: ids2.includes(id2), onChange: () => toggle2(id2) }),
       name
     ] }, id2)),
-    a("button", { type: "button", class: "small", onClick: () => show(""), children: t114.reset })
+    a("button", { type: "button", class: "small", onClick: () => show(""), children: t117.reset })
   ] }) });
 }
-var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t114.choose, title: t114.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
+var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t117.choose, title: t117.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
 
 // src/pages/vms/page.tsx
-var t115 = text2.vms;
+var t118 = text2.vms;
 var id = ({ id: id2 = "" }) => id2;
 function search(parts) {
   const words2 = parts.filter(({ field, label: label3, not }) => !field && !label3 && !not);
@@ -9954,12 +10263,12 @@ function Vms() {
   const ready = vms.complete && !extras.pending;
   return a($, { children: [
     a(Heading, { title: text2.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: [
-      a("span", { children: vms.truncated ? t115.truncated(vms.size) : ready && t115.count(rows.length, cached.length) }),
+      a("span", { children: vms.truncated ? t118.truncated(vms.size) : ready && t118.count(rows.length, cached.length) }),
       selected !== void 0 && a("a", { href: selected ? urlPath`/vms/usage?selector=${selected}` : "/vms/usage", children: text2.charts.title }),
-      a("a", { href: "/vms/deleted", children: t115.deleted })
+      a("a", { href: "/vms/deleted", children: t118.deleted })
     ] }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t115.filter, suggest: suggestions }),
+      a(Filter, { label: t118.filter, suggest: suggestions }),
       a(ViewButton, {}),
       picked.length ? a(Selected4, { vms: picked, selector: picked.length === rows.length && !listOptions(selected ?? "").group ? selected : void 0, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter, extras }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm list"), [], listOptions(selected)) })
@@ -9975,7 +10284,7 @@ function Vms() {
         selection: hasRole("operator") ? { chosen, choose } : void 0,
         menu: hasVmMenu() ? openVmMenu : void 0,
         corner: a(ColumnsButton, {}),
-        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t115.loading })
+        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t118.loading })
       }
     )
   ] });
@@ -9984,9 +10293,9 @@ var NewVm = () => a("a", { class: "button main", href: "/vms/new", "data-key": "
 function EmptyState({ filtered }) {
   if (!filtered) return a("a", { href: "/vms/new", children: text2.create.first });
   return a("p", { children: [
-    t115.none,
+    t118.none,
     " ",
-    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t115.all })
+    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t118.all })
   ] });
 }
 function States({ vms: vms3, filter, extras }) {
@@ -10008,11 +10317,11 @@ function States({ vms: vms3, filter, extras }) {
   return a(Choices, { name: text2.columns.state, choices, current, choose: (phase) => setQuery({ q: toggle(filter, "state", phase) }) });
 }
 function Selected4({ vms: vms3, selector: selector2, clear }) {
-  return a(ActionGroup, { class: "selected", label: t115.selected(vms3.length), children: [
-    a("b", { children: t115.selected(vms3.length) }),
+  return a(ActionGroup, { class: "selected", label: t118.selected(vms3.length), children: [
+    a("b", { children: t118.selected(vms3.length) }),
     VM_ACTIONS.filter((action) => vms3.some((vm) => isAvailable(action, vm))).map((action) => a("button", { type: "button", class: action === "delete" ? "danger-text" : "", onClick: () => actOnMany(action, vms3, selector2), children: text2.vmActions.verbs[action] }, action)),
     a(MenuButton, { name: text2.verbs.vms(vms3), open: (at) => openVmMenu(vms3, at) }),
-    a("button", { type: "button", class: "quiet", onClick: clear, children: t115.clear })
+    a("button", { type: "button", class: "quiet", onClick: clear, children: t118.clear })
   ] });
 }
 
@@ -10027,23 +10336,23 @@ function UsagePage() {
 }
 
 // src/pages/volumes/page.tsx
-var t116 = text2.volumes;
-var c12 = text2.columns;
+var t119 = text2.volumes;
+var c13 = text2.columns;
 var COLUMNS25 = [
-  { id: "name", name: c12.name, share: 2, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
-  { id: "state", name: c12.state, share: 1.1, sortKey: ({ state: state3 = "" }) => state3, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t116.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "vm", name: t116.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/disks`, children: vm }) },
-  { id: "place", name: t116.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
-  { id: "project", name: c12.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
+  { id: "name", name: c13.name, share: 2, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
+  { id: "state", name: c13.state, share: 1.1, sortKey: ({ state: state3 = "" }) => state3, cell: ({ state: state3 }) => a(State, { state: state3 }) },
+  { id: "size", name: t119.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "vm", name: t119.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/disks`, children: vm }) },
+  { id: "place", name: t119.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
+  { id: "project", name: c13.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
   { id: "actions", name: text2.operations.actions, share: 1.8, cell: (volume) => hasRole("operator") && a(Actions7, { volume }) }
 ];
 function Actions7({ volume }) {
   const guests = vms.list().filter(({ project }) => project === volume.project);
   return a("span", { class: "actions", children: [
-    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t116.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t116.attach }),
-    a("button", { type: "button", class: "small", disabled: volume.readOnly, onClick: () => grow(volume), children: t116.grow }),
-    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t116.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete })
+    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t119.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t119.attach }),
+    a("button", { type: "button", class: "small", disabled: volume.readOnly, onClick: () => grow(volume), children: t119.grow }),
+    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t119.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete })
   ] });
 }
 var NAMES8 = { state: "state", vm: "vm", project: "project", host: "host", pool: "pool" };
@@ -10064,16 +10373,16 @@ function Volumes() {
       Heading,
       {
         title: text2.pages.volumes ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t116.add }),
-        children: t116.what
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t119.add }),
+        children: t119.what
       }
     ),
     a(StorageTabs, { current: "volumes" }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t116.filter }),
+      a(Filter, { label: t119.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("volume list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS25, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t116.none }) })
+    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS25, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t119.none }) })
   ] });
 }
 
@@ -10089,23 +10398,23 @@ function Help() {
 }
 
 // src/nav/hits.ts
-var t117 = text2.search;
+var t120 = text2.search;
 var BY_NAME_MAX = 8;
-var page3 = (name, address2, about = t117.page) => ({ key: address2, name, about, address: address2 });
-var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t117.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
-var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t117.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
+var page3 = (name, address2, about = t120.page) => ({ key: address2, name, about, address: address2 });
+var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t120.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
+var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t120.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 function pages() {
   const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"]];
   return [
-    ...navEntries().flat().map(({ id: id2, path: path13 }) => page3(text2.pages[id2] ?? id2, path13)),
+    ...navEntries().flat().map(({ id: id2, path: path14 }) => page3(text2.pages[id2] ?? id2, path14)),
     page3(text2.create.title, "/vms/new"),
     page3(text2.groupActions.create, "/groups/new"),
     { ...page3(text2.pages.volumes ?? "", "/volumes"), key: "volumes" },
     page3(text2.vms.deleted, "/vms/deleted"),
     page3(text2.charts.ofVms, "/vms/usage"),
     ...["firewalls", "check", "addresses"].map((tab) => page3(text2.networks.parts[tab], `/networks/${tab}`)),
-    ...tabs.map((path13) => page3(text2.pages[path13.split("/").at(-1) ?? ""] ?? path13, path13)),
-    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t117.view), key: `view ${view.name}` }))
+    ...tabs.map((path14) => page3(text2.pages[path14.split("/").at(-1) ?? ""] ?? path14, path14)),
+    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t120.view), key: `view ${view.name}` }))
   ];
 }
 function byName(part, withPages) {
@@ -10117,10 +10426,10 @@ function byName(part, withPages) {
   return best([...withPages ? pages() : [], ...best(hosts.list()).map(hostHit), ...best(vms.list()).map(vmHit)]);
 }
 function recent() {
-  const hits = recentPaths().get().flatMap((path13) => {
-    const [, list, first = "", second] = path13.split("/");
+  const hits = recentPaths().get().flatMap((path14) => {
+    const [, list, first = "", second] = path14.split("/");
     const [vm, host] = [list === "vms" && vmNamed(first, second), list === "hosts" && hostNamed(first)];
-    if (list === "projects" || list === "providers") return page3(first, path13, list.slice(0, -1));
+    if (list === "projects" || list === "providers") return page3(first, path14, list.slice(0, -1));
     return vm ? vmHit(vm) : host ? hostHit(host) : [];
   });
   return hits.length ? hits : pages().slice(0, BY_NAME_MAX);
@@ -10153,12 +10462,12 @@ function fromServer(found) {
   const address2 = ADDRESSES[kind]?.(found);
   const [vm, host] = [kind === "vm" && vms.get(object), kind === "host" && hosts.get(object)];
   if (!address2) return [];
-  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name || object, about: t117.within(kind, found.vm || project), address: address2, state: state3 };
+  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name || object, about: t120.within(kind, found.vm || project), address: address2, state: state3 };
   return [value ? { ...hit, about: `${value} · ${hit.about}` } : hit];
 }
 function splitVerb(typed) {
   const [, word = "", rest = ""] = /^(\S+)\s+(.*)$/.exec(typed.trimStart().toLowerCase()) ?? [];
-  const id2 = t117.synonyms.get(word) ?? word;
+  const id2 = t120.synonyms.get(word) ?? word;
   return [...VM_VERBS, ...HOST_VERBS].some((verb2) => verb2.id === id2) ? [id2, rest.trim()] : [void 0, typed.trim().toLowerCase()];
 }
 function withVerb(id2, hit, blocker) {
@@ -10172,7 +10481,7 @@ function withVerb(id2, hit, blocker) {
 }
 
 // src/nav/search.tsx
-var t118 = text2.search;
+var t121 = text2.search;
 var HITS_MAX = 14;
 var DEBOUNCE_MS3 = 150;
 var QUERY_BYTES_MAX = 63;
@@ -10203,7 +10512,7 @@ function useHits(typed) {
   const local = part ? byName(part, !verb2) : recent();
   const found = [...local, ...(server?.hits ?? []).flatMap(fromServer).filter((hit) => !local.some(({ key }) => key === hit.key))];
   const hits = verb2 ? found.flatMap((hit) => withVerb(verb2, hit, blocker)) : found;
-  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t118.help : server ? t118.none(typed.trim()) : text2.vms.loading;
+  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t121.help : server ? t121.none(typed.trim()) : text2.vms.loading;
   return [hits.slice(0, HITS_MAX), message];
 }
 function open(hit) {
@@ -10291,6 +10600,7 @@ var pages2 = {
   Projects,
   ProviderPage,
   Providers,
+  Recovery,
   SavingsPage,
   Settings,
   UsagePage,

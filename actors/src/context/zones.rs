@@ -7,10 +7,12 @@ use std::{
     time::Duration,
 };
 
+use cloud::PeerCluster;
 use domain::{
     State,
     host::{Capacity, Host},
     id::{BootId, HostId, ProviderId},
+    name::Name,
     provider::Provider,
 };
 use drivers::{Driver, DriverError, ErrorKind};
@@ -43,6 +45,18 @@ pub trait Clouds: Send + Sync {
         state: &State,
         provider: &Provider,
     ) -> BoxFuture<'static, Result<(), DriverError>>;
+
+    /// Opens a project of a provider that is another cluster. `timeout` is that of each call.
+    ///
+    /// # Errors
+    /// A message for users, if the credentials cannot be used.
+    fn peer_cluster(
+        &self,
+        state: &State,
+        provider: &Provider,
+        project: &Name,
+        timeout: Duration,
+    ) -> Result<PeerCluster, String>;
 }
 
 /// The zones that this node drives or is claiming. Shared by everything that needs their drivers.

@@ -12,6 +12,7 @@ use domain::{
 use drivers::{Connection, LaunchSpec, RoutedNic};
 
 use super::instance::HostContext;
+use crate::files::ImageFiles;
 
 /// Returns an instance's launch spec, without the paths of its image. `None` if the VM, its host or its image no longer
 /// exists.
@@ -43,6 +44,17 @@ pub(crate) fn launch_spec(state: &State, instance: &Instance) -> Option<LaunchSp
         image_paths: BTreeMap::new(),
         rebuild_from: None,
     })
+}
+
+/// Like `launch_spec`, with the paths of the image's files if this node has them.
+#[must_use]
+pub fn local_launch_spec(
+    state: &State,
+    instance: &Instance,
+    images: &ImageFiles,
+) -> Option<LaunchSpec> {
+    let launch = launch_spec(state, instance)?;
+    Some(LaunchSpec { image_paths: images.paths(&launch.image).unwrap_or_default(), ..launch })
 }
 
 fn connections(state: &State, vm: &Vm) -> BTreeMap<u8, Connection> {

@@ -4,6 +4,7 @@ mod boot_test;
 pub(super) mod policy;
 pub(super) mod replica;
 mod restore;
+pub(super) mod standby;
 mod status;
 pub(super) mod store;
 

@@ -17,6 +17,7 @@ pub(super) mod import;
 mod listing;
 mod placement;
 mod rebuild;
+pub(super) mod remote;
 pub(super) mod schedule;
 mod screen;
 mod ssh;
@@ -184,6 +185,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Migrate { selection, flags } => {
             bulk::apply_to_each(session, selection, Action::Migrate(&flags)).await
         }
+        Verb::Activate(options) => remote::activate(session, options).await,
         Verb::MoveDisks { name, to, project } => {
             move_disks(session, project.resolve(session), name, to.pool_and_label()).await
         }

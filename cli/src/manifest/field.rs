@@ -1,7 +1,9 @@
 //! The fields of a manifest and their parsers. A test compares them with docs/manifests.md.
 
+mod standby;
 mod vm_group;
 
+pub(super) use standby::STANDBY_DOCUMENT;
 pub(super) use vm_group::VM_GROUP_DOCUMENT;
 
 use std::{net::Ipv4Addr, str::FromStr};
@@ -76,7 +78,7 @@ const fn document(spec: &'static [Field], example: &'static str) -> [Field; 4] {
     [
         field(
             "kind",
-            FieldType::OneOf(&["vm", "vm-group", "network", "firewall", "address"]),
+            FieldType::OneOf(&["vm", "vm-group", "network", "firewall", "address", "standby"]),
             "kind: vm",
         ),
         field("name", FieldType::Text, "name: web"),

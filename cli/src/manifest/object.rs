@@ -1,4 +1,4 @@
-//! The networks, firewalls and external addresses of a manifest.
+//! The objects of a manifest other than VMs and VM groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,11 +6,14 @@ use client::v1;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
 
-use super::field::{self, Field};
+use super::{
+    field::{self, Field},
+    standby,
+};
 
 type Labels = BTreeMap<String, String>;
 
-/// A network, a firewall or an address. It serializes to its document.
+/// A network, firewall, address or standby. It serializes to its document.
 #[derive(Debug, Serialize)]
 pub(crate) struct Object {
     pub(crate) kind: &'static str,
@@ -25,6 +28,7 @@ pub(crate) enum Spec {
     Network(NetworkSpec),
     Firewall(FirewallSpec),
     Address(AddressSpec),
+    Standby(Box<v1::StandbySpec>),
 }
 
 /// `None`: the file does not mention the field.
@@ -88,10 +92,19 @@ pub(super) const KINDS: &[Kind] = &[
         read: firewall,
     },
     Kind { name: "address", plural: "addresses", fields: field::ADDRESS_DOCUMENT, read: address },
+    Kind {
+        name: standby::KIND,
+        plural: "standbys",
+        fields: field::STANDBY_DOCUMENT,
+        read: standby::read,
+    },
 ];
 
 /// Deserializes fields that have their types already. `resets` has the values for which `null` stands.
-fn typed<T: DeserializeOwned>(mut fields: Map<String, Value>, resets: &Value) -> Result<T, String> {
+pub(super) fn typed<T: DeserializeOwned>(
+    mut fields: Map<String, Value>,
+    resets: &Value,
+) -> Result<T, String> {
     for (name, value) in fields.iter_mut().filter(|(_, value)| value.is_null()) {
         *value = resets[name].clone();
     }
@@ -138,6 +151,12 @@ impl Spec {
             fields.entry("fromPrefixes").or_insert(Value::Null);
             if spec.ports.is_empty() {
                 fields.insert("ports".to_owned(), "all".into());
+            }
+        }
+        if matches!(self, Spec::Standby(_)) {
+            // The API's JSON omits empty fields, but the spec is replaced as a whole.
+            for name in ["check", "checks", "rehearsals", "timeZone", "bandwidthMibPerSecond"] {
+                fields.entry(name).or_insert(Value::Null);
             }
         }
         Ok(fields)

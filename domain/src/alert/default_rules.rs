@@ -6,7 +6,7 @@ use crate::{Draft, Feature, Revision, label::Labels, limit, name::Name};
 /// A rule's name, signal, condition, `for_ms`, severity and summary.
 type DefaultRule = (&'static str, Signal, RuleCondition, u64, Severity, &'static str);
 
-const RULES_OF_PROTOCOL_6: [DefaultRule; 17] = [
+const RULES_OF_PROTOCOL_6: [DefaultRule; 19] = [
     (
         "budget-50",
         Signal::BudgetUsedPercent,
@@ -143,6 +143,22 @@ const RULES_OF_PROTOCOL_6: [DefaultRule; 17] = [
         0,
         Severity::Warning,
         "two changes were undone, so no more advice is applied until the project's policy is set again",
+    ),
+    (
+        "standby-overdue",
+        Signal::StandbyOverdue,
+        RuleCondition::Above(0),
+        600_000,
+        Severity::Warning,
+        "a failover to the standby site would lose more than the RPO allows",
+    ),
+    (
+        "rehearsal-failed",
+        Signal::RehearsalFindings,
+        RuleCondition::Above(0),
+        0,
+        Severity::Warning,
+        "the project may not recover as promised",
     ),
 ];
 

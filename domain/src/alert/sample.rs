@@ -15,6 +15,7 @@ use crate::{
     node::NodeCondition,
     operation::Class,
     provider::Provider,
+    standby::Standby,
     vm::{Desired, Phase, Selector, Vm, is_down_with_host},
     vm_group::VmGroup,
 };
@@ -42,8 +43,11 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             };
             let is_down = rule.signal == Signal::VmDown;
             // A VM that was shut down with its host is not expected to run until the host is back or lost.
-            let should_run =
-                |vm: &Vm| vm.desired == Desired::Running && !is_down_with_host(state, vm);
+            let should_run = |vm: &Vm| {
+                vm.desired == Desired::Running
+                    && vm.passive().is_none()
+                    && !is_down_with_host(state, vm)
+            };
             // A group replaces its members, and has a signal of its own.
             let is_replaced = |vm: &Vm| vm.group.as_ref().is_some_and(|member| !member.protected);
             let vms = vms.filter(|vm| !is_down || (should_run(vm) && !is_replaced(vm)));
@@ -131,6 +135,8 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             let valid = rows.filter(|row| row.is_valid(wall_ms)).count();
             cluster_wide(i64::try_from(valid).unwrap_or(i64::MAX))
         }
+        Signal::StandbyOverdue => sample_standbys(state, State::standby_faults),
+        Signal::RehearsalFindings => sample_standbys(state, State::rehearsal_faults),
         Signal::AdviceUndone => sample_undone_advice(state),
         Signal::BudgetUsedPercent => sample_budgets(state),
         Signal::PricesDoubted => {
@@ -202,6 +208,11 @@ fn sample_stores(state: &State, value: impl Fn(&BackupStore) -> Option<u8>) -> V
 
 fn sample_groups(state: &State, value: impl Fn(&VmGroup) -> u32) -> Vec<Sample> {
     state.vm_groups.values().map(|it| (Subject::VmGroup(it.id), value(it).into())).collect()
+}
+
+fn sample_standbys(state: &State, faults: fn(&State, &Standby) -> Vec<String>) -> Vec<Sample> {
+    let count = |row| i64::try_from(faults(state, row).len()).unwrap_or(i64::MAX);
+    state.standbys.values().map(|it| (Subject::Project(it.project.clone()), count(it))).collect()
 }
 
 fn sample_budgets(state: &State) -> Vec<Sample> {

@@ -75,6 +75,10 @@ pub enum Signal {
     VmReplicaOverdue,
     /// The number of changes that were undone since a project's policy for advice was set.
     AdviceUndone,
+    /// The number of a project's VMs whose standby copy is missing or too old.
+    StandbyOverdue,
+    /// The number of findings in the last rehearsal of a project's standby.
+    RehearsalFindings,
 }
 
 variants!(Signal: ALL);
@@ -282,6 +286,16 @@ impl Signal {
                 "project",
                 "number of changes that were undone since the project's policy was set; only for projects that apply advice",
             ),
+            Signal::StandbyOverdue => gauge_signal(
+                "standby-overdue",
+                "project",
+                "number of VMs whose copy at the standby site is missing or older than the RPO; at both sites",
+            ),
+            Signal::RehearsalFindings => gauge_signal(
+                "rehearsal-findings",
+                "project",
+                "number of VMs and objectives that failed in the last rehearsal, plus 1 if it is 90 days old; only at the standby site",
+            ),
             Signal::VmGroupShort => gauge_signal(
                 "vm-group-short",
                 "VM group",
@@ -322,6 +336,7 @@ impl Signal {
             Signal::VmGroupShort | Signal::VmGroupRolledBack => Some(Feature::VmGroups),
             Signal::HostPowerFailed => Some(Feature::SleepingHosts),
             Signal::VmReplicaOverdue => Some(Feature::Replicas),
+            Signal::StandbyOverdue | Signal::RehearsalFindings => Some(Feature::Remote),
             Signal::AdviceUndone => Some(Feature::Advice),
             Signal::VmMisplaced => Some(Feature::PlaceRules),
             Signal::VmBackupOverdue

@@ -70,8 +70,20 @@ fn detail(state: &State, signal: Signal, subject: &Subject) -> Option<String> {
         (Signal::VmGroupRolledBack, Subject::VmGroup(id)) => {
             Some(state.vm_groups.get(id)?.rolled_back.as_ref()?.reason.clone())
         }
+        (Signal::StandbyOverdue, Subject::Project(name)) => {
+            first_few(&state.standby_faults(state.standbys.get(name)?))
+        }
+        (Signal::RehearsalFindings, Subject::Project(name)) => {
+            first_few(&state.rehearsal_faults(state.standbys.get(name)?))
+        }
         _ => None,
     }
+}
+
+fn first_few(faults: &[String]) -> Option<String> {
+    let (shown, rest) = faults.split_at(faults.len().min(3));
+    let more = (!rest.is_empty()).then(|| format!("; and {} more", rest.len()));
+    (!shown.is_empty()).then(|| redact_hosts(&shown.join("; ")) + &more.unwrap_or_default())
 }
 
 /// Describes the use of a budget. It names the next month only if more of that is taken.

@@ -12,7 +12,7 @@ use crate::{
     State,
     disk::{DiskId, Layer},
     id::{BackupId, VmId, VolumeId},
-    image::{self, FileKind},
+    image::{self, FileKind, Image},
     name::Name,
     vm::{Mac, Vm, VmSpec},
     volume::Volume,
@@ -59,9 +59,9 @@ pub struct Manifest {
 /// The image of a VM that was backed up.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImageManifest {
-    /// See [`Image::files`](image::Image::files).
+    /// See [`Image::files`].
     pub files: Vec<image::File>,
-    /// See [`Image::disk_mib`](image::Image::disk_mib).
+    /// See [`Image::disk_mib`].
     pub disk_mib: u32,
 }
 
@@ -108,10 +108,7 @@ impl Manifest {
             addresses: vm.addresses.iter().map(|address| address.ipv4).collect(),
             seeded: vm.seeded,
             adopted: vm.adopted,
-            image: ImageManifest {
-                files: image.map(|image| image.files.clone()).unwrap_or_default(),
-                disk_mib: image.map_or(0, |image| image.disk_mib),
-            },
+            image: ImageManifest::of(image.map(Arc::as_ref)),
             volumes: volumes.map(|row| VolumeManifest::of(row)).collect(),
             skipped: skip.iter().filter_map(|name| name.as_str().parse().ok()).collect(),
         }
@@ -156,8 +153,23 @@ impl Manifest {
     }
 }
 
+impl ImageManifest {
+    pub(crate) fn of(image: Option<&Image>) -> ImageManifest {
+        ImageManifest {
+            files: image.map(|image| image.files.clone()).unwrap_or_default(),
+            disk_mib: image.map_or(0, |image| image.disk_mib),
+        }
+    }
+
+    /// Whether the image has the same files.
+    pub(crate) fn describes(&self, image: &Image) -> bool {
+        self.files.len() == image.files.len()
+            && image.files.iter().all(|it| self.files.contains(it))
+    }
+}
+
 impl VolumeManifest {
-    fn of(volume: &Volume) -> VolumeManifest {
+    pub(crate) fn of(volume: &Volume) -> VolumeManifest {
         VolumeManifest {
             id: volume.id,
             name: volume.name.clone(),

@@ -97,11 +97,14 @@ fn cancel_late_snapshot(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| !vm.deleting) else { return };
     let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
-    if vm.restore.is_some() || operation.is_some_and(|it| it.kind == Kind::Snapshot) {
+    if vm.restore.is_some()
+        || vm.incoming().is_some()
+        || operation.is_some_and(|it| it.kind == Kind::Snapshot)
+    {
         return;
     }
     // A rollback's own snapshot is taken with the rollback.
-    let is_late = |row: &&Arc<Snapshot>| !row.taken && row.until_ms == 0;
+    let is_late = |row: &&Arc<Snapshot>| !row.taken && row.until_ms == 0 && !row.has_no_deadline();
     let Some(row) = state.snapshots_of(id).find(is_late).cloned() else { return };
     let from = (Some(id), OperationId::from_untyped_uuid(uuid::Uuid::nil()));
     let stuck = state

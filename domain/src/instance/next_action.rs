@@ -162,9 +162,14 @@ impl State {
             (Phase::Reserved, _) => Action::Prepare,
             (Phase::Ready | Phase::Stopped, Desired::Running | Desired::Paused) => {
                 match vm.restarts.not_before_ms {
+                    _ if !vm.may_start() => Action::Idle,
+                    _ if self.awaits_standby(vm) => Action::Idle,
                     not_before if not_before > self.now_ms => Action::Wait(not_before),
-                    // Poll, because this host gets no event when the other instance is removed.
-                    _ if vm.pool.is_some() && self.may_write_elsewhere(vm.id) => {
+                    // Poll, because this host gets no event when the other instance is removed, or a provider is
+                    // confirmed.
+                    _ if vm.pool.is_some() && self.may_write_elsewhere(vm.id)
+                        || self.possible_owner(vm).is_some() =>
+                    {
                         Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10)
                     }
                     _ => Action::Start,

@@ -1,5 +1,7 @@
 //! The requirements of a VM's NICs on its host.
 
+use std::net::IpAddr;
+
 use super::{NicAddress, Vlan, rented};
 use crate::{
     State,
@@ -48,6 +50,22 @@ impl State {
             instance.generation < address.since_generation
                 && (instance.phase.is_in_memory() || instance.phase == Phase::Yielded)
         })
+    }
+
+    /// A VM's addresses: those that the cluster gave it, then those that its host has seen.
+    #[must_use]
+    pub fn addresses_of(&self, vm: &Vm) -> Vec<IpAddr> {
+        let mut all: Vec<IpAddr> = Vec::new();
+        for nic in vm.addresses.iter().filter(|nic| !self.awaits_restart(vm, nic)) {
+            all.push(nic.ipv4.into());
+            all.extend(
+                self.network_numbered(nic.network).map(|it| IpAddr::V6(it.ipv6_of(nic.ipv4))),
+            );
+        }
+        let instance = self.instance_of(vm.id).filter(|instance| instance.phase.is_in_memory());
+        let seen = instance.into_iter().flat_map(|instance| instance.addresses.iter().copied());
+        let others: Vec<_> = seen.filter(|address| !all.contains(address)).collect();
+        [all, others].concat()
     }
 
     fn vlan_of(&self, vm: &Vm, nic: &Nic) -> Option<&Vlan> {

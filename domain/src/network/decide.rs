@@ -63,6 +63,20 @@ pub(super) fn add(draft: &mut Draft, key: ProjectKey, spec: NetworkSpec) -> Resu
     Ok(())
 }
 
+/// Creates a private network with the prefixes of `original`, or with new ones if it has none.
+pub(crate) fn add_twin(
+    draft: &mut Draft,
+    key: ProjectKey,
+    original: Option<&Network>,
+) -> Result<(), Rejected> {
+    project::check_row_limit::<Network>(draft, Some(&key.0), "networks", limit::NETWORKS_MAX)?;
+    add(draft, key.clone(), NetworkSpec { private: true, ..NetworkSpec::default() })?;
+    if let Some(Network { prefixes, ipv6, routed, vlan: None, .. }) = original.cloned() {
+        draft.put(Network { prefixes, ipv6, routed, ..find(draft.state(), &key, None)? });
+    }
+    Ok(())
+}
+
 fn spec_violations(state: &State, key: &ProjectKey, spec: &NetworkSpec) -> Vec<Violation> {
     let is_nat = key.1.as_str() == NAT;
     let spans_hosts = state.projects.get(&key.0).is_some_and(|project| project.nat_spans_hosts);

@@ -1,6 +1,6 @@
 //! Dispatches operation commands to their handlers.
 
-use super::{OperationCommand, lifecycle::cancel, probe, stuck};
+use super::{OperationCommand, cancel::cancel, probe, stuck};
 use crate::{Draft, rejected::Rejected};
 
 pub(super) fn decide(draft: &mut Draft, command: OperationCommand) -> Result<(), Rejected> {

@@ -23,7 +23,9 @@ pub(crate) fn open_job(
 pub(super) fn is_attended(state: &State, operation: &Operation) -> bool {
     let vm = operation.vm().and_then(|vm| state.vms.get(&vm));
     let is_restoring = vm.is_some_and(|vm| vm.restore.is_some()) && operation.ready;
+    let is_leaving = vm.is_some_and(|vm| vm.is_in_transit()) && operation.ready;
     operation.kind == Kind::StoreJob
+        || operation.kind == Kind::RemoteMigrate && is_leaving
         || operation.kind == Kind::RestoreBackup && is_restoring
         || operation.is_upload_in_progress(state)
 }

@@ -14,6 +14,7 @@ mod pause;
 mod probe;
 mod reboot;
 mod relocate;
+mod remote_migrate;
 mod restore;
 mod resume;
 mod start;
@@ -84,6 +85,8 @@ pub enum Kind {
     StoreJob,
     /// Replace the content of the VM's root disk with an image.
     Rebuild,
+    /// Migrate the VM to another cluster.
+    RemoteMigrate,
 }
 
 variants!(Kind: ALL);
@@ -152,6 +155,7 @@ impl Kind {
             Kind::Backup => &backups::BACKUP,
             Kind::RestoreBackup => &backups::RESTORE,
             Kind::StoreJob => &backups::STORE_JOB,
+            Kind::RemoteMigrate => &remote_migrate::DEFINITION,
         }
     }
 

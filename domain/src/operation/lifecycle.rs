@@ -12,7 +12,6 @@ use crate::{
     instance::{EndReason, Phase as InstancePhase},
     limit, migration,
     reconcile::Effect,
-    rejected::{Reason, Rejected},
     setting::Key,
     vm::{self, Vm},
 };
@@ -30,6 +29,9 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     }
     if operation.kind == Kind::Move {
         return reconcile_move(draft, &operation, id);
+    }
+    if operation.kind == Kind::RemoteMigrate {
+        return;
     }
     let Some(instance) = state.instance_of(id).cloned() else {
         // A VM without an instance is not running.
@@ -148,6 +150,7 @@ pub(crate) fn guest_ended(draft: &mut Draft, vm: VmId, ended: EndReason) {
         | Kind::Move
         | Kind::Backup
         | Kind::StoreJob
+        | Kind::RemoteMigrate
         | Kind::Restore => {}
     }
 }
@@ -243,80 +246,14 @@ pub(super) fn has_moved(state: &State, operation: &Operation) -> bool {
     })
 }
 
-fn is_past_switch(operation: &Operation) -> bool {
+/// Whether a remote migration is past its switch.
+pub(super) fn is_handed_over(state: &State, operation: &Operation) -> bool {
+    let vm = operation.vm().and_then(|vm| state.vms.get(&vm));
+    vm.is_some_and(|vm| vm.was_handed_over_by(operation.id))
+}
+
+pub(super) fn is_past_switch(operation: &Operation) -> bool {
     operation.migration.as_ref().is_some_and(|migration| migration.step.is_past_switch())
-}
-
-fn cancel_migration(draft: &mut Draft, operation: &Operation, vm: VmId) -> Result<(), Rejected> {
-    let has_left = draft.state().instance_of(vm).map(|instance| instance.phase)
-        == Some(InstancePhase::Yielded);
-    if has_left || is_past_switch(operation) {
-        let message = format!(
-            "operation {} can no longer be cancelled: the guest has left its old host",
-            operation.id
-        );
-        return Err(Rejected::new(Reason::NotCancellable, message));
-    }
-    draft.reply_operation(operation.id);
-    if operation.status == Status::Queued {
-        end(draft, operation.id, Status::RolledBack, "cancelled".to_owned());
-    } else {
-        draft.add_effect(Effect::RollBackMigration(vm, "cancelled".to_owned()));
-    }
-    Ok(())
-}
-
-pub(super) fn cancel(draft: &mut Draft, id: OperationId) -> Result<(), Rejected> {
-    let state = draft.state();
-    let operation =
-        state.operations.get(&id).ok_or_else(|| Rejected::not_found("operation", id))?.clone();
-    let refuse = |reason: &str| {
-        let message = format!("operation {id} {reason}");
-        Err(Rejected::new(Reason::NotCancellable, message))
-    };
-    match operation.status {
-        Status::RollingBack => {
-            draft.reply_operation(id);
-            return Ok(());
-        }
-        Status::Done | Status::RolledBack | Status::Stuck => return refuse("has ended"),
-        Status::Queued | Status::Running => {}
-    }
-    if operation.kind == Kind::Drain {
-        return refuse("ends when you uncordon its host: `novacron host uncordon`");
-    }
-    if matches!(operation.kind, Kind::Probe | Kind::Restore | Kind::Batch) {
-        parent::cancel(draft, id);
-        draft.reply_operation(id);
-        return Ok(());
-    }
-    if operation.kind == Kind::Move {
-        if disk::is_irreversible(state, &operation) {
-            return refuse("can no longer be cancelled: the new copy of the disks may be in use");
-        }
-        end(draft, id, Status::RolledBack, "cancelled".to_owned());
-        draft.reply_operation(id);
-        return Ok(());
-    }
-    let is_restoring = state.restores().any(|(_, restore)| restore.operation == id);
-    let is_job = matches!(operation.kind, Kind::Backup | Kind::StoreJob);
-    if is_restoring || is_job || state.is_pending_rebuild(&operation) {
-        end(draft, id, Status::RolledBack, "cancelled".to_owned());
-        draft.reply_operation(id);
-        return Ok(());
-    }
-    let Some(vm) = operation.vm() else { return refuse("cannot be undone") };
-    if operation.kind == Kind::Migrate {
-        return cancel_migration(draft, &operation, vm);
-    }
-    if !operation.kind.definition().is_undoable {
-        return refuse("cannot be undone");
-    }
-    vm::ensure_undoable(state, &operation)?;
-    draft.reply_operation(id);
-    draft.put(Operation { status: Status::RollingBack, ..Operation::clone(&operation) });
-    draft.add_effect(Effect::RestoreDesired(operation));
-    Ok(())
 }
 
 /// The unfinished operation of a VM.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{
     Class, Kind, Operation, Status, Subject,
-    lifecycle::{end, has_moved},
+    lifecycle::{end, has_moved, is_handed_over},
     queue, step, stuck,
 };
 use crate::{
@@ -159,10 +159,9 @@ fn supersede(draft: &mut Draft, vm: VmId, successor: OperationId) {
     let state = draft.state();
     let before = state.vms.get(&vm).and_then(|vm| vm.operation);
     if let Some(operation) = before.filter(|operation| *operation != successor) {
-        let has_taken_effect = state
-            .operations
-            .get(&operation)
-            .is_some_and(|row| has_moved(state, row) || disk::is_irreversible(state, row));
+        let has_taken_effect = state.operations.get(&operation).is_some_and(|row| {
+            has_moved(state, row) || is_handed_over(state, row) || disk::is_irreversible(state, row)
+        });
         migration::abandon(draft, vm);
         let status = if has_taken_effect { Status::Done } else { Status::RolledBack };
         end(draft, operation, status, format!("overtaken by operation {successor}"));

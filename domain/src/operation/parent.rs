@@ -62,7 +62,7 @@ pub(super) fn cancel(draft: &mut Draft, id: OperationId) {
     }
     for child in children {
         // A child that can no longer be cancelled runs to its end.
-        let _ = lifecycle::cancel(draft, child);
+        let _ = super::cancel::cancel(draft, child);
     }
 }
 

@@ -77,6 +77,7 @@ fn current_step(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) ->
             Some(_) if operation.kind == Kind::RestoreBackup => StepName::Copy,
             Some(_) => StepName::Start,
         },
+        Kind::RemoteMigrate => operation.steps.last().map_or(StepName::Copy, |(step, _)| *step),
         Kind::Start
         | Kind::Stop
         | Kind::Kill

@@ -178,6 +178,11 @@ fn stuck_operation(draft: &Draft, id: OperationId) -> Result<Operation, Rejected
             "operation {id} is {status}; only stuck operations can be retried, resumed or abandoned"
         ));
     }
+    if operation.kind == Kind::RemoteMigrate {
+        return refuse(format!(
+            "operation {id} has handed its VM over; repair the VM there, or see `novacron vm activate`"
+        ));
+    }
     if let Some(vm) = operation.vm() {
         let Some(row) = state.vms.get(&vm) else {
             return refuse(format!("the VM of operation {id} no longer exists"));

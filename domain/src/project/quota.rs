@@ -101,6 +101,7 @@ pub(crate) fn check_operation_quota(
         | Kind::Rebuild
         | Kind::Attach
         | Kind::RestoreBackup
+        | Kind::RemoteMigrate
         | Kind::Detach => true,
         // These free resources or keep VMs running.
         Kind::Kill | Kind::Delete | Kind::Migrate | Kind::Move | Kind::Failover => false,

@@ -167,7 +167,7 @@ fn open(draft: &mut Draft, vm: &Vm, restore: Box<Restore>) -> Result<(), Rejecte
 }
 
 /// Creates a volume that is reserved for the VM. The guest gets it when the restore is done.
-pub(super) fn create_volume(
+pub(crate) fn create_volume(
     draft: &mut Draft,
     vm: &Vm,
     VolumeManifest { id, name, size_mib, pool, delete_with_vm }: VolumeManifest,

@@ -28,9 +28,11 @@ fn pending_volumes(state: &State, vm: VmId) -> Vec<Arc<Volume>> {
     state.volumes_of(vm).filter(is_pending).cloned().collect()
 }
 
-/// Returns why a VM cannot be restored on a host, as a phrase for a placement summary.
+/// Returns why a VM cannot be restored or received on a host, as a phrase for a placement summary.
 pub(crate) fn host_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
-    vm.restore.as_ref()?;
+    if vm.restore.is_none() && vm.incoming().is_none() {
+        return None;
+    }
     if !host.supports(Capability::Backup) {
         return Some("unable to restore backups".to_owned());
     }
@@ -48,7 +50,7 @@ pub(crate) fn host_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String
     let used = Capacity { disk_mib: state.allocated_on(host.id).disk_mib, ..Capacity::default() };
     let is_short =
         state.instance_of(vm.id).is_none() && disk.shortage(host.allocatable(), used).is_some();
-    is_short.then(|| "without enough disk for the backup's volumes".to_owned())
+    is_short.then(|| "without enough disk for the VM's volumes".to_owned())
 }
 
 /// Records that the host has written all disks.

@@ -1,6 +1,6 @@
 //! Creates the VM, volumes and image that a backup describes. The VM is admitted like any other.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
 
 use super::{
     Mode,
@@ -65,18 +65,28 @@ fn create_vm(
     let spec = Arc::new(VmSpec { image, ..spec.clone() });
     let operation = (request.operation, Kind::RestoreBackup);
     vm::create_from(draft, id, (project, name), spec, start, operation, None)?;
+    let (seeded, adopted) = (manifest.seeded, manifest.adopted);
+    let vm = Vm { seeded, adopted, ..vm::find_vm(draft, id, None)? };
+    with_addresses(draft, vm, &manifest.macs, &manifest.addresses)
+}
+
+/// Returns a new VM as the replacement of another, with that one's addresses if they are free. Guests bind their network
+/// configuration to MAC addresses.
+pub(crate) fn with_addresses(
+    draft: &mut Draft,
+    vm: Vm,
+    macs: &[Mac],
+    addresses: &[Ipv4Addr],
+) -> Result<Vm, Rejected> {
     let state = draft.state();
-    let vm = Vm::clone(state.vms.get(&id).ok_or_else(|| Rejected::not_found("VM", id))?);
-    // Guests bind their network configuration to MAC addresses, so a replacement gets those of the original.
-    let are_free = || manifest.macs.iter().all(|mac| vm.macs.contains(mac) || !state.has_mac(*mac));
+    let are_free = || macs.iter().all(|mac| vm.macs.contains(mac) || !state.has_mac(*mac));
     let is_wanted = |(nic, mac): (&Nic, &Mac)| nic.mac.is_none_or(|fixed| fixed == *mac);
-    let keeps_macs = vm.spec.nics.len() == manifest.macs.len()
-        && vm.spec.nics.iter().zip(&manifest.macs).all(is_wanted)
+    let keeps_macs = vm.spec.nics.len() == macs.len()
+        && vm.spec.nics.iter().zip(macs).all(is_wanted)
         && are_free();
-    let macs = if keeps_macs { manifest.macs.clone() } else { vm.macs };
-    let mut vm =
-        Vm { macs, seeded: manifest.seeded, adopted: manifest.adopted, restored: true, ..vm };
-    network::assign(draft, &mut vm, Previous::Backup(&manifest.addresses))?;
+    let macs = if keeps_macs { macs.to_vec() } else { vm.macs };
+    let mut vm = Vm { macs, restored: true, ..vm };
+    network::assign(draft, &mut vm, Previous::Backup(addresses))?;
     Ok(vm)
 }
 

@@ -1,4 +1,4 @@
-//! Snapshots that the cluster takes and deletes by itself, for backups and for policies.
+//! Snapshots that the cluster takes and deletes by itself, for backups, policies and other clusters.
 
 use std::sync::Arc;
 
@@ -23,6 +23,17 @@ pub enum Purpose {
     Backup(BackupId),
     /// This policy took it, and expires it.
     Policy(Name),
+    /// It is sent to another cluster. The last one is the base for the next transfer, in either direction.
+    Checkpoint,
+    /// It has data that was left here when another cluster took over the VM. Only a user deletes it.
+    Diverged,
+}
+
+impl Purpose {
+    /// Whether such snapshots stay behind when their VM goes to another cluster.
+    pub(crate) const fn is_local(&self) -> bool {
+        matches!(self, Purpose::Backup(_) | Purpose::Diverged)
+    }
 }
 
 impl Snapshot {
@@ -31,8 +42,18 @@ impl Snapshot {
     pub const fn backup(&self) -> Option<BackupId> {
         match self.purpose {
             Some(Purpose::Backup(id)) => Some(id),
-            Some(Purpose::Policy(_)) | None => None,
+            Some(Purpose::Policy(_) | Purpose::Checkpoint | Purpose::Diverged) | None => None,
         }
+    }
+
+    /// See [`Purpose::is_local`].
+    pub(crate) fn is_local(&self) -> bool {
+        self.purpose.as_ref().is_some_and(Purpose::is_local)
+    }
+
+    /// Whether it is taken however long that takes, without an operation of its own.
+    pub(crate) const fn has_no_deadline(&self) -> bool {
+        matches!(self.purpose, Some(Purpose::Checkpoint | Purpose::Diverged))
     }
 }
 
@@ -93,7 +114,7 @@ pub(crate) fn release_for_backups(
 }
 
 /// Lets a snapshot expire now. The next tick in which its VM is idle deletes it.
-fn release(draft: &mut Draft, row: &Snapshot) {
+pub(crate) fn release(draft: &mut Draft, row: &Snapshot) {
     if row.taken && row.until_ms == 0 {
         draft.put(Snapshot { until_ms: draft.state().now_ms.max(1), ..row.clone() });
     }

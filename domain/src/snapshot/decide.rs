@@ -14,6 +14,7 @@ use crate::{
     project,
     reconcile::Effect,
     rejected::{Reason, Rejected},
+    standby,
     table::Resource,
     vm::{self, Failover, Vm},
 };
@@ -121,9 +122,12 @@ pub(crate) fn put_for_next_change(
 
 fn delete(draft: &mut Draft, id: VmId, name: &Name) -> Result<(), Rejected> {
     let vm = vm::find_vm(draft, id, None)?;
-    vm::ensure_idle(&vm)?;
+    // The source decides about a copy's other snapshots.
+    let is_diverged = draft.state().diverged_snapshots(id).any(|row| row.name == *name);
+    if is_diverged { vm::ensure_no_operation(&vm) } else { vm::ensure_idle(&vm) }?;
     vm::ensure_no_disk_move(draft.state(), &vm)?;
     let snapshot = find_snapshot(draft.state(), &vm, name)?;
+    standby::ensure_not_needed(&vm, &snapshot)?;
     if let Some(clone) = draft.state().pending_clone_of(id, Some(snapshot.layer)) {
         let message = format!("VM {} is still being cloned from it; try again later", clone.name);
         return Err(Rejected::new(Reason::VmBusy, message));
@@ -188,6 +192,7 @@ impl Snapshot {
             frozen: false,
             must_freeze: false,
             purpose: None,
+            origin: None,
             spec: vm.spec.clone(),
             until_ms: 0,
             created_wall_ms: draft.wall_ms(),

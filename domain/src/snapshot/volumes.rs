@@ -22,6 +22,13 @@ pub enum RollbackCoverage {
     Deleted,
 }
 
+impl Snapshot {
+    /// Whether it keeps the content of this volume.
+    pub(crate) fn covers(&self, volume: VolumeId) -> bool {
+        self.volumes.iter().any(|(id, _)| *id == volume)
+    }
+}
+
 impl State {
     /// The layers of a volume that snapshots keep, in order.
     pub(crate) fn kept_layers_of(&self, volume: VolumeId) -> impl Iterator<Item = Layer> {

@@ -74,6 +74,7 @@ pub(crate) struct Indexes {
     /// Backups that have a boot test, by their VM's id and their time.
     pub(crate) tested_backups: OrdSet<(VmId, u64, BackupId)>,
     pub(crate) restoring_vms: OrdSet<VmId>,
+    pub(crate) outgoing_vms: OrdSet<VmId>,
     pub(crate) deleted_vms: DeletedVmIndex,
     pub(crate) replicas_by_host: OrdSet<(HostId, VmId)>,
     pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,

@@ -12,7 +12,7 @@ use crate::{
     node::Node,
     principal::Principal,
     reconcile::reconcile,
-    restore,
+    remote, restore,
     token::JoinToken,
     vm::{self, Vm},
     vm_group, volume,
@@ -63,6 +63,7 @@ impl State {
         disk::assume_pivoted(&mut draft);
         vm::hold_expiries(&mut draft);
         restore::hold_all(&mut draft);
+        remote::hold_all(&mut draft);
         deleted_vm::hold_all(&mut draft);
         vm_group::hold_all(&mut draft);
         volume::keep_old_copies(&mut draft);

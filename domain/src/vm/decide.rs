@@ -23,7 +23,7 @@ use crate::{
     project,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
-    vm_group,
+    remote, vm_group,
 };
 
 /// Dispatches a command to its handler.
@@ -177,6 +177,7 @@ pub(crate) fn create_from(
         pending_rebuild: None,
         group: None,
         schedule: None,
+        remote: None,
         placement_failure: None,
         created_wall_ms: wall,
         revision: Revision::ZERO,
@@ -202,8 +203,14 @@ pub(crate) fn find_vm(draft: &Draft, id: VmId, etag: Option<Revision>) -> Result
     Ok(Vm::clone(vm))
 }
 
-/// Refuses while the VM has an unfinished operation, or a restore that is stuck.
+/// Refuses a VM that is busy, or is a passive copy.
 pub(crate) fn ensure_idle(vm: &Vm) -> Result<(), Rejected> {
+    remote::ensure_active(vm)?;
+    ensure_no_operation(vm)
+}
+
+/// Refuses while the VM has an unfinished operation, or a restore that is stuck.
+pub(crate) fn ensure_no_operation(vm: &Vm) -> Result<(), Rejected> {
     if let Some(restore) = vm.restore.as_ref().filter(|_| vm.operation.is_none()) {
         let (name, operation) = (&vm.name, restore.operation);
         let message =

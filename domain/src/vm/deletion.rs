@@ -21,7 +21,7 @@ use crate::{
     network,
     operation::{self, Kind, Status},
     rejected::{Reason, Rejected},
-    snapshot, volume,
+    remote, snapshot, volume,
 };
 
 /// Deletes a VM by a new operation. With `now`, it cannot be undeleted.
@@ -34,13 +34,16 @@ pub(crate) fn delete(
 ) -> Result<(), Rejected> {
     let vm = find_vm(draft, id, etag)?;
     ensure_deletable(draft.state(), &vm)?;
-    let retention = deleted_vm::retention_for(draft.state(), &vm).filter(|_| !now);
+    // An undelete would make a passive copy a second active VM.
+    let is_retained = !now && vm.passive().is_none();
+    let retention = deleted_vm::retention_for(draft.state(), &vm).filter(|_| is_retained);
     set_desired_state(draft, Vm { retention, ..vm }, operation, Kind::Delete, mark_deleting)
 }
 
-/// Refuses if the VM is protected or is being cloned.
+/// Refuses if the VM is protected, is being cloned, or is on its way to another cluster.
 pub(super) fn ensure_deletable(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    if vm.spec.deletion_protection {
+    remote::ensure_deletable(vm)?;
+    if vm.spec.deletion_protection && vm.passive().is_none() {
         let message = format!(
             "VM {} is protected; update it with `--deletion-protection false` first",
             vm.name

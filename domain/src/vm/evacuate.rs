@@ -2,7 +2,7 @@
 
 use super::{
     Desired, Vm,
-    decide::{ensure_idle, ensure_no_disk_move, find_vm},
+    decide::{ensure_no_disk_move, ensure_no_operation, find_vm},
     vm_demand_refusal,
 };
 use crate::{
@@ -15,6 +15,7 @@ use crate::{
     operation::{self, CopyOverrides, Kind, Migration, Operation, StepName},
     reconcile::Effect,
     rejected::{Reason, Rejected},
+    remote,
 };
 
 /// Higher than the default priority of migrations that users request.
@@ -68,7 +69,9 @@ pub(super) fn migrate(
 /// If it is busy, pinned, bound to its host by its disks or not in its desired state, or if its host is unreachable or
 /// cannot migrate.
 pub fn ensure_migratable(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    ensure_idle(vm)?;
+    // A passive copy must not block the drain of its host.
+    ensure_no_operation(vm)?;
+    remote::ensure_not_in_transit(vm)?;
     ensure_no_disk_move(state, vm)?;
     if !state.instance_of(vm.id).is_some_and(|instance| can_migrate(instance.phase, vm.desired)) {
         let message = format!(

@@ -1,7 +1,28 @@
 //! The restart policy: whether and when a guest that ended or was halted is started again.
 
-use super::{Desired, Restarts, RunPolicy, Vm, host_shutdown};
+use serde::{Deserialize, Serialize};
+
+use super::{Desired, RunPolicy, Vm, host_shutdown};
 use crate::{Draft, Feature, id::VmId, instance::EndReason, limit, operation, restore::Mode};
+
+/// The restart backoff of a crashing guest.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Restarts {
+    /// Restarts in a row.
+    pub count: u32,
+    /// Lease time (the cluster's clock) before which the guest is not started again, milliseconds.
+    pub not_before_ms: u64,
+    /// Lease time of the last start, milliseconds.
+    pub started_ms: u64,
+}
+
+impl Restarts {
+    #[must_use]
+    pub(crate) const fn reset_backoff(self) -> Restarts {
+        Restarts { count: 0, not_before_ms: 0, ..self }
+    }
+}
 
 /// Updates a VM whose guest has started or ended.
 pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: Option<EndReason>) {

@@ -35,6 +35,8 @@ pub enum Phase {
     Unknown,
     /// It is being deleted.
     Deleting,
+    /// It is a copy of a VM that is active in another cluster.
+    Passive,
 }
 
 variants!(Phase: as_str, ALL);
@@ -45,6 +47,9 @@ impl State {
     pub fn phase(&self, vm: &Vm) -> Phase {
         if vm.deleting {
             return Phase::Deleting;
+        }
+        if vm.passive().is_some() {
+            return Phase::Passive;
         }
         let Some(instance) = self.instance_of(vm.id) else { return Phase::Pending };
         if !self.is_state_known(instance) {

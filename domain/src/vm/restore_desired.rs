@@ -64,6 +64,7 @@ pub(crate) fn restore_desired(draft: &mut Draft, operation: &Operation) {
         | Kind::Backup
         | Kind::RestoreBackup
         | Kind::StoreJob
+        | Kind::RemoteMigrate
         | Kind::Restore => return,
     }
     vm.desired_since_ms = state.now_ms;

@@ -21,7 +21,7 @@ use crate::{
     project,
     reconcile::{Effect, Recheck},
     rejected::{Reason, Rejected},
-    vm_group,
+    remote, vm_group,
 };
 
 pub(super) fn update(
@@ -31,6 +31,8 @@ pub(super) fn update(
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
     let old = find_vm(draft, id, etag)?;
+    remote::ensure_active(&old)?;
+    remote::ensure_not_in_transit(&old)?;
     let mut vm = old.clone();
     let spec = patch.apply(&vm.spec);
     check_member(draft.state(), &vm, &spec)?;

@@ -158,9 +158,10 @@ impl HealthCheck {
         matches!(self, HealthCheck::Tcp { .. } | HealthCheck::Http { .. })
     }
 
-    const EXPECTED: &str = "must be tcp:PORT, http:PORT/PATH or agent, such as http:80/health";
+    pub(crate) const EXPECTED: &str =
+        "must be tcp:PORT, http:PORT/PATH or agent, such as http:80/health";
 
-    fn is_valid(&self) -> bool {
+    pub(crate) fn is_valid(&self) -> bool {
         match self {
             HealthCheck::Tcp { port } => *port > 0,
             HealthCheck::Http { port, path } => {

@@ -7,11 +7,13 @@ mod boot_tests;
 mod formats;
 mod many_vms;
 mod networks;
+mod remote;
 mod renames;
 mod replicas;
 mod restores;
 mod retention;
 mod schedule;
+mod standby;
 mod status;
 mod stores;
 mod uploads;
@@ -194,7 +196,7 @@ fn run_hosts(world: &mut World) -> Vec<Action> {
                 (Action::Start, _) | (Action::Reconfigure, Phase::Running) => {
                     ObservedState::Running
                 }
-                (Action::Kill | Action::Reconfigure, _) => {
+                (Action::Kill | Action::Shutdown { .. } | Action::Reconfigure, _) => {
                     ObservedState::Stopped(EndReason::Killed)
                 }
                 (Action::Release, _) => ObservedState::Absent,

@@ -12,6 +12,8 @@ pub mod backups;
 pub mod networks;
 #[path = "sample/power.rs"]
 mod power;
+#[path = "sample/remote.rs"]
+mod remote;
 #[path = "sample/vm_groups.rs"]
 mod vm_groups;
 
@@ -97,6 +99,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(vm_groups::commands());
     all.extend(advice::commands());
     all.extend(power::commands());
+    all.extend(remote::commands());
     all
 }
 

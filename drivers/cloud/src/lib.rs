@@ -45,7 +45,7 @@ pub use image_filter::ImageFilter;
 pub use kind::{Kind, node_role, open, read};
 pub use machine::{Cause, Key, Machine, MachineRequest, Reason, State};
 pub use monitoring::{MachineHistories, MachineUsage, Monitoring};
-pub use novacron::check_other_cluster;
+pub use novacron::{PeerCluster, PeerError, PeerVm, check_other_cluster};
 pub use options::{Options, Proxy};
 pub use region::RentedRegion;
 pub use simulated::{Change, Fault, LogEntry, Simulated, SimulatedPrices};

@@ -7,10 +7,12 @@ mod access;
 mod adoption;
 mod failure;
 mod image;
+mod peer;
 mod pending;
 mod vm;
 
 pub(crate) use access::read;
+pub use peer::{PeerCluster, PeerError, PeerVm};
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 

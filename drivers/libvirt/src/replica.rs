@@ -4,6 +4,7 @@
 //! guest's data travels. The receiver writes all qcow2 metadata itself.
 
 mod allocation;
+mod blocks;
 mod export;
 mod message;
 mod promote;
@@ -20,8 +21,8 @@ use std::{
 };
 
 use async_trait::async_trait;
-use domain::{id::VmId, image::FileKind, replica::Transfer};
-use drivers::{DriverError, ErrorKind, LaunchSpec, Replicas};
+use domain::{disk::Layer, id::VmId, image::FileKind, replica::Transfer};
+use drivers::{Blocks, DriverError, ErrorKind, LaunchSpec, Part, Replicas};
 
 use crate::{
     calls::CallKind,
@@ -31,6 +32,7 @@ use crate::{
     instance_locks::InstanceLocks,
     libvirt::error::io,
 };
+use blocks::OpenDisk;
 use message::Cursor;
 use receive::{Receiver, Writer};
 use send::Differences;
@@ -44,6 +46,9 @@ const RESERVED_MIB_MAX: u64 = 10 << 10;
 /// The files of an abandoned transfer are closed after this time. It is longer than a call to the other driver.
 const IDLE_TIMEOUT: Duration = Duration::from_millis(domain::limit::DRIVER_CALL_MS_MAX + 30_000);
 
+/// A disk that another cluster writes is closed after this time. Its guest cannot start before.
+const DISK_IDLE_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// A VM, and whether the transfer is a rescue.
 type TransferKey = (VmId, bool);
 
@@ -52,19 +57,26 @@ type TransferKey = (VmId, bool);
 pub(crate) struct OpenTransfers {
     senders: Mutex<BTreeMap<TransferKey, (Instant, Differences)>>,
     writers: Mutex<BTreeMap<TransferKey, (Instant, Writer)>>,
+    /// The disks to which another cluster writes.
+    disks: Mutex<BTreeMap<VmId, (Instant, OpenDisk)>>,
     /// Serialises the changes to each VM's replicas. Taken after the instance's lock.
     locks: InstanceLocks,
 }
 
 impl OpenTransfers {
     pub(crate) fn close_idle(&self) {
-        fn close<T: Send + 'static>(open: &Mutex<BTreeMap<TransferKey, (Instant, T)>>) {
-            for idle in lock(open).extract_if(.., |_, (used, _)| used.elapsed() > IDLE_TIMEOUT) {
+        fn close<K, T>(open: &Mutex<BTreeMap<K, (Instant, T)>>, timeout: Duration)
+        where
+            K: Ord + Send + 'static,
+            T: Send + 'static,
+        {
+            for idle in lock(open).extract_if(.., |_, (used, _)| used.elapsed() > timeout) {
                 tokio::task::spawn_blocking(|| drop(idle));
             }
         }
-        close(&self.senders);
-        close(&self.writers);
+        close(&self.senders, IDLE_TIMEOUT);
+        close(&self.writers, IDLE_TIMEOUT);
+        close(&self.disks, DISK_IDLE_TIMEOUT);
     }
 
     fn take_writer(&self, key: TransferKey) -> Option<Writer> {
@@ -87,7 +99,16 @@ fn retry_if_missing(error: DriverError) -> DriverError {
     DriverError { kind, ..error }
 }
 
-fn missing_layer(disk: &Disk, layer: domain::disk::Layer) -> DriverError {
+fn ensure_free_space(directory: &Path) -> Result<(), DriverError> {
+    let space = file_system_space(directory)?;
+    if space.free_mib < (space.size_mib / 20).min(RESERVED_MIB_MAX) {
+        let message = "the disk is nearly full; free some space";
+        return Err(DriverError::new(ErrorKind::Capacity, message));
+    }
+    Ok(())
+}
+
+fn missing_layer(disk: &Disk, layer: Layer) -> DriverError {
     DriverError::new(ErrorKind::NotFound, format!("the layer {} is missing", disk.name(layer)))
 }
 
@@ -145,6 +166,27 @@ impl Replicas for LibvirtHost {
             if transfer.replica.is_some() { &self.host.transfers.locks } else { &self.host.locks };
         let (held, launch) = (locks.take(launch.vm).await, launch.clone());
         let write = move |ctx: &CallContext| ctx.write_changes(&launch, transfer, &chunk);
+        self.call(CallKind::Transfer, Some(held), write).await
+    }
+
+    async fn read_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        layers: (Layer, Layer),
+        offset: u64,
+    ) -> Result<Blocks, DriverError> {
+        self.read_part(launch.clone(), part, layers, offset).await
+    }
+
+    async fn write_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        blocks: Blocks,
+    ) -> Result<(), DriverError> {
+        let (held, launch) = (self.host.locks.take(launch.vm).await, launch.clone());
+        let write = move |ctx: &CallContext| ctx.write_part(&launch, part, &blocks);
         self.call(CallKind::Transfer, Some(held), write).await
     }
 
@@ -238,11 +280,7 @@ impl CallContext {
     ) -> Result<Option<Vec<u8>>, DriverError> {
         let key = (launch.vm, transfer.replica.is_none());
         let writer = self.transfers.take_writer(key);
-        let space = file_system_space(&self.instances_dir)?;
-        if space.free_mib < (space.size_mib / 20).min(RESERVED_MIB_MAX) {
-            let message = "the disk is nearly full; free some space";
-            return Err(DriverError::new(ErrorKind::Capacity, message));
-        }
+        ensure_free_space(&self.instances_dir)?;
         let directory = match transfer.replica {
             Some(number) => self.replica_directory(launch.vm, number),
             None => {

@@ -1,10 +1,10 @@
 //! Metrics for the calls about replicas.
 
 use async_trait::async_trait;
-use domain::{id::VmId, replica::Transfer};
+use domain::{disk::Layer, id::VmId, replica::Transfer};
 
 use super::InstrumentedDriver;
-use crate::{DriverError, LaunchSpec, Replicas};
+use crate::{Blocks, DriverError, LaunchSpec, Part, Replicas};
 
 #[async_trait]
 impl Replicas for InstrumentedDriver {
@@ -30,6 +30,26 @@ impl Replicas for InstrumentedDriver {
     ) -> Result<Option<Vec<u8>>, DriverError> {
         self.call("write_changes", self.driver.replicas()?.write_changes(launch, transfer, chunk))
             .await
+    }
+
+    async fn read_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        layers: (Layer, Layer),
+        offset: u64,
+    ) -> Result<Blocks, DriverError> {
+        self.call("read_blocks", self.driver.replicas()?.read_blocks(launch, part, layers, offset))
+            .await
+    }
+
+    async fn write_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        blocks: Blocks,
+    ) -> Result<(), DriverError> {
+        self.call("write_blocks", self.driver.replicas()?.write_blocks(launch, part, blocks)).await
     }
 
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {

@@ -1,10 +1,10 @@
-//! Protobuf conversions for the transfers of replicas.
+//! Protobuf conversions for the transfers of replicas and blocks.
 
 use domain::{disk::Layer, replica::Transfer};
 use proto::driver as pb;
 
-use super::{read_launch, write_launch};
-use crate::{DriverError, LaunchSpec};
+use super::{protocol_error, read_launch, write_launch};
+use crate::{Blocks, DriverError, Extent, LaunchSpec, Part, Replicas};
 
 pub(super) fn write_transfer(
     launch: &LaunchSpec,
@@ -22,4 +22,33 @@ pub(super) fn read_transfer(
     let [since, until, goal] = [message.since, message.until, message.goal].map(Layer::from_u64);
     let transfer = Transfer { since, until, goal, replica: message.replica };
     Ok((read_launch(&message.order.unwrap_or_default())?, transfer, message.data.into()))
+}
+
+pub(super) fn write_blocks(Blocks { extents, data, next }: Blocks) -> pb::Blocks {
+    let extent = |Extent { offset, length, is_zero }| pb::Extent { offset, length, zero: is_zero };
+    pb::Blocks { extents: extents.into_iter().map(extent).collect(), data: data.into(), next }
+}
+
+pub(super) fn read_blocks(pb::Blocks { extents, data, next }: pb::Blocks) -> Blocks {
+    let extent = |pb::Extent { offset, length, zero }| Extent { offset, length, is_zero: zero };
+    Blocks { extents: extents.into_iter().map(extent).collect(), data: data.into(), next }
+}
+
+pub(super) async fn serve_read(
+    driver: &dyn Replicas,
+    request: pb::ReadBlocksRequest,
+) -> Result<pb::Blocks, DriverError> {
+    let launch = read_launch(&request.order.unwrap_or_default())?;
+    let part = request.part.parse::<Part>().map_err(protocol_error)?;
+    let layers = (Layer::from_u64(request.since), Layer::from_u64(request.until));
+    driver.read_blocks(&launch, part, layers, request.offset).await.map(write_blocks)
+}
+
+pub(super) async fn serve_write(
+    driver: &dyn Replicas,
+    request: pb::WriteBlocksRequest,
+) -> Result<(), DriverError> {
+    let launch = read_launch(&request.order.unwrap_or_default())?;
+    let part = request.part.parse::<Part>().map_err(protocol_error)?;
+    driver.write_blocks(&launch, part, read_blocks(request.blocks.unwrap_or_default())).await
 }

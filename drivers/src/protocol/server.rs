@@ -19,7 +19,7 @@ use super::{
     guest_access::write_ssh_socket,
     host::{write_bridges, write_inventory, write_usage},
     parse_vm, path_text, protocol_error, read_launch, read_outgoing,
-    replicas::read_transfer,
+    replicas::{read_transfer, serve_read, serve_write},
     storage::{read_copy_task, read_files, read_owner, write_orphan, write_progress, write_space},
     write_observation,
 };
@@ -357,6 +357,14 @@ impl Service for DriverService {
         let (launch, transfer, chunk) = read_transfer(request.into_inner())?;
         let cursor = self.0.replicas()?.write_changes(&launch, transfer, chunk).await?;
         Ok(Response::new(pb::TransferData { data: cursor.map(Into::into) }))
+    }
+
+    async fn read_blocks(&self, request: Request<pb::ReadBlocksRequest>) -> Reply<pb::Blocks> {
+        Ok(Response::new(serve_read(self.0.replicas()?, request.into_inner()).await?))
+    }
+
+    async fn write_blocks(&self, request: Request<pb::WriteBlocksRequest>) -> Reply<pb::Done> {
+        done(serve_write(self.0.replicas()?, request.into_inner()).await)
     }
 
     async fn remove_replica(&self, request: Request<pb::RemoveReplicaRequest>) -> Reply<pb::Done> {

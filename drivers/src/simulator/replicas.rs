@@ -10,7 +10,7 @@ use super::{
     Call, Simulator, lock,
     world::{HostState, abort_on_error},
 };
-use crate::{DriverError, ErrorKind, LaunchSpec, Replicas};
+use crate::{Backup, Blocks, DriverError, ErrorKind, Extent, LaunchSpec, Part, Replicas};
 
 /// The kernel argument with the MiB that a simulated guest writes to each layer.
 const WRITES_ARGUMENT: &str = "simulate.layer_mib=";
@@ -104,6 +104,45 @@ impl Replicas for Simulator {
             state.persist_replicas();
         }
         Ok(cursor)
+    }
+
+    async fn read_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        layers: (Layer, Layer),
+        offset: u64,
+    ) -> Result<Blocks, DriverError> {
+        const LENGTH: u32 = 1 << 19;
+        self.check_fault(Call::ReadChanges)?;
+        let mut state = lock(&self.shared.state);
+        let existing = &state.domain(launch.vm)?.layers;
+        if [layers.0, layers.1].iter().any(|it| *it != Layer::FIRST && !existing.contains(it)) {
+            return Err(missing("a layer of the VM"));
+        }
+        let size = if matches!(part, Part::Disk(_)) { layer_mib(launch) << 20 } else { 0 };
+        if offset >= size {
+            return Ok(Blocks::default());
+        }
+        Ok(Blocks {
+            extents: vec![Extent { offset, length: LENGTH, is_zero: false }],
+            data: vec![0; LENGTH as usize],
+            next: Some(offset + u64::from(LENGTH)),
+        })
+    }
+
+    async fn write_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        _: Blocks,
+    ) -> Result<(), DriverError> {
+        self.check_fault(Call::WriteChanges)?;
+        if lock(&self.shared.state).is_disk_full {
+            return Err(DriverError::new(ErrorKind::Capacity, "the host's disk is full"));
+        }
+        let Part::Disk(disk) = part else { return Ok(()) };
+        self.restore_files(launch, &[disk]).await.map(drop)
     }
 
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {

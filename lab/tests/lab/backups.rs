@@ -5,6 +5,7 @@
 
 mod day;
 mod firmware;
+mod remote;
 mod replicas;
 
 use std::{

@@ -14,6 +14,7 @@ mod networks;
 mod nodes;
 mod operations;
 mod places;
+mod remote;
 mod search;
 mod vm_groups;
 mod vms;

@@ -107,6 +107,7 @@ async fn serve(options: Dev) -> Result<()> {
         receivers: std::sync::Arc::default(),
         fencing_agents: std::sync::Arc::default(),
         power_programs: std::sync::Arc::default(),
+        standby_program: None,
     })
     .await?;
     let (switches, hosts) = (PowerSwitches::of(&directory), cluster.hosts());

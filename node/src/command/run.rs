@@ -46,6 +46,7 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
         drives_zones: config.node.rents,
         fencing_agents: config.fencing_agents(),
         power_programs: config.power_programs(),
+        standby_program: config.standby_program(),
         receivers: config.receivers().map_err(anyhow::Error::msg)?,
         api: config.api,
         directory: data.clone(),

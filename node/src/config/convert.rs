@@ -8,6 +8,11 @@ use raft_store::Timing;
 
 use super::{Config, HostSection, ReceiverKind, TimingPreset, TracesSection};
 
+fn call(words: &[String]) -> ProgramCall {
+    let (program, arguments) = words.split_first().expect("checked when the file was read");
+    ProgramCall { program: program.into(), arguments: arguments.to_vec() }
+}
+
 impl Config {
     /// Returns the store's timeouts and snapshot interval.
     #[must_use]
@@ -69,10 +74,6 @@ impl Config {
     /// Never: names and programs were checked when the file was read.
     #[must_use]
     pub fn power_programs(&self) -> Arc<[PowerPrograms]> {
-        let call = |words: &[String]| {
-            let (program, arguments) = words.split_first().expect("checked when the file was read");
-            ProgramCall { program: program.into(), arguments: arguments.to_vec() }
-        };
         let programs = self.power.iter().map(|section| PowerPrograms {
             host: Name::new(section.host.get_ref()).expect("checked when the file was read"),
             off: call(&section.off),
@@ -80,6 +81,14 @@ impl Config {
             timeout: Duration::from_secs(section.timeout_seconds.get().into()),
         });
         programs.collect()
+    }
+
+    /// Returns the program that follows a failover to this cluster, and its timeout.
+    #[must_use]
+    pub fn standby_program(&self) -> Option<(ProgramCall, Duration)> {
+        let section = self.standby.as_ref()?;
+        let timeout = Duration::from_secs(section.timeout_seconds.get().into());
+        Some((call(section.program.get_ref()), timeout))
     }
 
     /// Returns the receivers of alert notifications.

@@ -10,7 +10,7 @@ use std::{
 use domain::{limit::HOST_POOLS_MAX, name::Name};
 use toml::Spanned;
 
-use super::{Config, ConfigError, HostSection, PowerSection};
+use super::{Config, ConfigError, HostSection, PowerSection, StandbySection};
 use crate::{doctor::SYSTEM_LIBVIRT, managed_tls};
 
 /// Formats a TOML error with its line number. The line is not quoted: it may contain secrets, and the message goes into
@@ -59,6 +59,7 @@ pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
     problems.check_ip_port("node.api_listen", api);
     check_hosts(&mut problems, &config.host);
     check_power(&mut problems, &config.power);
+    config.standby.iter().for_each(|section| check_standby(&mut problems, section));
     let mut fenced_hosts = BTreeSet::new();
     for agent in &config.fencing {
         problems.check_name("fencing.host", &agent.host);
@@ -114,6 +115,14 @@ fn check_power(problems: &mut Problems, sections: &[PowerSection]) {
                 problems.add("power.host", host, &problem);
             }
         }
+    }
+}
+
+fn check_standby(problems: &mut Problems, StandbySection { program, .. }: &StandbySection) {
+    let path = program.get_ref().first().cloned().unwrap_or_default();
+    if !path.starts_with('/') {
+        let problem = "is not an absolute path; begin the list with one";
+        problems.add("standby.program", &Spanned::new(program.span(), path), problem);
     }
 }
 

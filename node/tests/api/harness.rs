@@ -68,6 +68,7 @@ impl Lab {
             receivers: [].into(),
             fencing_agents: [].into(),
             power_programs: [].into(),
+            standby_program: None,
         };
         change(&mut options);
         let cluster = Box::pin(DevCluster::start(options)).await.unwrap();

@@ -146,6 +146,7 @@ pub async fn request_vm_action(
         Kind::Attach => disks::attach(client, &vm).await,
         Kind::Detach => disks::detach(client, &vm).await,
         Kind::Failover
+        | Kind::RemoteMigrate
         | Kind::Drain
         | Kind::Restore
         | Kind::Probe
@@ -287,10 +288,11 @@ async fn every_operation_completes_or_rolls_back_under_faults() {
     println!("{}", tally.table());
     let injected_kinds = tally.kinds();
     // A batch only runs child operations, and disk copies bypass the fault injection.
+    // A remote migration needs a second cluster; remote.rs has its faults.
     // The work of the last three is done by `novacron-backup`, which this cluster does not have.
     let is_injectable = |kind: &Kind| {
-        use Kind::{Backup, Batch, Move, RestoreBackup, StoreJob};
-        !matches!(kind, Batch | Move | Backup | RestoreBackup | StoreJob)
+        use Kind::{Backup, Batch, Move, RemoteMigrate, RestoreBackup, StoreJob};
+        !matches!(kind, Batch | Move | RemoteMigrate | Backup | RestoreBackup | StoreJob)
     };
     for kind in Kind::ALL.into_iter().filter(is_injectable) {
         assert!(injected_kinds.contains(kind.as_str()), "no fault was injected into {kind:?}");

@@ -9,7 +9,7 @@ const FIELDS: &[(&str, &str, &str)] = &[
         "actors",
         "action actor change count dest_provider error file files for_s from guests host image instance \
          killed left_s machine of operation part pause_ms program provider receiver region source_provider to vm why",
-        "group location policy store zone",
+        "cluster group location policy project store zone",
     ),
     ("drivers/cloud", "cloud disk error force kept kind machine region vm zone", "node why"),
     (

@@ -70,6 +70,7 @@ mod receivers;
 mod recreated_project;
 mod reference;
 mod relay;
+mod remote;
 mod restart;
 mod roles;
 mod scripted;

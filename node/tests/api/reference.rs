@@ -72,13 +72,15 @@ fn signals_of_alerts_are_documented() {
 
 #[test]
 fn the_configuration_is_documented() {
-    let source = include_str!("../../src/config.rs");
+    let source =
+        concat!(include_str!("../../src/config.rs"), include_str!("../../src/config/programs.rs"));
     let sections = [
         ("[cluster]", "ClusterSection"),
         ("[node]", "NodeSection"),
         ("[[host]]", "HostSection"),
         ("[[fencing]]", "FencingSection"),
         ("[[power]]", "PowerSection"),
+        ("[standby]", "StandbySection"),
         ("[[receiver]]", "ReceiverSection"),
         ("[log]", "LogSection"),
         ("[traces]", "TracesSection"),

@@ -26,7 +26,7 @@ pub fn snapshot(state: &State, snapshot: &Snapshot) -> v1::Snapshot {
     }
     let policy = match &snapshot.purpose {
         Some(Purpose::Policy(name)) => Some(name),
-        Some(Purpose::Backup(_)) | None => None,
+        Some(Purpose::Backup(_) | Purpose::Checkpoint | Purpose::Diverged) | None => None,
     };
     v1::Snapshot {
         taken_for_backup: text_or_empty(snapshot.backup()),

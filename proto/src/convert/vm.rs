@@ -1,10 +1,11 @@
 //! VMs.
 
 mod read;
+mod remote;
 
 pub use read::{read_network, read_rebuild, read_spec};
-
-use std::net::IpAddr;
+pub use remote::read_destination;
+pub(super) use remote::read_remote_options;
 
 use domain::{
     State,
@@ -47,6 +48,7 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         operation: vm.operation.map(|id| id.to_string()).unwrap_or_default(),
         message: problem(state, vm)
             .or_else(|| restore_note(state, vm))
+            .or_else(|| remote::passive_note(state, vm))
             .or_else(|| expiry_hold(vm))
             .unwrap_or_default(),
         restarts: vm.restarts.count,
@@ -120,14 +122,7 @@ pub fn rental(state: &State, rental: &Rental) -> v1::Rental {
 /// A VM's IP addresses: those from the cluster, then the others that its running guest has.
 #[must_use]
 pub fn addresses(state: &State, vm: &Vm) -> Vec<String> {
-    let mut all: Vec<IpAddr> = Vec::new();
-    for nic in vm.addresses.iter().filter(|nic| !state.awaits_restart(vm, nic)) {
-        all.push(nic.ipv4.into());
-        all.extend(state.network_numbered(nic.network).map(|it| IpAddr::V6(it.ipv6_of(nic.ipv4))));
-    }
-    let instance = state.instance_of(vm.id).filter(|instance| instance.phase.is_in_memory());
-    let reported = instance.into_iter().flat_map(|instance| &instance.addresses);
-    texts(all.iter().chain(reported.filter(|address| !all.contains(address))))
+    texts(state.addresses_of(vm).iter())
 }
 
 /// Why a VM is not in its desired state, if that is known.
@@ -147,6 +142,7 @@ pub fn problem(state: &State, vm: &Vm) -> Option<String> {
             None => reason,
         })
         .or_else(shutdown_reason)
+        .or_else(|| remote::held_restart(state, vm))
         .or_else(|| instance.and_then(|instance| instance.failure.clone()))
         .or_else(|| vm.placement_failure.clone())
 }
@@ -226,13 +222,8 @@ fn rent(rent: &RentalPolicy) -> v1::Rent {
 }
 
 fn nic(nic: &Nic) -> v1::Nic {
-    let network = match &nic.network {
-        Network::Nat => "nat".to_owned(),
-        Network::Bridge(name) => format!("bridge:{name}"),
-        Network::Named(name) => name.to_string(),
-    };
     v1::Nic {
-        network,
+        network: network_text(&nic.network),
         address: text_or_empty(nic.address),
         mac: text_or_empty(nic.mac),
         allowed: texts(&nic.allowed),
@@ -253,6 +244,9 @@ const fn run_policy(policy: RunPolicy) -> &'static str {
 /// # Errors
 /// If the priority or the downtime is out of range.
 pub fn read_migration(message: &v1::MigrateVmRequest) -> Result<(CopyOverrides, u8), Rejected> {
+    if message.remote.is_some() {
+        return Err(super::invalid("remote", "is only for a migration to another cluster"));
+    }
     let priority = u8::try_from(message.priority).ok().filter(|priority| *priority <= PRIORITY_MAX);
     let Some(priority) = priority else {
         return Err(super::invalid("priority", format!("must be 0 to {PRIORITY_MAX}")));
@@ -267,4 +261,13 @@ pub fn read_migration(message: &v1::MigrateVmRequest) -> Result<(CopyOverrides, 
         auto_converge: message.never_slow_down.then_some(false),
     };
     Ok((overrides, priority))
+}
+
+/// A network as the API names it.
+pub(super) fn network_text(network: &Network) -> String {
+    match network {
+        Network::Nat => "nat".to_owned(),
+        Network::Bridge(name) => format!("bridge:{name}"),
+        Network::Named(name) => name.to_string(),
+    }
 }

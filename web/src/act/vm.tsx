@@ -1,7 +1,7 @@
 // Actions on one VM or many.
 import { change } from "../api/call";
 import { session } from "../api/session";
-import type { ExplainVmResponse, Operation, Outcome, Vm } from "../api/schema";
+import type { ExplainVmResponse, ListProvidersResponse, Operation, Outcome, Vm } from "../api/schema";
 import { hostNamed, vms as cache } from "../live/cluster";
 import { groupBy } from "../live/group";
 import { showNotice } from "../shell/notice";
@@ -31,7 +31,7 @@ const ALLOWED_PHASES: Record<VmAction, Vm["phase"][]> = {
   reboot: ["running"],
   pause: ["running"],
   migrate: ["running", "paused", "stopped"],
-  delete: ["running", "paused", "stopped", "pending", "failed", "creating", "starting", "restarting", "unknown", "migrating"],
+  delete: ["running", "paused", "stopped", "pending", "failed", "creating", "starting", "restarting", "unknown", "migrating", "passive"],
 };
 
 /** The capability that an action needs on the VM's host. */
@@ -131,24 +131,35 @@ export function actOn(action: VmAction, vm: Vm): void {
   );
 }
 
-/** Offers the hosts that can take the VM now. */
+const CLUSTER = "cluster:";
+
+/** Offers the hosts that can take the VM now, and the other clusters. */
 function Migrate({ vm }: { vm: Vm }) {
   const clusterWide = !session.get()?.project;
   const { value } = useFetch<ExplainVmResponse>(clusterWide ? `${vmPath(vm)}:explain` : undefined);
   const hosts = value?.hosts?.filter(({ fits, here }) => fits && !here) ?? [];
   const options = hosts.map(({ host = "", freePpm = 0 }): [string, string] => [host, t.load(host, percent(1e6 - freePpm, 1e6))]);
-  const fields: FieldSpec[] = clusterWide ? [{ name: "host", label: t.target, kind: "select", options: [["", t.best], ...options] }] : [];
+  const providers = useFetch<ListProvidersResponse>(clusterWide ? "/v1/providers" : undefined).value?.providers ?? [];
+  const clusters = providers.filter(({ kind }) => kind === "novacron").map(({ name = "" }): [string, string] => [CLUSTER + name, t.cluster(name)]);
+  const fields: FieldSpec[] = clusterWide ? [{ name: "host", label: t.target, kind: "select", options: [["", t.best], ...options, ...clusters] }] : [];
+  const effect = ({ host = "" }: Values) =>
+    host.startsWith(CLUSTER) ? (
+      <p>{t.toCluster}</p>
+    ) : (
+      <>
+        <p>{vm.phase === "stopped" ? t.moveDisks : t.effects.migrate}</p>
+        {value && !options.length && <p class="wrong">{t.noTarget}</p>}
+      </>
+    );
   return (
     <ActionDialog
       title={t.title(t.verbs.migrate, vm.name ?? "")}
       verb={t.verbs.migrate}
       fields={fields}
       command={({ host }) => novacron("vm migrate", [vm.name], { project: inProject(vm.project), to: host })}
+      preview={effect}
       run={({ host }) => send("migrate", vm, { host })}
-    >
-      <p>{vm.phase === "stopped" ? t.moveDisks : t.effects.migrate}</p>
-      {value && !options.length && <p class="wrong">{t.noTarget}</p>}
-    </ActionDialog>
+    />
   );
 }
 

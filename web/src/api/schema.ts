@@ -70,6 +70,12 @@ export interface components {
             /** @description Names or ids of the VMs, at most 1,024; with `-`, only ids. */
             vms?: string[];
         };
+        ActivateVmRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+            /** @description Name or id. */
+            vm?: string;
+        };
         AddMemberRequest: {
             /** @description A group, as it appears in the issuer's groups claim. */
             group?: string;
@@ -568,6 +574,15 @@ export interface components {
             /** @description The issuer's page, for the browser to open. */
             url?: string;
         };
+        /** @description A range of a disk. */
+        BlockExtent: {
+            /** Format: uint32 */
+            length?: number;
+            /** Format: uint64 */
+            offset?: string;
+            /** @description Whether it reads as zeros. */
+            zero?: boolean;
+        };
         /** @description A test of a backup: a temporary VM without a network is restored from it, and must respond. */
         BootTest: {
             /** @description RFC 3339. */
@@ -627,6 +642,10 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             operation?: string;
         };
+        CancelStandbyRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+        };
         /** @description When the cluster's own hosts and pools will be full. */
         CapacityForecast: {
             /**
@@ -677,10 +696,10 @@ export interface components {
             /** @description Equals `key` in the outcome of the request. The same as `object`, except that a snapshot, lock or member has only its own name here, and an alert that of its rule. */
             key?: string;
             /**
-             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan or commitment. A change of a VM's instance is a change of the VM. Bills and savings have no events.
+             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan, commitment or standby. A change of a VM's instance is a change of the VM. Bills and savings have no events.
              * @enum {string}
              */
-            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment";
+            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment" | "standby";
             lock?: components["schemas"]["Lock"];
             /** @description The object's name. For a deleted object it is known only while older events with the name are kept. An operation has the name of its VM or host. */
             name?: string;
@@ -788,6 +807,10 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             /** @description Name or id. */
             provider?: string;
+        };
+        ConfirmStandbyRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
         };
         ConfirmStoreRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -1317,6 +1340,14 @@ export interface components {
             /** @description Why the VM is not in its desired state; empty if it is. */
             message?: string;
         };
+        FailOverStandbyRequest: {
+            /** @description Fail over even if the source has sent its plan within the last 15 seconds. */
+            force?: boolean;
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+            /** @description Required. The caller confirms that all hosts of the source cluster are off. */
+            sourceIsOff?: boolean;
+        };
         /** @description A field of a VM's spec that would change. */
         FieldChange: {
             /** @description The field's name in VmSpec. */
@@ -1737,6 +1768,29 @@ export interface components {
             /** Format: uint64 */
             sizeBytes?: string;
         };
+        /** @description A VM, as the source of its migration needs to know it. */
+        IncomingVm: {
+            /**
+             * Format: uint64
+             * @description The fence for these blocks. If it changes, all blocks of the snapshot must be written again.
+             */
+            fence?: string;
+            /** @description Whether it has its disks, and no change or operation is pending. */
+            idle?: boolean;
+            /** @description Why it is not in its desired state, if that is known. */
+            message?: string;
+            /** @description The VM's phase. It is active in this cluster unless that is `passive`. */
+            phase: string;
+            /** @description The id of the snapshot whose blocks it accepts now; empty if it accepts none. */
+            receiving?: string;
+            /** @description The ids of its snapshots, which are the same in all clusters. */
+            snapshots?: string[];
+            /**
+             * Format: uint64
+             * @description The number of its latest transfer between clusters.
+             */
+            term?: string;
+        };
         /** @description An OpenID Connect identity provider with which users sign in. */
         Issuer: {
             clientId: string;
@@ -2110,6 +2164,12 @@ export interface components {
             revision?: string;
             snapshots?: components["schemas"]["Snapshot"][];
         };
+        ListStandbysResponse: {
+            nextPageToken?: string;
+            /** Format: uint64 */
+            revision?: string;
+            standbys?: components["schemas"]["Standby"][];
+        };
         ListStoresResponse: {
             nextPageToken?: string;
             /** Format: uint64 */
@@ -2253,7 +2313,7 @@ export interface components {
              * @description Maximum downtime of the guest during the switch, milliseconds; 0 for the value of the policy, or 300.
              */
             downtimeMs?: number;
-            /** @description The target host; empty for any that can take the VM. Naming one needs a credential for the whole cluster. */
+            /** @description The target host; empty for any that can take the VM. Naming one needs a credential for the whole cluster. Or another cluster: `cluster:PROVIDER[/PROJECT]`, or only the provider's name if no host has it. */
             host?: string;
             mutation?: components["schemas"]["Mutation"];
             /** @description Do not throttle a guest that writes memory faster than it can be copied. */
@@ -2264,6 +2324,8 @@ export interface components {
              */
             priority?: number;
             project?: string;
+            /** @description Only for a migration to another cluster. */
+            remote?: components["schemas"]["RemoteOptions"];
             /** @description Name or id. */
             vm?: string;
         };
@@ -2553,10 +2615,10 @@ export interface components {
             host?: string;
             id: string;
             /**
-             * @description create, start, stop, kill, reboot, pause, resume, delete, migrate, failover, drain, probe, restore, notify, snapshot, rollback, attach, detach, batch, move, backup, restore_backup, store_job or rebuild.
+             * @description create, start, stop, kill, reboot, pause, resume, delete, migrate, failover, drain, probe, restore, notify, snapshot, rollback, attach, detach, batch, move, backup, restore_backup, store_job, rebuild or remote_migrate.
              * @enum {string}
              */
-            kind: "create" | "start" | "stop" | "kill" | "reboot" | "pause" | "resume" | "delete" | "migrate" | "failover" | "drain" | "probe" | "restore" | "notify" | "snapshot" | "rollback" | "attach" | "detach" | "batch" | "move" | "backup" | "restore_backup" | "store_job" | "rebuild";
+            kind: "create" | "start" | "stop" | "kill" | "reboot" | "pause" | "resume" | "delete" | "migrate" | "failover" | "drain" | "probe" | "restore" | "notify" | "snapshot" | "rollback" | "attach" | "detach" | "batch" | "move" | "backup" | "restore_backup" | "store_job" | "rebuild" | "remote_migrate";
             /** @description How it ended, or what it is waiting for. */
             message?: string;
             /** @description The migration policy that applies; empty if none does. */
@@ -3068,6 +3130,26 @@ export interface components {
         RefreshAdviceRequest: {
             mutation?: components["schemas"]["Mutation"];
         };
+        RehearseStandbyRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+        };
+        /** @description The options of a migration to another cluster. */
+        RemoteOptions: {
+            /**
+             * Format: uint32
+             * @description How long this cluster keeps a passive copy of the VM; at most a year. Absent: 7 days.
+             */
+            keepSeconds?: number;
+            /** @description Networks that have another name there, as in `Nic.network`. */
+            networks?: {
+                [key: string]: string;
+            };
+            /** @description Pools that have another name there. An empty name puts the disks on the VM's host. */
+            pools?: {
+                [key: string]: string;
+            };
+        };
         RemoveMemberRequest: {
             group?: string;
             issuer?: string;
@@ -3545,6 +3627,25 @@ export interface components {
         SearchResponse: {
             hits?: components["schemas"]["SearchHit"][];
         };
+        SendOrderRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description JSON, so that a field from a later release is refused by its name. */
+            order?: string;
+            project?: string;
+            /**
+             * Format: uint64
+             * @description The number of the transfer between clusters. An order with a lower one than the last is refused.
+             */
+            term?: string;
+            /** @description The VM's id, which is the same in all clusters. */
+            vm?: string;
+        };
+        SendPlanRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description JSON, so that a field from a later release is refused by its name. */
+            plan?: string;
+            project?: string;
+        };
         /** @description Usage over time. */
         Series: {
             /** @description Oldest first. Periods without measurements are omitted. */
@@ -3727,6 +3828,12 @@ export interface components {
             /** @description The complete silence. Its name, author and etag are ignored. */
             what?: components["schemas"]["Silence"];
         };
+        SetStandbyRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
+            /** @description The complete spec. */
+            spec?: components["schemas"]["StandbySpec"];
+        };
         SetTerritoryRequest: {
             /** @description Countries to add. */
             add?: string[];
@@ -3830,6 +3937,163 @@ export interface components {
             /** @description Name or id of the VM. */
             vm?: string;
         };
+        /** @description A project's part in a standby: another cluster keeps passive copies of its VMs, and can start them. */
+        Standby: {
+            /** @description Absent unless another cluster sends copies here. */
+            inbound?: components["schemas"]["StandbySide"];
+            /** @description The reason for the state. */
+            message?: string;
+            /** @description Absent unless this cluster sends copies. */
+            outbound?: components["schemas"]["StandbySide"];
+            project?: string;
+            /** @description The latest rehearsals and failovers in this cluster, newest first. */
+            runs?: components["schemas"]["StandbyRun"][];
+            /**
+             * @description ok, overdue, failing, rehearsal, failover or switchover. overdue: a copy is missing or older than the RPO. failing: the last rehearsal had findings. The last three are under way.
+             * @enum {string}
+             */
+            state: "ok" | "overdue" | "failing" | "rehearsal" | "failover" | "switchover";
+        };
+        /** @description The copy of a VM at the standby site. */
+        StandbyCopy: {
+            /** @description The VMs that must be up before it starts. */
+            after?: string[];
+            /**
+             * Format: uint64
+             * @description The age of its data. Absent if there is no copy.
+             */
+            ageSeconds?: string;
+            /** @description Its check; empty if it has none. */
+            check?: string;
+            /** @description Why it is not updated. */
+            message?: string;
+            /** @description Whether it is missing or older than the RPO. */
+            overdue?: boolean;
+            /** @description The VM's name. */
+            vm?: string;
+        };
+        /** @description A start of all VMs at the standby site, and its report. */
+        StandbyRun: {
+            /** @description RFC 3339. */
+            begunAt?: string;
+            /** @description All that has failed or missed an objective. */
+            findings?: string[];
+            /**
+             * @description rehearsal, failover or switchover.
+             * @enum {string}
+             */
+            kind: "rehearsal" | "failover" | "switchover";
+            /**
+             * Format: uint32
+             * @description It counts the standby's runs from 1.
+             */
+            number?: number;
+            /**
+             * @description The program of the section `[standby]`: none, pending, done or failed.
+             * @enum {string}
+             */
+            program: "none" | "pending" | "done" | "failed";
+            /**
+             * Format: uint64
+             * @description The time until the last VM was up.
+             */
+            recoveryMs?: string;
+            /**
+             * @description running, passed, failed or cancelled. It has failed if it has findings.
+             * @enum {string}
+             */
+            result: "running" | "passed" | "failed" | "cancelled";
+            /**
+             * Format: uint32
+             * @description The objectives at that time.
+             */
+            rpoSeconds?: number;
+            /** Format: uint32 */
+            rtoSeconds?: number;
+            /** @description By name. */
+            vms?: components["schemas"]["StandbyRunVm"][];
+        };
+        /** @description A VM in a rehearsal or failover. */
+        StandbyRunVm: {
+            /**
+             * Format: uint64
+             * @description The age of its data when the run began. Absent if it had no copy.
+             */
+            ageSeconds?: string;
+            /** @description Its check; empty if it has none. */
+            check?: string;
+            /** @description Why it has failed, or is not up yet. */
+            message?: string;
+            /**
+             * Format: uint64
+             * @description The time from the run's beginning until its turn came.
+             */
+            startedMs?: string;
+            /**
+             * @description waiting, starting, up, failed or stopped. stopped: it was stopped at the source too.
+             * @enum {string}
+             */
+            state: "waiting" | "starting" | "up" | "failed" | "stopped";
+            /**
+             * Format: uint64
+             * @description The time from the run's beginning until it was up.
+             */
+            upMs?: string;
+            /** @description The VM's name. */
+            vm?: string;
+        };
+        /** @description One direction of a standby. */
+        StandbySide: {
+            /** @description The other cluster. */
+            cluster?: string;
+            /** @description By the VM's name. */
+            copies?: components["schemas"]["StandbyCopy"][];
+            /** @description Only for `inbound`: when the other cluster last sent its plan, RFC 3339. It does so every 10 seconds. */
+            heardAt?: string;
+            /** @description Only for `outbound`: why the other cluster lacks the current plan. */
+            problem?: string;
+            /** @description Only for `outbound`: why the last switchover was rolled back. */
+            rolledBack?: string;
+            /** @description For `inbound` it has only the objectives, checks and rehearsals. */
+            spec: components["schemas"]["StandbySpec"];
+        };
+        /** @description The target, objectives and checks of a standby. */
+        StandbySpec: {
+            /**
+             * Format: uint32
+             * @description Maximum bandwidth for each VM, MiB/s; 0 for no limit.
+             */
+            bandwidthMibPerSecond?: number;
+            /** @description The check that a VM must pass to be up: `tcp:PORT`, `http:PORT/PATH` or `agent`. Empty: its guest only has to run. */
+            check?: string;
+            /** @description Other checks for single VMs, by name. */
+            checks?: {
+                [key: string]: string;
+            };
+            /** @description A rehearsal begins once in each of these windows, such as `sun 3-5`; empty for none. */
+            rehearsals?: string;
+            /** @description Networks and pools that have other names there, and how long the copy of a deleted VM is kept. */
+            remote?: components["schemas"]["RemoteOptions"];
+            /**
+             * Format: uint32
+             * @description The recovery point objective: the greatest age of a copy; 0 for 15 minutes. Copies are updated twice as often.
+             */
+            rpoSeconds?: number;
+            /**
+             * Format: uint32
+             * @description The recovery time objective: the time until the last VM is up; 0 for 30 minutes.
+             */
+            rtoSeconds?: number;
+            /** @description Their time zone, such as Europe/Berlin; empty for UTC. */
+            timeZone?: string;
+            /**
+             * Format: uint32
+             * @description The time in which each VM must be up; 0 for 5 minutes.
+             */
+            timeoutSeconds?: number;
+            /** @description The standby site: `PROVIDER[/PROJECT]`, for a provider of the kind `novacron`. */
+            to?: string;
+        };
         StopVmRequest: {
             /** @description Power the guest off at once, without a shutdown. Data that it has not written to disk is lost. */
             force?: boolean;
@@ -3916,6 +4180,10 @@ export interface components {
             sshHostKeys?: string;
             /** @description For SFTP: a private key in OpenSSH's format, without a passphrase. */
             sshKey?: string;
+        };
+        SwitchOverStandbyRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            project?: string;
         };
         /** @description A region's prices besides those of its machine types, as corrected by AdjustPrices and SetExtraPrice. They are millionths of the cluster's currency; 0 means free, or included in the machine's price. */
         Tariff: {
@@ -4388,10 +4656,10 @@ export interface components {
             /** @description The operation in progress. */
             operation?: string;
             /**
-             * @description pending, creating, starting, running, pausing, paused, stopping, stopped, migrating, restarting, failed, unknown or deleting. unknown: its host is unreachable, and the guest may or may not run.
+             * @description pending, creating, starting, running, pausing, paused, stopping, stopped, migrating, restarting, failed, unknown, deleting or passive. unknown: its host is unreachable, and the guest may or may not run. passive: it is a copy of a VM that is active in another cluster.
              * @enum {string}
              */
-            phase: "pending" | "creating" | "starting" | "running" | "pausing" | "paused" | "stopping" | "stopped" | "migrating" | "restarting" | "failed" | "unknown" | "deleting";
+            phase: "pending" | "creating" | "starting" | "running" | "pausing" | "paused" | "stopping" | "stopped" | "migrating" | "restarting" | "failed" | "unknown" | "deleting" | "passive";
             /** @description The project it belongs to. */
             project: string;
             /** @description The machine that is rented for it, if its host is a zone of a provider. */
@@ -4865,6 +5133,27 @@ export interface components {
             /** @description An event, or a bookmark: everything up to its revision was sent. */
             event?: components["schemas"]["Event"];
         };
+        WriteBlocksRequest: {
+            /**
+             * Format: byte
+             * @description The content of the extents that are not zeros, one after the other.
+             */
+            data?: string;
+            extents?: components["schemas"]["BlockExtent"][];
+            /**
+             * Format: uint64
+             * @description See `IncomingVm.fence`.
+             */
+            fence?: string;
+            /** @description Whether all other blocks of the part are written. */
+            last?: boolean;
+            /** @description root, disk-NUMBER, volume-ID, nvram or tpm. */
+            part?: string;
+            project?: string;
+            /** @description The VM's id. */
+            vm?: string;
+        };
+        WriteBlocksResponse: Record<string, never>;
         /** @description One step of an upload. The steps append to a temporary file, and the last one renames it. */
         WriteGuestFileRequest: {
             /**
@@ -4942,6 +5231,7 @@ export type AcknowledgeAlertRequest = components['schemas']['AcknowledgeAlertReq
 export type AcquireLockRequest = components['schemas']['AcquireLockRequest'];
 export type AcquireLockResponse = components['schemas']['AcquireLockResponse'];
 export type ActOnVmsRequest = components['schemas']['ActOnVmsRequest'];
+export type ActivateVmRequest = components['schemas']['ActivateVmRequest'];
 export type AddMemberRequest = components['schemas']['AddMemberRequest'];
 export type Address = components['schemas']['Address'];
 export type AddressPool = components['schemas']['AddressPool'];
@@ -4965,10 +5255,12 @@ export type BeginDeviceSignInRequest = components['schemas']['BeginDeviceSignInR
 export type BeginDeviceSignInResponse = components['schemas']['BeginDeviceSignInResponse'];
 export type BeginSignInRequest = components['schemas']['BeginSignInRequest'];
 export type BeginSignInResponse = components['schemas']['BeginSignInResponse'];
+export type BlockExtent = components['schemas']['BlockExtent'];
 export type BootTest = components['schemas']['BootTest'];
 export type Budget = components['schemas']['Budget'];
 export type BudgetChange = components['schemas']['BudgetChange'];
 export type CancelOperationRequest = components['schemas']['CancelOperationRequest'];
+export type CancelStandbyRequest = components['schemas']['CancelStandbyRequest'];
 export type CapacityForecast = components['schemas']['CapacityForecast'];
 export type Change = components['schemas']['Change'];
 export type CheckGuestAccessResponse = components['schemas']['CheckGuestAccessResponse'];
@@ -4977,6 +5269,7 @@ export type Commitment = components['schemas']['Commitment'];
 export type ComparePricesResponse = components['schemas']['ComparePricesResponse'];
 export type ConfirmHostDeadRequest = components['schemas']['ConfirmHostDeadRequest'];
 export type ConfirmProviderRequest = components['schemas']['ConfirmProviderRequest'];
+export type ConfirmStandbyRequest = components['schemas']['ConfirmStandbyRequest'];
 export type ConfirmStoreRequest = components['schemas']['ConfirmStoreRequest'];
 export type ConnectionCheck = components['schemas']['ConnectionCheck'];
 export type ConnectionExplanation = components['schemas']['ConnectionExplanation'];
@@ -5021,6 +5314,7 @@ export type DismissAdviceRequest = components['schemas']['DismissAdviceRequest']
 export type DrainRow = components['schemas']['DrainRow'];
 export type Event = components['schemas']['Event'];
 export type ExplainVmResponse = components['schemas']['ExplainVmResponse'];
+export type FailOverStandbyRequest = components['schemas']['FailOverStandbyRequest'];
 export type FieldChange = components['schemas']['FieldChange'];
 export type FieldViolation = components['schemas']['FieldViolation'];
 export type FinishDeviceSignInRequest = components['schemas']['FinishDeviceSignInRequest'];
@@ -5041,6 +5335,7 @@ export type HostPrice = components['schemas']['HostPrice'];
 export type HostVerdict = components['schemas']['HostVerdict'];
 export type Image = components['schemas']['Image'];
 export type ImageFile = components['schemas']['ImageFile'];
+export type IncomingVm = components['schemas']['IncomingVm'];
 export type Issuer = components['schemas']['Issuer'];
 export type JoinRequest = components['schemas']['JoinRequest'];
 export type JoinResponse = components['schemas']['JoinResponse'];
@@ -5084,6 +5379,7 @@ export type ListSettingsResponse = components['schemas']['ListSettingsResponse']
 export type ListSignInsResponse = components['schemas']['ListSignInsResponse'];
 export type ListSilencesResponse = components['schemas']['ListSilencesResponse'];
 export type ListSnapshotsResponse = components['schemas']['ListSnapshotsResponse'];
+export type ListStandbysResponse = components['schemas']['ListStandbysResponse'];
 export type ListStoresResponse = components['schemas']['ListStoresResponse'];
 export type ListTerritoriesResponse = components['schemas']['ListTerritoriesResponse'];
 export type ListTokensResponse = components['schemas']['ListTokensResponse'];
@@ -5139,6 +5435,8 @@ export type ReadGuestFileResponse = components['schemas']['ReadGuestFileResponse
 export type RebootVmRequest = components['schemas']['RebootVmRequest'];
 export type RebuildVmRequest = components['schemas']['RebuildVmRequest'];
 export type RefreshAdviceRequest = components['schemas']['RefreshAdviceRequest'];
+export type RehearseStandbyRequest = components['schemas']['RehearseStandbyRequest'];
+export type RemoteOptions = components['schemas']['RemoteOptions'];
 export type RemoveMemberRequest = components['schemas']['RemoveMemberRequest'];
 export type RenameVmRequest = components['schemas']['RenameVmRequest'];
 export type Rent = components['schemas']['Rent'];
@@ -5167,6 +5465,8 @@ export type ScheduleHostRequest = components['schemas']['ScheduleHostRequest'];
 export type ScheduleVmRequest = components['schemas']['ScheduleVmRequest'];
 export type SearchHit = components['schemas']['SearchHit'];
 export type SearchResponse = components['schemas']['SearchResponse'];
+export type SendOrderRequest = components['schemas']['SendOrderRequest'];
+export type SendPlanRequest = components['schemas']['SendPlanRequest'];
 export type Series = components['schemas']['Series'];
 export type Session = components['schemas']['Session'];
 export type SessionCode = components['schemas']['SessionCode'];
@@ -5183,6 +5483,7 @@ export type SetPowerPriceRequest = components['schemas']['SetPowerPriceRequest']
 export type SetPriceRequest = components['schemas']['SetPriceRequest'];
 export type SetSettingRequest = components['schemas']['SetSettingRequest'];
 export type SetSilenceRequest = components['schemas']['SetSilenceRequest'];
+export type SetStandbyRequest = components['schemas']['SetStandbyRequest'];
 export type SetTerritoryRequest = components['schemas']['SetTerritoryRequest'];
 export type Setting = components['schemas']['Setting'];
 export type Silence = components['schemas']['Silence'];
@@ -5191,10 +5492,17 @@ export type SleepHostRequest = components['schemas']['SleepHostRequest'];
 export type Snapshot = components['schemas']['Snapshot'];
 export type SnapshotOfVm = components['schemas']['SnapshotOfVm'];
 export type SnapshotRequest = components['schemas']['SnapshotRequest'];
+export type Standby = components['schemas']['Standby'];
+export type StandbyCopy = components['schemas']['StandbyCopy'];
+export type StandbyRun = components['schemas']['StandbyRun'];
+export type StandbyRunVm = components['schemas']['StandbyRunVm'];
+export type StandbySide = components['schemas']['StandbySide'];
+export type StandbySpec = components['schemas']['StandbySpec'];
 export type StopVmRequest = components['schemas']['StopVmRequest'];
 export type Store = components['schemas']['Store'];
 export type StoreJobResult = components['schemas']['StoreJobResult'];
 export type StoreSecret = components['schemas']['StoreSecret'];
+export type SwitchOverStandbyRequest = components['schemas']['SwitchOverStandbyRequest'];
 export type Tariff = components['schemas']['Tariff'];
 export type Territory = components['schemas']['Territory'];
 export type TestBackupRequest = components['schemas']['TestBackupRequest'];
@@ -5252,6 +5560,8 @@ export type WaitOperationRequest = components['schemas']['WaitOperationRequest']
 export type WakeHostRequest = components['schemas']['WakeHostRequest'];
 export type WantedVm = components['schemas']['WantedVm'];
 export type WatchResponse = components['schemas']['WatchResponse'];
+export type WriteBlocksRequest = components['schemas']['WriteBlocksRequest'];
+export type WriteBlocksResponse = components['schemas']['WriteBlocksResponse'];
 export type WriteGuestFileRequest = components['schemas']['WriteGuestFileRequest'];
 export type WriteGuestFileResponse = components['schemas']['WriteGuestFileResponse'];
 export type Zone = components['schemas']['Zone'];

@@ -40,6 +40,7 @@ export const NAV_ENTRIES: NavEntry[][] = [
     { id: "cost", path: "/cost", key: "m" },
     { id: "capacity", path: "/capacity", key: "f", clusterWide: true },
     { id: "backups", path: "/backups", key: "b" },
+    { id: "recovery", path: "/recovery", key: "y" },
   ],
   [
     { id: "networks", path: "/networks", key: "n" },

@@ -28,6 +28,8 @@ export const PAGES: Page[] = [
   { path: "/capacity", page: lazy("Capacity") },
   { path: "/backups", page: lazy("BackupsPage") },
   { path: "/backups/*", page: lazy("BackupsPage") },
+  { path: "/recovery", page: lazy("Recovery") },
+  { path: "/recovery/*", page: lazy("Recovery") },
   { path: "/networks", page: lazy("Networks") },
   { path: "/networks/firewalls", page: lazy("Firewalls") },
   { path: "/networks/check", page: lazy("CheckConnection") },

@@ -31,6 +31,7 @@ import { ProjectPage } from "./projects/detail";
 import { Projects } from "./projects/page";
 import { ProviderPage } from "./providers/detail";
 import { Providers } from "./providers/page";
+import { Recovery } from "./recovery/page";
 import { Settings } from "./settings/page";
 import { VmPage } from "./vm/page";
 import { Vms } from "./vms/page";
@@ -73,6 +74,7 @@ export const pages = {
   Projects,
   ProviderPage,
   Providers,
+  Recovery,
   SavingsPage,
   Settings,
   UsagePage,

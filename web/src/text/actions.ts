@@ -35,6 +35,8 @@ export const actions = {
     best: "The best that fits",
     load: (host: string, load: string) => `${host} (${load} in use)`,
     noTarget: "No other host can take it now. Placement says why.",
+    cluster: (name: string) => `Cluster ${name}`,
+    toCluster: "Its disks are copied while it runs. Then the guest shuts down, and starts in the other cluster. A passive copy stays here for 7 days.",
     moveDisks: "The VM is off: its disks move to the other host.",
   },
   hostVerbs,

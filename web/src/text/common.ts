@@ -19,6 +19,7 @@ const pages: Labels = {
   capacity: "Capacity",
   backups: "Backups",
   stores: "Stores",
+  recovery: "Recovery",
   networks: "Networks",
   images: "Images",
   storage: "Storage",
@@ -85,6 +86,7 @@ const kinds: Labels = {
   backup: "Back up",
   restore_backup: "Restore backup",
   store_job: "Job in store",
+  remote_migrate: "Migrate to cluster",
 };
 
 const shortcuts: [string, string][] = [

@@ -11,6 +11,7 @@ import { forecastTexts } from "./forecasts";
 import { groupTexts } from "./groups";
 import { historyTexts } from "./history";
 import { networkTexts } from "./networks";
+import { recovery } from "./recovery";
 import { verbTexts } from "./verbs";
 
 type Options = [value: string, label: string][];
@@ -238,4 +239,4 @@ const own = {
   },
 };
 
-export const text = { ...first, ...own, everywhere, ...adviceTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...historyTexts, ...networkTexts, ...verbTexts };
+export const text = { ...first, ...own, everywhere, recovery, ...adviceTexts, ...costTexts, ...disks, ...backupTexts, ...findTexts, ...forecastTexts, ...groupTexts, ...historyTexts, ...networkTexts, ...verbTexts };

@@ -24,6 +24,7 @@ const API_STATES: Record<ApiState, Appearance> = {
   failed: ["bad", "cross"],
   unknown: ["bad", "triangle"],
   deleting: ["busy", "half"],
+  passive: ["still", "ring"],
   queued: ["still", "ring"],
   unwinding: ["warn", "half"],
   done: ["good", "check"],

@@ -1,4 +1,4 @@
-//! Plans and applies the networks, firewalls, addresses and VMs' schedules of a manifest.
+//! Plans and applies the networks, firewalls, addresses, standbys and VMs' schedules of a manifest.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +11,7 @@ use super::Change;
 use crate::{
     Session,
     command::{
+        backup::standby,
         network::{address, firewall, get, if_exists, pair_request, split_name, texts},
         vm,
     },
@@ -43,7 +44,7 @@ pub(super) enum Stage {
     Firewalls,
     /// Joins, once the firewalls are in place.
     Joins,
-    /// Addresses and schedules, which need their VMs, and groups, whose VMs may need them.
+    /// Addresses, schedules and standbys, which need their VMs, and groups, whose VMs may need them.
     AfterVms,
 }
 
@@ -56,7 +57,8 @@ const fn stage(change: &Change) -> Stage {
         | Change::UpdateAddress(_)
         | Change::CreateVmGroup(_)
         | Change::UpdateVmGroup(_)
-        | Change::ScheduleVm(_) => Stage::AfterVms,
+        | Change::ScheduleVm(_)
+        | Change::SetStandby(_) => Stage::AfterVms,
     }
 }
 
@@ -200,6 +202,14 @@ impl Planner<'_> {
                 let old = if_exists(address::get(session, &project, &name).await)?;
                 compare(old.as_ref().map(Object::from), object, row)?;
                 address_change((project, name), spec, old)?
+            }
+            Spec::Standby(spec) => {
+                row.project.clone_from(&name);
+                compare(standby::current(session, &name, &spec.to).await?, object, row)?;
+                let spec = Some(*spec.clone());
+                Change::SetStandby(
+                    v1::SetStandbyRequest { mutation: None, project: name, spec }.into(),
+                )
             }
         };
         if row.action == "unchanged" {

@@ -93,6 +93,9 @@ pub(super) async fn apply_to_each(
     let mut last_error = None;
     for name in names {
         match send_action(session, &selection.project.resolve(session), &name, action).await {
+            Ok(_) if matches!(action, Action::Migrate(flags) if flags.dry_run) => {
+                session.finish(&format!("VM {name} can be migrated"), None).await?;
+            }
             Ok(outcome) => {
                 let (what, operation) = (format!("VM {name} {done}"), &outcome.operation);
                 session.pending.add(operation, still_running_text(&what, "accepted", operation));
@@ -144,6 +147,7 @@ async fn send_action(
         }
         Action::Migrate(flags) => {
             let mutation = session.client.new_mutation().await?;
+            let mutation = mutation.map(|it| v1::Mutation { validate_only: flags.dry_run, ..it });
             let migrate = v1::MigrateVmRequest {
                 mutation,
                 project,
@@ -153,6 +157,7 @@ async fn send_action(
                 downtime_ms: flags.downtime,
                 never_slow_down: flags.never_slow_down,
                 priority: flags.priority,
+                remote: flags.remote.options(),
             };
             call!(session, VmsClient<_>, migrate_vm, migrate).await
         }

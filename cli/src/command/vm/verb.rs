@@ -56,7 +56,8 @@ pub struct Selection {
 /// How VMs are migrated.
 #[derive(Clone, Debug, Args)]
 pub struct MigrateFlags {
-    /// The target host. Default: the cluster chooses one for each VM.
+    /// The target host, or a provider that is another cluster. `cluster:NAME` always means a cluster. Default: the
+    /// cluster chooses a host for each VM.
     #[arg(long, value_name = "HOST", default_value = "")]
     pub(super) to: String,
     /// The bandwidth limit per second: MiB, or with a unit as in 1G. 0 takes the limit of the VM's migration policy, if
@@ -73,6 +74,11 @@ pub struct MigrateFlags {
     /// Migrations with a higher priority start first.
     #[arg(long, value_name = "0-100", default_value_t = 0)]
     pub(super) priority: u32,
+    /// Only check whether the VMs can migrate.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+    #[command(flatten)]
+    pub(super) remote: super::remote::RemoteFlags,
 }
 
 /// Subcommands for VMs.
@@ -276,13 +282,21 @@ pub enum Verb {
     /// Resume paused VMs.
     Resume(Selection),
     /// Migrate VMs to other hosts: running ones live, stopped ones with their disks.
-    #[command(after_help = "Example:\n  novacron vm migrate web --to h2 --bandwidth 100")]
+    ///
+    /// A VM that migrates to another cluster takes its image, snapshots and volumes along, and reboots there.
+    #[command(
+        after_help = "Examples:\n  novacron vm migrate web --to h2 --bandwidth 100\n  novacron vm migrate web --to muc --map-network lan=lan-muc"
+    )]
     Migrate {
         #[command(flatten)]
         selection: Selection,
         #[command(flatten)]
         flags: MigrateFlags,
     },
+    /// Make a passive copy the active VM, when the other cluster is lost. On a terminal it asks first.
+    ///
+    /// The VM must run in no other cluster, and must not start there again.
+    Activate(super::remote::Activate),
     /// Move the disks of a VM to another pool, even while its guest runs.
     ///
     /// All disks that the VM was created with are moved. If you cancel the operation, they stay where they were.

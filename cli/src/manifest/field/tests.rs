@@ -3,7 +3,11 @@
 use client::v1;
 use serde::de::DeserializeOwned;
 
-use super::{vm_group::VM_GROUP, *};
+use super::{
+    standby::{REMOTE, STANDBY},
+    vm_group::VM_GROUP,
+    *,
+};
 use crate::manifest::tree;
 
 const PAGE: &str = include_str!("../../../../docs/manifests.md");
@@ -36,9 +40,10 @@ impl FieldType {
 
 #[test]
 fn every_field_is_documented_with_an_example_that_works() {
-    for fields in
-        [MANIFEST, SPEC, DISK, NIC, PLACEMENT, RENT, NETWORK, FIREWALL, ADDRESS, SCHEDULE, VM_GROUP]
-    {
+    for fields in [
+        MANIFEST, SPEC, DISK, NIC, PLACEMENT, RENT, NETWORK, FIREWALL, ADDRESS, SCHEDULE, VM_GROUP,
+        STANDBY, REMOTE,
+    ] {
         for field in fields {
             let names: Vec<_> = field.names().map(|name| format!("`{name}`")).collect();
             let (names, kind) = (names.join(", "), field.kind.word());
@@ -78,4 +83,6 @@ fn manifest_fields_match_the_api() {
     check::<v1::Rent>(RENT);
     check::<v1::VmSchedule>(SCHEDULE);
     check::<v1::VmGroupSpec>(VM_GROUP);
+    check::<v1::StandbySpec>(STANDBY);
+    check::<v1::RemoteOptions>(REMOTE);
 }

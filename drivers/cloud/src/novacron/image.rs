@@ -5,7 +5,7 @@ use client::v1::{self, images_client::ImagesClient};
 use domain::image::File;
 use drivers::{DriverError, ErrorKind};
 
-use super::{PAGE_SIZE, RemoteCluster, failure::CallKind};
+use super::{PAGE_SIZE, RemoteCluster, failure::CallKind, peer::image_file};
 use crate::{Images, http::Content, part};
 
 /// Bytes per request, slightly below the API's limit.
@@ -35,16 +35,11 @@ impl Images for RemoteCluster {
             return Ok(image);
         }
         let holder = self.send_disk(disk, content).await?;
-        let file = v1::ImageFile {
-            part: disk.kind.as_str().to_owned(),
-            sha256: disk.sha256.to_string(),
-            size_bytes: disk.size_bytes,
-        };
         let remote_name = remote_name(name, disk);
         let request = v1::CreateImageRequest {
             mutation: self.mutation().await?,
             name: remote_name.clone(),
-            files: vec![file],
+            files: vec![image_file(disk)],
             origin: format!("image {name} of another cluster"),
             holder,
             project: self.project.clone(),
@@ -61,7 +56,7 @@ impl Images for RemoteCluster {
 
 /// Returns the image's name in the other cluster. The hash suffix keeps it from shadowing an image that the project can
 /// use.
-fn remote_name(name: &str, disk: &File) -> String {
+pub(super) fn remote_name(name: &str, disk: &File) -> String {
     let suffix = format!("-{}", &disk.sha256.to_string()[..8]);
     let name: String = name.chars().take(63 - suffix.len()).collect();
     format!("{name}{suffix}")

@@ -73,7 +73,7 @@ fn state(phase: &str) -> State {
     };
     match phase {
         Phase::Running | Phase::Migrating => State::Running,
-        Phase::Stopped => State::Stopped,
+        Phase::Stopped | Phase::Passive => State::Stopped,
         Phase::Failed => State::Broken,
         // `Unknown`: its host is unreachable, but still has the VM.
         Phase::Unknown

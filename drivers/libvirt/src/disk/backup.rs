@@ -82,7 +82,7 @@ impl CallContext {
         Ok(SnapshotFiles { disks, firmware: self.firmware_files(launch, &record)? })
     }
 
-    fn restore_files(
+    pub(crate) fn restore_files(
         &self,
         launch: &LaunchSpec,
         wanted: &[DiskId],
@@ -154,7 +154,10 @@ impl CallContext {
         is_active.then(|| live::disks(&domain)).transpose()
     }
 
-    fn disks_by_id(&self, launch: &LaunchSpec) -> Result<BTreeMap<DiskId, Disk>, DriverError> {
+    pub(crate) fn disks_by_id(
+        &self,
+        launch: &LaunchSpec,
+    ) -> Result<BTreeMap<DiskId, Disk>, DriverError> {
         let root = disk::has_root_disk(launch).then_some(DiskId::Root);
         let own = root.into_iter().chain((0..=u8::MAX).map(DiskId::Data));
         let mut disks: BTreeMap<_, _> = own.zip(self.own_disks(launch)?).collect();

@@ -11,10 +11,11 @@ use std::{
 };
 
 use domain::id::VmId;
-use drivers::{DriverError, ErrorKind, LaunchSpec};
+use drivers::{DriverError, ErrorKind, LaunchSpec, Part};
 use serde::{Deserialize, de::IgnoredAny};
 use virt::{domain::Domain, sys};
 
+use super::firmware::nvram_name;
 use crate::{disk::reconcile::sync, host::CallContext, libvirt::error::io, record::Record};
 
 /// The file in which swtpm keeps all that a TPM 2.0 remembers across a power loss.
@@ -133,14 +134,25 @@ impl CallContext {
         for path in self.firmware_paths(launch)? {
             has_run |= exists(&path)?;
         }
-        if has_run {
-            return Ok(None);
+        (!has_run).then(|| self.create_restored_directory(launch.vm)).transpose()
+    }
+
+    /// The name that [`CallContext::firmware_files`] has for a part, if the VM has that part.
+    pub(crate) fn firmware_name(launch: &LaunchSpec, part: Part) -> Option<&'static str> {
+        match part {
+            Part::Nvram => nvram_name(launch.spec.firmware),
+            Part::Tpm => launch.spec.tpm.then_some(TPM_FILE),
+            Part::Disk(_) => None,
         }
-        let directory = self.restored_directory(launch.vm);
+    }
+
+    /// Creates the directory whose files replace the firmware's state at the guest's next start.
+    pub(crate) fn create_restored_directory(&self, vm: VmId) -> Result<PathBuf, DriverError> {
+        let directory = self.restored_directory(vm);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&directory);
         created.map_err(io(FIRMWARE_STATE))?;
-        sync(&self.directory(launch.vm))?;
-        Ok(Some(directory))
+        sync(&self.directory(vm))?;
+        Ok(directory)
     }
 
     /// Moves restored files to where the domain's definition expects them. Call it before a QEMU is started.

@@ -74,17 +74,28 @@ impl Differences {
     ) -> Result<Differences, DriverError> {
         let disk = disk::own_disks(launch, directory).into_iter().nth(position);
         let disk = disk.ok_or_else(|| message::malformed("no such disk"))?;
+        Differences::of_disk(launch, &disk, sockets, transfer, position)
+    }
+
+    /// Opens any disk of the VM. Its own disks come before its volumes in `position`.
+    pub(super) fn of_disk(
+        launch: &LaunchSpec,
+        disk: &Disk,
+        sockets: &Path,
+        transfer: Transfer,
+        position: usize,
+    ) -> Result<Differences, DriverError> {
         disk.top_file()?;
         let (stack, image) = (disk.stack()?, image_of(launch, position)?);
-        let below = |layer| stack.below(layer).ok_or_else(|| missing_layer(&disk, layer));
+        let below = |layer| stack.below(layer).ok_or_else(|| missing_layer(disk, layer));
         let top = match transfer.replica {
             Some(_) => below(transfer.until)?,
             None => stack.top().unwrap_or_default(),
         };
-        let new = chain(&disk, top, image)?;
+        let new = chain(disk, top, image)?;
         let old = match transfer.since {
             Layer::FIRST => image.map(|(path, kind)| (path.to_owned(), kind)).into_iter().collect(),
-            since => chain(&disk, below(since)?, image)?,
+            since => chain(disk, below(since)?, image)?,
         };
         let open = || {
             let export =
@@ -110,13 +121,23 @@ impl Differences {
 
     /// Returns the chunk that begins at `offset`, and whether it reaches the disk's end.
     pub(super) fn read(&mut self, offset: u64) -> Result<(Vec<u8>, bool), DriverError> {
-        let (transfer, disk, size) = (self.transfer, self.position, self.new.connection.size);
-        let mut chunk = Chunk { transfer, disk, offset, end: offset, size, extents: Vec::new() };
-        let data = self.fill(&mut chunk).map_err(io("the VM's frozen layers"))?;
-        Ok((message::encode(&chunk, &data)?, chunk.end >= size))
+        let (chunk, data) = self.read_chunk(offset, DATA_BYTES)?;
+        Ok((message::encode(&chunk, &data)?, chunk.end >= chunk.size))
     }
 
-    fn fill(&mut self, chunk: &mut Chunk) -> std::io::Result<Vec<u8>> {
+    /// Returns the chunk that begins at `offset`, and its data: less than `data_bytes` plus 512 KiB.
+    pub(super) fn read_chunk(
+        &mut self,
+        offset: u64,
+        data_bytes: usize,
+    ) -> Result<(Chunk, Vec<u8>), DriverError> {
+        let (transfer, disk, size) = (self.transfer, self.position, self.new.connection.size);
+        let mut chunk = Chunk { transfer, disk, offset, end: offset, size, extents: Vec::new() };
+        let data = self.fill(&mut chunk, data_bytes).map_err(io("the VM's frozen layers"))?;
+        Ok((chunk, data))
+    }
+
+    fn fill(&mut self, chunk: &mut Chunk, data_bytes: usize) -> std::io::Result<Vec<u8>> {
         let (mut data, mut compared) = (Vec::new(), 0);
         while chunk.end < chunk.size {
             let start = chunk.end;
@@ -127,7 +148,7 @@ impl Differences {
                 let length = rest.min(run.len() * UNIT);
                 self.compare(offset, length, &mut chunk.extents, &mut data)?;
                 compared += length;
-                if data.len() >= DATA_BYTES || compared >= COMPARED_BYTES {
+                if data.len() >= data_bytes || compared >= COMPARED_BYTES {
                     chunk.end = offset + length as u64;
                     return Ok(data);
                 }

@@ -15,15 +15,15 @@ use proto::driver as pb;
 
 use super::RemoteDriver;
 use crate::{
-    Backup, Console, DriverError, LaunchSpec, Migration, OutgoingMigration, Pause, Reconfigure,
-    Replicas, RestoreFiles, Screen, SnapshotFiles, Undelete,
+    Backup, Blocks, Console, DriverError, LaunchSpec, Migration, OutgoingMigration, Part, Pause,
+    Reconfigure, Replicas, RestoreFiles, Screen, SnapshotFiles, Undelete,
     guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
     protocol::{
         backup::{read_restore_files, read_snapshot_files},
         from_status,
         guest_access::read_ssh_socket,
         protocol_error,
-        replicas::write_transfer,
+        replicas::{self, write_transfer},
         storage::{read_progress, write_copy_task, write_files},
         write_launch, write_outgoing,
     },
@@ -182,6 +182,30 @@ impl Replicas for RemoteDriver {
         chunk: Vec<u8>,
     ) -> Result<Option<Vec<u8>>, DriverError> {
         Ok(call!(self.write_changes(write_transfer(launch, transfer, chunk)))?.data.map(Vec::from))
+    }
+
+    async fn read_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        layers: (Layer, Layer),
+        offset: u64,
+    ) -> Result<Blocks, DriverError> {
+        let (order, part) = (Some(write_launch(launch)), part.to_string());
+        let [since, until] = [layers.0, layers.1].map(Layer::as_u64);
+        let request = pb::ReadBlocksRequest { order, part, since, until, offset };
+        call!(self.read_blocks(request)).map(replicas::read_blocks)
+    }
+
+    async fn write_blocks(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        blocks: Blocks,
+    ) -> Result<(), DriverError> {
+        let (order, part) = (Some(write_launch(launch)), part.to_string());
+        let blocks = Some(replicas::write_blocks(blocks));
+        call!(self.write_blocks(pb::WriteBlocksRequest { order, part, blocks })).map(drop)
     }
 
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {

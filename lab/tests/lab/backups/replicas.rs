@@ -25,7 +25,7 @@ fn run(cluster: &Cluster, line: &str) -> String {
 
 /// Repeats an attempt until it succeeds.
 #[track_caller]
-fn until<T>(mut attempt: impl FnMut() -> Result<T, String>) -> T {
+pub(super) fn until<T>(mut attempt: impl FnMut() -> Result<T, String>) -> T {
     let begun = Instant::now();
     loop {
         match attempt() {
@@ -110,7 +110,10 @@ async fn age_of_100_replicas() {
     .await;
     cluster.await_voters(3).await.unwrap();
     let client = cluster.client().unwrap();
-    run(&cluster, "image create none");
+    // Only an image with a kernel takes the argument that makes a simulated guest write.
+    let kernel = tempfile::NamedTempFile::new().unwrap();
+    kernel.as_file().set_len(512).unwrap();
+    run(&cluster, &format!("image create none --kernel {}", kernel.path().display()));
     for number in 0..100 {
         let spec = v1::VmSpec { cmdline: "simulate.layer_mib=10".to_owned(), ..spec("none") };
         create(&client, &format!("vm-{number}"), spec).await.unwrap();
@@ -137,7 +140,7 @@ const WRITER: &str = "mkdir /w && (n=1; while echo $n | dd of=/dev/vdb bs=4k see
                       do echo wrote=$n.; n=$((n+1)); sleep 0.25; done) &\n";
 
 /// The last number that follows `prefix` and ends with a dot.
-fn last_number(text: &str, prefix: &str) -> Option<u64> {
+pub(super) fn last_number(text: &str, prefix: &str) -> Option<u64> {
     text.rsplit(prefix).find_map(|rest| rest.split_once('.')?.0.parse().ok())
 }
 

@@ -8,11 +8,13 @@ mod groups;
 mod guest;
 mod list;
 mod plan;
+mod remote;
+mod standbys;
 mod update;
 mod validate;
 
 use domain::{
-    Feature, State,
+    Feature, Revision, State,
     envelope::Command,
     host::Host,
     id::{OperationId, VmId},
@@ -24,6 +26,7 @@ use proto::{
     convert, v1,
     v1::{vms_client::VmsClient, vms_server::Vms},
 };
+use raft_store::Consistency;
 use tonic::{Request, Response};
 
 use super::hosts::host;
@@ -181,6 +184,12 @@ impl Vms for Api {
     }
 
     async fn migrate_vm(&self, request: Request<v1::MigrateVmRequest>) -> Reply {
+        let message = request.get_ref();
+        let since = Revision::from_u64(message.mutation.as_ref().map_or(0, |it| it.since_revision));
+        let view = self.store.read(Consistency::AtLeast(since)).await;
+        if view.is_ok_and(|view| view.is_cluster_target(&message.host)) {
+            return Box::pin(self.migrate_to_cluster(request)).await;
+        }
         let (overrides, priority) =
             convert::vm::read_migration(request.get_ref()).map_err(errors::rejected)?;
         self.change(request, |message, view, operation| {

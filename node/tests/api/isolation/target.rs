@@ -60,7 +60,12 @@ impl Target {
             "region" | "family" if field.parent_message().name().contains("Commitment") => {
                 text("m")
             }
+            "plan" if field.kind() == Kind::String => text("{}"),
+            "part" => text("root"),
+            "check" if field.kind() == Kind::String => text("agent"),
+            "rehearsals" => text("sun 3-5"),
             "new_name" => text("renamed"),
+            "order" => text("\"cancel\""),
             "command" => text("true"),
             "path" => text("/etc/hostname"),
             "step" => text("discard"),

@@ -15,7 +15,7 @@ import { nodeState, unreachableNodes } from "./problems";
 const t = text.overview;
 
 /** Display order, from running to not running. */
-const ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "deleting", "pending", "failed", "unknown"];
+const ORDER = ["running", "creating", "starting", "migrating", "restarting", "pausing", "paused", "stopping", "stopped", "passive", "deleting", "pending", "failed", "unknown"];
 
 /** The number of VMs in each phase, as a stacked bar and as links. */
 export function Phases({ vms }: { vms: Vm[] }) {

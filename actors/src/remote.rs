@@ -1,0 +1,94 @@
+//! Talks to other clusters, for remote migrations and standbys.
+
+mod copy;
+
+pub(crate) use copy::{Copier, CopyState, Cursor, Round};
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use cloud::{PeerCluster, PeerError, PeerVm};
+use domain::{
+    Revision, State,
+    envelope::Command,
+    id::{OperationId, ProviderId},
+    name::Name,
+    remote::{Destination, RemoteCommand},
+    vm::Vm,
+};
+use newtype_uuid::GenericUuid;
+use raft_store::Store;
+
+use crate::context::Clouds;
+
+/// Timeout of a call to the other cluster.
+const CALL_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// By provider and project there: the provider's revision, and the connection.
+type Connections = BTreeMap<(ProviderId, Name), (Revision, PeerCluster)>;
+
+/// Connections to other clusters, which the jobs of one task share.
+#[derive(Clone, Default)]
+pub(crate) struct Peers(Arc<Mutex<Connections>>);
+
+impl Peers {
+    /// Returns the connection to a target. It is opened again when the provider changes.
+    pub(crate) async fn connect(
+        &self,
+        clouds: &dyn Clouds,
+        state: &State,
+        to: &Destination,
+    ) -> Result<PeerCluster, PeerError> {
+        let provider = state.providers.get(&to.provider);
+        let provider =
+            provider.ok_or_else(|| PeerError::Refused("its provider was deleted".to_owned()))?;
+        let (key, open) = ((to.provider, to.project.clone()), || {
+            self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        });
+        let known = open().get(&key).cloned();
+        if let Some((_, peer)) = known.filter(|(revision, _)| *revision == provider.revision) {
+            return Ok(peer);
+        }
+        let peer = clouds.peer_cluster(state, provider, &to.project, CALL_TIMEOUT);
+        let peer = peer.map_err(PeerError::Transient)?;
+        peer.discover().await?;
+        let mut open = open();
+        open.retain(|(provider, _), _| state.providers.contains_key(provider));
+        open.insert(key, (provider.revision, peer.clone()));
+        Ok(peer)
+    }
+}
+
+/// Proposes a command. Its author repeats one that is lost.
+pub(crate) async fn propose(store: &Store, command: Command) {
+    if let Err(error) = store.propose_as_node(command).await {
+        tracing::debug!(%error, "cannot report on a transfer to another cluster; retrying");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+/// Makes a VM passive that the cluster `to` has taken over.
+pub(crate) async fn yield_to(
+    store: &Store,
+    state: &State,
+    vm: &Vm,
+    to: &Destination,
+    there: PeerVm,
+) {
+    let (peer, PeerVm { term, snapshots, .. }) = (state.peer_name(to), there);
+    tracing::warn!(vm = %vm.id, cluster = %peer, "another cluster has taken over the VM; making it passive here");
+    let operation = OperationId::from_untyped_uuid(uuid::Uuid::now_v7());
+    let command = RemoteCommand::Yield { vm: vm.id, peer, term, snapshots, operation };
+    propose(store, Command::Remote(command)).await;
+}
+
+/// Describes a failed call to the cluster `to`.
+pub(crate) fn describe(state: &State, to: &Destination, error: &PeerError) -> String {
+    match error {
+        PeerError::Transient(reason) => format!("cluster {}: {reason}", state.peer_name(to)),
+        PeerError::Refused(reason) => format!("cluster {} refuses: {reason}", state.peer_name(to)),
+    }
+}

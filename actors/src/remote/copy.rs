@@ -1,0 +1,254 @@
+//! Sends a VM's image and snapshots, until the target has the newest checkpoint.
+
+use std::{pin::pin, sync::Arc, time::Duration};
+
+use cloud::{PeerCluster, PeerError, PeerVm};
+use domain::{
+    Fence, State,
+    disk::{DiskId, Layer},
+    envelope::Command,
+    id::OperationId,
+    operation::Progress,
+    remote::{Destination, Order, RemoteCommand, SnapshotTransfer, SourceReport},
+    vm::{Firmware, Vm},
+};
+use drivers::{Blocks, DriverError, LaunchSpec, Part, Replicas};
+use futures_util::{TryStreamExt, stream};
+use raft_store::Store;
+use tokio::time::Instant;
+
+use crate::{
+    context::{LocalHost, NodeContext},
+    files::ImageFiles,
+    host::{launch_spec, with_timeout},
+};
+
+/// The requests with blocks that are under way at a time, so that a long round trip does not limit the throughput.
+const WRITES_MAX: usize = 8;
+/// A step returns after this time, so that its caller looks at the state again.
+const STEP_TIME: Duration = Duration::from_secs(20);
+const REPORT_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The point up to which the target has acknowledged a snapshot's blocks. An interrupted attempt continues there.
+#[derive(Default)]
+pub(crate) struct Cursor {
+    /// The target's fence. It identifies the snapshot, and changes if the target loses what was written.
+    fence: Option<Fence>,
+    /// The position of the part.
+    part: usize,
+    offset: u64,
+    pub(crate) advanced_at: Option<Instant>,
+}
+
+fn local_error(error: DriverError) -> PeerError {
+    PeerError::Transient(format!("cannot read the VM's disks: {}", error.message))
+}
+
+/// Sends the disks of the VMs on one host.
+#[derive(Clone)]
+pub(crate) struct Copier {
+    store: Store,
+    images: Arc<ImageFiles>,
+    host: Arc<LocalHost>,
+}
+
+/// The sending of one checkpoint, with the snapshots before it.
+pub(crate) struct Round<'a> {
+    pub(crate) state: &'a State,
+    pub(crate) vm: &'a Vm,
+    pub(crate) to: &'a Destination,
+    pub(crate) peer: &'a PeerCluster,
+    pub(crate) checkpoint: Layer,
+    /// The operation that shows the progress, and the number of its round.
+    pub(crate) operation: Option<(OperationId, u32)>,
+}
+
+/// The result of a step that did not fail.
+pub(crate) enum CopyState {
+    /// It has sent an order or blocks.
+    Advanced,
+    /// It waits for a host, for this reason. The reason can be empty.
+    Waiting(String),
+    /// The target has the checkpoint.
+    Complete,
+}
+
+impl Round<'_> {
+    async fn order(&self, order: Order) -> Result<CopyState, PeerError> {
+        let vm = (self.vm.id, self.vm.remote_term());
+        self.peer.order(vm, &order, false).await.map(|()| CopyState::Advanced)
+    }
+}
+
+impl Copier {
+    pub(crate) fn new(context: &NodeContext, host: &Arc<LocalHost>) -> Copier {
+        Copier { store: context.store.clone(), images: context.images.clone(), host: host.clone() }
+    }
+
+    /// Takes the next step. `there` is the VM at the target. Cancellation is safe at any point.
+    pub(crate) async fn step(
+        &self,
+        round: &Round<'_>,
+        there: Option<PeerVm>,
+        cursor: &mut Cursor,
+    ) -> Result<CopyState, PeerError> {
+        let Round { state, vm, checkpoint, .. } = *round;
+        let there = there.filter(|it| it.term == vm.remote_term() && !it.is_active());
+        let Some(there) = there else { return self.offer(round).await };
+        let row = state.snapshots_of(vm.id).find(|it| it.layer == checkpoint);
+        let Some(row) = row.filter(|it| it.taken && there.is_idle) else {
+            return Ok(CopyState::Waiting(there.message));
+        };
+        if there.snapshots.contains(&state.snapshot_id(row)) {
+            return Ok(CopyState::Complete);
+        }
+        match state.next_transfer(vm, checkpoint, &there.snapshots) {
+            Some(transfer) => self.send_snapshot(round, &there, transfer, cursor).await,
+            None => Ok(CopyState::Waiting(String::new())),
+        }
+    }
+
+    async fn show(&self, round: &Round<'_>, progress: Option<Progress>, message: String) {
+        let Some((operation, rounds)) = round.operation else { return };
+        let report = SourceReport::Progress(progress.map(|it| Progress { rounds, ..it }), message);
+        let command = RemoteCommand::Report { vm: round.vm.id, operation, report };
+        super::propose(&self.store, Command::Remote(command)).await;
+    }
+
+    async fn launch(&self, round: &Round<'_>) -> Result<LaunchSpec, PeerError> {
+        let launch =
+            round.state.instance_of(round.vm.id).and_then(|it| launch_spec(round.state, it));
+        let mut launch =
+            launch.ok_or_else(|| PeerError::Transient("the VM has no host".to_owned()))?;
+        self.images.fetch_all(&self.store, &launch.image).await.map_err(local_error)?;
+        launch.image_paths = self.images.paths(&launch.image).unwrap_or_default();
+        Ok(launch)
+    }
+
+    /// Uploads the image if the target lacks it. Otherwise offers the VM.
+    async fn offer(&self, round: &Round<'_>) -> Result<CopyState, PeerError> {
+        let LaunchSpec { image, image_paths, .. } = self.launch(round).await?;
+        let (name, exists) = round.peer.image_name(&image).await?;
+        if exists {
+            let offer = round.state.offer(round.vm, round.to, name);
+            return round.order(Order::Offer(Box::new(offer))).await;
+        }
+        self.show(round, None, format!("uploading image {name}")).await;
+        let path_of = |file| image_paths.get(&file).cloned().unwrap_or_default();
+        round.peer.upload_image(&image, &name, path_of).await.map(|()| CopyState::Advanced)
+    }
+
+    async fn send_snapshot(
+        &self,
+        round: &Round<'_>,
+        there: &PeerVm,
+        SnapshotTransfer { snapshot, layer, base, disks }: SnapshotTransfer,
+        cursor: &mut Cursor,
+    ) -> Result<CopyState, PeerError> {
+        let Some((_, fence)) = there.receiving.filter(|(id, _)| *id == snapshot.id) else {
+            return round.order(Order::Begin { snapshot, base }).await;
+        };
+        if cursor.fence.replace(fence) != Some(fence) {
+            (cursor.part, cursor.offset) = (0, 0);
+        }
+        let launch = self.launch(round).await?;
+        let is_checkpoint = layer == round.checkpoint;
+        let firmware =
+            [(Part::Nvram, launch.spec.firmware != Firmware::Bios), (Part::Tpm, launch.spec.tpm)];
+        let firmware = firmware.into_iter().filter(|(_, exists)| *exists && is_checkpoint);
+        let disks =
+            disks.into_iter().map(|(disk, since)| (Part::Disk(disk), since.unwrap_or_default()));
+        let parts: Vec<_> = disks.chain(firmware.map(|(part, _)| (part, Layer::FIRST))).collect();
+        let sizes: Vec<u64> = parts.iter().map(|(part, _)| size_bytes(&launch, *part)).collect();
+
+        let driver = self.host.driver.replicas().map_err(local_error)?;
+        let (mut reported_at, begun) = (None, Instant::now());
+        while let Some(&(part, since)) = parts.get(cursor.part) {
+            let sender =
+                PartSender { round, driver, launch: &launch, part, layers: (since, layer), fence };
+            let mut offsets = pin!(sender.send_from(cursor.offset));
+            while let Some(offset) = offsets.try_next().await? {
+                (cursor.offset, cursor.advanced_at) = (offset, Some(Instant::now()));
+                if reported_at.is_none_or(|at: Instant| at.elapsed() > REPORT_INTERVAL) {
+                    let rest: u64 = sizes[cursor.part..].iter().sum();
+                    let progress = Progress {
+                        total_bytes: sizes.iter().sum(),
+                        remaining_bytes: rest.saturating_sub(offset),
+                        ..Progress::default()
+                    };
+                    let message = format!("sending snapshot {}", snapshot.name);
+                    self.show(round, Some(progress), message).await;
+                    reported_at = Some(Instant::now());
+                }
+                if begun.elapsed() > STEP_TIME {
+                    return Ok(CopyState::Advanced);
+                }
+            }
+            round.peer.write((round.vm.id, fence), part, Blocks::default()).await?;
+            (cursor.part, cursor.offset) = (cursor.part + 1, 0);
+        }
+        round.order(Order::Commit { snapshot: snapshot.id, fence }).await
+    }
+}
+
+/// The size of a part, for showing the progress.
+fn size_bytes(launch: &LaunchSpec, part: Part) -> u64 {
+    let mib = match part {
+        Part::Disk(DiskId::Root) => Some(launch.spec.root_disk_mib.max(launch.image.disk_mib)),
+        Part::Disk(DiskId::Data(at)) => {
+            launch.spec.disks.get(usize::from(at)).map(|it| it.size_mib)
+        }
+        Part::Disk(DiskId::Volume(id)) => {
+            launch.disks.volumes.iter().find(|it| it.volume == id).map(|it| it.size_mib)
+        }
+        Part::Nvram | Part::Tpm => None,
+    };
+    u64::from(mib.unwrap_or(0)) << 20
+}
+
+#[derive(Clone, Copy)]
+struct PartSender<'a> {
+    round: &'a Round<'a>,
+    driver: &'a dyn Replicas,
+    launch: &'a LaunchSpec,
+    part: Part,
+    layers: (Layer, Layer),
+    fence: Fence,
+}
+
+impl<'a> PartSender<'a> {
+    /// Sends the blocks from `offset` on. Yields each offset below which all are written.
+    fn send_from(self, offset: u64) -> stream::BoxStream<'a, Result<u64, PeerError>> {
+        let read = stream::try_unfold(Some(offset), move |offset| self.read(offset));
+        Box::pin(
+            read.map_ok(move |(offset, blocks)| self.write(offset, blocks))
+                .try_buffered(WRITES_MAX),
+        )
+    }
+
+    /// Returns the blocks at `offset` with that offset, and the next offset. Keeps to the bandwidth limit.
+    async fn read(
+        self,
+        offset: Option<u64>,
+    ) -> Result<Option<((u64, Blocks), Option<u64>)>, PeerError> {
+        let (Some(offset), begun) = (offset, Instant::now()) else { return Ok(None) };
+        let read = self.driver.read_blocks(self.launch, self.part, self.layers, offset);
+        let blocks = with_timeout(read).await.map_err(local_error)?;
+        let bytes_s = u64::from(self.round.to.bandwidth_mib_s) << 20;
+        if let Some(micros) = (blocks.data.len() as u64 * 1_000_000).checked_div(bytes_s) {
+            tokio::time::sleep_until(begun + Duration::from_micros(micros)).await;
+        }
+        let next = blocks.next;
+        Ok(Some(((offset, blocks), next)))
+    }
+
+    async fn write(self, offset: u64, blocks: Blocks) -> Result<u64, PeerError> {
+        // Earlier writes may still be under way, so none of these is the last.
+        let end = blocks.next.unwrap_or(offset);
+        if !blocks.extents.is_empty() {
+            let blocks = Blocks { next: Some(end), ..blocks };
+            self.round.peer.write((self.round.vm.id, self.fence), self.part, blocks).await?;
+        }
+        Ok(end)
+    }
+}

@@ -1,0 +1,69 @@
+//! Migrations to other clusters: their options, and `vm activate`.
+
+use anyhow::Result;
+use clap::Args;
+use client::v1::{self, remote_migrations_client::RemoteMigrationsClient};
+
+use super::{Project, get};
+use crate::{Session, call, confirm::Confirm, output::plain, when};
+
+/// The options for another cluster.
+#[derive(Args, Clone, Debug)]
+#[command(next_help_heading = "To another cluster")]
+pub(in crate::command) struct RemoteFlags {
+    /// How long to keep a passive copy that is no longer updated. A return to it sends only the changes. Default: 7d.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds)]
+    keep: Option<u32>,
+    /// A network that has another name there. Can be repeated.
+    #[arg(long, value_name = "HERE=THERE", value_parser = parse_pair)]
+    map_network: Vec<(String, String)>,
+    /// A pool that has another name there; `HERE=` puts the disks on the VM's host. Can be repeated.
+    #[arg(long, value_name = "HERE=THERE", value_parser = parse_pair)]
+    map_pool: Vec<(String, String)>,
+}
+
+fn parse_pair(text: &str) -> Result<(String, String), String> {
+    let (here, there) = text.split_once('=').ok_or("give both names, as in lan=lan-muc")?;
+    Ok((here.to_owned(), there.to_owned()))
+}
+
+impl RemoteFlags {
+    /// `None` if no option is given, as for a migration to a host.
+    pub(in crate::command) fn options(&self) -> Option<v1::RemoteOptions> {
+        let options = v1::RemoteOptions {
+            keep_seconds: self.keep,
+            networks: self.map_network.iter().cloned().collect(),
+            pools: self.map_pool.iter().cloned().collect(),
+        };
+        (options != v1::RemoteOptions::default()).then_some(options)
+    }
+}
+
+/// The options of `vm activate`.
+#[derive(Args, Clone, Debug)]
+pub struct Activate {
+    /// The name or id of the passive copy.
+    name: String,
+    #[command(flatten)]
+    project: Project,
+    #[command(flatten)]
+    confirm: Confirm,
+}
+
+pub(super) async fn activate(session: &Session, options: Activate) -> Result<()> {
+    let vm = get(session, &options.project.resolve(session), &options.name).await?;
+    let v1::Vm { project, name, phase, message, .. } = vm;
+    if phase == "passive" {
+        let warning = format!(
+            "VM {name} must run in no other cluster, and must not start there: {}",
+            plain(&message)
+        );
+        options.confirm.warn(&warning).await?;
+    }
+    let mutation = session.client.new_mutation().await?;
+    let request = v1::ActivateVmRequest { mutation, project, vm: name.clone() };
+    let outcome = call!(session, RemoteMigrationsClient<_>, activate_vm, request).await?;
+    session.finish(&format!("VM {name} activated"), Some(outcome)).await?;
+    session.hint(&format!("start it with `novacron vm start {name}`"));
+    Ok(())
+}

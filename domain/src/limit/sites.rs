@@ -1,0 +1,12 @@
+//! The limits of migrations between clusters, and of standbys.
+
+/// The longest time for which a cluster keeps a passive copy that is no longer updated, seconds.
+pub const KEEP_S_MAX: u32 = 365 * 86_400;
+/// VMs in the standby of one project.
+pub const STANDBY_VMS_MAX: usize = 500;
+/// The rehearsals and failovers whose reports a standby keeps.
+pub const STANDBY_RUNS_MAX: usize = 8;
+/// The shortest recovery point objective, seconds.
+pub const RPO_S_MIN: u32 = 10;
+/// The longest recovery point or recovery time objective, seconds.
+pub const OBJECTIVE_S_MAX: u32 = 30 * 86_400;

@@ -1,0 +1,18 @@
+//! The kind `remote_migrate`: migrates a VM to another cluster, with a reboot. See [`crate::remote`].
+//!
+//! | step | goal | undo | done when |
+//! |---|---|---|---|
+//! | copy | the target has all snapshots and the newest checkpoint | the target discards them | the VM's node reports that |
+//! | shut_down | the guest is off; another copy follows | the guest starts again | it has ended |
+//! | start | the VM is active at the target | none: only a user can activate it here again | its guest is in its desired state there |
+//!
+//! It has no deadline while a node copies.
+
+use super::{DEFAULTS, KindDefinition, StepName};
+
+pub(super) const DEFINITION: KindDefinition = KindDefinition {
+    name: "remote_migrate",
+    is_urgent: true,
+    steps: &[StepName::Copy, StepName::ShutDown, StepName::Start],
+    ..DEFAULTS
+};

@@ -1,0 +1,207 @@
+//! The order `Offer`, which creates a passive copy or prepares an earlier one for the differences.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use super::{
+    Content, Incoming, Offer, Passive,
+    passive::{discard_copy, drop_volumes},
+    target::{Receiver, busy, is_volume_ready, refusal},
+};
+use crate::{
+    Draft, Revision, State,
+    backup::VolumeManifest,
+    image::Image,
+    limit,
+    name::Name,
+    operation::Kind,
+    reconcile::Effect,
+    rejected::{Reason, Rejected},
+    resource::ResourceCommand,
+    restore,
+    snapshot::{self, Snapshot},
+    vm::{self, SpecPatch, Vm, VmCommand, VmSpec},
+    volume::VolumeCommand,
+};
+
+impl Receiver {
+    /// Creates a passive copy. It is admitted like any other VM.
+    pub(super) fn create(&self, draft: &mut Draft, offer: &Offer) -> Result<(), Rejected> {
+        if draft.state().vms.contains_key(&self.id) {
+            let message = "a VM of another project has the same id; delete that older copy first";
+            return Err(Rejected::new(Reason::NameTaken, message));
+        }
+        self.check_image(draft, offer)?;
+        let (name, spec) = ((self.project.clone(), offer.name.clone()), offer.spec.clone());
+        let operation = (self.operation, Kind::Create);
+        vm::create_from(draft, self.id, name, Arc::new(spec), false, operation, None)?;
+        let vm = Vm {
+            first_name: offer.first_name.clone(),
+            seeded: offer.seeded,
+            adopted: offer.adopted,
+            // A count above 0 marks the disks as different from what the spec describes.
+            changes: 1,
+            ..vm::find_vm(draft, self.id, None)?
+        };
+        let vm = restore::with_addresses(draft, vm, &offer.macs, &offer.addresses)?;
+        update_volumes(draft, &vm, offer)?;
+        self.expect(draft, &vm, offer, Content::Image)
+    }
+
+    /// Checks that the name in the spec means the image on which the disks are based.
+    fn check_image(&self, draft: &mut Draft, offer: &Offer) -> Result<(), Rejected> {
+        let name = &offer.spec.image;
+        match (draft.state().image_in(&self.project, name), self.trial_image) {
+            (Some(image), _) if offer.image.describes(image) => Ok(()),
+            (None, Some(id)) => {
+                draft.put(Image {
+                    id,
+                    name: name.clone(),
+                    project: Some(self.project.clone()),
+                    files: offer.image.files.clone(),
+                    disk_mib: offer.image.disk_mib,
+                    origin: String::new(),
+                    holders: [].into(),
+                    revision: Revision::ZERO,
+                });
+                Ok(())
+            }
+            (Some(_) | None, _) => {
+                Err(Rejected::not_found("image with the VM's files, called", name))
+            }
+        }
+    }
+
+    /// Prepares an earlier copy for the differences. If it must delete something first, the source repeats the offer.
+    pub(super) fn reuse(&self, draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<(), Rejected> {
+        let (state, name) = (draft.state(), &vm.name);
+        let Some(passive) = vm.passive() else {
+            return Err(refusal(format!("VM {name} is still active there")));
+        };
+        if self.term <= vm.remote_term() {
+            return Err(refusal(format!("a later transfer of VM {name} has replaced this one")));
+        }
+        if vm.is_being_handed_over() || state.idle_instance(vm).is_none() {
+            return Err(busy(vm));
+        }
+        let obstacle = |it| refusal(format!("the old copy of VM {name} {it}; delete it there"));
+        if passive.content == Content::Unknown {
+            return Err(obstacle("is from before a restore of its cluster"));
+        }
+        let is_offered = |row: &&Arc<Snapshot>| offer.snapshots.contains(&state.snapshot_id(row));
+        let base = state.shared_snapshots(vm).into_iter().rfind(is_offered).cloned();
+        if base.is_none() && passive.content != Content::Image {
+            let is_empty =
+                passive.content != Content::Own && state.newest_checkpoint(vm.id).is_none();
+            let is_discarded = is_empty && discard_copy(draft, vm.id);
+            return is_discarded
+                .then_some(())
+                .ok_or_else(|| obstacle("has no snapshot in common with it"));
+        }
+        if drop_volumes(draft, vm, |row| !is_volume_ready(row, base.as_deref())) {
+            draft.add_effect(Effect::Reconfigure(vm.id, None));
+            return Ok(());
+        }
+        remove_unoffered_snapshots(draft, vm, offer);
+        let updated = update(draft, vm, offer)?;
+        self.expect(draft, &updated, offer, passive.content.clone())
+    }
+
+    /// Stores the VM as a passive copy that expects the orders of this term.
+    fn expect(
+        &self,
+        draft: &mut Draft,
+        vm: &Vm,
+        offer: &Offer,
+        content: Content,
+    ) -> Result<(), Rejected> {
+        let state = draft.state();
+        let is_missing = |name: &&Name| state.firewalls_of(vm).all(|it| it.name != **name);
+        if let Some(name) = offer.firewalls.iter().find(is_missing) {
+            return Err(refusal(format!(
+                "no firewall {name} protects VM {} there; create it with the same labels",
+                vm.name
+            )));
+        }
+        if offer.snapshots.len() > limit::SNAPSHOTS_PER_VM_MAX {
+            return Err(Rejected::new(Reason::Invalid, "the VM has too many snapshots"));
+        }
+        let is_new = vm.incoming().map_or(vm.remote.is_none(), |it| it.is_new && !it.is_standby);
+        let (is_standby, snapshots) = (offer.is_standby, offer.snapshots.clone());
+        let lasting = offer.volumes.iter().filter(|volume| !volume.delete_with_vm);
+        let passive = Passive {
+            peer: offer.cluster.clone(),
+            content,
+            incoming: Some(Incoming { is_new, is_standby, snapshots }),
+            lasting_volumes: lasting.map(|volume| volume.id).collect(),
+        };
+        draft.put(vm.with_remote(|remote| {
+            (remote.term, remote.passive) = (self.term, Some(passive));
+            // A standby copy does not expire.
+            remote.outgoing.take_if(|_| is_standby);
+        }));
+        Ok(())
+    }
+}
+
+/// Gives a copy the offered name, spec and volumes, and returns it.
+fn update(draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<Vm, Rejected> {
+    let VmSpec { image, pool, host, .. } = VmSpec::clone(&vm.spec);
+    let spec = VmSpec { image, pool, host, ..offer.spec.clone() };
+    // Only an active VM can be updated, and only a rebuild changes these two fields.
+    let (user_data, network_config) = (spec.user_data.clone(), spec.network_config.clone());
+    let rebuilt = Arc::new(VmSpec { user_data, network_config, ..VmSpec::clone(&vm.spec) });
+    draft.put(Vm { remote: None, spec: rebuilt, ..vm.clone() });
+    if spec != *vm.spec {
+        let patch = Box::new(SpecPatch { full_spec: Some(Box::new(spec)), ..SpecPatch::default() });
+        VmCommand::Update { vm: vm.id, patch, etag: None }.decide(draft)?;
+    }
+    VmCommand::Rename { vm: vm.id, name: offer.name.clone() }.decide(draft)?;
+    update_volumes(draft, vm, offer)?;
+    Ok(Vm { remote: vm.remote.clone(), ..vm::find_vm(draft, vm.id, None)? })
+}
+
+/// Reserves the offered volumes that a copy lacks, and grows the others.
+fn update_volumes(draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<(), Rejected> {
+    let ids: BTreeSet<_> = offer.volumes.iter().map(|volume| volume.id).collect();
+    if ids.len() != offer.volumes.len() || ids.len() > limit::VOLUMES_PER_VM_MAX {
+        return Err(Rejected::new(Reason::Invalid, "the VM has too many volumes"));
+    }
+    for offered in &offer.volumes {
+        match draft.state().volumes.get(&offered.id) {
+            None => {
+                let volume = VolumeManifest { delete_with_vm: true, ..offered.clone() };
+                restore::create_volume(draft, vm, volume, false)?;
+            }
+            Some(row) if row.deleting => return Err(busy(vm)),
+            Some(row) if row.attached.is_some_and(|it| it.vm == vm.id) => {
+                let (volume, size_mib) = (row.id, Some(offered.size_mib));
+                VolumeCommand::Update { volume, size_mib, delete_with_vm: None, etag: None }
+                    .decide(draft)?;
+            }
+            Some(_) => {
+                let message =
+                    format!("it has an older copy of volume {}; delete that first", offered.name);
+                return Err(Rejected::new(Reason::NameTaken, message));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Deletes the snapshots that the source no longer has. The newest checkpoint stays, since a failover needs it.
+fn remove_unoffered_snapshots(draft: &mut Draft, vm: &Vm, offer: &Offer) {
+    let spare = unoffered_snapshots(draft.state(), vm, offer);
+    spare.iter().for_each(|row| snapshot::remove(draft, row));
+    if !spare.is_empty() {
+        draft.add_effect(Effect::Reconfigure(vm.id, None));
+    }
+}
+
+fn unoffered_snapshots(state: &State, vm: &Vm, offer: &Offer) -> Vec<Arc<Snapshot>> {
+    let is_spare = |row: &&Arc<Snapshot>| {
+        !offer.snapshots.contains(&state.snapshot_id(row))
+            && state.newest_checkpoint(vm.id) != Some(*row)
+            && state.pending_clone_of(vm.id, Some(row.layer)).is_none()
+    };
+    state.shared_snapshots(vm).into_iter().filter(is_spare).cloned().collect()
+}

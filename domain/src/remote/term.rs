@@ -1,0 +1,87 @@
+//! Terms, which order the copies of one VM across clusters.
+
+use serde::{Deserialize, Serialize};
+
+/// The number of a VM's latest transfer between clusters. Its upper half counts the takeovers: the times at which a user
+/// has activated a copy without the source. A transfer that a lost site begins is therefore lower than any takeover.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Term(u64);
+
+impl Term {
+    const TRANSFERS: u64 = u32::MAX as u64;
+
+    /// The term of the next transfer.
+    #[must_use]
+    pub const fn next(self) -> Term {
+        Term(self.0.saturating_add(1))
+    }
+
+    /// The term after a takeover.
+    pub(crate) const fn after_takeover(self) -> Term {
+        Term(self.0 | Term::TRANSFERS).next()
+    }
+
+    /// The term of its latest takeover.
+    pub(super) const fn takeover(self) -> Term {
+        Term(self.0 & !Term::TRANSFERS)
+    }
+
+    /// The number, as the API has it.
+    #[must_use]
+    pub const fn as_u64(self) -> u64 {
+        self.0
+    }
+
+    /// The inverse of [`Term::as_u64`].
+    #[must_use]
+    pub const fn from_u64(number: u64) -> Term {
+        Term(number)
+    }
+
+    /// Compares an active VM that has this term with its copy in another cluster.
+    #[must_use]
+    pub fn standing(self, copy: Term, is_copy_active: bool) -> Standing {
+        if copy.takeover() > self.takeover() || is_copy_active && copy > self {
+            Standing::Replaced
+        } else if is_copy_active && copy.takeover() == self.takeover() {
+            Standing::Disputed
+        } else {
+            Standing::Owner
+        }
+    }
+}
+
+/// The right of a cluster to run a VM, as far as one other cluster knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// It may run the VM.
+    Owner,
+    /// The other cluster has taken over, so this one must yield.
+    Replaced,
+    /// The VM is active in both, and only a user can decide.
+    Disputed,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn takeover_outranks_all_transfers() {
+        let old = Term(7);
+        let (ahead, taken) = (Term(1_000), old.after_takeover());
+        for (own, copy, is_active, expected) in [
+            (old, old, false, Standing::Owner),
+            (old, ahead, false, Standing::Owner),
+            (old, ahead, true, Standing::Replaced),
+            (ahead, old, true, Standing::Disputed),
+            (ahead, taken, true, Standing::Replaced),
+            (ahead, taken.next(), false, Standing::Replaced),
+            (taken, ahead, true, Standing::Owner),
+            (taken, ahead.after_takeover(), true, Standing::Disputed),
+        ] {
+            assert_eq!(own.standing(copy, is_active), expected, "{own:?} {copy:?} {is_active}");
+        }
+    }
+}

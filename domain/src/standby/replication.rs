@@ -1,0 +1,205 @@
+//! The copying of each VM at the source, in rounds. Every round has a new term and sends one checkpoint.
+
+use serde::{Deserialize, Serialize};
+
+use super::{EXEMPT_LABEL, Handover, find};
+use crate::{
+    Draft, Fence, State,
+    disk::Layer,
+    id::VmId,
+    limit,
+    name::Name,
+    rejected::{Reason, Rejected},
+    remote::{self, Term},
+    snapshot::{self, Purpose, Snapshot},
+    vm::{self, Failover, Vm},
+};
+
+/// The copying of a VM to its project's standby site.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Replication {
+    /// The layer of the checkpoint that is being sent.
+    pub sending: Option<Layer>,
+    /// When the last round began: lease time, milliseconds.
+    pub begun_ms: u64,
+    /// The layer of the newest checkpoint that the standby site has, and its time in Unix milliseconds.
+    pub delivered: Option<(Layer, u64)>,
+    /// The host's lease under which the standby site was last seen not to have taken over.
+    pub confirmed: Fence,
+    /// Why the current round does not advance.
+    pub problem: Option<String>,
+    /// Set during a switchover.
+    pub handover: Option<Handover>,
+}
+
+/// A result of the node that copies a VM. All but `Stalled` also say that the standby site has not taken over.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub enum CopyReport {
+    /// Nothing more.
+    Confirmed,
+    /// The standby site has the round's checkpoint.
+    Copied,
+    /// The round must begin again with a term above this one, for this reason.
+    Refused(Term, String),
+    /// The round continues after this error.
+    Stalled(String),
+}
+
+impl Vm {
+    /// Its copying to the standby site.
+    #[must_use]
+    pub fn replication(&self) -> Option<&Replication> {
+        self.remote.as_ref()?.replication.as_ref()
+    }
+
+    /// Whether its project's standby should have a copy of it.
+    pub(super) fn belongs_in_standby(&self) -> bool {
+        !self.deleting
+            && (self.passive().is_none() || self.handover().is_some())
+            && self.spec.labels.keys().all(|key| key.as_str() != EXEMPT_LABEL)
+    }
+
+    /// Returns why it can never be copied.
+    pub(super) fn standby_obstacle(&self) -> Option<String> {
+        let reason = if self.group.is_some() {
+            "members of VM groups are not copied"
+        } else if self.spec.rent.is_some() {
+            "VMs that may be rented are not copied"
+        } else if self.spec.failover == Failover::Rebuild {
+            "VMs whose failover is rebuild are not copied"
+        } else {
+            return None;
+        };
+        Some(format!("{reason}; give it the label {EXEMPT_LABEL}"))
+    }
+
+    pub(super) fn with_replication(&self, edit: impl FnOnce(&mut Replication)) -> Vm {
+        self.with_remote(|remote| edit(remote.replication.get_or_insert_default()))
+    }
+}
+
+impl State {
+    /// Whether the VM's guest must not start until the standby site has responded. If a user has failed over there, this
+    /// site was off, so each of its hosts has a new lease.
+    #[must_use]
+    pub fn awaits_standby(&self, vm: &Vm) -> bool {
+        let replication = vm.replication().filter(|it| it.delivered.is_some());
+        replication
+            .is_some_and(|it| self.host_of(vm).is_some_and(|host| host.fence != it.confirmed))
+    }
+
+    /// Returns why no round of the VM can begin now.
+    pub(super) fn round_obstacle(&self, vm: &Vm) -> Option<String> {
+        let instance = self.instance_of(vm.id).filter(|it| it.phase.has_disks());
+        if let Some(reason) = vm.standby_obstacle().or_else(|| remote::unfit_reason(self, vm)) {
+            Some(reason)
+        } else if instance.is_none_or(|it| !self.is_reachable(it)) {
+            Some(format!("it is {}", self.phase(vm).as_str()))
+        } else if vm.outgoing().is_some() {
+            Some("it is migrating to another cluster".to_owned())
+        } else {
+            snapshot::ensure_can_take(self, vm, true).err().map(|it| it.message)
+        }
+    }
+}
+
+/// Refuses to delete a checkpoint that the next round needs.
+pub(crate) fn ensure_not_needed(vm: &Vm, row: &Snapshot) -> Result<(), Rejected> {
+    let needs = |it: &Replication| {
+        it.sending == Some(row.layer) || it.delivered.is_some_and(|(layer, _)| layer == row.layer)
+    };
+    if row.purpose != Some(Purpose::Checkpoint) || !vm.replication().is_some_and(needs) {
+        return Ok(());
+    }
+    let message = format!("the standby needs snapshot {}, and deletes it by itself", row.name);
+    Err(Rejected::new(Reason::VmBusy, message))
+}
+
+/// Begins the rounds that are due, and stops copying the VMs that no longer belong in the standby.
+pub(super) fn begin_due_rounds(draft: &mut Draft, project: &Name) {
+    let state = draft.state();
+    let Some(outbound) = state.outbound(project).filter(|it| it.switchover.is_none()) else {
+        return;
+    };
+    let interval_ms = u64::from(outbound.rules.rpo_s) * 500;
+    let (wanted, others): (Vec<_>, Vec<_>) =
+        state.vms_in(project).cloned().partition(|vm| vm.belongs_in_standby());
+    let is_due =
+        |it: &Replication| it.sending.is_none() && state.now_ms >= it.begun_ms + interval_ms;
+    let due = wanted.into_iter().take(limit::STANDBY_VMS_MAX);
+    let due =
+        due.filter(|vm| vm.replication().is_none_or(is_due) && state.round_obstacle(vm).is_none());
+    for vm in due.collect::<Vec<_>>() {
+        if snapshot::check_limits(draft, &vm).is_ok() {
+            begin_round(draft, &vm);
+        }
+    }
+    others.iter().for_each(|vm| stop(draft, vm));
+}
+
+pub(super) fn begin_round(draft: &mut Draft, vm: &Vm) {
+    let (layer, now_ms) = (Layer::for_revision(draft.revision()), draft.state().now_ms);
+    let vm = vm.with_replication(|it| (it.sending, it.begun_ms) = (Some(layer), now_ms));
+    draft.put(vm.with_remote(|remote| remote.term = remote.term.next()));
+    remote::take_checkpoint(draft, &vm, "standby");
+}
+
+/// Stops copying a VM.
+pub(super) fn stop(draft: &mut Draft, vm: &Vm) {
+    if vm.replication().is_some() && !vm.is_in_transit() {
+        draft.put(vm.with_remote(|remote| remote.replication = None));
+        remote::release_checkpoints(draft, vm.id, |_| true);
+    }
+}
+
+pub(super) fn confirm_all(draft: &mut Draft, project: &Name) -> Result<(), Rejected> {
+    let state = draft.state();
+    find(state, project)?;
+    let held = state.vms_in(project).filter(|vm| state.awaits_standby(vm));
+    let held = held.filter_map(|vm| Some((vm.clone(), state.host_of(vm)?.fence)));
+    for (vm, lease) in held.collect::<Vec<_>>() {
+        draft.put(vm.with_replication(|it| it.confirmed = lease));
+    }
+    Ok(())
+}
+
+pub(super) fn record(
+    draft: &mut Draft,
+    id: VmId,
+    (term, lease): (Term, Fence),
+    report: CopyReport,
+) -> Result<(), Rejected> {
+    let old = vm::find_vm(draft, id, None)?;
+    let Some(sending) =
+        old.replication().filter(|_| old.remote_term() == term).map(|it| it.sending)
+    else {
+        return Ok(());
+    };
+    let confirmed = old.with_replication(|it| it.confirmed = lease);
+    let vm = match report {
+        CopyReport::Confirmed => {
+            confirmed.with_replication(|it| _ = it.problem.take_if(|_| sending.is_none()))
+        }
+        CopyReport::Stalled(reason) => {
+            old.with_replication(|it| it.problem = Some(limit::truncate(&reason)))
+        }
+        CopyReport::Refused(there, reason) => confirmed
+            .with_replication(|it| it.problem = Some(limit::truncate(&reason)))
+            .with_remote(|remote| remote.term = term.max(there).next()),
+        CopyReport::Copied => {
+            let row = draft.state().snapshots_of(id).find(|row| Some(row.layer) == sending);
+            let Some(row) = row.cloned() else { return Ok(()) };
+            remote::release_checkpoints(draft, id, |layer| layer < row.layer);
+            confirmed.with_replication(|it| {
+                (it.sending, it.problem) = (None, None);
+                it.delivered = Some((row.layer, row.created_wall_ms));
+            })
+        }
+    };
+    if vm != old {
+        draft.put(vm);
+    }
+    Ok(())
+}

@@ -1,0 +1,278 @@
+//! Another cluster as the target of a remote migration, or as a standby site.
+
+use std::{path::PathBuf, time::Duration};
+
+use client::{
+    Client, Error, Upload,
+    v1::{
+        self, images_client::ImagesClient, remote_migrations_client::RemoteMigrationsClient,
+        standbys_client::StandbysClient,
+    },
+};
+use domain::{
+    Fence,
+    id::{Digest, VmId},
+    image::{File, Image},
+    name::Name,
+    remote::{Order, Standing, Term},
+    standby::Plan,
+    vm::Phase,
+};
+use drivers::{Blocks, DriverError, Part};
+
+use super::{CONTACT_TIMEOUT, access, image::remote_name};
+use crate::Credentials;
+
+/// The reasons of refusals that end by themselves.
+const TRANSIENT_REASONS: [&str; 8] = [
+    "VM_BUSY",
+    "QUEUE_FULL",
+    "RATE_LIMITED",
+    "NOT_FRESH",
+    "NOT_RUNNING",
+    "HOST_UNREACHABLE",
+    "HOST_SILENT",
+    "FENCED",
+];
+
+/// A project of another cluster.
+#[derive(Clone)]
+pub struct PeerCluster {
+    client: Client,
+    project: String,
+}
+
+/// A failed call to another cluster, with the message for users.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PeerError {
+    /// The outcome is unknown, and a retry can succeed.
+    Transient(String),
+    /// The call has not taken effect, and a retry would fail too.
+    Refused(String),
+}
+
+/// A VM in another cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerVm {
+    /// See [`Remote::term`](domain::remote::Remote::term).
+    pub term: Term,
+    /// `None`: a phase from a later release.
+    pub phase: Option<Phase>,
+    /// Whether it has its disks, and no change or operation is pending.
+    pub is_idle: bool,
+    /// Why it is not in its desired state; can be empty.
+    pub message: String,
+    /// The ids of its snapshots.
+    pub snapshots: Vec<Digest>,
+    /// The snapshot whose blocks it accepts now, and the fence for them.
+    pub receiving: Option<(Digest, Fence)>,
+}
+
+impl PeerVm {
+    /// Whether that cluster may run the guest.
+    #[must_use]
+    pub fn is_active(&self) -> bool {
+        !matches!(self.phase, Some(Phase::Passive | Phase::Deleting))
+    }
+
+    /// Whether that cluster has taken over the VM in this term, even if the VM has left it again.
+    #[must_use]
+    pub fn has_taken_over(&self, term: Term) -> bool {
+        self.is_active() || self.term > term
+    }
+
+    /// The right of this cluster to run the VM, which is active here in `term`.
+    #[must_use]
+    pub fn standing(&self, term: Term) -> Standing {
+        term.standing(self.term, self.is_active())
+    }
+}
+
+impl From<Error> for PeerError {
+    fn from(error: Error) -> PeerError {
+        let Error::Refused(status) = &error else { return PeerError::Transient(error.to_string()) };
+        if status.code() == client::Code::Unimplemented {
+            return PeerError::Refused("its release cannot receive VMs; upgrade it".to_owned());
+        }
+        let others = error.violations().into_iter().skip(1);
+        let text =
+            others.fold(error.to_string(), |text, (field, it)| format!("{text}; {field}: {it}"));
+        let reason = error.reason();
+        match reason.is_empty() || TRANSIENT_REASONS.contains(&reason.as_str()) {
+            true => PeerError::Transient(text),
+            false => PeerError::Refused(text),
+        }
+    }
+}
+
+/// Turns `NOT_FOUND` into `None`.
+fn found<T>(response: Result<T, Error>) -> Result<Option<T>, PeerError> {
+    match response {
+        Err(error) if error.reason() == "NOT_FOUND" => Ok(None),
+        response => Ok(Some(response?)),
+    }
+}
+
+impl PeerCluster {
+    /// Prepares the connections to a provider of the kind `novacron`. `timeout` is that of each call.
+    ///
+    /// # Errors
+    /// If the credentials are not those of an access file.
+    pub fn open(
+        credentials: &Credentials,
+        endpoint: &str,
+        project: &Name,
+        timeout: Duration,
+    ) -> Result<PeerCluster, DriverError> {
+        let client = access::connect(credentials, endpoint)?.with_timeout(timeout);
+        Ok(PeerCluster { client, project: project.to_string() })
+    }
+
+    /// Finds a node that responds, and learns the others from it.
+    ///
+    /// # Errors
+    /// If none responds.
+    pub async fn discover(&self) -> Result<(), PeerError> {
+        Ok(self.client.discover(CONTACT_TIMEOUT).await.map(drop)?)
+    }
+
+    /// Returns the VM, if the project has it.
+    ///
+    /// # Errors
+    /// If the cluster refuses or does not respond. The same holds for all other calls.
+    pub async fn vm(&self, id: VmId) -> Result<Option<PeerVm>, PeerError> {
+        let request =
+            v1::GetIncomingVmRequest { project: self.project.clone(), vm: id.to_string() };
+        let response = self.client.call(request, async |channel, request| {
+            RemoteMigrationsClient::new(channel).get_incoming_vm(request).await
+        });
+        Ok(found(response.await)?.map(|vm| PeerVm {
+            term: Term::from_u64(vm.term),
+            phase: Phase::ALL.into_iter().find(|known| known.as_str() == vm.phase),
+            is_idle: vm.idle,
+            snapshots: vm.snapshots.iter().filter_map(|id| Digest::from_hex(id)).collect(),
+            receiving: Digest::from_hex(&vm.receiving).map(|id| (id, Fence::from_u64(vm.fence))),
+            message: vm.message,
+        }))
+    }
+
+    /// Sends an order. With `is_dry_run` the cluster only checks it.
+    pub async fn order(
+        &self,
+        (vm, term): (VmId, Term),
+        order: &Order,
+        is_dry_run: bool,
+    ) -> Result<(), PeerError> {
+        let order =
+            serde_json::to_string(order).map_err(|it| PeerError::Refused(it.to_string()))?;
+        let mutation = Some(v1::Mutation { validate_only: is_dry_run, ..Default::default() });
+        let (project, vm) = (self.project.clone(), vm.to_string());
+        let request = v1::SendOrderRequest { mutation, project, vm, term: term.as_u64(), order };
+        let response = self.client.call(request, async |channel, request| {
+            RemoteMigrationsClient::new(channel).send_order(request).await
+        });
+        Ok(response.await.map(drop)?)
+    }
+
+    /// Sends the plan of a standby. With `is_dry_run` the cluster only checks it.
+    pub async fn send_plan(&self, plan: &Plan, is_dry_run: bool) -> Result<(), PeerError> {
+        let plan = serde_json::to_string(plan).map_err(|it| PeerError::Refused(it.to_string()))?;
+        let mutation = Some(v1::Mutation { validate_only: is_dry_run, ..Default::default() });
+        let request = v1::SendPlanRequest { mutation, project: self.project.clone(), plan };
+        let response = self.client.call(request, async |channel, request| {
+            StandbysClient::new(channel).send_plan(request).await
+        });
+        Ok(response.await.map(drop)?)
+    }
+
+    /// Writes blocks to the passive copy.
+    pub async fn write(
+        &self,
+        (vm, fence): (VmId, Fence),
+        part: Part,
+        blocks: Blocks,
+    ) -> Result<(), PeerError> {
+        let extents = blocks.extents.iter();
+        let extents = extents.map(|it| v1::BlockExtent {
+            offset: it.offset,
+            length: it.length,
+            zero: it.is_zero,
+        });
+        let request = v1::WriteBlocksRequest {
+            project: self.project.clone(),
+            vm: vm.to_string(),
+            fence: fence.as_u64(),
+            part: part.to_string(),
+            extents: extents.collect(),
+            data: blocks.data,
+            last: blocks.next.is_none(),
+        };
+        let response = self.client.call(request, async |channel, request| {
+            RemoteMigrationsClient::new(channel).write_blocks(request).await
+        });
+        Ok(response.await.map(drop)?)
+    }
+
+    /// Returns the name that the image has or gets there, and whether it exists. It keeps its name unless another
+    /// image has that.
+    pub async fn image_name(&self, image: &Image) -> Result<(Name, bool), PeerError> {
+        let other = image.files.first().map(|file| remote_name(image.name.as_str(), file));
+        let other = other.and_then(|name| Name::new(&name).ok());
+        for name in [image.name.clone()].into_iter().chain(other) {
+            let project = self.project.clone();
+            let request = v1::GetImageRequest { image: name.to_string(), freshness: None, project };
+            let response = self.client.call(request, async |channel, request| {
+                ImagesClient::new(channel).get_image(request).await
+            });
+            let Some(there) = found(response.await)? else { return Ok((name, false)) };
+            let has = |file: &File| there.files.contains(&image_file(file));
+            if there.files.len() == image.files.len() && image.files.iter().all(has) {
+                return Ok((name, true));
+            }
+        }
+        Err(PeerError::Refused(format!("its image {} has other files; delete it", image.name)))
+    }
+
+    /// Creates the image under `name`. `path_of` returns where this node has a file.
+    pub async fn upload_image(
+        &self,
+        image: &Image,
+        name: &Name,
+        path_of: impl Fn(Digest) -> PathBuf,
+    ) -> Result<(), PeerError> {
+        let upload = |file: &File| Upload {
+            path: path_of(file.sha256),
+            sha256: file.sha256.to_string(),
+            size_bytes: file.size_bytes,
+        };
+        let uploads: Vec<_> = image.files.iter().map(upload).collect();
+        let holder = match uploads.is_empty() {
+            true => String::new(),
+            false => self.client.upload(&uploads, |_| ()).await?,
+        };
+        let request = v1::CreateImageRequest {
+            mutation: self.client.new_mutation().await?,
+            name: name.to_string(),
+            files: image.files.iter().map(image_file).collect(),
+            origin: format!("image {} of another cluster", image.name),
+            holder,
+            project: self.project.clone(),
+        };
+        let response = self.client.call(request, async |channel, request| {
+            ImagesClient::new(channel).create_image(request).await
+        });
+        match response.await {
+            // Another migration has uploaded it meanwhile.
+            Err(error) if error.reason() == "NAME_TAKEN" => Ok(()),
+            response => Ok(response.map(drop)?),
+        }
+    }
+}
+
+pub(super) fn image_file(file: &File) -> v1::ImageFile {
+    v1::ImageFile {
+        part: file.kind.as_str().to_owned(),
+        sha256: file.sha256.to_string(),
+        size_bytes: file.size_bytes,
+    }
+}

@@ -1,0 +1,179 @@
+//! Reads and writes the blocks of a migration between clusters. The sender compares two snapshots, and the receiver
+//! writes the differences to the top layer of a stopped VM.
+
+use std::{path::PathBuf, time::Instant};
+
+use domain::{
+    Fence,
+    disk::{DiskId, Layer},
+    image::FileKind,
+    replica::Transfer,
+};
+use drivers::{Blocks, DriverError, ErrorKind, LaunchSpec, Part};
+
+use super::{
+    ensure_free_space,
+    export::{Access, Export},
+    message::Extent,
+    receive::write_durably,
+    send::Differences,
+};
+use crate::{
+    calls::CallKind,
+    host::{CallContext, LibvirtHost, lock},
+    libvirt::error::io,
+};
+
+/// A read ends once it has this much data, so that its blocks fit into one request to the other cluster.
+const DATA_BYTES: usize = 256 << 10;
+const DISK: &str = "the VM's disk";
+
+/// A top layer that stays open between writes.
+pub(super) struct OpenDisk {
+    disk: DiskId,
+    fence: Fence,
+    file: PathBuf,
+    export: Export,
+}
+
+fn missing(launch: &LaunchSpec, part: Part) -> DriverError {
+    DriverError::new(ErrorKind::Permanent, format!("VM {} has no {part}", launch.name))
+}
+
+fn invalid(what: &str) -> DriverError {
+    DriverError::new(ErrorKind::Permanent, format!("the blocks are invalid: {what}"))
+}
+
+/// The position of a disk among the VM's own disks, followed by its volumes.
+fn position(launch: &LaunchSpec, disk: DiskId) -> Option<usize> {
+    let roots = usize::from(crate::disk::has_root_disk(launch));
+    match disk {
+        DiskId::Root => Some(0),
+        DiskId::Data(number) => Some(roots + usize::from(number)),
+        DiskId::Volume(id) => {
+            let number = launch.disks.volumes.iter().position(|it| it.volume == id)?;
+            Some(roots + launch.spec.disks.len() + number)
+        }
+    }
+}
+
+impl LibvirtHost {
+    pub(super) async fn read_part(
+        &self,
+        launch: LaunchSpec,
+        part: Part,
+        (since, until): (Layer, Layer),
+        offset: u64,
+    ) -> Result<Blocks, DriverError> {
+        let (vm, key) = (launch.vm, (launch.vm, false));
+        let Part::Disk(disk) = part else {
+            return self.run_read_only(move |ctx| ctx.read_firmware_part(&launch, part)).await;
+        };
+        let position = position(&launch, disk).ok_or_else(|| missing(&launch, part))?;
+        // No replica has the number 0.
+        let transfer = Transfer { since, until, goal: until, replica: Some(0) };
+        let open = lock(&self.host.transfers.senders).remove(&key);
+        let mut differences = match open {
+            Some((_, open)) if open.is_for(transfer, position) => open,
+            stale => {
+                let open = move |ctx: &CallContext| {
+                    drop(stale);
+                    ctx.settle_for_transfer(&launch)?;
+                    let disk = ctx.disks_by_id(&launch)?.remove(&disk);
+                    let disk = disk.ok_or_else(|| missing(&launch, part))?;
+                    Differences::of_disk(
+                        &launch,
+                        &disk,
+                        &ctx.socket_directory(),
+                        transfer,
+                        position,
+                    )
+                };
+                self.with_lock(vm, open).await?
+            }
+        };
+        let read = move |ctx: &CallContext| {
+            let (chunk, data) = differences.read_chunk(offset, DATA_BYTES)?;
+            let next = (chunk.end < chunk.size).then_some(chunk.end);
+            if next.is_some() {
+                lock(&ctx.transfers.senders).insert(key, (Instant::now(), differences));
+            } else {
+                drop(differences);
+                ctx.background.add(vm);
+            }
+            let extents = chunk.extents.into_iter().map(|Extent(offset, length, is_zero)| {
+                let length = u32::try_from(length).map_err(|_| invalid("an extent is too long"))?;
+                Ok(drivers::Extent { offset, length, is_zero })
+            });
+            Ok(Blocks { extents: extents.collect::<Result<_, DriverError>>()?, data, next })
+        };
+        self.call(CallKind::Transfer, None, read).await
+    }
+}
+
+impl CallContext {
+    /// Returns no extent if the guest has never run.
+    fn read_firmware_part(&self, launch: &LaunchSpec, part: Part) -> Result<Blocks, DriverError> {
+        let name = CallContext::firmware_name(launch, part).ok_or_else(|| missing(launch, part))?;
+        let Some(file) = self.firmware_files(launch, &Default::default())?.remove(name) else {
+            return Ok(Blocks::default());
+        };
+        let data = std::fs::read(file).map_err(io("the state of the VM's firmware"))?;
+        let length = u32::try_from(data.len()).map_err(|_| invalid("the file is too large"))?;
+        let extents = vec![drivers::Extent { offset: 0, length, is_zero: false }];
+        Ok(Blocks { extents, data, next: None })
+    }
+
+    /// Runs under the instance's lock.
+    pub(super) fn write_part(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        blocks: &Blocks,
+    ) -> Result<(), DriverError> {
+        self.records.claim(launch.vm, launch.fence)?;
+        let open = lock(&self.transfers.disks).remove(&launch.vm).map(|(_, open)| open);
+        let open = open.filter(|it| (Part::Disk(it.disk), it.fence) == (part, launch.fence));
+        if blocks.extents.is_empty() && open.is_none() {
+            return Ok(());
+        }
+        let mut open = match (open, part) {
+            (Some(open), _) => open,
+            (None, Part::Disk(disk)) => self.open_top_layer(launch, disk)?,
+            (None, Part::Nvram | Part::Tpm) => {
+                let name = CallContext::firmware_name(launch, part);
+                let name = name.ok_or_else(|| missing(launch, part))?;
+                let directory = self.create_restored_directory(launch.vm)?;
+                return write_durably(&directory.join(name), &blocks.data);
+            }
+        };
+        ensure_free_space(open.file.parent().unwrap_or(&open.file))?;
+        let (connection, mut rest) = (&mut open.export.connection, &blocks.data[..]);
+        for drivers::Extent { offset, length, is_zero } in blocks.extents.iter().copied() {
+            if offset.saturating_add(length.into()) > connection.size {
+                return Err(invalid("an extent is beyond the disk's end"));
+            }
+            let written = match is_zero {
+                true => connection.write_zeros(offset, length as usize),
+                false => {
+                    let data = rest.split_off(..length as usize);
+                    connection.write(offset, data.ok_or_else(|| invalid("data is missing"))?)
+                }
+            };
+            written.map_err(io(DISK))?;
+        }
+        connection.flush().map_err(io(DISK))?;
+        if blocks.next.is_some() {
+            lock(&self.transfers.disks).insert(launch.vm, (Instant::now(), open));
+        }
+        Ok(())
+    }
+
+    fn open_top_layer(&self, launch: &LaunchSpec, disk: DiskId) -> Result<OpenDisk, DriverError> {
+        let file = self.restore_files(launch, &[disk])?.disks.remove(&disk);
+        let file = file.ok_or_else(|| missing(launch, Part::Disk(disk)))?;
+        let export =
+            Export::open((&file, FileKind::Qcow2), Access::Write, &self.socket_directory());
+        Ok(OpenDisk { disk, fence: launch.fence, export: export.map_err(io(DISK))?, file })
+    }
+}

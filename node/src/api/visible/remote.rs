@@ -1,0 +1,151 @@
+//! Migrations between clusters, and standbys.
+
+use std::{sync::Arc, time::Duration};
+
+use actors::ImageFiles;
+use cloud::PeerCluster;
+use domain::{
+    Fence,
+    id::HostId,
+    image::Image,
+    name::Name,
+    provider::Provider,
+    rejected::{Reason, Rejected},
+    remote::{CLUSTER_KIND, Destination, Offer},
+    standby::{Plan, Standby},
+    vm::Vm,
+};
+use drivers::LaunchSpec;
+use proto::{convert, v1};
+
+use super::CallerView;
+use crate::{
+    api::{change::not_found, errors::Refused},
+    clouds,
+    sealing::Sealer,
+};
+
+/// A user waits for these calls.
+const CALL_TIMEOUT: Duration = Duration::from_secs(4);
+
+impl CallerView {
+    /// Whether the target of a migration is another cluster. A name that a host has means the host.
+    pub(in crate::api) fn is_cluster_target(&self, text: &str) -> bool {
+        let is_host = || self.state().hosts.values().any(|host| host.name.as_str() == text);
+        text.starts_with("cluster:") || self.cluster_named(text).is_some() && !is_host()
+    }
+
+    fn cluster_named(&self, text: &str) -> Option<&Provider> {
+        let provider = self.state().provider_named(&Name::new(text).ok()?)?;
+        let project = self.caller_project().and_then(|name| self.state().projects.get(name));
+        let is_offered = project.is_none_or(|it| it.offers.providers.contains_key(&provider.name));
+        (provider.kind.as_str() == CLUSTER_KIND && is_offered).then_some(provider)
+    }
+
+    /// Resolves `[cluster:]NAME[/PROJECT]`. The default is the provider's only project, or `own`.
+    pub(in crate::api) fn cluster_target(
+        &self,
+        text: &str,
+        own: &Name,
+    ) -> Result<(&Provider, Name), Refused> {
+        let text = text.strip_prefix("cluster:").unwrap_or(text);
+        let (name, project) = text.split_once('/').map_or((text, None), |it| (it.0, Some(it.1)));
+        let provider = self.cluster_named(name).ok_or_else(|| {
+            let message = not_found("cluster", name).message;
+            let remedy = "add it with `novacron provider create --kind novacron`, and offer it to the project";
+            Rejected::new(Reason::NotFound, format!("{message}; {remedy}"))
+        })?;
+        let zones = self.state().zones_of(provider.id).filter_map(|host| host.zone());
+        let projects: Vec<&str> = zones.map(|zone| zone.region.as_str()).collect();
+        let wanted = match (project, &projects[..]) {
+            (Some(wanted), _) | (None, &[wanted]) => wanted,
+            (None, _) => own.as_str(),
+        };
+        let project = Name::new(wanted).ok().filter(|_| projects.contains(&wanted));
+        let project = project.ok_or_else(|| {
+            let message = format!(
+                "choose a project as in cluster:{name}/PROJECT; it has {}",
+                projects.join(", ")
+            );
+            Rejected::new(Reason::NotFound, message)
+        })?;
+        Ok((provider, project))
+    }
+
+    /// Opens the target of a migration. Returns its name too.
+    pub(in crate::api) fn peer_cluster(
+        &self,
+        sealer: &Sealer,
+        to: &Destination,
+    ) -> Result<(Name, PeerCluster), String> {
+        let provider =
+            self.state().providers.get(&to.provider).ok_or("the provider was deleted")?;
+        let peer = clouds::open_peer(sealer, self.state(), provider, &to.project, CALL_TIMEOUT)?;
+        Ok((provider.name.clone(), peer))
+    }
+
+    /// The image on which a VM's disks are based.
+    pub(in crate::api) fn base_image(&self, vm: &Vm) -> Result<Arc<Image>, Refused> {
+        let image = self.state().images.get(&vm.image).cloned();
+        Ok(image.ok_or_else(|| Rejected::not_found("image", &vm.spec.image))?)
+    }
+
+    pub(in crate::api) fn offer(&self, vm: &Vm, to: &Destination, image: Name) -> Offer {
+        Offer { is_standby: false, ..self.state().offer(vm, to, image) }
+    }
+
+    /// The visible standbys, ordered by project.
+    pub(in crate::api) fn standbys(&self) -> impl Iterator<Item = &Standby> {
+        self.state().standbys.values().map(|row| &**row).filter(|row| self.sees_row(*row))
+    }
+
+    /// The plan that a project's standby sends.
+    pub(in crate::api) fn standby_plan(&self, project: &Name) -> Option<Plan> {
+        self.state().plan(self.standbys().find(|row| row.project == *project)?)
+    }
+
+    pub(in crate::api) fn show_standby(&self, row: &Standby) -> v1::Standby {
+        let mut shown = convert::standby::standby(self.state(), row);
+        for run in &mut shown.runs {
+            let messages = run.vms.iter_mut().map(|vm| &mut vm.message);
+            messages.chain(&mut run.findings).for_each(|text| self.redact_message(text));
+        }
+        shown
+    }
+
+    pub(in crate::api) fn show_incoming(&self, vm: &Vm) -> v1::IncomingVm {
+        let state = self.state();
+        let (receiving, taken) =
+            (state.receiving(vm), state.snapshots_of(vm.id).filter(|it| it.taken));
+        let mut shown = self.show_vm(vm);
+        // The note about a passive copy would hide that nothing is wrong.
+        if convert::vm::problem(state, vm).is_none() {
+            shown.message.clear();
+        }
+        v1::IncomingVm {
+            term: vm.remote_term().as_u64(),
+            phase: shown.phase,
+            idle: state.idle_instance(vm).is_some(),
+            message: shown.message,
+            snapshots: taken.map(|row| state.snapshot_id(row).to_string()).collect(),
+            receiving: receiving.map(|(it, _)| it.id.to_string()).unwrap_or_default(),
+            fence: receiving.map_or(0, |(_, fence)| fence.as_u64()),
+        }
+    }
+
+    /// Returns the host and the launch spec of a passive copy that accepts blocks under this fence.
+    pub(in crate::api) fn writable(
+        &self,
+        vm: &Vm,
+        fence: Fence,
+        images: &ImageFiles,
+    ) -> Result<(HostId, LaunchSpec), Refused> {
+        let state = self.state();
+        let is_current = state.receiving(vm).is_some_and(|(_, current)| current == fence);
+        let instance = state.instance_of(vm.id).filter(|_| is_current);
+        let found =
+            instance.and_then(|it| Some((it.host, actors::local_launch_spec(state, it, images)?)));
+        let message = || format!("VM {} accepts no blocks under this fence", vm.name);
+        Ok(found.ok_or_else(|| Rejected::new(Reason::Fenced, message()))?)
+    }
+}

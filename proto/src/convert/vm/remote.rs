@@ -1,0 +1,115 @@
+//! Migrations between clusters.
+
+use domain::{
+    State,
+    id::ProviderId,
+    limit,
+    name::Name,
+    rejected::Rejected,
+    remote::{Content, Destination, Step},
+    vm::{Desired, Vm},
+};
+
+use super::read_network;
+use crate::{
+    convert::{format_time, invalid, name},
+    v1,
+};
+
+/// Reads the options of a migration to this project of a provider.
+///
+/// # Errors
+/// If a name is invalid, or an option is only for live migrations.
+pub fn read_destination(
+    message: &v1::MigrateVmRequest,
+    provider: ProviderId,
+    project: Name,
+) -> Result<Destination, Rejected> {
+    if message.downtime_ms > 0 {
+        return Err(invalid("downtime_ms", "must be 0: a VM reboots in the other cluster"));
+    }
+    let options = message.remote.as_ref();
+    read_remote_options(options, (provider, project), message.bandwidth_mib_per_second)
+}
+
+pub(in crate::convert) fn read_remote_options(
+    options: Option<&v1::RemoteOptions>,
+    (provider, project): (ProviderId, Name),
+    bandwidth_mib_s: u32,
+) -> Result<Destination, Rejected> {
+    let options = options.cloned().unwrap_or_default();
+    if options.networks.len() + options.pools.len() > limit::BATCH_MAX {
+        return Err(invalid("remote", "maps too many names"));
+    }
+    let network = |text: &str| read_network("remote.networks", text);
+    let networks =
+        options.networks.iter().map(|(here, there)| Ok((network(here)?, network(there)?)));
+    let pool = |text: &str| name("remote.pools", text);
+    let pools = options.pools.iter().map(|(here, there)| {
+        Ok((pool(here)?, (!there.is_empty()).then(|| pool(there)).transpose()?))
+    });
+    Ok(Destination {
+        provider,
+        project,
+        networks: networks.collect::<Result<_, Rejected>>()?,
+        pools: pools.collect::<Result<_, Rejected>>()?,
+        keep_s: options.keep_seconds.unwrap_or(Destination::DEFAULT_KEEP_S),
+        bandwidth_mib_s,
+    })
+}
+
+/// Says where the active VM is, and what the passive copy has.
+pub(super) fn passive_note(state: &State, vm: &Vm) -> Option<String> {
+    let passive = vm.passive()?;
+    let peer = &passive.peer;
+    if passive.content == Content::Unknown {
+        return Some(format!(
+            "this cluster was restored, and the VM may be active in cluster {peer}; activate or delete this copy"
+        ));
+    }
+    let status = match vm.outgoing().map(|outgoing| outgoing.step) {
+        _ if vm.isolation().is_some() => "it is in a rehearsal".to_owned(),
+        _ if vm.handover().is_some() => format!("it is being handed over to cluster {peer}"),
+        _ if vm.incoming().is_some_and(|it| it.is_standby) => {
+            format!("it is a standby copy from cluster {peer}")
+        }
+        _ if passive.incoming.is_some() => format!("it is arriving from cluster {peer}"),
+        Some(Step::Activate) => format!("it is being handed over to cluster {peer}"),
+        Some(Step::Keep(Some(until_ms))) => {
+            format!(
+                "it is active in cluster {peer}, and this copy is kept until {}",
+                format_time(until_ms)
+            )
+        }
+        Some(_) | None => format!("it is active in cluster {peer}"),
+    };
+    let status = match state.diverged_snapshots(vm.id).next() {
+        Some(row) => {
+            format!("{status}; snapshot {} has writes that only this cluster has", row.name)
+        }
+        None => status,
+    };
+    Some(match state.newest_checkpoint(vm.id) {
+        Some(row) => {
+            format!("{status}; its disks here are from {}", format_time(row.created_wall_ms))
+        }
+        None => status,
+    })
+}
+
+/// Explains that a guest is not restarted, because another cluster may have it.
+pub(super) fn held_restart(state: &State, vm: &Vm) -> Option<String> {
+    let is_waiting = || state.instance_of(vm.id).is_some_and(|it| it.phase.is_powered_off());
+    if vm.desired == Desired::Running && state.awaits_standby(vm) && is_waiting() {
+        let (name, project) = (state.peer_name(&state.outbound(&vm.project)?.to), &vm.project);
+        return Some(format!(
+            "it starts when cluster {name} responds that it has not taken over; if you know that, run \
+             `novacron standby confirm {project}`"
+        ));
+    }
+    let name = &state.possible_owner(vm)?.name;
+    Some(format!(
+        "it may have migrated to cluster {name} before this one was restored; delete it, start it, or run \
+         `novacron provider confirm {name}`"
+    ))
+}
