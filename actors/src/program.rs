@@ -15,7 +15,7 @@ struct ProcessGroup(Option<Pid>);
 impl Drop for ProcessGroup {
     fn drop(&mut self) {
         if let Some(group) = self.0 {
-            // The process may have exited already.
+            // This fails if the process has exited already.
             let _ = kill_process_group(group, Signal::KILL);
         }
     }

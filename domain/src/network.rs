@@ -33,7 +33,7 @@ pub use assign::NicAddress;
 pub(crate) use assign::{Previous, assign, drop_unavailable};
 pub use command::{NetworkCommand, NetworkSpec};
 pub use connection::{Connection, network_refusal};
-pub(crate) use decide::add_twin;
+pub(crate) use decide::add_private_copy;
 pub use external::{Address, AddressCommand};
 pub(crate) use external::{vm_deleted, vm_undeleted};
 pub use firewall::{Firewall, FirewallCommand, FirewallSpec};

@@ -110,7 +110,7 @@ pub struct Rules {
     pub check: Option<HealthCheck>,
     /// The checks of single VMs, by name.
     pub checks: BTreeMap<Name, HealthCheck>,
-    /// The time in which each VM must be up, seconds.
+    /// The timeout for each VM to come up, seconds.
     pub timeout_s: u32,
     /// A rehearsal begins once in each of these windows.
     pub rehearsals: Option<Schedule>,

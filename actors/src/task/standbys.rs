@@ -23,7 +23,7 @@ use crate::{
     task_set::TaskSet,
 };
 
-/// An unchanged plan is sent again after this time. It tells the standby site that this cluster is running.
+/// An unchanged plan is sent again after this time. The standby site uses it as a heartbeat.
 const PLAN_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Default)]

@@ -64,7 +64,7 @@ pub(super) fn add(draft: &mut Draft, key: ProjectKey, spec: NetworkSpec) -> Resu
 }
 
 /// Creates a private network with the prefixes of `original`, or with new ones if it has none.
-pub(crate) fn add_twin(
+pub(crate) fn add_private_copy(
     draft: &mut Draft,
     key: ProjectKey,
     original: Option<&Network>,

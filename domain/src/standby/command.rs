@@ -27,7 +27,7 @@ pub enum StandbyCommand {
     Set(Name, Destination, Box<Rules>),
     /// Stops copying, and forgets the plan and the reports. Passive copies stay.
     Delete(Name),
-    /// Lets the project's guests start without asking the standby site. The user confirms that it has not taken over.
+    /// Records the user's confirmation that the standby site has not taken over. Waiting guests then start.
     Confirm(Name),
     /// Stops all guests, sends their last writes, and lets the standby site start them.
     SwitchOver(Name),

@@ -19,13 +19,13 @@ use crate::{
     vm::{Desired, Network, Vm, VmSpec},
 };
 
-/// What a VM gets back after a rehearsal.
+/// A VM's network settings, saved during a rehearsal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Isolation {
     /// Its spec, with the real networks and its published ports.
     pub spec: Arc<VmSpec>,
-    /// Its addresses there.
+    /// The VM's addresses on the real networks.
     pub addresses: Vec<Ipv4Addr>,
     /// Whether the rehearsal is over, and the guest is being killed.
     pub is_ending: bool,
@@ -62,7 +62,8 @@ pub(super) fn isolate(draft: &mut Draft, row: &mut Standby, old: &Vm) -> Result<
     }
     let mut spec = VmSpec { publish: [].into(), ..VmSpec::clone(&old.spec) };
     for nic in &mut spec.nics {
-        nic.network = Network::Named(twin_of(draft, row, &nic.network).map_err(|it| it.message)?);
+        nic.network =
+            Network::Named(rehearsal_network(draft, row, &nic.network).map_err(|it| it.message)?);
     }
     let addresses: Vec<_> = old.addresses.iter().map(|it| it.ipv4).collect();
     let vm = connected(draft, old, spec, &addresses).map_err(|it| it.message)?;
@@ -82,7 +83,11 @@ pub(super) fn isolate(draft: &mut Draft, row: &mut Standby, old: &Vm) -> Result<
 }
 
 /// Returns the private network that replaces this one, and creates it if it is missing.
-fn twin_of(draft: &mut Draft, row: &mut Standby, original: &Network) -> Result<Name, Rejected> {
+fn rehearsal_network(
+    draft: &mut Draft,
+    row: &mut Standby,
+    original: &Network,
+) -> Result<Name, Rejected> {
     let (state, key) = (draft.state(), |name: &Name| (row.project.clone(), name.clone()));
     let is_private = |name: &Name| state.networks.get(&key(name)).is_some_and(|it| it.private);
     if let Some((_, twin)) = row.twins.iter().find(|(it, twin)| it == original && is_private(twin))
@@ -97,7 +102,7 @@ fn twin_of(draft: &mut Draft, row: &mut Standby, original: &Network) -> Result<N
     let network = name.as_ref().and_then(|name| state.networks.get(&key(name))).cloned();
     let wanted = format!("rehearsal-{}", name.as_ref().map_or("bridge", Name::as_str));
     let twin = Name::unused(&wanted, |name| state.networks.contains_key(&key(name)));
-    network::add_twin(draft, key(&twin), network.as_deref())?;
+    network::add_private_copy(draft, key(&twin), network.as_deref())?;
     row.twins.push((original.clone(), twin.clone()));
     Ok(twin)
 }

@@ -40,9 +40,9 @@ pub struct Plan {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PlannedVm {
-    /// Its id.
+    /// The VM's id.
     pub id: VmId,
-    /// Its name.
+    /// The VM's name.
     pub name: Name,
     /// Whether a run starts it.
     pub is_running: bool,

@@ -24,7 +24,7 @@ use crate::{
 pub struct Run {
     /// It counts the standby's runs from 1.
     pub number: u32,
-    /// Its kind.
+    /// The reason for the run.
     pub kind: RunKind,
     /// Its beginning: lease time, milliseconds.
     pub begun_ms: u64,
@@ -62,9 +62,9 @@ variants!(RunKind: as_str);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RunVm {
-    /// Its id.
+    /// The VM's id.
     pub id: VmId,
-    /// Its name.
+    /// The VM's name.
     pub name: Name,
     /// The age of its data at the run's beginning, seconds. `None`: it has no copy.
     pub age_s: Option<u64>,

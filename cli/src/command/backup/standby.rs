@@ -109,7 +109,7 @@ pub struct Spec {
     /// a guest only has to run.
     #[arg(long = "check", value_name = "[VM=]CHECK")]
     checks: Vec<String>,
-    /// The time in which each VM must be up.
+    /// The timeout for each VM to come up.
     #[arg(long, value_name = "TIME", default_value = "5m", value_parser = when::seconds)]
     check_timeout: u32,
     /// Rehearse once in each of these windows, such as "sun 3-5".
