@@ -26,21 +26,21 @@ release: ## The packages, the archive, their checksums and a list of their conte
 .PHONY: package-test
 package-test: ## Install the package on fresh Debian 12 and 13 roots, reboot, upgrade and remove it with a VM running; needs root. PROGRAMS=… RELEASES=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net)
+	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net -p novacron-disk-agent)
 	scripts/cargo-all build --bin novacron-lab-watchdog
 	scripts/package-test
 
 .PHONY: upgrade-test
 upgrade-test: ## Upgrade three machines with the previous release, installed by hand, to the package, with a VM running; needs root. PROGRAMS=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net)
+	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net -p novacron-disk-agent)
 	scripts/previous
 	scripts/upgrade-test
 
 .PHONY: quickstart-test
 quickstart-test: ## Follow the quickstart on two fresh Debian roots, up to a live migration; needs root. PROGRAMS=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net)
+	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net -p novacron-disk-agent)
 	scripts/quickstart-test
 
 .PHONY: demo
@@ -154,6 +154,19 @@ backup-faults: ## Back up a real VM hourly for a day on a moved clock, with a fa
 	scripts/packages
 	scripts/cargo-all build
 	SEED=$(SEED) scripts/cargo-all test --test lab -- --ignored --nocapture a_day_of_faults
+
+.PHONY: sites
+sites: ## Migrate real VMs between clusters under faults, fail over with and without a witness, and measure a live migration's pause; needs root.
+	scripts/packages
+	scripts/cargo-all build
+	scripts/cargo-all test --test lab -- --include-ignored --nocapture --test-threads=1 backups::remote --skip remote::clouds
+
+.PHONY: cloud-migration
+cloud-migration: ## Migrate a Debian guest to two simulated clouds with real machines and home again, and measure its downtime; needs root.
+	scripts/packages openssh-client dosfstools mtools
+	scripts/cargo-all build
+	lab/debian/build target/machine small
+	DEBIAN_IMAGE=$(CURDIR)/target/machine/small.qcow2 scripts/cargo-all test --test lab -- --ignored --nocapture remote::clouds
 
 .PHONY: machine
 machine: ## Run a guest under AppArmor, and back it up to NFS, on an emulated Debian machine, installed by hand as in docs/install.md; needs root. PROGRAMS=…

@@ -1,5 +1,6 @@
 //! The context that a node's actors and tasks share. It imports none of them.
 
+mod disk_agents;
 mod local_host;
 mod local_network;
 mod zones;
@@ -22,6 +23,8 @@ use crate::{
     group_loads::GroupLoads,
     monitor::Monitor,
 };
+pub use disk_agents::DiskAgents;
+pub(crate) use disk_agents::{AgentError, DiskAgent};
 pub use local_host::{FormerGuard, LocalHost};
 pub(crate) use local_network::PlanWait;
 pub use local_network::{LocalNetwork, NetworkHandle, NetworkProcess};
@@ -58,6 +61,8 @@ pub struct NodeContext {
     pub backup_program: Arc<BackupProgram>,
     /// Decrypts the passwords of backup stores.
     pub secrets: Arc<dyn Secrets>,
+    /// The connections of rented machines whose disks are migrating.
+    pub disk_agents: Arc<DiskAgents>,
     /// The data directory. The node reports how full its disk is.
     pub directory: PathBuf,
     /// The address that this node advertises to peers.

@@ -136,9 +136,10 @@ impl HostActor {
     ) -> Result<ActorCell, String> {
         let driver_changes = host.driver.changes();
         let (store, images) = (context.store.clone(), context.images.clone());
-        let auth_failures = context.zones.auth_failures.clone();
+        let (auth_failures, agents) =
+            (context.zones.auth_failures.clone(), context.disk_agents.clone());
         let state = HostState {
-            context: HostContext { store, host, reporter, images, provider, auth_failures },
+            context: HostContext { store, host, reporter, images, provider, auth_failures, agents },
             driver_changes,
             stopping,
             max_parallel: context.max_parallel_actions,

@@ -46,8 +46,9 @@ mod zones;
 
 pub use absence::{StopReason, announce_absence};
 pub use context::{
-    AlertReceiver, Clouds, FencingAgent, FormerGuard, LeaseRemaining, LocalHost, LocalNetwork,
-    NetworkHandle, NetworkProcess, NodeContext, PowerPrograms, ProgramCall, ReceiverKind, Zones,
+    AlertReceiver, Clouds, DiskAgents, FencingAgent, FormerGuard, LeaseRemaining, LocalHost,
+    LocalNetwork, NetworkHandle, NetworkProcess, NodeContext, PowerPrograms, ProgramCall,
+    ReceiverKind, Zones,
 };
 pub use disk::{FsUsage, used_percent};
 pub use files::{ImageFiles, IncomingFile};

@@ -1,6 +1,7 @@
 //! Talks to other clusters, for remote migrations and standbys.
 
 mod copy;
+pub(crate) mod own_disk;
 
 pub(crate) use copy::{Copier, CopyState, Cursor, Round};
 
@@ -42,17 +43,26 @@ impl Peers {
         state: &State,
         to: &Destination,
     ) -> Result<PeerCluster, PeerError> {
-        let provider = state.providers.get(&to.provider);
+        self.connect_to(clouds, state, (to.provider, &to.project)).await
+    }
+
+    /// Like `connect`, for a provider and its project.
+    pub(crate) async fn connect_to(
+        &self,
+        clouds: &dyn Clouds,
+        state: &State,
+        (id, project): (ProviderId, &Name),
+    ) -> Result<PeerCluster, PeerError> {
+        let provider = state.providers.get(&id);
         let provider =
             provider.ok_or_else(|| PeerError::Refused("its provider was deleted".to_owned()))?;
-        let (key, open) = ((to.provider, to.project.clone()), || {
-            self.0.lock().unwrap_or_else(PoisonError::into_inner)
-        });
+        let (key, open) =
+            ((id, project.clone()), || self.0.lock().unwrap_or_else(PoisonError::into_inner));
         let known = open().get(&key).cloned();
         if let Some((_, peer)) = known.filter(|(revision, _)| *revision == provider.revision) {
             return Ok(peer);
         }
-        let peer = clouds.peer_cluster(state, provider, &to.project, CALL_TIMEOUT);
+        let peer = clouds.peer_cluster(state, provider, project, CALL_TIMEOUT);
         let peer = peer.map_err(PeerError::Transient)?;
         peer.discover().await?;
         let mut open = open();
@@ -91,4 +101,10 @@ pub(crate) fn describe(state: &State, to: &Destination, error: &PeerError) -> St
         PeerError::Transient(reason) => format!("cluster {}: {reason}", state.peer_name(to)),
         PeerError::Refused(reason) => format!("cluster {} refuses: {reason}", state.peer_name(to)),
     }
+}
+
+/// Describes a failed call to a witness.
+pub(crate) fn describe_witness(error: &PeerError) -> String {
+    let (PeerError::Transient(reason) | PeerError::Refused(reason)) = error;
+    domain::limit::truncate(&format!("the witness is not available: {reason}"))
 }

@@ -206,10 +206,11 @@ impl Command {
             || matches!(self, Command::Host(host::HostVerb::Label(flags)) if flags.selector.is_some())
     }
 
-    /// Whether the command waits for work in a backup store or at a standby site, which can take hours.
+    /// Whether the command waits for work in a backup store, at a standby site or at a cloud, which can take hours.
     pub(crate) fn waits_for_long_work(&self) -> bool {
         matches!(self, Command::Backup(verb) if verb.copies_disks())
             || matches!(self, Command::Store(verb) if verb.runs_job())
+            || matches!(self, Command::Vm(vm::Verb::Migrate { flags, .. }) if flags.cloud.is_used())
             || matches!(self, Command::Standby(verb) if verb.starts_vms())
             || matches!(self, Command::Cluster(cluster::Verb::Backup { store: Some(_), .. }))
     }

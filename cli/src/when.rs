@@ -67,6 +67,32 @@ fn until_at(text: &str, now: Timestamp) -> Result<String, String> {
     }
 }
 
+/// Parses a time to come: the next `22:00`, `"2026-12-31 22:00"` in local time, RFC 3339 or `2h`. Returns RFC 3339.
+pub(crate) fn next(text: &str) -> Result<String, String> {
+    next_at(text.trim(), &ZonedDateTime::now()).map(|time| time.to_string())
+}
+
+fn next_at(text: &str, now: &ZonedDateTime) -> Result<Timestamp, String> {
+    let local =
+        |time: DateTime| Some(time.to_zoned_datetime(now.time_zone().clone()).ok()?.timestamp());
+    let today_or_tomorrow = || {
+        let time = format!("{text:0>5}").parse().ok().filter(|_| text.contains(':'))?;
+        let days = [now.date(), now.date().tomorrow().ok()?];
+        days.into_iter()
+            .filter_map(|day| local(day.to_datetime(time)))
+            .find(|it| *it > now.timestamp())
+    };
+    let later = || until_at(text, now.timestamp()).ok()?.parse().ok();
+    let time = text
+        .parse()
+        .ok()
+        .or_else(|| local(text.parse().ok()?))
+        .or_else(today_or_tomorrow)
+        .or_else(later);
+    let time = time.ok_or("use a time such as 22:00, \"2026-12-31 22:00\" or 2h")?;
+    if time > now.timestamp() { Ok(time) } else { Err("must be in the future".to_owned()) }
+}
+
 /// Parses a day in UTC, or RFC 3339. Returns RFC 3339.
 pub(crate) fn date(text: &str) -> Result<String, String> {
     let midnight = |_| Offset::UTC.to_timestamp(text.parse::<Date>()?.at(0, 0, 0, 0));
@@ -141,6 +167,23 @@ fn format_local(text: &str, format: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn time_of_day_is_the_next_one() {
+        let now = "2026-12-19T14:00+01:00[+01:00]".parse().unwrap();
+        for (text, expected) in [
+            ("22:00", "2026-12-19T21:00:00Z"),
+            ("3:30", "2026-12-20T02:30:00Z"),
+            ("2026-12-21 08:00", "2026-12-21T07:00:00Z"),
+            ("2026-12-21T08:00:00Z", "2026-12-21T08:00:00Z"),
+            ("2h", "2026-12-19T15:00:00Z"),
+            ("2026-12-18 22:00", "refused"),
+            ("22", "refused"),
+            ("none", "refused"),
+        ] {
+            assert_eq!(next_at(text, &now).ok(), expected.parse().ok(), "{text}");
+        }
+    }
 
     #[test]
     fn times_are_parsed_in_common_formats() {

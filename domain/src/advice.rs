@@ -14,6 +14,7 @@ mod commitment;
 mod decide;
 mod hosts;
 mod index;
+mod migrate;
 mod needs;
 mod plan;
 mod policy;

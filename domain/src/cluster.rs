@@ -196,6 +196,7 @@ pub(crate) fn tick(draft: &mut Draft) {
         vm_group::tick,
         advice::tick,
         crate::standby::tick,
+        crate::cloud_migration::tick,
     ] {
         expire(draft);
         reconcile(draft);

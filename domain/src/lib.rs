@@ -15,6 +15,7 @@
 //! - A provider's zone is stored as a [`host::Host`], like the cluster's own machines.
 
 // These resources make up the cluster, and say who may use it.
+pub mod cloud_migration;
 pub mod cluster;
 pub mod credential;
 pub mod data_key;

@@ -1,7 +1,8 @@
-//! Remote migration: a VM goes to another cluster with a reboot, and keeps its id, snapshots and volumes.
+//! Remote migration: a VM goes to another cluster, and keeps its id, snapshots and volumes.
 //!
 //! ```text
 //!  source   Copy … Copy ─► Stop ─► Final ─► switch: passive ─► Activate ─► Keep ─► deleted
+//!                       └► Stream (live) ─┘
 //!  target   passive, receives one snapshot after the other ──► active
 //! ```
 //!
@@ -9,6 +10,7 @@
 //! orders the target to become active. See docs/adr/0054-a-remote-migration-hands-the-vm-over.md.
 
 mod command;
+mod live;
 mod offer;
 mod order;
 mod passive;
@@ -17,12 +19,17 @@ mod target;
 mod term;
 
 pub use command::{RemoteCommand, SourceReport};
+pub use live::Live;
+pub(crate) use live::next_action;
 pub use order::{Offer, Order, SnapshotOffer, SnapshotTransfer};
 pub(crate) use passive::{
     discard_copy, hold_all, host_refusal, load_checkpoint, make_active, make_passive,
     release_checkpoints, take_over,
 };
-pub(crate) use source::{check_destination, has_guest_ended, take_checkpoint, unfit_reason};
+pub(crate) use source::{
+    check_destination, end_operation, has_guest_ended, show_step, take_checkpoint, unfinished,
+    unfit_reason,
+};
 pub use term::{Standing, Term};
 
 use std::sync::Arc;
@@ -31,6 +38,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Feature, State,
+    cloud_migration::{self, Role},
     disk::Layer,
     id::{Digest, OperationId, ProviderId, VmId, VolumeId},
     name::Name,
@@ -57,6 +65,8 @@ pub struct Remote {
     pub replication: Option<Replication>,
     /// Set while a rehearsal has its NICs on private networks.
     pub isolation: Option<Isolation>,
+    /// Its part in a migration to or from a cloud.
+    pub cloud: Option<(OperationId, Role)>,
 }
 
 /// A remote migration at its source.
@@ -95,6 +105,8 @@ pub struct Destination {
     pub keep_s: u32,
     /// The bandwidth limit, MiB/s. 0: none.
     pub bandwidth_mib_s: u32,
+    /// `None`: the guest reboots.
+    pub live: Option<Live>,
 }
 
 impl Destination {
@@ -112,6 +124,8 @@ pub enum Step {
     Stop,
     /// The checkpoint of the stopped guest is sent.
     Final,
+    /// The guest's memory, and its writes since the checkpoint, are sent. It replaces `Stop` and `Final`.
+    Stream,
     /// The VM is passive here, and the target is ordered to activate it.
     Activate,
     /// The passive copy is kept until this time, Unix milliseconds. `None`: until a user deletes it.
@@ -124,7 +138,7 @@ impl Step {
     /// Whether the migration can still be rolled back.
     #[must_use]
     pub const fn is_before_switch(self) -> bool {
-        matches!(self, Step::Copy | Step::Stop | Step::Final)
+        matches!(self, Step::Copy | Step::Stop | Step::Final | Step::Stream)
     }
 }
 
@@ -132,7 +146,7 @@ impl Step {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Passive {
-    /// The cluster to which it went, or from which it comes.
+    /// The cluster to which it went, or from which it comes. In a cloud migration: the name of the active VM.
     pub peer: Name,
     /// The content of its disks.
     pub content: Content,
@@ -159,6 +173,10 @@ pub enum Content {
         /// `None`: the image.
         base: Option<Digest>,
     },
+    /// A live migration writes them, on top of the snapshot with this id. Its guest may be in memory, paused.
+    Streaming(Digest),
+    /// An earlier live migration has left them incomplete.
+    Abandoned,
     /// The cluster was recovered or restored, and the VM may have been active in the lost part of the log.
     Unknown,
 }
@@ -203,6 +221,7 @@ impl Vm {
     /// Whether a migration is sending or receiving its disks.
     pub(crate) fn is_in_transit(&self) -> bool {
         self.incoming().is_some_and(|it| !it.is_standby)
+            || matches!(self.cloud_role(), Some(Role::Source | Role::Target))
             || self.outgoing().is_some_and(|it| it.step.is_before_switch())
     }
 
@@ -245,7 +264,8 @@ impl State {
 /// Refuses a passive copy.
 pub(crate) fn ensure_active(vm: &Vm) -> Result<(), Rejected> {
     let Some(Passive { peer, .. }) = vm.passive() else { return standby::ensure_connected(vm) };
-    let message = format!("VM {} is a passive copy; use the active VM in cluster {peer}", vm.name);
+    let place = if vm.cloud_role().is_some() { "" } else { "in cluster " };
+    let message = format!("VM {} is a passive copy; use the active VM {place}{peer}", vm.name);
     Err(Rejected::new(Reason::VmState, message))
 }
 
@@ -254,8 +274,8 @@ pub(crate) fn ensure_not_in_transit(vm: &Vm) -> Result<(), Rejected> {
     if !vm.is_in_transit() {
         return Ok(());
     }
-    let message =
-        format!("VM {} is migrating between clusters; wait for that or cancel it", vm.name);
+    let way = if vm.cloud_role().is_some() { "to or from a cloud" } else { "between clusters" };
+    let message = format!("VM {} is migrating {way}; wait for that or cancel it", vm.name);
     Err(Rejected::new(Reason::VmBusy, message))
 }
 
@@ -268,7 +288,11 @@ pub(crate) fn ensure_deletable(vm: &Vm) -> Result<(), Rejected> {
         );
         return Err(Rejected::new(Reason::VmBusy, message));
     }
-    if vm.passive().is_some() { Ok(()) } else { ensure_not_in_transit(vm) }
+    if vm.passive().is_some() && vm.cloud_role().is_none() {
+        Ok(())
+    } else {
+        ensure_not_in_transit(vm)
+    }
 }
 
 /// Takes the steps that follow from a change of the VM, its instance or its operation.
@@ -276,4 +300,5 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     source::reconcile(draft, id);
     passive::reconcile(draft, id);
     standby::reconcile(draft, id);
+    cloud_migration::reconcile(draft, id);
 }

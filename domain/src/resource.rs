@@ -7,9 +7,9 @@ pub(crate) use facts::Facts;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Revision, State, advice, alert, backup, backup_policy, backup_store, canary, cluster,
-    cost, credential, data_key, deleted_vm, host, image, instance, issuer, location, lock, member,
-    migration_policy,
+    Draft, Revision, State, advice, alert, backup, backup_policy, backup_store, canary,
+    cloud_migration, cluster, cost, credential, data_key, deleted_vm, host, image, instance,
+    issuer, location, lock, member, migration_policy,
     name::Name,
     network, node, operation,
     principal::Access,
@@ -198,6 +198,7 @@ resources! {
     savings: Saving(advice::Saving) = 45,
     commitments: Commitment(advice::Commitment) = 46,
     standbys: Standby(standby::Standby) = 47,
+    cloud_migrations: CloudMigration(cloud_migration::CloudMigration) = 48,
 }
 
 // `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.
@@ -268,6 +269,7 @@ commands! {
     Standby(standby::StandbyCommand) since 6 writes [
         standby::Standby, vm::Vm, volume::Volume, snapshot::Snapshot, network::Network
     ],
+    CloudMigration(cloud_migration::CloudCommand) since 6 writes [cloud_migration::CloudMigration, vm::Vm],
 }
 
 fn rows_of<'a, R>(state: &'a State) -> impl Iterator<Item = Change> + Send + 'a

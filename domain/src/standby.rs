@@ -11,22 +11,26 @@
 
 mod command;
 mod isolation;
+mod lease;
 mod plan;
 mod replication;
 mod run;
 mod start;
 mod status;
 mod switchover;
+mod witness;
 
 pub use command::StandbyCommand;
 pub use isolation::Isolation;
 pub(crate) use isolation::ensure_connected;
+pub use lease::{LeaseReport, SiteLease};
 pub use plan::{Plan, PlannedVm};
 pub(crate) use replication::ensure_not_needed;
 pub use replication::{CopyReport, Replication};
 pub use run::{Notification, Run, RunKind, RunVm, VmProgress};
 pub use status::CopyStatus;
 pub use switchover::{Handover, Switchover};
+pub use witness::{Claim, Grantor, Locks, Witness, WitnessReport};
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -74,6 +78,8 @@ pub struct Outbound {
     pub to: Destination,
     /// The user's objectives and checks.
     pub rules: Arc<Rules>,
+    /// Set if it has a witness.
+    pub lease: Option<Arc<SiteLease>>,
     /// The unfinished switchover.
     pub switchover: Option<Switchover>,
     /// Why the last switchover was rolled back.
@@ -96,6 +102,8 @@ pub struct Inbound {
     pub rehearsed_wall_ms: u64,
     /// The copies that the plan no longer lists, each with the lease time since when, milliseconds.
     pub unlisted: BTreeMap<VmId, u64>,
+    /// Why this cluster cannot read the source's lock at the witness.
+    pub witness_problem: Option<String>,
 }
 
 /// The objectives and checks of a standby.
@@ -207,6 +215,7 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
 pub(crate) fn tick(draft: &mut Draft) {
     for project in draft.state().standbys.keys().cloned().collect::<Vec<_>>() {
         replication::begin_due_rounds(draft, &project);
+        lease::shrink_claim(draft, &project);
         switchover::advance(draft, &project);
         run::advance(draft, &project);
         isolation::retry_failed(draft, &project);

@@ -1,9 +1,10 @@
 //! Client of the guard: the process that kills a host's guests when the host cannot renew its lease (self-fencing).
 
-use std::path::PathBuf;
+use std::{path::PathBuf, time::Duration};
 
 use ::guard::{FencingLevel, Renewal, Request};
 use async_trait::async_trait;
+use domain::id::VmId;
 
 use crate::{DriverError, ErrorKind};
 
@@ -20,6 +21,12 @@ pub trait Guard: Send + Sync + 'static {
     /// Stops guarding and leaves the guests running. The holder of `lease` confirms that the cluster no longer relies
     /// on this guard.
     async fn dismiss(&self, lease: u64) -> Result<(), DriverError>;
+
+    /// Sets the deadline of these VMs' guests, as time since boot. A later deadline stays.
+    async fn limit_vms(&self, until: Duration, vms: &[VmId]) -> Result<(), DriverError>;
+
+    /// Removes the deadlines of all VMs but these.
+    async fn retain_limits(&self, vms: &[VmId]) -> Result<(), DriverError>;
 }
 
 /// A guard in a separate process.
@@ -71,5 +78,15 @@ impl Guard for GuardProcess {
 
     async fn dismiss(&self, lease: u64) -> Result<(), DriverError> {
         self.send(Request::Dismiss(lease)).await.map(drop)
+    }
+
+    async fn limit_vms(&self, until: Duration, vms: &[VmId]) -> Result<(), DriverError> {
+        self.send(Request::LimitVms(until, vms.iter().map(VmId::to_string).collect()))
+            .await
+            .map(drop)
+    }
+
+    async fn retain_limits(&self, vms: &[VmId]) -> Result<(), DriverError> {
+        self.send(Request::RetainLimits(vms.iter().map(VmId::to_string).collect())).await.map(drop)
     }
 }

@@ -25,6 +25,7 @@ pub mod owner;
 pub mod pool;
 pub mod protocol;
 pub mod simulator;
+pub mod stream;
 
 pub use adoption::{ADOPTED_IMAGE, Adoptable};
 pub use backup::{Backup, RestoreFiles, SnapshotFile, SnapshotFiles};

@@ -6,13 +6,14 @@ mod client;
 mod foreign;
 mod guest_access;
 mod host;
+mod listener;
 mod machine;
 mod replicas;
 mod server;
 mod storage;
 
 pub use client::RemoteDriver;
-pub use server::serve;
+pub use listener::serve;
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -76,6 +77,7 @@ const fn observed_name(observed: ObservedState) -> &'static str {
         ObservedState::Stopped(EndReason::Killed) => "killed",
         ObservedState::Stopped(EndReason::Crashed) => "crashed",
         ObservedState::Stopped(EndReason::Migrated) => "migrated",
+        ObservedState::Stopped(EndReason::HandedOver) => "handed_over",
         ObservedState::Incoming => "incoming",
         ObservedState::Arrived => "arrived",
     }
@@ -91,6 +93,7 @@ fn parse_observed(name: &str) -> Option<ObservedState> {
         ObservedState::Stopped(EndReason::Killed),
         ObservedState::Stopped(EndReason::Crashed),
         ObservedState::Stopped(EndReason::Migrated),
+        ObservedState::Stopped(EndReason::HandedOver),
         ObservedState::Incoming,
         ObservedState::Arrived,
     ];

@@ -8,7 +8,7 @@
 //!
 //! Between clusters, plain [`Blocks`] travel instead, which a driver of any kind and release can store.
 
-use std::{fmt, str::FromStr};
+use std::{fmt, path::PathBuf, str::FromStr};
 
 use async_trait::async_trait;
 use domain::{
@@ -17,7 +17,7 @@ use domain::{
     replica::Transfer,
 };
 
-use crate::{DriverError, LaunchSpec};
+use crate::{DriverError, LaunchSpec, stream::Source};
 
 /// Sends and stores replicas. [`Driver::prepare`](crate::Driver::prepare) makes a replica the VM's disks if
 /// [`DesiredDisks::replica`](domain::disk::DesiredDisks::replica) names it.
@@ -50,7 +50,8 @@ pub trait Replicas: Send + Sync {
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError>;
 
     /// Returns the blocks from `offset` on in which the snapshot `until` differs from `since`, or from the image if that
-    /// is [`Layer::FIRST`]. They take at most 900 KiB. The firmware's state is the present one, as a single extent.
+    /// is [`Layer::FIRST`], or from an empty disk if the two are equal. They take at most 900 KiB.
+    /// The firmware's state is the present one, as a single extent.
     async fn read_blocks(
         &self,
         launch: &LaunchSpec,
@@ -66,6 +67,14 @@ pub trait Replicas: Send + Sync {
         part: Part,
         blocks: Blocks,
     ) -> Result<(), DriverError>;
+
+    /// Returns a socket for one end of a [stream](crate::stream). Without `source`, a stopped VM receives the guest and
+    /// leaves it paused. The source ends its guest once that has arrived, and resumes it if the stream fails before.
+    async fn open_stream(
+        &self,
+        launch: &LaunchSpec,
+        source: Option<Source>,
+    ) -> Result<PathBuf, DriverError>;
 }
 
 /// A part of a VM that holds its guest's data.

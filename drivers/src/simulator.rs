@@ -17,6 +17,7 @@ mod reconfigure;
 mod record;
 mod replicas;
 mod storage;
+mod stream;
 mod world;
 
 pub use faults::{Call, Faults};

@@ -1,6 +1,7 @@
 //! Finds a host's QEMU processes by their arguments and open files, and kills them with SIGKILL.
 
 use std::{
+    collections::BTreeSet,
     ffi::OsStr,
     os::{fd::OwnedFd, unix::ffi::OsStrExt},
     path::{Path, PathBuf},
@@ -31,6 +32,11 @@ impl Guests {
     /// Sends SIGKILL to one VM's guest.
     pub(crate) fn kill_one(&self, id: &str) -> Vec<KilledProcess> {
         pids().filter_map(|pid| self.kill_if(pid, |guest| guest.id == id)).collect()
+    }
+
+    /// Sends SIGKILL to the guests of these VMs.
+    pub(crate) fn kill_each(&self, ids: &BTreeSet<String>) -> Vec<KilledProcess> {
+        pids().filter_map(|pid| self.kill_if(pid, |guest| ids.contains(&guest.id))).collect()
     }
 
     /// Whether [`Guests::kill`] would kill any guest.

@@ -8,9 +8,11 @@
 mod guests;
 mod record;
 mod self_test;
+mod vm_deadlines;
 mod watchdog;
 
 use std::{
+    collections::BTreeSet,
     io::{BufRead, BufReader, Write},
     os::unix::net::{UnixListener, UnixStream},
     path::{Path, PathBuf},
@@ -32,6 +34,7 @@ use rustix::{
     process::Signal,
 };
 use self_test::{DUMMY_ARGUMENT, run_dummy_guest, run_self_test};
+use vm_deadlines::VmDeadlines;
 use watchdog::Watchdog;
 
 /// Ends the guests of one host when the host cannot renew its lease.
@@ -86,7 +89,9 @@ fn run(options: &Options) -> Result<()> {
     let held = record.read().context("cannot read the recorded lease")?;
     let (watchdog, stopping) = (OnceLock::new(), Arc::new(AtomicBool::new(false)));
     signal_hook::flag::register(Signal::TERM.as_raw(), stopping.clone())?;
-    let guard = Guard { record, held: Mutex::new(held), guests, watchdog, stopping };
+    let vms = VmDeadlines::open(options.socket.with_extension("vms"))
+        .context("cannot read the VMs' deadlines")?;
+    let guard = Guard { record, vms, held: Mutex::new(held), guests, watchdog, stopping };
     std::thread::scope(|scope| {
         // Start this first: a restarted guard must enforce its deadline even if the rest fails.
         scope.spawn(|| guard.enforce_deadline());
@@ -124,6 +129,7 @@ struct Guard {
     record: LeaseFile,
     /// `None` before the first lease since boot; until then the cluster does not know of this guard.
     held: Mutex<Option<HeldLease>>,
+    vms: VmDeadlines,
     guests: Guests,
     /// Set once the watchdog is armed.
     watchdog: OnceLock<Watchdog>,
@@ -161,18 +167,22 @@ impl Guard {
     /// Kills guests once the deadline has passed, and keeps scanning to catch guests that were still starting.
     fn enforce_deadline(&self) {
         let (mut expired, mut dying) = (false, Vec::<KilledProcess>::new());
+        let mut dying_vms = Vec::new();
         loop {
             std::thread::sleep(POLL_INTERVAL);
             if self.stopping.load(Ordering::SeqCst) {
                 self.exit();
             }
+            let have_vms_ended = self.enforce_vm_deadlines(&mut dying_vms);
             let (held, now) = (self.held(), since_boot());
             let Some(held) = held.filter(|held| held.kill_all || now >= held.until) else {
                 if expired {
                     log("the lease was renewed");
                 }
                 expired = false;
-                if held.is_none_or(|held| !held.has_watchdog || may_pet(held.until, now)) {
+                if have_vms_ended
+                    && held.is_none_or(|held| !held.has_watchdog || may_pet(held.until, now))
+                {
                     self.pet();
                 }
                 continue;
@@ -190,10 +200,29 @@ impl Guard {
             dying.retain(|process| !process.has_exited());
             // All guests have exited, and none starts without permission. Until then the watchdog runs down and resets
             // the machine.
-            if dying.is_empty() {
+            if dying.is_empty() && have_vms_ended {
                 self.pet();
             }
         }
+    }
+
+    /// Returns the VMs that must not run. A watchdog moves their deadlines forward by its timeout, so that it resets the
+    /// machine in time if the guard hangs just before.
+    fn expired_vms(&self) -> BTreeSet<String> {
+        let (now, has_watchdog) = (since_boot(), self.held().is_some_and(|it| it.has_watchdog));
+        self.vms.select(|until| now >= until || has_watchdog && !may_pet(until, now))
+    }
+
+    /// Kills the guests whose own deadlines have passed. Returns whether all of them have exited.
+    fn enforce_vm_deadlines(&self, dying: &mut Vec<KilledProcess>) -> bool {
+        let expired = self.expired_vms();
+        let killed = if expired.is_empty() { Vec::new() } else { self.guests.kill_each(&expired) };
+        if !killed.is_empty() {
+            log(&format!("a site lease was not renewed in time: ended {} guests", killed.len()));
+        }
+        dying.extend(killed);
+        dying.retain(|process| !process.has_exited());
+        dying.is_empty()
     }
 
     fn pet(&self) {
@@ -204,7 +233,8 @@ impl Guard {
     /// Exits. The watchdog stays armed while there is a guest to fence; restarting the guard in time prevents the
     /// reset.
     fn exit(&self) -> ! {
-        if self.held().is_none_or(|held| !self.guests.has_any(held.kill_all)) {
+        let has_limited = self.vms.select(|_| true).iter().any(|vm| self.guests.has_one(vm));
+        if !has_limited && self.held().is_none_or(|held| !self.guests.has_any(held.kill_all)) {
             let disarmed = self.watchdog.get().map(Watchdog::disarm);
             if let Some(Err(error)) = disarmed {
                 log(&format!("cannot disarm the watchdog: {error}"));
@@ -243,6 +273,7 @@ impl Guard {
                 bail!("the host's lease has expired, or a new one was granted since")
             }
             Request::MayExecute(_, vm) => {
+                ensure!(!self.expired_vms().contains(&vm), "the VM's site lease has expired");
                 ensure!(self.guests.has_one(&vm), "the guest is not in the guard's directory");
                 // Checked last, so that a guard that stops after this check sees the guest and leaves the watchdog
                 // armed.
@@ -264,6 +295,10 @@ impl Guard {
                 bail!("the host was given a new lease since")
             }
             Request::Dismiss(_) => return self.dismiss(),
+            Request::LimitVms(until, vms) => {
+                return Ok(self.vms.extend(vms, until).map(|()| "")?);
+            }
+            Request::RetainLimits(vms) => return Ok(self.vms.retain(&vms).map(|()| "")?),
         };
         // Write the record first. Only a renewal may fail to be written: a restarted guard then kills guests earlier,
         // which is safe.
@@ -281,6 +316,7 @@ impl Guard {
 
     /// Returns to the state before the first lease since boot.
     fn dismiss(&self) -> Result<&'static str> {
+        self.vms.retain(&[]).context("cannot remove the VMs' deadlines")?;
         self.record.clear().context("cannot remove the recorded lease")?;
         *self.held.lock().unwrap_or_else(PoisonError::into_inner) = None;
         log("this guard is no longer in use: guests are left alone");

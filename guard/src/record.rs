@@ -23,10 +23,13 @@ pub(crate) struct LeaseFile {
     boot: String,
 }
 
+pub(crate) fn boot_id() -> Result<String> {
+    Ok(std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?.trim().to_owned())
+}
+
 impl LeaseFile {
     pub(crate) fn open(path: &Path) -> Result<LeaseFile> {
-        let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id")?;
-        Ok(LeaseFile { path: path.to_owned(), boot: boot.trim().to_owned() })
+        Ok(LeaseFile { path: path.to_owned(), boot: boot_id()? })
     }
 
     /// Reads the record. `None` if none was written since boot.

@@ -29,6 +29,10 @@ pub enum Request {
     KillAll,
     /// Stop guarding and let guests run. Carries the sender's lease; an older lease is refused.
     Dismiss(u64),
+    /// Allows these VMs' guests to run until this time by [`since_boot`] at most. A later deadline stays.
+    LimitVms(Duration, Vec<String>),
+    /// Removes the deadlines of all VMs but these.
+    RetainLimits(Vec<String>),
 }
 
 /// Largest combined rate drift of the host's clock and the leader's, percent.
@@ -123,6 +127,10 @@ impl fmt::Display for Request {
             Request::MayExecute(lease, vm) => write!(out, "may {lease} {vm}"),
             Request::KillAll => write!(out, "end"),
             Request::Dismiss(lease) => write!(out, "dismiss {lease}"),
+            Request::LimitVms(until, vms) => {
+                write!(out, "limit {} {}", until.as_nanos(), vms.join(" "))
+            }
+            Request::RetainLimits(vms) => write!(out, "retain {}", vms.join(" ")),
         }
     }
 }
@@ -134,6 +142,7 @@ impl FromStr for Request {
         let words: Vec<&str> = line.split_ascii_whitespace().collect();
         let number =
             |word: &str| word.parse::<u64>().map_err(|_| format!("{word} is not a number"));
+        let owned = |vms: &[&str]| vms.iter().map(|vm| (*vm).to_owned()).collect();
         match words[..] {
             ["ready"] => Ok(Request::Ready),
             ["hold", lease, requested_ns, ttl_ms] => Ok(Request::Hold(Renewal {
@@ -144,6 +153,10 @@ impl FromStr for Request {
             ["may", lease, vm] => Ok(Request::MayExecute(number(lease)?, vm.to_owned())),
             ["end"] => Ok(Request::KillAll),
             ["dismiss", lease] => Ok(Request::Dismiss(number(lease)?)),
+            ["limit", until_ns, ref vms @ ..] => {
+                Ok(Request::LimitVms(Duration::from_nanos(number(until_ns)?), owned(vms)))
+            }
+            ["retain", ref vms @ ..] => Ok(Request::RetainLimits(owned(vms))),
             _ => Err("unknown request".to_owned()),
         }
     }
@@ -194,6 +207,8 @@ mod tests {
             (Request::MayExecute(u64::MAX, "vm".to_owned()), "may 18446744073709551615 vm"),
             (Request::KillAll, "end"),
             (Request::Dismiss(7), "dismiss 7"),
+            (Request::LimitVms(ttl, vec!["a".to_owned(), "b".to_owned()]), "limit 20000000000 a b"),
+            (Request::RetainLimits(Vec::new()), "retain "),
         ] {
             assert_eq!(request.to_string(), line);
             assert_eq!(line.parse(), Ok(request));

@@ -210,3 +210,21 @@ fn extended_lease_is_not_shortened_by_renewals() {
     assert!(is_running(&mut guest), "ended while its node was away");
     await_exit(&mut guest);
 }
+
+#[test]
+fn vm_deadline_ends_only_that_guest_and_survives_a_restart() {
+    let mut host = Host::start();
+    host.hold(1, 600 * SECOND);
+    let [mut released, mut limited] = ["a", "b"].map(|id| host.start_guest(id, SPARED_SMBIOS));
+    let ids = |text: &str| text.chars().map(String::from).collect();
+    host.ask(Request::LimitVms(since_boot() + 5 * SECOND, ids("ab"))).unwrap();
+    host.ask(Request::LimitVms(Duration::ZERO, ids("ab"))).unwrap();
+    host.ask(may_execute(1)).unwrap();
+    host.ask(Request::RetainLimits(ids("b"))).unwrap();
+    host.restart();
+    await_exit(&mut limited);
+    assert!(host.ask(may_execute(1)).unwrap_err().to_string().contains("site lease"));
+    assert!(is_running(&mut released));
+    released.kill().unwrap();
+    await_exit(&mut released);
+}

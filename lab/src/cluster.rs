@@ -4,6 +4,7 @@ pub(crate) mod clients;
 mod config;
 mod extra_node;
 mod inspect;
+mod listeners;
 pub(crate) mod options;
 
 use std::{
@@ -293,14 +294,6 @@ impl Cluster {
             bail!("novacron {}: {}: {stderr}", arguments.join(" "), output.status);
         }
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
-    }
-
-    /// Listens at [`COLLECTOR`], for traces that are enabled with [`ClusterOptions::traces`].
-    ///
-    /// # Errors
-    /// If the cluster has no network of its own.
-    pub fn collector(&self) -> Result<TcpListener> {
-        self.network.as_ref().context("it has no network of its own")?.listen(COLLECTOR.port())
     }
 
     /// Returns a command that runs a system program in a host's network namespace.

@@ -85,6 +85,19 @@ impl Netns {
         command
     }
 
+    /// Opens a socket in the namespace.
+    pub(crate) fn open<T: Send + 'static>(
+        &self,
+        open: impl FnOnce() -> std::io::Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let netns = self.0.try_clone()?;
+        let opening = std::thread::spawn(move || -> Result<T> {
+            move_into_link_name_space(netns.as_fd(), Some(LinkNameSpaceType::Network))?;
+            Ok(open()?)
+        });
+        opening.join().map_err(|_| anyhow!("the thread that opens a socket has panicked"))?
+    }
+
     /// Runs a program in the namespace with this input, and returns its output.
     pub(crate) fn run(&self, program: &[&str], input: &str) -> Result<Vec<u8>> {
         let mut child = self
@@ -168,26 +181,13 @@ impl Network {
 
     /// Listens on the bridge's address, which all hosts reach even during a partition.
     pub(crate) fn listen(&self, port: u16) -> Result<TcpListener> {
-        self.on_bridge(move || TcpListener::bind((BRIDGE, port)))
+        self.bridge.open(move || TcpListener::bind((BRIDGE, port)))
     }
 
     /// Connects to a host from the bridge's address.
     pub(crate) fn connect(&self, host: usize, port: u16) -> Result<TcpStream> {
         let address = SocketAddr::from((Network::address(host), port));
-        self.on_bridge(move || TcpStream::connect_timeout(&address, FORWARD_TIMEOUT))
-    }
-
-    /// Opens a socket in the bridge's namespace.
-    fn on_bridge<T: Send + 'static>(
-        &self,
-        open: impl FnOnce() -> std::io::Result<T> + Send + 'static,
-    ) -> Result<T> {
-        let netns = self.bridge.0.try_clone()?;
-        let opening = std::thread::spawn(move || -> Result<T> {
-            move_into_link_name_space(netns.as_fd(), Some(LinkNameSpaceType::Network))?;
-            Ok(open()?)
-        });
-        opening.join().map_err(|_| anyhow!("the thread that opens a socket has panicked"))?
+        self.bridge.open(move || TcpStream::connect_timeout(&address, FORWARD_TIMEOUT))
     }
 
     /// Atomically replaces the set of cut links. Each is a pair of hosts, from and to.

@@ -12,8 +12,9 @@ mod auth;
 mod measure;
 mod middleware;
 
-// HTTP beside gRPC: REST, the dashboard's files and service discovery.
+// HTTP beside gRPC: REST, the dashboard's files, service discovery and disk agents.
 mod discovery;
+mod disk_agents;
 mod gzip;
 mod malformed;
 mod pages;
@@ -81,6 +82,8 @@ pub struct Api {
     pub(crate) images: Arc<actors::ImageFiles>,
     /// Open connections through this node to guests' consoles and screens.
     pub(crate) guest_connections: guest_connection::GuestConnections,
+    /// The connections of rented machines whose disks are migrating.
+    pub(crate) disk_agents: Arc<actors::DiskAgents>,
     /// Unused websocket tickets.
     pub(crate) tickets: ticket::Tickets,
     /// Whether the node is stopping. Websockets watch this, because the listener no longer owns them.

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use actors::LeaseRemaining;
+use actors::{DiskAgents, LeaseRemaining};
 use cloud::{Cloud, Credentials, Kind, Options, PeerCluster, RentedRegion, ZoneDriver};
 use domain::{
     State,
@@ -18,7 +18,7 @@ use domain::{
 use drivers::{Driver, DriverError, ErrorKind, InstrumentedDriver};
 use futures_util::future::BoxFuture;
 
-use crate::sealing::Sealer;
+use crate::{files::IdentityFiles, sealing::Sealer};
 
 fn kind(provider: &Provider) -> Result<Kind, String> {
     let kind = Kind::parse(provider.kind.as_str());
@@ -59,6 +59,14 @@ pub(crate) fn open_peer(
 ) -> Result<PeerCluster, String> {
     let credentials = credentials(sealer, state, provider)?;
     PeerCluster::open(&credentials, &provider.endpoint, project, timeout).map_err(|it| it.message)
+}
+
+/// Creates the registry of disk agents. Their keys follow from the cluster's CA, so every node accepts them.
+pub(crate) fn disk_agents(files: &IdentityFiles) -> DiskAgents {
+    let (sealer, ca_pem) =
+        (Sealer::new(&files.authority), files.authority.certificate_pem().to_owned());
+    let server_name = raft_store::identity::cluster_name(files.node.cluster);
+    DiskAgents::new(server_name, ca_pem, Box::new(move |text| sealer.sign_agent_key(text)))
 }
 
 /// Creates the drivers of zones, and caches their regions.

@@ -122,7 +122,9 @@ impl Daemon {
         let limits = Limits { connections: options.api.connections, ..Limits::default() };
         let zones = Zones::default();
         let backup_program = Arc::new(backup_program::open(&options.directory.join("jobs")));
+        let disk_agents = Arc::new(crate::clouds::disk_agents(&files));
         let api = Api {
+            disk_agents: disk_agents.clone(),
             store: CallerStore::new(store.clone()),
             files: files.clone(),
             hosts: options.hosts.clone(),
@@ -181,6 +183,7 @@ impl Daemon {
             images,
             backup_program,
             secrets,
+            disk_agents,
             directory: options.directory,
             peer_address: options.peer_address,
             api_address: options.api_address,

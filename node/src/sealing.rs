@@ -44,6 +44,7 @@ const DATA_KEY_LABEL: &str = "data key";
 pub struct Sealer {
     wrapping_key: LessSafeKey,
     digest_key: hmac::Key,
+    agent_key: hmac::Key,
     token_key: LessSafeKey,
 }
 
@@ -57,7 +58,8 @@ impl Sealer {
         let digest_key = derive_key(key.as_bytes(), "request", hmac::HMAC_SHA256);
         let [wrapping_key, token_key] =
             [DATA_KEY_LABEL, "lent"].map(|purpose| derive_aead_key(key.as_bytes(), purpose));
-        Sealer { wrapping_key, digest_key, token_key }
+        let agent_key = derive_key(key.as_bytes(), "disk agent", hmac::HMAC_SHA256);
+        Sealer { wrapping_key, digest_key, agent_key, token_key }
     }
 
     /// Seals a secret for the object `bound_to`. It cannot be opened for another object.
@@ -107,6 +109,11 @@ impl Sealer {
     #[must_use]
     pub fn keyed_hash(&self, text: &[u8]) -> Vec<u8> {
         hmac::sign(&self.digest_key, text).as_ref().to_vec()
+    }
+
+    /// Returns the secret part of a disk agent's key.
+    pub(crate) fn sign_agent_key(&self, text: &str) -> String {
+        URL_SAFE_NO_PAD.encode(hmac::sign(&self.agent_key, text.as_bytes()))
     }
 
     /// Encrypts data that a client stores and returns to any node. The client can neither read nor change it.

@@ -4,6 +4,7 @@
 //! the next plan can use that.
 
 mod limits;
+mod migrations;
 mod offers;
 mod rented;
 mod room;
@@ -53,6 +54,7 @@ pub fn improve(state: &State, steps: u64) -> Plan {
         moves.headroom[host] = expected_headroom(&moves, host);
     }
     rented::propose(&mut moves, steps, &mut plan);
+    migrations::propose(&mut moves, &mut plan);
     sleep::propose(&moves, steps, &mut plan);
     sizes::propose(state, &mut plan);
     plan.proposals.sort_by_key(|it| (Reverse(it.saves_micros_per_month), it.change.subject()));

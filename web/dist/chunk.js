@@ -788,7 +788,7 @@ var kinds = {
   backup: "Back up",
   restore_backup: "Restore backup",
   store_job: "Job in store",
-  remote_migrate: "Migrate to cluster"
+  remote_migrate: "Migrate to another site"
 };
 var shortcuts = [
   ["Ctrl K", "Find anything, or act on it: “reboot web-1”"],

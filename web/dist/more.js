@@ -1179,6 +1179,8 @@ var recovery = {
   rehearsed: (when) => `rehearsed ${when}`,
   reportsThere: (site) => `rehearsals and their reports are at ${site}`,
   finding: "The last rehearsal found a problem",
+  degraded: "The project would not fail over by itself",
+  witnessed: (witness, time2) => `fails over by itself after ${time2}, with ${witness} as the witness`,
   unreachable: "The standby site lacks the current plan",
   rolledBack: "The last switchover was rolled back",
   here: (site) => `Copies from ${site}`,
@@ -1215,6 +1217,8 @@ var recovery = {
   timeout: "Time for each check",
   rehearsals: "Rehearse",
   rehearsalsHint: "Once in each of these windows: sun 3-5.",
+  witness: "Witness",
+  witnessHint: "A third cluster, for an automatic failover. This site then kills the guests if it reaches neither of the other two.",
   networks: "Networks with another name there",
   networksHint: "One on each line: lan=lan-muc.",
   rehearse: "Rehearse",
@@ -3445,7 +3449,7 @@ var subjectOf = ({ vm, host }) => vm || host || "";
 var total = (rows, field) => rows.reduce((sum2, row) => sum2 + Number(row[field] ?? 0), 0);
 var isRunning = ({ status: status2 }) => status2 === "applying" || status2 === "undoing";
 var canDismiss = ({ status: status2 }) => status2 === "proposed" || status2 === "scheduled";
-var canApply = (row) => !row.outOfDate && (canDismiss(row) || row.status === "dismissed");
+var canApply = (row) => !row.outOfDate && row.kind !== "migrate" && (canDismiss(row) || row.status === "dismissed");
 
 // src/pages/advice/cells.tsx
 var t18 = text2.advice;
@@ -3891,7 +3895,7 @@ function Places({ vm }) {
 function explainAdvice(row) {
   const vm = vmNamed(row.project, row.vm);
   openDialog(
-    a(ActionDialog, { large: true, title: t24.whyTitle(subjectOf(row)), verb: t24.why, command: () => novacron("advice get", [row.id]), children: [
+    a(ActionDialog, { large: true, title: t24.whyTitle(subjectOf(row)), verb: t24.why, command: () => row.command || novacron("advice get", [row.id]), children: [
       a(
         Facts,
         {
@@ -9575,6 +9579,7 @@ var fields8 = (spec, project) => [
   time("timeoutSeconds", t108.timeout, spec.timeoutSeconds),
   { name: "rehearsals", label: t108.rehearsals, hint: t108.rehearsalsHint, value: spec.rehearsals },
   { name: "timeZone", label: text2.backupPolicies.timeZone, value: spec.timeZone },
+  { name: "witness", label: t108.witness, hint: t108.witnessHint, value: spec.witness },
   { name: "networks", label: t108.networks, hint: t108.networksHint, kind: "area", value: toLines(spec.remote?.networks), path: "remote.networks" }
 ];
 var toSpec3 = (before, v2) => ({
@@ -9587,9 +9592,11 @@ var toSpec3 = (before, v2) => ({
   check: v2.check,
   checks: fromLines(v2.checks),
   rehearsals: v2.rehearsals,
-  timeZone: v2.timeZone
+  timeZone: v2.timeZone,
+  witness: v2.witness,
+  leaseSeconds: v2.witness ? before.leaseSeconds : void 0
 });
-var setCommand = (project, { remote, bandwidthMibPerSecond }, v2) => novacron("standby set", [project], {
+var setCommand = (project, { remote, bandwidthMibPerSecond, leaseSeconds }, v2) => novacron("standby set", [project], {
   to: v2.to,
   rpo: v2.rpoSeconds,
   rto: v2.rtoSeconds,
@@ -9597,6 +9604,8 @@ var setCommand = (project, { remote, bandwidthMibPerSecond }, v2) => novacron("s
   "check-timeout": v2.timeoutSeconds,
   rehearse: v2.rehearsals,
   "time-zone": v2.rehearsals && v2.timeZone,
+  witness: v2.witness,
+  lease: v2.witness && interval(leaseSeconds),
   "map-network": lines3(v2.networks),
   "map-pool": toLines(remote?.pools).split("\n"),
   keep: remote?.keepSeconds === 0 ? 0 : interval(remote?.keepSeconds),
@@ -9750,12 +9759,13 @@ function summary2(standby) {
   const parts = [
     copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t110.loss(oldest(side)),
     t110.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
+    side?.spec.witness && standby.state !== "degraded" && t110.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
     isStandbySite ? rehearsedAt && t110.rehearsed(ago(rehearsedAt)) : standby.outbound && t110.reportsThere(standby.outbound.cluster ?? "")
   ];
   return parts.filter(Boolean).join(" · ");
 }
 function problems({ state: state3, message, outbound }) {
-  const all = [[t110.finding, state3 === "failing" && message], [t110.unreachable, outbound?.problem], [t110.rolledBack, outbound?.rolledBack]];
+  const all = [[t110.finding, state3 === "failing" && message], [t110.degraded, state3 === "degraded" && message], [t110.unreachable, outbound?.problem], [t110.rolledBack, outbound?.rolledBack]];
   return all.flatMap(([title3, why3]) => why3 ? [{ title: title3, level: "warning", effect: reason(why3), actions: null }] : []);
 }
 var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t110.cancel });

@@ -1,6 +1,7 @@
 //! A host that this node drives, with its driver and its guard, the process that kills guests when the lease expires.
 
 use std::{
+    collections::BTreeMap,
     path::PathBuf,
     sync::{
         Arc, Mutex, PoisonError,
@@ -12,12 +13,12 @@ use std::{
 use domain::{
     Fence,
     host::Capacity,
-    id::{BootId, HostId},
+    id::{BootId, HostId, VmId},
     name::Name,
 };
 use drivers::{Driver, Guard};
 use guard::since_boot;
-use tokio::time::Instant;
+use tokio::{sync::watch, time::Instant};
 
 use super::LocalNetwork;
 
@@ -43,6 +44,8 @@ pub struct LocalHost {
     pub guard_deadline_ns: AtomicU64,
     /// The time until which the lease cannot have expired, with or without a guard: nanoseconds since boot. 0: unknown.
     pub lease_deadline_ns: AtomicU64,
+    /// The deadlines that the guard has accepted for VMs with a site lease, as time since boot.
+    pub vm_deadlines: watch::Sender<BTreeMap<VmId, Duration>>,
     /// Start and reason of the current failure to drive the host.
     pub drive_failure: Mutex<Option<(Instant, String)>>,
     /// A previously configured guard that must be dismissed.

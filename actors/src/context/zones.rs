@@ -111,6 +111,7 @@ impl Zones {
             guard_socket: None,
             guard_deadline_ns: AtomicU64::new(0),
             lease_deadline_ns: AtomicU64::new(0),
+            vm_deadlines: Default::default(),
             drive_failure: Mutex::default(),
             former_guard: None,
             network: None,

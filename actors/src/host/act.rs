@@ -3,7 +3,10 @@
 use domain::instance::Action;
 use drivers::{DriverError, ErrorKind, ReleaseRequest};
 
-use super::instance::{InstanceTask, ReportDetails, with_timeout};
+use super::{
+    host_guard,
+    instance::{InstanceTask, ReportDetails, with_timeout},
+};
 
 /// The reason recorded for disks that are orphaned by a failover.
 const FAILOVER_REASON: &str = "the VM was started elsewhere when this host was lost";
@@ -13,6 +16,11 @@ impl InstanceTask {
     pub(super) async fn call_driver(&self) -> Result<ReportDetails, DriverError> {
         let (vm, fence, driver) = (self.row.vm, self.row.fence, self.driver());
         let Some(action) = self.action else { return Ok(ReportDetails::default()) };
+        if self.needs_site_lease
+            && matches!(action, Action::Start | Action::Resume | Action::Receive)
+        {
+            host_guard::await_vm_deadline(&self.context.host, vm).await?;
+        }
         let call = async {
             let mut details = ReportDetails::default();
             match action {

@@ -7,10 +7,10 @@ use domain::{
     Fence, State,
     envelope::Command,
     host::{Fencing, Host, HostCommand},
-    id::HostId,
+    id::{HostId, VmId},
     rejected::Reason,
 };
-use drivers::DriverError;
+use drivers::{DriverError, ErrorKind};
 use guard::{FencingLevel, Renewal};
 use raft_store::{ProposeError, Store};
 
@@ -127,6 +127,19 @@ async fn with_short_timeout<T>(
         Ok(result) => result.map_err(|error| error.to_string()),
         Err(_) => Err(format!("the driver did not respond within {TIMEOUT:?}")),
     }
+}
+
+/// Fails unless the guard has, or soon gets, a deadline for the VM that has not passed.
+pub(super) async fn await_vm_deadline(local: &LocalHost, vm: VmId) -> Result<(), DriverError> {
+    const TIMEOUT: Duration = Duration::from_secs(1);
+    let mut deadlines = local.vm_deadlines.subscribe();
+    let valid =
+        deadlines.wait_for(|all| all.get(&vm).is_some_and(|until| guard::since_boot() < *until));
+    if matches!(tokio::time::timeout(TIMEOUT, valid).await, Ok(Ok(_))) {
+        return Ok(());
+    }
+    let message = "it waits for the site lease of its project; see `novacron standby get`";
+    Err(DriverError::new(ErrorKind::Locked, message))
 }
 
 /// Whether a claim was refused because the host was confirmed to be off. Its guests may be running elsewhere by now.

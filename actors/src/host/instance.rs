@@ -23,8 +23,12 @@ use drivers::{Driver, DriverError, ErrorKind, LaunchSpec, Observation, OutgoingM
 use raft_store::{Consistency, Store};
 use telemetry::trace::Span;
 
-use super::{LocalHost, launch::add_image_paths, launch_spec, network_wait::needs_plan, rented};
-use crate::{context::AuthFailures, files::ImageFiles, reporter::Reporter};
+use super::{LocalHost, launch, launch_spec, network_wait::needs_plan, rented};
+use crate::{
+    context::{AuthFailures, DiskAgents},
+    files::ImageFiles,
+    reporter::Reporter,
+};
 
 /// Exit reason: the action is done.
 pub(super) const FINISHED: &str = "finished";
@@ -49,6 +53,7 @@ pub(super) struct HostContext {
     /// For a zone: the provider row from which its driver was created.
     pub(super) provider: Option<Arc<Provider>>,
     pub(super) auth_failures: AuthFailures,
+    pub(super) agents: Arc<DiskAgents>,
 }
 
 /// The fields of a report besides the observation.
@@ -82,6 +87,8 @@ pub(super) struct InstanceTask {
     pub(super) vm_is_deleting: bool,
     /// Whether its disks in a pool are removed with the instance. Only before protocol 6.
     pub(super) discards_pool_disks: bool,
+    /// Whether the guest may run only with a deadline from its project's site lease.
+    pub(super) needs_site_lease: bool,
     /// Whether a reboot is a hard reset.
     pub(super) is_hard_reset: bool,
     /// The trace context of the current step of the VM's operation.
@@ -143,7 +150,8 @@ impl InstanceTask {
             offline: instance.phase.is_powered_off(),
             pooled: vm.pool.is_some(),
         });
-        let missing_image = add_image_paths(context, state, action, &mut launch_spec);
+        launch::add_disk_agent(context, state, vm, &mut launch_spec);
+        let missing_image = launch::add_image_paths(context, state, action, &mut launch_spec);
         let needs_plan =
             action.is_some_and(|action| needs_plan(action, instance, vm, &launch_spec));
         let (context, row, operation_waits) =
@@ -167,6 +175,7 @@ impl InstanceTask {
             discards_pool_disks: vm.deleting
                 && vm.pool.is_some()
                 && !state.has(Feature::UnifiedRemoval),
+            needs_site_lease: state.needs_site_lease(vm),
             is_hard_reset: vm.reset,
             trace,
             span,

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use domain::{
-    State,
+    State, cloud_migration,
     image::{FileKind, Image},
     instance::{Action, Instance, Role},
     network,
@@ -73,6 +73,23 @@ fn connections(state: &State, vm: &Vm) -> BTreeMap<u8, Connection> {
         network::Connection::Routed => Some((position, routed(position)?)),
     };
     (0..).zip(state.connections(vm)).filter_map(for_driver).collect()
+}
+
+/// Gives a machine that is rented for a migration the user data that starts the disk agent. It has a key, and is
+/// therefore not in the VM's spec.
+pub(super) fn add_disk_agent(
+    context: &HostContext,
+    state: &State,
+    vm: &Vm,
+    launch: &mut LaunchSpec,
+) {
+    let row = state
+        .cloud_migration_of(vm)
+        .filter(|row| row.is_arriving(vm) && context.provider.is_some());
+    if let Some(row) = row {
+        Arc::make_mut(&mut launch.spec).user_data =
+            context.agents.script(state, row, cloud_migration::Role::Target).into();
+    }
 }
 
 /// Adds the paths of the image files that are on this node. Returns an image that the action needs and the node lacks.

@@ -24,7 +24,7 @@ const STEPS: usize = 3;
 pub(crate) fn downsized_vms(state: &State) -> impl Iterator<Item = (VmId, &Advice)> {
     state.watched_advice().filter_map(|advice| match advice.proposal.change {
         AdviceChange::Vm { vm, .. } => Some((vm, &**advice)),
-        AdviceChange::Host { .. } => None,
+        AdviceChange::Host { .. } | AdviceChange::Migrate { .. } => None,
     })
 }
 

@@ -1,5 +1,7 @@
 //! Sends a VM's image and snapshots, until the target has the newest checkpoint.
 
+mod live;
+
 use std::{pin::pin, sync::Arc, time::Duration};
 
 use cloud::{PeerCluster, PeerError, PeerVm};

@@ -1,6 +1,7 @@
 //! Runs the migrations of VMs to other clusters. The node of the VM's host sends the disks. Without a reachable host,
-//! the leader sends the remaining orders.
+//! the leader sends the remaining orders. `clouds` runs the migrations to and from rented machines.
 
+mod clouds;
 mod job;
 
 use std::time::Duration;
@@ -27,6 +28,7 @@ const COPIES_MAX: usize = 4;
 pub(super) struct RemoteMigrations {
     jobs: TaskSet<(VmId, OperationId), ()>,
     peers: Peers,
+    clouds: clouds::CloudMigrations,
 }
 
 impl PeriodicTask for RemoteMigrations {
@@ -37,6 +39,7 @@ impl PeriodicTask for RemoteMigrations {
 
     async fn run(&mut self, context: &NodeContext) {
         self.jobs.finished().await;
+        self.clouds.start(context).await;
         let Some(clouds) = &context.clouds else { return };
         let view = context.store.view();
         let state = &view.state;

@@ -1,8 +1,10 @@
-//! The work of standbys apart from copying. Each node checks its guests in a run. The leader sends plans, begins
-//! rehearsals, and calls the user's program after a failover.
+//! The work of standbys apart from copying. Each node renews site leases, and checks its guests in a run. The leader
+//! sends plans, asks witnesses, begins rehearsals, and calls the user's program after a failover.
 
 mod checks;
 mod notify;
+mod site_leases;
+mod witness;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -11,7 +13,7 @@ use domain::{
     envelope::Command,
     id::VmId,
     name::Name,
-    standby::{Notification, Plan, StandbyCommand},
+    standby::{LeaseReport, Notification, Plan, StandbyCommand},
 };
 use raft_store::{Consistency, Store};
 use tokio::time::Instant;
@@ -31,6 +33,9 @@ pub(super) struct Standbys {
     checks: TaskSet<VmId, ()>,
     notifications: TaskSet<(Name, u32), ()>,
     sends: TaskSet<Name, ()>,
+    rehearsals: TaskSet<Name, ()>,
+    witnesses: TaskSet<Name, ()>,
+    site_leases: site_leases::SiteLeases,
     /// By project: the last plan that was tried, without its revision, and when.
     tried: BTreeMap<Name, (Plan, Instant)>,
     peers: Peers,
@@ -44,8 +49,10 @@ impl PeriodicTask for Standbys {
 
     async fn run(&mut self, context: &NodeContext) {
         tokio::join!(self.checks.finished(), self.notifications.finished(), self.sends.finished());
+        tokio::join!(self.rehearsals.finished(), self.witnesses.finished());
         let view = context.store.view();
         let state = &view.state;
+        self.site_leases.start(context, &self.peers, state).await;
         checks::start(&mut self.checks, context, state);
         self.tried.retain(|project, _| state.outbound(project).is_some());
         if state.standbys.is_empty() || !context.store.status().is_leader {
@@ -59,7 +66,13 @@ impl PeriodicTask for Standbys {
             }
             if state.is_wall_time_confirmed() && row.is_rehearsal_due(state) {
                 let command = StandbyCommand::RehearseBySchedule(row.project.clone());
-                remote::propose(&context.store, Command::Standby(command)).await;
+                let store = context.store.clone();
+                let propose =
+                    async move { remote::propose(&store, Command::Standby(command)).await };
+                self.rehearsals.spawn(row.project.clone(), propose);
+            }
+            if let Some(ask) = witness::ask(context, &self.peers, state, row) {
+                self.witnesses.spawn(row.project.clone(), ask);
             }
             if let (Some(plan), Some(clouds)) = (state.plan(row), &context.clouds) {
                 self.send_if_due(&context.store, clouds, &row.project, plan);
@@ -83,20 +96,20 @@ impl Standbys {
         self.sends.spawn(project.clone(), async move {
             // A former leader could hand over VMs that a user has since activated here.
             let Ok(view) = store.read(Consistency::Linearizable).await else { return };
-            if let Some(command) = send(&*clouds, &peers, &view.state, name).await {
+            for command in send(&*clouds, &peers, &view.state, name).await.into_iter().flatten() {
                 remote::propose(&store, Command::Standby(command)).await;
             }
         });
     }
 }
 
-/// Sends a project's plan. Returns the report about it, if the log needs one.
+/// Sends a project's plan. Returns the reports about it that the log needs.
 async fn send(
     clouds: &dyn Clouds,
     peers: &Peers,
     state: &State,
     project: Name,
-) -> Option<StandbyCommand> {
+) -> Option<Vec<StandbyCommand>> {
     let row = state.standbys.get(&project)?;
     let (plan, outbound) = (state.plan(row)?, row.outbound.as_ref()?);
     let sent =
@@ -110,5 +123,10 @@ async fn send(
         None => sent.await.map_err(|error| remote::describe(state, &outbound.to, &error)),
     };
     let is_news = result.as_ref().err() != outbound.problem.as_ref() || row.switchover().is_some();
-    is_news.then(|| StandbyCommand::Sent(project, result.map(|()| plan.handed_over.clone())))
+    let is_awaited = result.is_ok() && row.lease().is_some_and(|it| it.unacknowledged.is_some());
+    let acknowledged = is_awaited
+        .then(|| StandbyCommand::Lease(project.clone(), LeaseReport::Acknowledged(plan.revision)));
+    let sent =
+        is_news.then(|| StandbyCommand::Sent(project, result.map(|()| plan.handed_over.clone())));
+    Some(acknowledged.into_iter().chain(sent).collect())
 }

@@ -48,7 +48,7 @@ pub(super) enum VmCall {
     Create(Box<v1::CreateVmRequest>),
     Start(v1::VmActionRequest),
     Stop(v1::StopVmRequest),
-    Migrate(v1::MigrateVmRequest),
+    Migrate(Box<v1::MigrateVmRequest>),
     Delete(v1::DeleteVmRequest),
 }
 
@@ -190,7 +190,7 @@ async fn run_lifecycle(
         if random.u8(..100) < MIGRATE_PERCENT {
             let migrate = |mutation| {
                 let mutation = Some(mutation);
-                VmCall::Migrate(v1::MigrateVmRequest { mutation, vm, ..Default::default() })
+                VmCall::Migrate(v1::MigrateVmRequest { mutation, vm, ..Default::default() }.into())
             };
             // This may fail for lack of a target host.
             submit(load, process, "migrate", name, Value::Null, migrate, random).await;
@@ -289,7 +289,7 @@ pub(super) async fn send(client: &Client, vm_call: VmCall) -> Result<v1::Outcome
             call.await
         }
         VmCall::Migrate(request) => {
-            let call = client.call(request, async |channel, request| {
+            let call = client.call(*request, async |channel, request| {
                 VmsClient::new(channel).migrate_vm(request).await
             });
             call.await

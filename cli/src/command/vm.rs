@@ -3,6 +3,7 @@
 mod adopt;
 mod bulk;
 mod clone;
+mod cloud;
 mod console;
 mod cp;
 mod create;
@@ -182,6 +183,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Pause(selection) => bulk::apply_to_each(session, selection, Action::Pause).await,
         Verb::Resume(selection) => bulk::apply_to_each(session, selection, Action::Resume).await,
+        Verb::MigrationScript(options) => cloud::print_script(session, options).await,
         Verb::Migrate { selection, flags } => {
             bulk::apply_to_each(session, selection, Action::Migrate(&flags)).await
         }

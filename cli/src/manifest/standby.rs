@@ -1,7 +1,11 @@
 //! The standbys of a manifest. A standby has the name of its project.
 
 use client::v1;
-use domain::{remote::Destination, schedule::Schedule, standby::Rules};
+use domain::{
+    remote::Destination,
+    schedule::Schedule,
+    standby::{Rules, Witness},
+};
 use serde_json::{Map, Value, json};
 
 use super::object::{Object, Spec, typed};
@@ -20,6 +24,9 @@ pub(super) fn read(fields: Map<String, Value>, _: &str) -> Result<Spec, String> 
         (&mut spec.timeout_seconds, Rules::DEFAULT_TIMEOUT_S),
     ] {
         *seconds = if *seconds == 0 { default } else { *seconds };
+    }
+    if !spec.witness.is_empty() && spec.lease_seconds == 0 {
+        spec.lease_seconds = Witness::DEFAULT_TTL_S;
     }
     spec.remote.get_or_insert_default().keep_seconds.get_or_insert(Destination::DEFAULT_KEEP_S);
     (spec.rehearsals, spec.time_zone) = match spec.rehearsals.as_str() {

@@ -60,6 +60,16 @@ pub enum AdviceChange {
         /// Each VM with its target.
         moves: Vec<(VmId, HostId)>,
     },
+    /// A rented VM takes its disk to another region or an own host. Only a user begins that, since it needs a script in
+    /// the guest.
+    Migrate {
+        /// The VM to migrate.
+        vm: VmId,
+        /// The advice is out of date once the VM differs from this.
+        from: Shape,
+        /// The VM after the migration.
+        to: Shape,
+    },
 }
 
 /// The reason why VMs leave a host.
@@ -121,7 +131,9 @@ impl AdviceChange {
     #[must_use]
     pub const fn subject(&self) -> AdviceSubject {
         match self {
-            AdviceChange::Vm { vm, .. } => AdviceSubject::Vm(*vm),
+            AdviceChange::Vm { vm, .. } | AdviceChange::Migrate { vm, .. } => {
+                AdviceSubject::Vm(*vm)
+            }
             AdviceChange::Host { host, .. } => AdviceSubject::Host(*host),
         }
     }
@@ -130,7 +142,7 @@ impl AdviceChange {
     #[must_use]
     pub fn moves(&self) -> &[(VmId, HostId)] {
         match self {
-            AdviceChange::Vm { .. } => &[],
+            AdviceChange::Vm { .. } | AdviceChange::Migrate { .. } => &[],
             AdviceChange::Host { moves, .. } => moves,
         }
     }
@@ -139,7 +151,7 @@ impl AdviceChange {
     #[must_use]
     pub const fn goal(&self) -> Option<HostGoal> {
         match self {
-            AdviceChange::Vm { .. } => None,
+            AdviceChange::Vm { .. } | AdviceChange::Migrate { .. } => None,
             AdviceChange::Host { goal, .. } => Some(*goal),
         }
     }
@@ -154,6 +166,7 @@ impl AdviceChange {
         match self {
             AdviceChange::Vm { from, to, .. } if from.host == to.host => Disruption::Restart,
             AdviceChange::Vm { .. } => Disruption::NewDisks,
+            AdviceChange::Migrate { .. } => Disruption::Restart,
             AdviceChange::Host { moves, .. } => Disruption::Moves(moves.len()),
         }
     }
@@ -173,10 +186,12 @@ impl AdviceChange {
     pub(super) fn is_same_as(&self, other: &AdviceChange) -> bool {
         self.subject() == other.subject()
             && match (self, other) {
-                (AdviceChange::Vm { from, to, .. }, AdviceChange::Vm { from: a, to: b, .. }) => {
-                    from.matches(a) && to.matches(b)
-                }
-                _ => self.goal() == other.goal(),
+                (AdviceChange::Vm { from, to, .. }, AdviceChange::Vm { from: a, to: b, .. })
+                | (
+                    AdviceChange::Migrate { from, to, .. },
+                    AdviceChange::Migrate { from: a, to: b, .. },
+                ) => from.matches(a) && to.matches(b),
+                _ => self.goal().is_some() && self.goal() == other.goal(),
             }
     }
 
@@ -184,7 +199,9 @@ impl AdviceChange {
     #[must_use]
     pub fn describe(&self, state: &State) -> String {
         match self {
-            AdviceChange::Vm { from, to, .. } => describe_shapes(state, from, to),
+            AdviceChange::Vm { from, to, .. } | AdviceChange::Migrate { from, to, .. } => {
+                describe_shapes(state, from, to)
+            }
             AdviceChange::Host { goal: HostGoal::Sleep, .. } => "switched off".to_owned(),
             AdviceChange::Host { goal: HostGoal::MakeRoom, .. } => "room for a large VM".to_owned(),
             AdviceChange::Host { goal: HostGoal::Relieve, .. } => "less load".to_owned(),

@@ -66,6 +66,11 @@ pub(super) fn apply(
         if let Some(reason) = state.advice_refusal(&row.proposal.change) {
             return Err(refusal(row.id, &format!("is out of date: {reason}")));
         }
+        if let Some(command) = state.advice_command(&row.proposal.change) {
+            let message =
+                format!("advice {} needs a script in the guest; begin with `{command}`", row.id);
+            return Err(Rejected::new(Reason::VmState, message));
+        }
         let project = row.project.as_ref().and_then(|name| state.projects.get(name));
         match project.filter(|_| when != When::Now) {
             Some(project) if when == When::Window && project.advice.window.is_none() => {
@@ -117,6 +122,7 @@ fn check_undo(state: &State, change: &AdviceChange) -> Result<(), String> {
     require(is_free, "other advice is being applied")?;
     let (vm, from, to) = match change {
         AdviceChange::Vm { vm, from, to } => (vm, from, to),
+        AdviceChange::Migrate { .. } => return Err("migrate the VM back instead".to_owned()),
         AdviceChange::Host { host, moves, .. } => return hosts::check_undo(state, *host, moves),
     };
     let vm = state.vms.get(vm).filter(|vm| !vm.deleting).ok_or("the VM was deleted")?;

@@ -145,6 +145,7 @@ impl Permits {
                 && self.allows_automatic()
                 && (self.daily_used == 0 || used <= self.daily_max)
                 && !change.is_relief()
+                && state.advice_command(change).is_none()
                 && state.advice_refusal(change).is_none()
         };
         if is_allowed {

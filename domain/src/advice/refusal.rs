@@ -56,6 +56,9 @@ impl State {
     pub fn advice_refusal(&self, change: &AdviceChange) -> Option<String> {
         match change {
             AdviceChange::Vm { vm, from, to } => self.check_vm_change(*vm, from, to).err(),
+            AdviceChange::Migrate { vm, from, to } => {
+                self.check_disk_migration(*vm, from, to).err()
+            }
             AdviceChange::Host { host, goal, moves } => self.check_moves(*host, *goal, moves).err(),
         }
     }

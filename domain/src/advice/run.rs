@@ -93,6 +93,7 @@ impl Runner<'_> {
             }
             AdviceChange::Vm { vm, from, to } if is_undo => (vm, to, from),
             AdviceChange::Vm { vm, from, to } => (vm, from, to),
+            AdviceChange::Migrate { .. } => return Err("only a user can begin it".to_owned()),
         };
         let Some(vm) = self.draft.state().vms.get(vm).filter(|vm| !vm.deleting).cloned() else {
             return Ok(Progress::Failed("the VM was deleted".to_owned()));

@@ -71,7 +71,8 @@ pub(super) fn record_change(draft: &mut Draft, advice: &Advice) {
 fn after_change(state: &State, advice: &Advice) -> Option<Saving> {
     let open = state.saving_of(advice.proposal.change.subject());
     match advice.proposal.change {
-        AdviceChange::Vm { vm, ref from, ref to } => {
+        AdviceChange::Vm { vm, ref from, ref to }
+        | AdviceChange::Migrate { vm, ref from, ref to } => {
             // A size that a user has chosen meanwhile ends the saving.
             let target = if advice.status == AdviceStatus::Undoing { from } else { to };
             let vm = state.vms.get(&vm).filter(|vm| target.is_size_of(vm))?;

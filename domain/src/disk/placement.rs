@@ -60,7 +60,7 @@ pub fn disk_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     staying
         .find_map(|volume| volume.host_refusal(host))
         .or_else(|| layer_refusal(state, vm, source?, host))
-        .or_else(|| remote::host_refusal(vm, host))
+        .or_else(|| remote::host_refusal(state, vm, host))
         .or_else(|| restore::host_refusal(state, vm, host))
         .or_else(|| replica::host_refusal(state, vm, host))
 }

@@ -6,6 +6,7 @@ use crate::{
     id::VmId,
     limit,
     operation::{Status, Step},
+    remote,
     setting::Key,
     vm::{Desired, Vm},
 };
@@ -100,7 +101,9 @@ impl State {
             }
             Role::Retiring => return Action::Release,
         }
-        if let Some(action) = self.next_for_migrating(instance) {
+        if let Some(action) =
+            self.next_for_migrating(instance).or_else(|| remote::next_action(vm, instance))
+        {
             return action;
         }
         // Restarting a crashed guest is not an operation, so it needs no worker.
@@ -163,7 +166,7 @@ impl State {
             (Phase::Ready | Phase::Stopped, Desired::Running | Desired::Paused) => {
                 match vm.restarts.not_before_ms {
                     _ if !vm.may_start() => Action::Idle,
-                    _ if self.awaits_standby(vm) => Action::Idle,
+                    _ if self.awaits_standby(vm) || self.is_cutting_over(vm) => Action::Idle,
                     not_before if not_before > self.now_ms => Action::Wait(not_before),
                     // Poll, because this host gets no event when the other instance is removed, or a provider is
                     // confirmed.

@@ -29,6 +29,8 @@ pub enum EndReason {
     /// It was sent to another host, and has not executed here since its copy was complete. A missing process does not
     /// prove this: the guest may have resumed after the copy.
     Migrated,
+    /// Another cluster has its complete state, and it was ended here before it could resume. Since protocol 6.
+    HandedOver,
 }
 
 /// The state of an instance, as a driver observed it.

@@ -110,7 +110,7 @@ impl State {
             | ObservedState::Ready
             | ObservedState::Incoming
             | ObservedState::Arrived
-            | ObservedState::Stopped(EndReason::Migrated) => false,
+            | ObservedState::Stopped(EndReason::Migrated | EndReason::HandedOver) => false,
         }
     }
 }

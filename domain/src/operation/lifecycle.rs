@@ -116,7 +116,7 @@ pub(crate) fn guest_ended(draft: &mut Draft, vm: VmId, ended: EndReason) {
     let cause = match ended {
         EndReason::Shutdown => "the guest shut itself down",
         EndReason::Killed => "the guest's power was cut",
-        EndReason::Crashed | EndReason::Migrated => "the guest crashed",
+        EndReason::Crashed | EndReason::Migrated | EndReason::HandedOver => "the guest crashed",
     };
     match operation.kind {
         Kind::Create

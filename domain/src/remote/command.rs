@@ -84,6 +84,8 @@ pub enum SourceReport {
     Activated,
     /// The migration cannot continue, for this reason.
     Failed(String),
+    /// The stream of a live migration has failed, for this reason. After the switch that does not matter.
+    StreamFailed(String),
     /// The time to keep the passive copy is over, and another cluster still has the VM.
     Expired,
     /// Nothing is left to do at the target. The passive copy stays.
@@ -96,7 +98,9 @@ impl ResourceCommand for RemoteCommand {
             RemoteCommand::Migrate { .. } => Facts::OPERATOR.grows(),
             RemoteCommand::Receive { order, .. } => match **order {
                 Order::Offer(_) | Order::Commit { .. } => Facts::OPERATOR.grows(),
-                Order::Begin { .. } | Order::Activate { .. } | Order::Cancel => Facts::OPERATOR,
+                Order::Begin { .. } | Order::Expect(_) | Order::Activate { .. } | Order::Cancel => {
+                    Facts::OPERATOR
+                }
             },
             RemoteCommand::Activate(_) => Facts::OPERATOR,
             RemoteCommand::Report { .. } | RemoteCommand::Yield { .. } => Facts::NODE,

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
-    Content, Incoming, Offer, Passive,
+    Content, Incoming, Offer, Passive, live,
     passive::{discard_copy, drop_volumes},
     target::{Receiver, busy, is_volume_ready, refusal},
 };
@@ -74,7 +74,7 @@ impl Receiver {
     /// Prepares an earlier copy for the differences. If it must delete something first, the source repeats the offer.
     pub(super) fn reuse(&self, draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<(), Rejected> {
         let (state, name) = (draft.state(), &vm.name);
-        let Some(passive) = vm.passive() else {
+        let Some(passive) = vm.passive().filter(|_| vm.cloud_role().is_none()) else {
             return Err(refusal(format!("VM {name} is still active there")));
         };
         if self.term <= vm.remote_term() {
@@ -103,7 +103,9 @@ impl Receiver {
         }
         remove_unoffered_snapshots(draft, vm, offer);
         let updated = update(draft, vm, offer)?;
-        self.expect(draft, &updated, offer, passive.content.clone())
+        let is_streamed = matches!(passive.content, Content::Streaming(_));
+        let content = if is_streamed { Content::Abandoned } else { passive.content.clone() };
+        self.expect(draft, &updated, offer, content)
     }
 
     /// Stores the VM as a passive copy that expects the orders of this term.
@@ -115,6 +117,15 @@ impl Receiver {
         content: Content,
     ) -> Result<(), Rejected> {
         let state = draft.state();
+        if offer.is_live {
+            live::ensure_allowed(state)?;
+            if vm.nic_macs() != offer.macs {
+                return Err(refusal(format!(
+                    "VM {} gets other MAC addresses there; omit --live",
+                    vm.name
+                )));
+            }
+        }
         let is_missing = |name: &&Name| state.firewalls_of(vm).all(|it| it.name != **name);
         if let Some(name) = offer.firewalls.iter().find(is_missing) {
             return Err(refusal(format!(

@@ -39,11 +39,13 @@ pub enum Order {
         /// The fence under which they were written.
         fence: Fence,
     },
+    /// Accepts the stream of a live migration, on top of the checkpoint with this id.
+    Expect(Digest),
     /// Makes the copy the active VM. The source is passive.
     Activate {
-        /// The id of the stopped guest's checkpoint.
+        /// The id of the last checkpoint.
         snapshot: Digest,
-        /// Whether to start the guest.
+        /// Whether to start or resume the guest.
         start: bool,
         /// How long the source keeps its copy, seconds. The checkpoint stays for as long, as the base of a return.
         keep_s: u32,
@@ -60,6 +62,8 @@ pub struct Offer {
     pub cluster: Name,
     /// Whether it only updates a standby copy, and no activation follows.
     pub is_standby: bool,
+    /// Whether the guest is to arrive without a reboot.
+    pub is_live: bool,
     /// The VM's name.
     pub name: Name,
     /// See [`Vm::first_name`].
@@ -145,6 +149,7 @@ impl State {
         Offer {
             cluster: self.cluster.as_ref().map_or_else(Name::first, |it| it.name.clone()),
             is_standby: !vm.is_in_transit(),
+            is_live: to.live.is_some(),
             name: vm.name.clone(),
             first_name: vm.first_name.clone(),
             spec,

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::{Content, Outgoing, Passive, Step, Term, source};
 use crate::{
-    Draft, State,
+    Draft, State, cloud_migration,
     disk::{Layer, Rollback},
-    host::{Capability, Host},
+    host::{Capability, Fencing, Host},
     id::{Digest, OperationId, VmId, VolumeId},
     instance::{Instance, Phase},
     name::Name,
@@ -154,6 +154,9 @@ impl State {
 
 pub(super) fn activate_by_user(draft: &mut Draft, id: VmId) -> Result<(), Rejected> {
     let vm = vm::find_vm(draft, id, None)?;
+    if vm.cloud_role().is_some() {
+        return cloud_migration::activate(draft, &vm);
+    }
     take_over(draft, &vm, vm.remote_term().after_takeover()).map_err(|reason| {
         Rejected::new(Reason::VmState, format!("VM {} cannot be activated: {reason}", vm.name))
     })?;
@@ -174,9 +177,11 @@ pub(crate) fn take_over(draft: &mut Draft, old: &Vm, term: Term) -> Result<(), S
         Content::Unknown => {
             attach_all_reserved(draft, old).map(|()| None).map_err(|it| it.message)?
         }
-        Content::Image | Content::Snapshot(_) | Content::Receiving { .. } => {
-            Some(checkpoint.clone().ok_or("its disks have not arrived")?)
-        }
+        Content::Image
+        | Content::Snapshot(_)
+        | Content::Receiving { .. }
+        | Content::Streaming(_)
+        | Content::Abandoned => Some(checkpoint.clone().ok_or("its disks have not arrived")?),
     };
     let vm = make_active(draft, old).with_remote(|remote| {
         (remote.term, remote.replication) = (term, None);
@@ -186,7 +191,12 @@ pub(crate) fn take_over(draft: &mut Draft, old: &Vm, term: Term) -> Result<(), S
         remote.outgoing = old.outgoing().map(cancel);
         remote.isolation.iter_mut().for_each(|it| it.is_ending = true);
     });
-    let desired = if vm.isolation().is_some() { Desired::Killed } else { Desired::Stopped };
+    // The guest of a rehearsal or of an unfinished live migration must not shut down in an orderly way.
+    let desired = if vm.isolation().is_some() || old.expects_stream() {
+        Desired::Killed
+    } else {
+        Desired::Stopped
+    };
     match base {
         Some(base) => load_checkpoint(draft, &Vm { desired, ..vm }, &base),
         None => draft.put(Vm { desired, ..vm }),
@@ -276,8 +286,18 @@ pub(super) fn reconcile(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// Returns why a host cannot receive a VM from another cluster, as a phrase for a placement summary.
-pub(crate) fn host_refusal(vm: &Vm, host: &Host) -> Option<String> {
+/// Returns why a host cannot receive a VM from elsewhere or enforce its site lease, as a phrase for a placement summary.
+pub(crate) fn host_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
+    if host.fencing() == Fencing::None && state.needs_site_lease(vm) {
+        return Some("without a guard, which the witness requires".to_owned());
+    }
     let can_receive = host.supports(Capability::Replicas) && host.supports(Capability::Backup);
-    (vm.incoming().is_some() && !can_receive).then(|| "unable to receive disks".to_owned())
+    let is_receiving = match state.cloud_migration_of(vm).filter(|row| row.is_arriving(vm)) {
+        Some(row) if !row.options.to.admits(host) => {
+            return Some("not the migration's target".to_owned());
+        }
+        Some(_) => host.zone().is_none(),
+        None => vm.incoming().is_some(),
+    };
+    (is_receiving && !can_receive).then(|| "unable to receive disks".to_owned())
 }

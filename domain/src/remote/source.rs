@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::{
-    CLUSTER_KIND, Content, Destination, Outgoing, SourceReport, Step, Term,
+    CLUSTER_KIND, Content, Destination, Outgoing, SourceReport, Step, Term, live,
     passive::{make_passive, release_checkpoints},
 };
 use crate::{
@@ -12,7 +12,7 @@ use crate::{
     disk::Layer,
     host::Capability,
     id::{OperationId, VmId},
-    instance::Phase,
+    instance::{EndReason, Phase},
     limit,
     name::Name,
     operation::{self, Kind, Operation, Status, StepName},
@@ -21,6 +21,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     setting::Key,
     snapshot::{self, Purpose},
+    standby::EXEMPT_LABEL,
     vm::{self, Desired, Vm},
     vm_group,
     volume::Volume,
@@ -45,6 +46,10 @@ pub(super) fn begin(
         return Err(Rejected::new(Reason::VmBusy, message));
     }
     check_vm(draft.state(), &vm)?;
+    if let Some(reason) = to.live.and_then(|_| live::obstacle(draft.state(), &vm)) {
+        let message = format!("VM {} cannot migrate live: {reason}; omit --live", vm.name);
+        return Err(Rejected::new(Reason::VmState, message));
+    }
     snapshot::check_limits(draft, &vm)?;
     let opened = operation::open(draft, operation, Kind::RemoteMigrate, &vm)?;
     let outgoing = Outgoing {
@@ -105,6 +110,8 @@ fn check_vm(state: &State, vm: &Vm) -> Result<(), Rejected> {
     };
     let reason = if instance.is_none() {
         format!("it is {}, and must be running or stopped", state.phase(vm).as_str())
+    } else if state.needs_site_lease(vm) {
+        format!("its standby site could start it; give it the label {EXEMPT_LABEL} first")
     } else if let Some(reason) = unfit_reason(state, vm) {
         reason
     } else if let Some(volume) = state.volumes_of(vm.id).find(is_unfit) {
@@ -154,19 +161,19 @@ fn store(draft: &mut Draft, vm: &Vm, outgoing: Outgoing) {
     draft.put(vm.with_remote(|remote| remote.outgoing = Some(outgoing)));
 }
 
-fn unfinished(draft: &Draft, id: OperationId) -> Option<Operation> {
+pub(crate) fn unfinished(draft: &Draft, id: OperationId) -> Option<Operation> {
     let row = draft.state().operations.get(&id).filter(|it| !it.status.is_final());
     row.map(|row| Operation::clone(row))
 }
 
-fn show_step(draft: &mut Draft, id: OperationId, step: StepName) {
+pub(crate) fn show_step(draft: &mut Draft, id: OperationId, step: StepName) {
     if let Some(row) = unfinished(draft, id) {
         let row = Operation { message: String::new(), ..row }.at_step(step, draft.wall_ms());
         draft.put(row);
     }
 }
 
-fn end_operation(draft: &mut Draft, id: OperationId, status: Status, message: &str) {
+pub(crate) fn end_operation(draft: &mut Draft, id: OperationId, status: Status, message: &str) {
     let message = limit::truncate(message);
     match draft.state().operations.get(&id).cloned() {
         Some(row) if !row.status.is_final() => operation::end(draft, id, status, message),
@@ -212,7 +219,9 @@ pub(super) fn record(draft: &mut Draft, id: VmId, operation: OperationId, report
             let message = format!("{reason}; repair the VM there, or see `novacron vm activate`");
             end_operation(draft, operation, Status::Stuck, &message);
         }
-        SourceReport::Failed(reason) if step.is_before_switch() => {
+        SourceReport::Failed(reason) | SourceReport::StreamFailed(reason)
+            if step.is_before_switch() =>
+        {
             end_operation(draft, operation, Status::RolledBack, &reason);
         }
         SourceReport::Expired if draft.state().is_copy_expired(&vm) => vm::discard(draft, id),
@@ -222,6 +231,7 @@ pub(super) fn record(draft: &mut Draft, id: VmId, operation: OperationId, report
         SourceReport::Copied(_)
         | SourceReport::Activated
         | SourceReport::Failed(_)
+        | SourceReport::StreamFailed(_)
         | SourceReport::Expired
         | SourceReport::Finished => {}
     }
@@ -239,7 +249,7 @@ impl State {
     }
 }
 
-/// Begins another round, or stops the guest.
+/// Begins another round or the stream, or stops the guest.
 fn end_round(draft: &mut Draft, vm: &Vm, outgoing: Outgoing) {
     let (state, now_ms) = (draft.state(), draft.state().now_ms);
     let is_running = vm.desired == Desired::Running;
@@ -250,6 +260,19 @@ fn end_round(draft: &mut Draft, vm: &Vm, outgoing: Outgoing) {
         && has_space_for_checkpoints(state, vm, 2)
     {
         return begin_round(draft, vm, outgoing);
+    }
+    if outgoing.to.live.is_some()
+        && state.instance_of(vm.id).is_some_and(|it| it.phase == Phase::Running)
+    {
+        return store(draft, vm, Outgoing { step: Step::Stream, ..outgoing });
+    }
+    if outgoing.to.live.is_some() {
+        return end_operation(
+            draft,
+            outgoing.operation,
+            Status::RolledBack,
+            "the guest is not running",
+        );
     }
     show_step(draft, outgoing.operation, StepName::ShutDown);
     let vm = Vm { desired: Desired::Stopped, desired_since_ms: now_ms, ..vm.clone() };
@@ -286,6 +309,8 @@ pub(super) fn reconcile(draft: &mut Draft, id: VmId) {
     if unfinished(draft, operation).is_none() || vm.deleting {
         return roll_back(draft, &vm, outgoing);
     }
+    let is_handed_over =
+        instance.as_ref().is_some_and(|it| it.ended == Some(EndReason::HandedOver));
     if let Some(failed) = instance.filter(|it| it.phase == Phase::Failed) {
         let reason = failed.failure.as_deref().unwrap_or_default();
         return end_operation(draft, operation, Status::RolledBack, reason);
@@ -294,6 +319,22 @@ pub(super) fn reconcile(draft: &mut Draft, id: VmId) {
         (Step::Stop, true) => {
             begin_round(draft, &vm, Outgoing { step: Step::Final, ..outgoing });
             show_step(draft, operation, StepName::Copy);
+        }
+        (Step::Stream, true) if is_handed_over => {
+            let vm = Vm {
+                desired: Desired::Stopped,
+                restarts: vm.restarts.reset_backoff(),
+                ..Vm::clone(&vm)
+            };
+            switch(draft, &vm, Outgoing { has_stopped_guest: true, ..outgoing });
+        }
+        (Step::Stream, true) => {
+            end_operation(
+                draft,
+                operation,
+                Status::RolledBack,
+                "the guest has ended during the migration",
+            );
         }
         // A start was still on its way to the host, so the checkpoint lacks the guest's last writes.
         (Step::Final, false) => {

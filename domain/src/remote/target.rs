@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{
-    Content, Order, SnapshotOffer, Term,
+    Content, Order, SnapshotOffer, Term, live,
     passive::{attach_reserved, discard_copy, drop_volumes, make_active, roll_back},
 };
 use crate::{
@@ -76,6 +76,7 @@ impl Receiver {
                 Err(refusal(format!("the copy of VM {} does not expect this transfer", vm.name)))
             }
             (Order::Begin { snapshot, base }, Some(vm)) => begin(draft, vm, snapshot, base),
+            (Order::Expect(snapshot), Some(vm)) => live::expect(draft, vm, snapshot),
             (Order::Commit { snapshot, fence }, Some(vm)) => commit(draft, vm, snapshot, fence),
             (Order::Activate { snapshot, start, keep_s }, Some(vm)) => {
                 activate(draft, vm, snapshot, keep_s)?;
@@ -178,10 +179,18 @@ fn commit(draft: &mut Draft, vm: &Vm, id: Digest, fence: Fence) -> Result<(), Re
 
 fn activate(draft: &mut Draft, vm: &Vm, id: Digest, keep_s: u32) -> Result<(), Rejected> {
     let state = draft.state();
-    if vm.passive().map(|passive| &passive.content) != Some(&Content::Snapshot(id)) {
-        return Err(refusal(format!("the copy of VM {} lacks the guest's last writes", vm.name)));
+    match vm.passive().map(|passive| &passive.content) {
+        Some(Content::Streaming(base)) if *base == id => {}
+        Some(Content::Snapshot(last)) if *last == id => {
+            _ = state.idle_instance(vm).ok_or_else(|| busy(vm))?
+        }
+        _ => {
+            return Err(refusal(format!(
+                "the copy of VM {} lacks the guest's last writes",
+                vm.name
+            )));
+        }
     }
-    state.idle_instance(vm).ok_or_else(|| busy(vm))?;
     let (offered, now_ms) = (vm.incoming().map(|it| it.snapshots.as_slice()), state.now_ms);
     let rows = state.shared_snapshots(vm).into_iter();
     let rows: Vec<_> = rows.map(|row| (state.snapshot_id(row), row.clone())).collect();

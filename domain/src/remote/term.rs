@@ -23,7 +23,7 @@ impl Term {
     }
 
     /// The term of its latest takeover.
-    pub(super) const fn takeover(self) -> Term {
+    pub(crate) const fn takeover(self) -> Term {
         Term(self.0 & !Term::TRANSFERS)
     }
 

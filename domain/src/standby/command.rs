@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    CopyReport, Outbound, Plan, Rules, Standby, find, find_or_new, plan, replication, run, start,
-    switchover,
+    CopyReport, LeaseReport, Outbound, Plan, Rules, Standby, Witness, WitnessReport, find,
+    find_or_new, lease, plan, replication, run, start, switchover, witness,
 };
 use crate::{
     Draft, Fence, State,
@@ -24,10 +24,11 @@ use crate::{
 #[serde(deny_unknown_fields)]
 pub enum StandbyCommand {
     /// Begins to copy the project's VMs to another cluster, or changes the rules for that.
-    Set(Name, Destination, Box<Rules>),
+    Set(Name, Destination, Box<Rules>, Option<Witness>),
     /// Stops copying, and forgets the plan and the reports. Passive copies stay.
     Delete(Name),
-    /// Records the user's confirmation that the standby site has not taken over. Waiting guests then start.
+    /// Records the user's confirmation that the standby site has not taken over. Waiting guests then start, and a
+    /// site lease whose witness was removed ends.
     Confirm(Name),
     /// Stops all guests, sends their last writes, and lets the standby site start them.
     SwitchOver(Name),
@@ -70,6 +71,10 @@ pub enum StandbyCommand {
     },
     /// Reports the result of the program that follows the run with this number. `None`: no program is configured.
     Notified(Name, u32, Option<Result<(), String>>),
+    /// Reports on the site lease of a source.
+    Lease(Name, LeaseReport),
+    /// Reports on the source's lock at the witness. Fails over if both of its locks have expired.
+    Witnessed(Name, WitnessReport),
 }
 
 impl ResourceCommand for StandbyCommand {
@@ -85,6 +90,8 @@ impl ResourceCommand for StandbyCommand {
             | StandbyCommand::Cancel(_) => Facts::OPERATOR,
             StandbyCommand::RehearseBySchedule(_)
             | StandbyCommand::Sent(..)
+            | StandbyCommand::Lease(..)
+            | StandbyCommand::Witnessed(..)
             | StandbyCommand::Report { .. }
             | StandbyCommand::Checked { .. }
             | StandbyCommand::Notified(..) => Facts::NODE,
@@ -100,7 +107,11 @@ impl ResourceCommand for StandbyCommand {
             draft.reply_object(Standby::KIND, project);
         }
         match self {
-            StandbyCommand::Set(project, to, rules) => set(draft, &project, to, *rules),
+            StandbyCommand::Set(project, to, rules, witness) => {
+                set(draft, &project, to, *rules, witness)
+            }
+            StandbyCommand::Lease(project, report) => lease::record(draft, &project, report),
+            StandbyCommand::Witnessed(project, report) => witness::record(draft, &project, report),
             StandbyCommand::Delete(project) => delete(draft, &project),
             StandbyCommand::Confirm(project) => replication::confirm_all(draft, &project),
             StandbyCommand::SwitchOver(project) => switchover::begin(draft, &project),
@@ -137,13 +148,21 @@ impl StandbyCommand {
             | StandbyCommand::Cancel(project)
             | StandbyCommand::Receive(project, _)
             | StandbyCommand::Sent(project, _)
+            | StandbyCommand::Lease(project, _)
+            | StandbyCommand::Witnessed(project, _)
             | StandbyCommand::Notified(project, ..) => Some(project),
             StandbyCommand::Report { .. } | StandbyCommand::Checked { .. } => None,
         }
     }
 }
 
-fn set(draft: &mut Draft, project: &Name, to: Destination, rules: Rules) -> Result<(), Rejected> {
+fn set(
+    draft: &mut Draft,
+    project: &Name,
+    to: Destination,
+    rules: Rules,
+    witness: Option<Witness>,
+) -> Result<(), Rejected> {
     remote::check_destination(draft, project, &to)?;
     rules.validate()?;
     let mut row = find_or_new(draft.state(), project);
@@ -153,14 +172,19 @@ fn set(draft: &mut Draft, project: &Name, to: Destination, rules: Rules) -> Resu
         let message = format!("project {project} has a standby at another site; delete that first");
         return Err(Rejected::new(Reason::FieldImmutable, message));
     }
-    let rules = Arc::new(rules);
-    row.outbound = Some(Outbound { to, rules, switchover: None, rolled_back: None, problem: None });
+    let (rules, lease) = (Arc::new(rules), lease::with_witness(draft, &row, &to, witness)?);
+    row.outbound =
+        Some(Outbound { to, rules, lease, switchover: None, rolled_back: None, problem: None });
     draft.put(row);
     Ok(())
 }
 
 fn delete(draft: &mut Draft, project: &Name) -> Result<(), Rejected> {
     let row = find(draft.state(), project)?;
+    if row.lease().is_some() {
+        let message = "the standby site would fail over; set the standby without a witness first";
+        return Err(Rejected::new(Reason::VmState, message));
+    }
     row.ensure_no_run(draft.state())?;
     row.ensure_no_switchover()?;
     for vm in draft.state().vms_in(project).cloned().collect::<Vec<_>>() {

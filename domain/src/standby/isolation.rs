@@ -38,9 +38,10 @@ impl Vm {
         self.remote.as_ref()?.isolation.as_ref()
     }
 
-    /// Whether its guest may start: it is active, or in a rehearsal.
+    /// Whether its guest may start: it is active, in a rehearsal, or the target of a cloud migration.
     pub(crate) fn may_start(&self) -> bool {
         self.isolation().map_or(self.passive().is_none(), |it| !it.is_ending)
+            || self.cloud_role() == Some(crate::cloud_migration::Role::Target)
     }
 }
 

@@ -4,7 +4,9 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Inbound, Rules, Standby, Switchover, find, find_or_new, start, switchover};
+use super::{
+    Claim, Inbound, Rules, Standby, Switchover, find, find_or_new, start, switchover, witness,
+};
 use crate::{
     Draft, Revision, State,
     id::{ClusterId, VmId},
@@ -34,6 +36,8 @@ pub struct Plan {
     pub vms: Vec<PlannedVm>,
     /// The VMs of a committed switchover, each with the term of its last round.
     pub handed_over: Vec<(VmId, Term)>,
+    /// Set if the standby site may fail over by itself.
+    pub claim: Option<Claim>,
 }
 
 /// A VM in a plan.
@@ -44,6 +48,8 @@ pub struct PlannedVm {
     pub id: VmId,
     /// The VM's name.
     pub name: Name,
+    /// The term of the latest takeover that the source knows.
+    pub takeover: Term,
     /// Whether a run starts it.
     pub is_running: bool,
     /// Whether the source knows that it has a copy. Only then does the source ask before it starts the guest.
@@ -67,6 +73,7 @@ impl State {
         let planned = |vm: &Arc<Vm>| PlannedVm {
             id: vm.id,
             name: vm.name.clone(),
+            takeover: vm.remote_term().takeover(),
             is_running: vm
                 .handover()
                 .map_or(matches!(vm.desired, Desired::Running | Desired::Paused), |it| {
@@ -84,6 +91,7 @@ impl State {
             revision: self.revision(),
             rules: outbound.rules.clone(),
             keep_s: outbound.to.keep_s,
+            claim: row.lease().filter(|it| !it.is_withdrawn).map(|it| it.claim.clone()),
             vms: vms.take(limit::STANDBY_VMS_MAX).map(planned).collect(),
             handed_over: handed_over.iter().flatten().map(|vm| (vm.id, vm.remote_term())).collect(),
         })
@@ -108,11 +116,13 @@ pub(super) fn receive(draft: &mut Draft, project: &Name, plan: Plan) -> Result<(
     if old.as_ref().is_some_and(|it| it.plan.revision > plan.revision) {
         return Ok(());
     }
+    witness::check_claim(draft.state(), project, &plan)?;
     let unlisted = expire_unlisted(draft, project, &plan, old.as_deref());
     let inbound = Inbound {
         plan,
         received_ms: draft.state().now_ms,
         received_wall_ms: wall_ms,
+        witness_problem: old.as_ref().and_then(|it| it.witness_problem.clone()),
         rehearsed_wall_ms: old.map_or(wall_ms, |it| it.rehearsed_wall_ms),
         unlisted,
     };

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{EXEMPT_LABEL, Handover, find};
+use super::{EXEMPT_LABEL, Handover, find, lease};
 use crate::{
     Draft, Fence, State,
     disk::Layer,
@@ -136,7 +136,15 @@ pub(super) fn begin_due_rounds(draft: &mut Draft, project: &Name) {
             begin_round(draft, &vm);
         }
     }
-    others.iter().for_each(|vm| stop(draft, vm));
+    for vm in others {
+        // The standby site may have taken over, and only the copying finds that out.
+        let must_ask = vm
+            .replication()
+            .is_some_and(|it| it.delivered.is_some() && it.confirmed == Fence::ZERO);
+        if !must_ask && !draft.state().needs_site_lease(&vm) {
+            stop(draft, &vm);
+        }
+    }
 }
 
 pub(super) fn begin_round(draft: &mut Draft, vm: &Vm) {
@@ -155,8 +163,8 @@ pub(super) fn stop(draft: &mut Draft, vm: &Vm) {
 }
 
 pub(super) fn confirm_all(draft: &mut Draft, project: &Name) -> Result<(), Rejected> {
+    lease::end_withdrawn(draft, &find(draft.state(), project)?);
     let state = draft.state();
-    find(state, project)?;
     let held = state.vms_in(project).filter(|vm| state.awaits_standby(vm));
     let held = held.filter_map(|vm| Some((vm.clone(), state.host_of(vm)?.fence)));
     for (vm, lease) in held.collect::<Vec<_>>() {

@@ -26,6 +26,8 @@ pub struct Run {
     pub number: u32,
     /// The reason for the run.
     pub kind: RunKind,
+    /// The TTL of the site lease, which passes before an automatic failover, seconds. Rehearsals count it too.
+    pub detection_s: u32,
     /// Its beginning: lease time, milliseconds.
     pub begun_ms: u64,
     /// The same in Unix milliseconds.
@@ -50,7 +52,7 @@ pub struct Run {
 pub enum RunKind {
     /// A test in private networks.
     Rehearsal,
-    /// A user has confirmed that the source is off.
+    /// A user has confirmed that the source is off, or its site lease has expired.
     Failover,
     /// The source has handed its VMs over.
     Switchover,

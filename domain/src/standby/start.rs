@@ -46,7 +46,7 @@ impl Standby {
     }
 }
 
-fn has_copies(state: &State, row: &Standby, inbound: &Inbound) -> bool {
+pub(super) fn has_copies(state: &State, row: &Standby, inbound: &Inbound) -> bool {
     state.standby_vms(row, inbound).any(|(_, copy)| copy.is_some())
 }
 
@@ -68,9 +68,12 @@ pub(super) fn rehearsal(draft: &mut Draft, project: &Name) -> Result<(), Rejecte
     row.ensure_no_run(draft.state())?;
     row.inbound =
         Some(Arc::new(Inbound { rehearsed_wall_ms: draft.wall_ms(), ..Inbound::clone(&inbound) }));
-    begin(draft, row, RunKind::Rehearsal, |draft, row, planned, vm| match planned.is_running {
-        true => isolation::isolate(draft, row, vm),
-        false => Ok(()),
+    let detection_s = inbound.plan.claim.as_ref().map_or(0, |claim| claim.ttl_s);
+    begin(draft, row, RunKind::Rehearsal, detection_s, |draft, row, planned, vm| {
+        match planned.is_running {
+            true => isolation::isolate(draft, row, vm),
+            false => Ok(()),
+        }
     });
     Ok(())
 }
@@ -85,10 +88,15 @@ pub(super) fn failover(draft: &mut Draft, project: &Name, force: bool) -> Result
         );
         return Err(Rejected::new(Reason::VmState, message));
     }
-    begin(draft, row, RunKind::Failover, |draft, _, _, vm| {
+    take_over(draft, row, 0);
+    Ok(())
+}
+
+/// Begins a failover. The source's guests have ended.
+pub(super) fn take_over(draft: &mut Draft, row: Standby, detection_s: u32) {
+    begin(draft, row, RunKind::Failover, detection_s, |draft, _, _, vm| {
         remote::take_over(draft, vm, vm.remote_term().after_takeover())
     });
-    Ok(())
 }
 
 /// Begins a run if the plan hands over copies that are still passive.
@@ -100,7 +108,7 @@ pub(super) fn switchover(draft: &mut Draft, project: &Name) -> Result<(), Reject
     };
     if state.standby_vms(&row, &inbound).any(|(_, copy)| copy.is_some_and(|vm| is_handed_over(vm)))
     {
-        begin(draft, row, RunKind::Switchover, |draft, _, _, vm| match is_handed_over(vm) {
+        begin(draft, row, RunKind::Switchover, 0, |draft, _, _, vm| match is_handed_over(vm) {
             true => remote::take_over(draft, vm, vm.remote_term()),
             false => Err("it was not handed over".to_owned()),
         });
@@ -113,6 +121,7 @@ fn begin(
     draft: &mut Draft,
     mut row: Standby,
     kind: RunKind,
+    detection_s: u32,
     prepare: impl Fn(&mut Draft, &mut Standby, &PlannedVm, &Vm) -> Result<(), String>,
 ) {
     let Some(inbound) = row.inbound.clone() else { return };
@@ -142,6 +151,7 @@ fn begin(
     row.runs.push(Arc::new(Run {
         number: row.runs.last().map_or(1, |run| run.number.saturating_add(1)),
         kind,
+        detection_s,
         begun_ms: now_ms,
         begun_wall_ms: wall_ms,
         rules: inbound.plan.rules.clone(),

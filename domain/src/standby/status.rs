@@ -58,7 +58,7 @@ impl Run {
             let VmProgress::Up(_, up_ms) = vm.progress else { return None };
             Some(up_ms)
         });
-        up.max().unwrap_or(0)
+        u64::from(self.detection_s) * 1_000 + up.max().unwrap_or(0)
     }
 
     /// Lists all that has missed an objective or failed.
@@ -149,11 +149,12 @@ impl State {
         statuses.collect()
     }
 
-    /// Lists the copies that miss their objective, in either direction.
+    /// Lists the copies that miss their objective, in either direction, and the fault of the witness.
     #[must_use]
     pub fn standby_faults(&self, row: &Standby) -> Vec<String> {
         let copies = self.outbound_copies(row).into_iter().chain(self.inbound_copies(row));
-        copies.filter_map(|it| Some(format!("VM {}: {}", it.name, it.fault()?))).collect()
+        let faults = copies.filter_map(|it| Some(format!("VM {}: {}", it.name, it.fault()?)));
+        faults.chain(self.witness_fault(row)).collect()
     }
 
     /// Lists the findings of the last rehearsal. It is a finding too if none is recent.

@@ -63,6 +63,7 @@ impl State {
         disk::assume_pivoted(&mut draft);
         vm::hold_expiries(&mut draft);
         restore::hold_all(&mut draft);
+        crate::cloud_migration::hold_all(&mut draft);
         remote::hold_all(&mut draft);
         deleted_vm::hold_all(&mut draft);
         vm_group::hold_all(&mut draft);

@@ -65,6 +65,7 @@ pub(crate) fn instance_ended(draft: &mut Draft, id: VmId, started: bool, ended: 
         let restart = match (vm.spec.run_policy, ended) {
             _ if unintended => true,
             (RunPolicy::Always, _)
+            | (_, EndReason::HandedOver)
             | (
                 RunPolicy::OnFailure,
                 EndReason::Crashed | EndReason::Killed | EndReason::Migrated,

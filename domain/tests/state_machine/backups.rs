@@ -4,6 +4,7 @@
 //! hosts and the planner would do, except uploads and restores, which the tests report themselves.
 
 mod boot_tests;
+mod cloud_migration;
 mod formats;
 mod many_vms;
 mod networks;
@@ -43,6 +44,10 @@ use novacron_domain::{
     sealed::Sealed,
     snapshot::{Snapshot, SnapshotCommand},
     vm::{Disk, Network, Nic, VmCommand, VmSpec},
+};
+use proptest::{
+    strategy::{Strategy, ValueTree},
+    test_runner::TestRunner,
 };
 use uuid::Uuid;
 
@@ -193,7 +198,7 @@ fn run_hosts(world: &mut World) -> Vec<Action> {
             let action = world.state.next_action(row);
             let observed = match (action, row.phase) {
                 (Action::Prepare, _) | (Action::Reconfigure, Phase::Ready) => ObservedState::Ready,
-                (Action::Start, _) | (Action::Reconfigure, Phase::Running) => {
+                (Action::Start | Action::Resume, _) | (Action::Reconfigure, Phase::Running) => {
                     ObservedState::Running
                 }
                 (Action::Kill | Action::Shutdown { .. } | Action::Reconfigure, _) => {
@@ -216,6 +221,16 @@ fn run_hosts(world: &mut World) -> Vec<Action> {
         actions.push(action);
         assert!(actions.len() < 100, "{actions:?}");
     }
+}
+
+/// Runs seeded random walks, and returns the first violation that one of them finds.
+fn first_violation<S: Strategy>(
+    cases: u32,
+    events: &S,
+    walk: impl Fn(S::Value) -> Result<(), String>,
+) -> Option<String> {
+    let mut runner = TestRunner::deterministic();
+    (0..cases).find_map(|_| walk(events.new_tree(&mut runner).unwrap().current()).err())
 }
 
 /// Advances the time in ticks while all hosts renew their leases.

@@ -13,7 +13,7 @@ pub mod networks;
 #[path = "sample/power.rs"]
 mod power;
 #[path = "sample/remote.rs"]
-mod remote;
+pub mod remote;
 #[path = "sample/vm_groups.rs"]
 mod vm_groups;
 

@@ -159,6 +159,7 @@ pub fn check_refusal(before: &State, applied: &Applied) {
 }
 
 /// A test cluster: the state machine's state, and the lease time (the cluster's monotonic clock) of the next command.
+#[derive(Clone)]
 pub struct World {
     pub state: State,
     pub now_ms: u64,

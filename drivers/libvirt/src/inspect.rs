@@ -46,7 +46,12 @@ impl CallContext {
         // An earlier driver process died while it had the guest paused.
         if matches!(
             record.held,
-            Some(HoldReason::MergePivot(_) | HoldReason::CopyPivot(_) | HoldReason::Repair(_))
+            Some(
+                HoldReason::MergePivot(_)
+                    | HoldReason::CopyPivot(_)
+                    | HoldReason::Repair(_)
+                    | HoldReason::Stream
+            )
         ) && let Err(error) = self.resume_held_guest(id, record)
         {
             tracing::warn!(vm = %id, %error, "the guest stays paused until its disks are merged or moved");

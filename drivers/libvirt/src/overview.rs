@@ -17,7 +17,7 @@ use crate::{
         event,
         observe::DomainState,
     },
-    record::Record,
+    record::{HoldReason, Record},
 };
 
 impl CallContext {
@@ -60,6 +60,14 @@ impl CallContext {
     ) -> Result<Observation, DriverError> {
         let instance_lock = self.locks.try_take(id);
         let mut record = self.records.read(id)?.unwrap_or_default();
+        // A stream may have ended the guest without having recorded why. That must not look like a crash.
+        if instance_lock.is_none() && record.held == Some(HoldReason::Stream) {
+            return Ok(to_observation(
+                id,
+                &record,
+                &DomainState::without_domain(ObservedState::Running),
+            ));
+        }
         let found = if domain.is_none() { self.find_domain(id)? } else { None };
         let state = self.domain_state(id, domain.or(found.as_ref()), &record)?;
         if instance_lock.is_some() {

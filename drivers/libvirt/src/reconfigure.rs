@@ -24,7 +24,7 @@ use crate::{
     host::{CallContext, LibvirtHost},
     libvirt::{block_job, error::io, live},
     network::nics,
-    record::Record,
+    record::{HoldReason, Record},
 };
 
 impl CallContext {
@@ -45,7 +45,7 @@ impl CallContext {
                 if launch.disks.rollback.is_some() {
                     return conflict("the guest must be stopped before its disks are rolled back");
                 }
-                if record.sending {
+                if record.sending || record.held == Some(HoldReason::Stream) {
                     return conflict("the guest is being migrated");
                 }
                 self.reconfigure_live(

@@ -28,7 +28,8 @@ use crate::{
 /// | 2 | `blank`, `network`, `changes`, `frozen`, `stacks`, `held`, `foreign` |
 /// | 3 | `HoldReason::Repair` |
 /// | 4 | `starting` |
-const VERSION: u32 = 4;
+/// | 5 | `HoldReason::Stream`, `EndReason::HandedOver` |
+const VERSION: u32 = 5;
 
 /// State of an instance that is kept independently of libvirt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -105,13 +106,15 @@ pub(crate) enum HoldReason {
     CopyPivot(DiskPivot),
     /// It is paused until QEMU writes its newest layers again.
     Repair(Repair),
+    /// It is being sent to another cluster, and is paused at the end of that.
+    Stream,
 }
 
 impl HoldReason {
     /// Whether the driver paused the guest and will resume it, so that it is still reported as running.
     pub(crate) const fn is_transient_pause(&self) -> bool {
         match self {
-            HoldReason::MergePivot(_) => true,
+            HoldReason::MergePivot(_) | HoldReason::Stream => true,
             HoldReason::CopyPivot(pivot) => pivot.resumes(),
             HoldReason::Repair(repair) => repair.resumes,
             HoldReason::Frozen => false,
@@ -210,7 +213,10 @@ impl Records {
     pub(crate) fn write(&self, id: VmId, record: &Record) -> Result<(), DriverError> {
         let path = self.path(id);
         let temporary = path.with_extension("tmp");
+        let is_streamed =
+            record.held == Some(HoldReason::Stream) || record.ended == Some(EndReason::HandedOver);
         let has_newer_fields = record.blank
+            || is_streamed
             || record.starting
             || record.foreign
             || record.network.is_some()
@@ -220,6 +226,7 @@ impl Records {
             || record.held.is_some();
         let is_repair = matches!(record.held, Some(HoldReason::Repair(_)));
         let version = match (record.starting, is_repair) {
+            _ if is_streamed => 5,
             (true, _) => 4,
             (false, true) => 3,
             (false, false) => 2,

@@ -10,6 +10,7 @@ mod message;
 mod promote;
 mod receive;
 mod send;
+mod stream;
 #[cfg(test)]
 mod tests;
 
@@ -22,7 +23,7 @@ use std::{
 
 use async_trait::async_trait;
 use domain::{disk::Layer, id::VmId, image::FileKind, replica::Transfer};
-use drivers::{Blocks, DriverError, ErrorKind, LaunchSpec, Part, Replicas};
+use drivers::{Blocks, DriverError, ErrorKind, LaunchSpec, Part, Replicas, stream::Source};
 
 use crate::{
     calls::CallKind,
@@ -61,6 +62,8 @@ pub(crate) struct OpenTransfers {
     disks: Mutex<BTreeMap<VmId, (Instant, OpenDisk)>>,
     /// Serialises the changes to each VM's replicas. Taken after the instance's lock.
     locks: InstanceLocks,
+    /// Held by each end of a live migration between clusters.
+    streams: InstanceLocks,
 }
 
 impl OpenTransfers {
@@ -77,6 +80,10 @@ impl OpenTransfers {
         close(&self.senders, IDLE_TIMEOUT);
         close(&self.writers, IDLE_TIMEOUT);
         close(&self.disks, DISK_IDLE_TIMEOUT);
+    }
+
+    pub(crate) fn is_streaming(&self, vm: VmId) -> bool {
+        self.streams.try_take(vm).is_none()
     }
 
     fn take_writer(&self, key: TransferKey) -> Option<Writer> {
@@ -188,6 +195,14 @@ impl Replicas for LibvirtHost {
         let (held, launch) = (self.host.locks.take(launch.vm).await, launch.clone());
         let write = move |ctx: &CallContext| ctx.write_part(&launch, part, &blocks);
         self.call(CallKind::Transfer, Some(held), write).await
+    }
+
+    async fn open_stream(
+        &self,
+        launch: &LaunchSpec,
+        source: Option<Source>,
+    ) -> Result<PathBuf, DriverError> {
+        stream::open(self.clone(), launch.clone(), source)
     }
 
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {

@@ -1,10 +1,12 @@
 //! Metrics for the calls about replicas.
 
+use std::path::PathBuf;
+
 use async_trait::async_trait;
 use domain::{disk::Layer, id::VmId, replica::Transfer};
 
 use super::InstrumentedDriver;
-use crate::{Blocks, DriverError, LaunchSpec, Part, Replicas};
+use crate::{Blocks, DriverError, LaunchSpec, Part, Replicas, stream::Source};
 
 #[async_trait]
 impl Replicas for InstrumentedDriver {
@@ -50,6 +52,14 @@ impl Replicas for InstrumentedDriver {
         blocks: Blocks,
     ) -> Result<(), DriverError> {
         self.call("write_blocks", self.driver.replicas()?.write_blocks(launch, part, blocks)).await
+    }
+
+    async fn open_stream(
+        &self,
+        launch: &LaunchSpec,
+        source: Option<Source>,
+    ) -> Result<PathBuf, DriverError> {
+        self.call("open_stream", self.driver.replicas()?.open_stream(launch, source)).await
     }
 
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {

@@ -1,10 +1,10 @@
 //! Protobuf conversions for the transfers of replicas and blocks.
 
-use domain::{disk::Layer, replica::Transfer};
+use domain::{disk::Layer, remote::Live, replica::Transfer};
 use proto::driver as pb;
 
-use super::{protocol_error, read_launch, write_launch};
-use crate::{Blocks, DriverError, Extent, LaunchSpec, Part, Replicas};
+use super::{path_text, protocol_error, read_launch, write_launch};
+use crate::{Blocks, DriverError, Extent, LaunchSpec, Part, Replicas, stream::Source};
 
 pub(super) fn write_transfer(
     launch: &LaunchSpec,
@@ -51,4 +51,29 @@ pub(super) async fn serve_write(
     let launch = read_launch(&request.order.unwrap_or_default())?;
     let part = request.part.parse::<Part>().map_err(protocol_error)?;
     driver.write_blocks(&launch, part, read_blocks(request.blocks.unwrap_or_default())).await
+}
+
+pub(super) const fn write_source(
+    Source { since, bandwidth_mib_s, live }: Source,
+) -> pb::StreamSource {
+    let Live { downtime_ms, auto_converge } = live;
+    pb::StreamSource {
+        since: since.as_u64(),
+        bandwidth_mib_per_second: bandwidth_mib_s,
+        downtime_ms,
+        auto_converge,
+    }
+}
+
+pub(super) async fn serve_stream(
+    driver: &dyn Replicas,
+    request: pb::OpenStreamRequest,
+) -> Result<pb::StreamSocket, DriverError> {
+    let launch = read_launch(&request.order.unwrap_or_default())?;
+    let source = request.source.map(|it| Source {
+        since: Layer::from_u64(it.since),
+        bandwidth_mib_s: it.bandwidth_mib_per_second,
+        live: Live { downtime_ms: it.downtime_ms, auto_converge: it.auto_converge },
+    });
+    Ok(pb::StreamSocket { path: path_text(&driver.open_stream(&launch, source).await?) })
 }

@@ -1,15 +1,11 @@
 //! The gRPC server of the driver protocol, run by the driver's process.
 
-use std::{os::unix::fs::PermissionsExt, path::Path, pin::Pin, sync::Arc};
+use std::{pin::Pin, sync::Arc};
 
 use domain::{Fence, disk::Layer, id::VmId};
 use futures_util::{Stream, StreamExt};
-use proto::driver::{
-    self as pb,
-    driver_server::{Driver as Service, DriverServer},
-};
-use tokio::net::UnixListener;
-use tokio_stream::wrappers::{BroadcastStream, UnixListenerStream};
+use proto::driver::{self as pb, driver_server::Driver as Service};
+use tokio_stream::wrappers::BroadcastStream;
 use tonic::{Request, Response, Status};
 
 use super::{
@@ -19,29 +15,13 @@ use super::{
     guest_access::write_ssh_socket,
     host::{write_bridges, write_inventory, write_usage},
     parse_vm, path_text, protocol_error, read_launch, read_outgoing,
-    replicas::{read_transfer, serve_read, serve_write},
+    replicas::{read_transfer, serve_read, serve_stream, serve_write},
     storage::{read_copy_task, read_files, read_owner, write_orphan, write_progress, write_space},
     write_observation,
 };
 use crate::{Driver, DriverError, ForeignVm, ReleaseRequest, health::CheckResult};
 
-/// Serves `driver` on a Unix socket that only this user may use, until the process ends.
-///
-/// # Errors
-/// If the socket cannot be created.
-pub async fn serve(driver: Arc<dyn Driver>, socket: &Path) -> std::io::Result<()> {
-    // Remove a stale socket. The caller's lock proves that the previous process is dead.
-    let _ = std::fs::remove_file(socket);
-    let listener = UnixListener::bind(socket)?;
-    std::fs::set_permissions(socket, std::fs::Permissions::from_mode(0o600))?;
-    tonic::transport::Server::builder()
-        .add_service(DriverServer::new(DriverService(driver)))
-        .serve_with_incoming(UnixListenerStream::new(listener))
-        .await
-        .map_err(std::io::Error::other)
-}
-
-struct DriverService(Arc<dyn Driver>);
+pub(super) struct DriverService(pub(super) Arc<dyn Driver>);
 
 type Reply<T> = Result<Response<T>, Status>;
 
@@ -365,6 +345,13 @@ impl Service for DriverService {
 
     async fn write_blocks(&self, request: Request<pb::WriteBlocksRequest>) -> Reply<pb::Done> {
         done(serve_write(self.0.replicas()?, request.into_inner()).await)
+    }
+
+    async fn open_stream(
+        &self,
+        request: Request<pb::OpenStreamRequest>,
+    ) -> Reply<pb::StreamSocket> {
+        Ok(Response::new(serve_stream(self.0.replicas()?, request.into_inner()).await?))
     }
 
     async fn remove_replica(&self, request: Request<pb::RemoveReplicaRequest>) -> Reply<pb::Done> {

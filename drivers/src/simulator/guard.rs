@@ -7,6 +7,7 @@ use ::guard::{FencingLevel, InjectedBug, Renewal, deadline, since_boot};
 use async_trait::async_trait;
 use domain::{
     Fence,
+    id::VmId,
     instance::{EndReason, ObservedState},
 };
 
@@ -14,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Simulator, lock,
-    world::{HostState, abort_on_error},
+    world::{Domain, HostState, abort_on_error},
 };
 use crate::{DriverError, ErrorKind, Guard};
 
@@ -31,15 +32,20 @@ impl HostState {
     pub(super) fn enforce_deadline(&mut self) {
         let expired = self.guard_lease.filter(|guard_lease| since_boot() >= guard_lease.expires_at);
         if let Some(guard_lease) = expired {
-            self.kill_guests(false, guard_lease.expires_at);
+            self.kill_guests(|_, it| it.failover.is_enabled(), guard_lease.expires_at);
+        }
+        for (vm, until) in self.vm_deadlines.clone() {
+            if since_boot() >= until {
+                self.kill_guests(|id, _| id == vm, until);
+            }
         }
     }
 
-    /// Ends guests as of the time `at`: all of them, or only those that fail over.
-    fn kill_guests(&mut self, all: bool, at: Duration) {
+    /// Ends the guests that match, as of the time `at`.
+    fn kill_guests(&mut self, matches: impl Fn(VmId, &Domain) -> bool, at: Duration) {
         let HostState { domains, records, changes, .. } = self;
         for (vm, domain) in domains {
-            if !all && !domain.failover.is_enabled() {
+            if !matches(*vm, domain) {
                 continue;
             }
             match domain.state {
@@ -110,10 +116,27 @@ impl Guard for Simulator {
     async fn kill_all(&self) -> Result<(), DriverError> {
         let mut state = lock(&self.shared.state);
         state.enforce_deadline();
-        state.kill_guests(true, since_boot());
+        state.kill_guests(|_, _| true, since_boot());
         if let Some(guard_lease) = state.guard_lease {
             state.set_guard_lease(GuardLease { expires_at: Duration::ZERO, ..guard_lease });
         }
+        Ok(())
+    }
+
+    async fn limit_vms(&self, until: Duration, vms: &[VmId]) -> Result<(), DriverError> {
+        let mut state = lock(&self.shared.state);
+        state.enforce_deadline();
+        for vm in vms {
+            let deadline = state.vm_deadlines.entry(*vm).or_default();
+            *deadline = until.max(*deadline);
+        }
+        Ok(())
+    }
+
+    async fn retain_limits(&self, vms: &[VmId]) -> Result<(), DriverError> {
+        let mut state = lock(&self.shared.state);
+        state.enforce_deadline();
+        state.vm_deadlines.retain(|vm, _| vms.contains(vm));
         Ok(())
     }
 

@@ -1,6 +1,9 @@
 //! Replicas on a simulated host. Its disks have no content, so it sends zeros and stores only the numbers of layers.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+};
 
 use async_trait::async_trait;
 use domain::{disk::Layer, id::VmId, replica::Transfer};
@@ -10,7 +13,9 @@ use super::{
     Call, Simulator, lock,
     world::{HostState, abort_on_error},
 };
-use crate::{Backup, Blocks, DriverError, ErrorKind, Extent, LaunchSpec, Part, Replicas};
+use crate::{
+    Backup, Blocks, DriverError, ErrorKind, Extent, LaunchSpec, Part, Replicas, stream::Source,
+};
 
 /// The kernel argument with the MiB that a simulated guest writes to each layer.
 const WRITES_ARGUMENT: &str = "simulate.layer_mib=";
@@ -143,6 +148,15 @@ impl Replicas for Simulator {
         }
         let Part::Disk(disk) = part else { return Ok(()) };
         self.restore_files(launch, &[disk]).await.map(drop)
+    }
+
+    async fn open_stream(
+        &self,
+        launch: &LaunchSpec,
+        source: Option<Source>,
+    ) -> Result<PathBuf, DriverError> {
+        self.check_fault(if source.is_some() { Call::ReadChanges } else { Call::WriteChanges })?;
+        super::stream::open(self.shared.clone(), launch.clone(), source.is_some())
     }
 
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {

@@ -175,6 +175,8 @@ pub(super) struct HostState {
     pub(super) migrations: BTreeMap<VmId, Arc<MigrationJob>>,
     /// The lease and deadline of the guard, which kills guests when the lease expires. `None` without a guard.
     pub(super) guard_lease: Option<GuardLease>,
+    /// The deadlines of single VMs, as time since boot.
+    pub(super) vm_deadlines: BTreeMap<VmId, std::time::Duration>,
     /// Announces guests that the guard ends.
     pub(super) changes: Option<broadcast::Sender<VmId>>,
     /// `None` if the state is only in memory.

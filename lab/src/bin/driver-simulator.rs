@@ -143,7 +143,9 @@ async fn respond(host: &Simulator, stream: UnixStream) -> std::io::Result<()> {
     let mut line = String::new();
     stream.read_line(&mut line).await?;
     let done = match line.trim_end().parse::<Request>() {
-        Ok(Request::Ready) => Ok(String::new()),
+        Ok(Request::Ready | Request::RetainLimits(_)) => Ok(String::new()),
+        // They would not survive a restart of this process.
+        Ok(Request::LimitVms(..)) => Err("this guard has no deadlines for VMs".to_owned()),
         Ok(Request::Hold(warrant)) => {
             let held = host.renew(warrant).await;
             held.map(|level| level.as_str().to_owned()).map_err(|error| error.to_string())

@@ -89,8 +89,8 @@ fn access_rule(verb: &Verb, path: &str, is_loopback: bool) -> Needs {
         | "/openapi.json"
         | "/grpc.health.v1.Health/Check"
         | "/grpc.health.v1.Health/Watch" => Needs::Nothing,
-        // A websocket is authenticated by its ticket.
-        websocket::PATH => Needs::Nothing,
+        // A websocket is authenticated by its ticket, and a disk agent by its key.
+        websocket::PATH | disk_agent::PATH => Needs::Nothing,
         "/metrics" if is_loopback => Needs::Nothing,
         "/metrics" | discovery::PATH => Needs::Role(Role::Viewer, Reach::Cluster),
         _ if pages::is_dashboard_request(verb, path) => Needs::Nothing,

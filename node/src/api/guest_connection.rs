@@ -1,4 +1,4 @@
-//! Connections to guests' serial consoles, screens and SSH servers.
+//! Connections to guests' serial consoles, screens and SSH servers, and the streams of guests that arrive live.
 //!
 //! The node that drives the guest's host connects to the guest. Any other node forwards to that one, so a connection
 //! may pass through two nodes.
@@ -45,6 +45,7 @@ pub(super) enum GuestPort {
     Console,
     Screen,
     Ssh,
+    Migration,
 }
 
 impl GuestPort {
@@ -57,6 +58,7 @@ impl GuestPort {
             GuestPort::Console => "console",
             GuestPort::Screen => "screen",
             GuestPort::Ssh => "SSH server",
+            GuestPort::Migration => "migration stream",
         }
     }
 
@@ -65,12 +67,23 @@ impl GuestPort {
             GuestPort::Console => Capability::Console,
             GuestPort::Screen => Capability::Screen,
             GuestPort::Ssh => Capability::GuestAccess,
+            GuestPort::Migration => Capability::Replicas,
         }
     }
 
-    async fn socket(self, host: Arc<LocalHost>, vm: VmId) -> Result<PathBuf, Status> {
+    async fn socket(
+        self,
+        api: &Api,
+        view: &CallerView,
+        host: Arc<LocalHost>,
+        vm: VmId,
+    ) -> Result<PathBuf, Status> {
         let driver = &host.driver;
         match self {
+            GuestPort::Migration => {
+                let launch = view.streamable(vm, &api.images)?;
+                call_driver(async { driver.replicas()?.open_stream(&launch, None).await }).await
+            }
             GuestPort::Console => {
                 call_driver(async { driver.console()?.console_socket(vm).await }).await
             }
@@ -108,7 +121,9 @@ impl GuestChannel {
     const fn node_limit(self) -> usize {
         match self {
             GuestChannel::Port(GuestPort::Console | GuestPort::Screen) => CONNECTIONS_MAX,
-            GuestChannel::Port(GuestPort::Ssh) | GuestChannel::Agent => ACCESS_CONNECTIONS_MAX,
+            GuestChannel::Port(GuestPort::Ssh | GuestPort::Migration) | GuestChannel::Agent => {
+                ACCESS_CONNECTIONS_MAX
+            }
         }
     }
 
@@ -123,6 +138,9 @@ impl GuestChannel {
                 (8, "too many clients are connected to the screen")
             }
             GuestChannel::Port(GuestPort::Ssh) => (32, "the VM has too many SSH connections"),
+            GuestChannel::Port(GuestPort::Migration) => {
+                (1, "the VM has a migration stream already")
+            }
             GuestChannel::Agent => (8, "too many commands and copies are running in the guest"),
         }
     }
@@ -218,7 +236,7 @@ impl Api {
             if port == GuestPort::Ssh {
                 view.log_guest_access(instance.vm, "SSH", None);
             }
-            let socket = port.socket(host, instance.vm).await?;
+            let socket = port.socket(self, &view, host, instance.vm).await?;
             let guest = UnixStream::connect(socket).await.map_err(|error| {
                 let what = port.as_str();
                 Status::failed_precondition(format!("the {what} cannot be reached: {error}"))
@@ -276,6 +294,7 @@ async fn forward(
             GuestPort::Console => client.attach_console(request).await,
             GuestPort::Screen => client.attach_screen(request).await,
             GuestPort::Ssh => client.attach_ssh(request).await,
+            GuestPort::Migration => client.attach_migration(request).await,
         }
     };
     let timed_out = |_| Status::deadline_exceeded("the node that drives the host does not respond");

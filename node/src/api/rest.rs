@@ -41,7 +41,14 @@ pub(super) fn plain_routes(api: &Api, store: &Store) -> Router {
         files: api.files.clone(),
         directory: api.directory.clone(),
     });
+    let (agents, agent_store) = (api.disk_agents.clone(), store.clone());
     Router::new()
+        .route(
+            disk_agent::PATH,
+            get(move |request| {
+                super::disk_agents::serve(agents.clone(), agent_store.clone(), request)
+            }),
+        )
         .route("/healthz", get(|| async { "ok\n" }))
         .route("/readyz", get(move || readiness(ready_store.clone())))
         .route("/metrics", get(move || metrics(sources.clone())))

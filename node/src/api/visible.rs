@@ -4,6 +4,7 @@
 mod advice;
 mod alerts;
 mod backups;
+mod cloud_migrations;
 mod costs;
 mod credentials;
 mod disks;

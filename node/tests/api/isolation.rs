@@ -277,8 +277,15 @@ async fn requests_reach_their_objects(
     for method in methods {
         // These have no dry run.
         let name = method.name();
-        if ["TransferLeader", "BackUp", "AttachConsole", "AttachScreen", "AttachSsh"]
-            .contains(&name)
+        if [
+            "TransferLeader",
+            "BackUp",
+            "AttachConsole",
+            "AttachScreen",
+            "AttachSsh",
+            "AttachMigration",
+        ]
+        .contains(&name)
         {
             continue;
         }

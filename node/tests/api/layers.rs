@@ -11,6 +11,7 @@ use serde_json::Value;
 const LAYERS: &[(&str, u8)] = &[
     ("novacron-domain", 0),
     ("novacron-guard", 0),
+    ("novacron-disk-agent", 0),
     ("novacron-backup-job", 0),
     ("novacron-backup", 1),
     ("novacron-net-protocol", 1),

@@ -1,6 +1,7 @@
 //! Migrations between two clusters with simulated hosts, through the command line. Each cluster has a credential for
 //! the project `shop` of the other.
 
+mod clouds;
 mod standby;
 
 use std::{
@@ -35,7 +36,8 @@ impl Site {
         let file = self.lab.directory().join(format!("{name}.json"));
         let file = file.display();
         other.shell.ok(&format!(
-            "credential create peer --role operator --project shop --access-out {file}"
+            "credential create peer-{} --role operator --project shop --access-out {file}",
+            fastrand::u32(..)
         ));
         self.shell.ok(&format!(
             "provider create {name} --kind novacron --credentials {file} --vcpus-max 8 --price-max 1.00/h"
@@ -117,6 +119,28 @@ async fn vm_migrates_to_another_cluster_and_back() {
     ]);
     ber.shell.check(&[(PHASE, 0, "web,running"), ("vm get web -p shop -o json", 0, "gold")]);
     muc.await_output("vm get web -p shop", "there is no VM").await;
+    tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn vm_migrates_live_once_the_target_allows_it() {
+    let (ber, muc) = sites(1).await;
+    ber.shell.check(&[
+        ("vm create web -p shop --image tiny --disk 8", 0, ""),
+        ("vm migrate web -p shop --to muc --live", 1, "setting set live-from-clusters 1"),
+    ]);
+    for (from, to, name) in [(&ber, &muc, "muc"), (&muc, &ber, "ber")] {
+        to.shell.ok("setting set live-from-clusters 1");
+        from.shell.check(&[
+            (&format!("vm migrate web -p shop --to {name} --live"), 0, "migrated"),
+            (PHASE, 0, "web,passive"),
+        ]);
+        to.shell.check(&[(PHASE, 0, "web,running")]);
+    }
+    ber.shell.check(&[
+        ("vm update web -p shop --memory 96", 0, ""),
+        ("vm migrate web -p shop --to muc --live", 1, "waits for a reboot"),
+    ]);
     tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
 }
 

@@ -46,7 +46,9 @@ pub(super) struct Rented<'a> {
     pub(super) present: Machine<'a>,
     /// The least vCPUs and memory of another machine.
     pub(super) needed: (u32, u32),
-    /// Set if it may be recreated elsewhere.
+    /// Whether it would take its disk along, and keep its size.
+    is_migrating: bool,
+    /// Set if it may go elsewhere.
     pub(super) mover: Option<Mover<'a>>,
     /// Cheaper machines, each with the index of its zone; the cheapest first.
     pub(super) options: Vec<(usize, Machine<'a>)>,
@@ -65,7 +67,12 @@ impl Rented<'_> {
     }
 
     pub(super) fn change(&self, to: Shape) -> AdviceChange {
-        AdviceChange::Vm { vm: self.vm.id, from: self.from.clone(), to }
+        let (vm, from) = (self.vm.id, self.from.clone());
+        if self.is_migrating {
+            AdviceChange::Migrate { vm, from, to }
+        } else {
+            AdviceChange::Vm { vm, from, to }
+        }
     }
 }
 
@@ -145,7 +152,12 @@ impl<'a> Catalogue<'a> {
     }
 
     /// Collects a VM's options. `None` if it is not rented, may not change, or is paid for by a commitment.
-    pub(super) fn rented(&mut self, moves: &Moves<'a>, vm: &'a Vm) -> Option<Rented<'a>> {
+    pub(super) fn rented(
+        &mut self,
+        moves: &Moves<'a>,
+        vm: &'a Vm,
+        is_migrating: bool,
+    ) -> Option<Rented<'a>> {
         let state = moves.state;
         let present =
             present_machine(state, vm).filter(|it| !it.is_paid && state.may_resize(vm))?;
@@ -153,13 +165,23 @@ impl<'a> Catalogue<'a> {
             Some(_) => (vm.spec.vcpus, vm.spec.memory_mib),
             None => sizes::needed(state, vm, (present.vcpus, present.memory_mib)),
         };
+        let least = if is_migrating { (vm.spec.vcpus, vm.spec.memory_mib) } else { (0, 0) };
+        let needed = (needed.0.max(least.0), needed.1.max(least.1));
         let (cpu_millicores, memory_mib) = (u64::from(needed.0) * 1000, needed.1.into());
         let allocation = Capacity { cpu_millicores, memory_mib, ..vm.required_capacity() };
         let load = expected_load(state, vm, allocation, state.host_of(vm)?);
-        let mover = state.may_recreate(vm).then(|| moves.placing(vm, load)).flatten();
+        let mover =
+            (is_migrating || state.may_recreate(vm)).then(|| moves.placing(vm, load)).flatten();
         let mover = mover.map(|mover| mover.resized(allocation));
-        let mut rented =
-            Rented { vm, from: state.shape_of(vm)?, present, needed, mover, options: Vec::new() };
+        let mut rented = Rented {
+            vm,
+            from: state.shape_of(vm)?,
+            present,
+            needed,
+            is_migrating,
+            mover,
+            options: Vec::new(),
+        };
         rented.options = acceptable(moves, &rented, self.cheaper(moves, &rented)?);
         Some(rented)
     }
@@ -184,7 +206,7 @@ impl<'a> Catalogue<'a> {
         let record = state.instance_of(vm.id)?.machine.as_ref().filter(|_| has_disks);
         let mut found =
             own.best(Demand { disk_mib: record.map_or(0, |it| it.disk_mib), ..demand }, 2);
-        found.retain(|(_, it)| it.machine_type != present.machine_type);
+        found.retain(|(_, it)| it.machine_type != present.machine_type && !rented.is_migrating);
         if rented.mover.is_some() {
             let all = || self.stocks.iter().flat_map(|stock| stock.best(demand, 1)).collect();
             let shortlist = self.shortlists.entry(demand).or_insert_with(all).iter();

@@ -24,7 +24,8 @@ const OVERLAP_MINUTES: u64 = 10;
 pub(super) fn propose(moves: &mut Moves, steps: u64, plan: &mut Plan) {
     let (state, machines) = (moves.state, moves.machines());
     let mut catalogue = Catalogue::of(state);
-    let vms: Vec<_> = state.vms.values().filter_map(|vm| catalogue.rented(moves, vm)).collect();
+    let vms: Vec<_> =
+        state.vms.values().filter_map(|vm| catalogue.rented(moves, vm, false)).collect();
     let can_return: Vec<_> =
         vms.iter().map(|vm| own_host(moves, vm, &machines).is_some()).collect();
 
@@ -70,7 +71,7 @@ fn monthly(machine: Option<&Machine>) -> u64 {
     machine.map_or(0, Machine::cost).saturating_mul(HOURS_PER_MONTH)
 }
 
-fn saving(vm: &Rented, machine: Option<&Machine>) -> u64 {
+pub(super) fn saving(vm: &Rented, machine: Option<&Machine>) -> u64 {
     monthly(Some(&vm.present)) - monthly(machine)
 }
 
@@ -111,7 +112,11 @@ fn add_bounds(vms: &[Rented], best_savings: &[u64], cost_min: u64, plan: &mut Pl
 }
 
 /// The fullest own host that can take the VM, so that emptier ones can still sleep.
-fn own_host<'a>(moves: &Moves<'a>, vm: &Rented<'a>, machines: &[usize]) -> Option<usize> {
+pub(super) fn own_host<'a>(
+    moves: &Moves<'a>,
+    vm: &Rented<'a>,
+    machines: &[usize],
+) -> Option<usize> {
     // There it would only get the size in its spec.
     let fits_spec = vm.needed.0 <= vm.from.vcpus && vm.needed.1 <= vm.from.memory_mib;
     let mover = vm.mover.as_ref().filter(|_| fits_spec && vm.present.cost() > 0)?;
@@ -134,7 +139,12 @@ fn bring_back<'a>(moves: &mut Moves<'a>, vm: &Rented<'a>, machines: &[usize]) ->
     })
 }
 
-fn proposal(moves: &Moves, vm: &Rented, host: usize, machine: Option<&Machine>) -> Proposal {
+pub(super) fn proposal(
+    moves: &Moves,
+    vm: &Rented,
+    host: usize,
+    machine: Option<&Machine>,
+) -> Proposal {
     let name = |it: &Machine| match moves.state.providers.get(&it.zone.provider) {
         Some(provider) if is_move(vm, Some(it)) => {
             format!("{}/{} {}", provider.name, it.zone.region, it.machine_type)

@@ -44,6 +44,7 @@ fn describe(state: &State, plan: &Plan) -> Vec<String> {
             let machine = to.machine_type.as_deref().unwrap_or("-");
             format!("{vm}: {host} {machine} {}/{}", to.vcpus, to.memory_mib / 1024)
         }
+        AdviceChange::Migrate { .. } => state.advice_command(&it.change).unwrap(),
         AdviceChange::Host { host, goal, moves } => {
             format!("{}: {goal:?}{}", state.hosts[host].name, describe_moves(state, moves))
         }
@@ -76,7 +77,7 @@ fn carry_out(lines: &mut Vec<String>) -> Vec<String> {
             *line = format!("{line} on={} {options}", state.hosts[host].name);
         };
         match &proposal.change {
-            AdviceChange::Vm { vm, to, .. } => {
+            AdviceChange::Vm { vm, to, .. } | AdviceChange::Migrate { vm, to, .. } => {
                 let machine =
                     to.machine_type.as_ref().map(|it| format!("type={it}")).unwrap_or_default();
                 set(vm, &to.host, &format!("vcpus={} mib={} {machine}", to.vcpus, to.memory_mib));
@@ -136,6 +137,29 @@ fn only_disposable_vms_change_their_region() {
     check(&format!("{west}; vm x 4/16 on=east type=new.4"), &[]);
     for rule in ["protected", "cloud=a", "app=db; vm y 4/16 on=east type=new.4 near=db"] {
         check(&format!("{west}; vm x {MOVABLE} {rule}"), &[]);
+    }
+}
+
+#[test]
+fn vm_with_data_migrates_if_that_pays_for_its_egress() {
+    let command =
+        "novacron vm migrate x -p default --to b --region west --machine b.4 --rent 10.00/h";
+    for (vm, expected) in
+        [("disk=100", &[command][..]), ("disk=2000", &[]), ("disk=100 cloud=a", &[])]
+    {
+        let mut state = build(&lines(&format!(
+            "{CLOUD} egress=90; cloud b west; {WEST}; vm x 4/16 on=east type=new.4 {vm}"
+        )));
+        state.last_wall_ms += domain::limit::ADVICE_REST_MS;
+        let plan = improve(&state, STEPS);
+        assert_eq!(describe(&state, &plan), expected, "{vm}");
+        for it in plan.proposals {
+            assert!(
+                it.reason.ends_with("egress for its 100 GiB costs 9.00")
+                    && it.cost_micros == 9_000_000 + 7 * 24 * 150_000,
+                "{it:?}"
+            );
+        }
     }
 }
 

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `host NAME CPUS/GIB` | `watts=` lets it sleep; `rack=`; `disk=` is the used percentage of 1,000 GiB |
 //! | `cloud NAME REGION,…` | `vcpus=`, `price=`, `allowance=`, `budget=`, `zones=` |
-//! | `offers CLOUD REGION TYPE:CPUS/GIB:PRICE …` | `address=` |
+//! | `offers CLOUD REGION TYPE:CPUS/GIB:PRICE …` | `address=`, `egress=` per GiB |
 //! | `vm NAME CPUS/GIB` | `on=`, `type=`, `peak=` millicores, `memory=` MiB, `days=`, and those in [`spec`] |
 //! | `commit CLOUD REGION FAMILY VCPUS`, `reserve`, `overcommit PERCENT` | |
 //!
@@ -249,6 +249,7 @@ fn set_offers(state: &mut State, line: &Line) {
         priced_wall_ms: 1,
         tariff: Tariff {
             address_micros_per_hour: line.micros("address").unwrap_or(0),
+            egress_micros_per_gib: line.micros("egress").unwrap_or(0),
             ..Tariff::default()
         },
     };

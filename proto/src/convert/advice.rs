@@ -28,7 +28,7 @@ pub fn advice(state: &State, row: &Advice) -> v1::Advice {
     let (vm, host) = subject_names(state, change.subject(), &row.name);
     let refusal = row.status.is_open().then(|| state.advice_refusal(change)).flatten();
     let (quiet_hour, before, after) = match change {
-        AdviceChange::Vm { vm, from, to } => {
+        AdviceChange::Vm { vm, from, to } | AdviceChange::Migrate { vm, from, to } => {
             (Some(state.quiet_hour(*vm).into()), Some(size(from)), Some(size(to)))
         }
         AdviceChange::Host { .. } => (None, None, None),
@@ -64,6 +64,7 @@ pub fn advice(state: &State, row: &Advice) -> v1::Advice {
         currency: state.currency().code.clone(),
         before,
         after,
+        command: state.advice_command(change).unwrap_or_default(),
     }
 }
 
@@ -81,6 +82,7 @@ fn subject_names(state: &State, subject: AdviceSubject, stored: &Name) -> (Strin
 fn kind(change: &AdviceChange) -> &'static str {
     match change.goal() {
         None if change.disruption() == Disruption::NewDisks => "relocate",
+        None if matches!(change, AdviceChange::Migrate { .. }) => "migrate",
         None => "resize",
         Some(HostGoal::Sleep) => "empty-host",
         Some(HostGoal::MakeRoom) => "make-room",

@@ -8,7 +8,7 @@ use domain::{
     rejected::Rejected,
     remote::Destination,
     schedule::Schedule,
-    standby::{CopyStatus, Notification, Outbound, Rules, Run, RunVm, Standby, VmProgress},
+    standby::{Claim, CopyStatus, Notification, Outbound, Rules, Run, RunVm, Standby, VmProgress},
     vm_group::HealthCheck,
 };
 
@@ -35,7 +35,7 @@ pub fn standby(state: &State, row: &Standby) -> v1::Standby {
     });
     let inbound = row.inbound.as_ref().map(|it| v1::StandbySide {
         cluster: it.plan.cluster.to_string(),
-        spec: Some(rules(&it.plan.rules)),
+        spec: Some(with_witness(state, rules(&it.plan.rules), it.plan.claim.as_ref())),
         copies: copies(state.inbound_copies(row), &it.plan.rules),
         heard_at: format_time(it.received_wall_ms),
         ..Default::default()
@@ -63,7 +63,8 @@ fn status(state: &State, row: &Standby) -> (&'static str, String) {
     } else if let Some(run) = row.current_run() {
         (run.kind.as_str(), String::new())
     } else if let Some(message) = summary(state.standby_faults(row)) {
-        ("overdue", message)
+        let is_witness = state.witness_fault(row).as_ref() == Some(&message);
+        (if is_witness { "degraded" } else { "overdue" }, message)
     } else {
         summary(state.rehearsal_faults(row)).map_or(("ok", problem), |message| ("failing", message))
     }
@@ -83,8 +84,18 @@ fn rules(rules: &Rules) -> v1::StandbySpec {
     }
 }
 
+fn with_witness(state: &State, spec: v1::StandbySpec, claim: Option<&Claim>) -> v1::StandbySpec {
+    let Some(claim) = claim else { return spec };
+    let name = state.witness_of(claim).map_or(claim.cluster.as_str(), |it| it.name.as_str());
+    v1::StandbySpec {
+        witness: format!("{name}/{}", claim.project),
+        lease_seconds: claim.ttl_s,
+        ..spec
+    }
+}
+
 fn outbound_spec(state: &State, outbound: &Outbound) -> v1::StandbySpec {
-    let to = &outbound.to;
+    let (to, lease) = (&outbound.to, outbound.lease.as_ref().filter(|it| !it.is_withdrawn));
     let networks =
         to.networks.iter().map(|(here, there)| (network_text(here), network_text(there)));
     let pools =
@@ -97,7 +108,7 @@ fn outbound_spec(state: &State, outbound: &Outbound) -> v1::StandbySpec {
             pools: pools.collect(),
         }),
         bandwidth_mib_per_second: to.bandwidth_mib_s,
-        ..rules(&outbound.rules)
+        ..with_witness(state, rules(&outbound.rules), lease.map(|it| &it.claim))
     }
 }
 

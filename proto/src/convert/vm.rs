@@ -1,8 +1,10 @@
 //! VMs.
 
+mod cloud;
 mod read;
 mod remote;
 
+pub use cloud::{read_cloud_image, read_cloud_options, read_cloud_rent};
 pub use read::{read_network, read_rebuild, read_spec};
 pub use remote::read_destination;
 pub(super) use remote::read_remote_options;
@@ -244,6 +246,7 @@ const fn run_policy(policy: RunPolicy) -> &'static str {
 /// # Errors
 /// If the priority or the downtime is out of range.
 pub fn read_migration(message: &v1::MigrateVmRequest) -> Result<(CopyOverrides, u8), Rejected> {
+    cloud::ensure_no_options(message)?;
     if message.remote.is_some() {
         return Err(super::invalid("remote", "is only for a migration to another cluster"));
     }

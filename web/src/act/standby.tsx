@@ -29,6 +29,7 @@ const fields = (spec: StandbySpec, project?: string): FieldSpec[] => [
   time("timeoutSeconds", t.timeout, spec.timeoutSeconds),
   { name: "rehearsals", label: t.rehearsals, hint: t.rehearsalsHint, value: spec.rehearsals },
   { name: "timeZone", label: text.backupPolicies.timeZone, value: spec.timeZone },
+  { name: "witness", label: t.witness, hint: t.witnessHint, value: spec.witness },
   { name: "networks", label: t.networks, hint: t.networksHint, kind: "area", value: toLines(spec.remote?.networks), path: "remote.networks" },
 ];
 
@@ -43,10 +44,12 @@ const toSpec = (before: StandbySpec, v: Values): StandbySpec => ({
   checks: fromLines(v.checks),
   rehearsals: v.rehearsals,
   timeZone: v.timeZone,
+  witness: v.witness,
+  leaseSeconds: v.witness ? before.leaseSeconds : undefined,
 });
 
 /** The command resets omitted options to their defaults, so it has them all. */
-const setCommand = (project: string | undefined, { remote, bandwidthMibPerSecond }: StandbySpec, v: Values) =>
+const setCommand = (project: string | undefined, { remote, bandwidthMibPerSecond, leaseSeconds }: StandbySpec, v: Values) =>
   novacron("standby set", [project], {
     to: v.to,
     rpo: v.rpoSeconds,
@@ -55,6 +58,8 @@ const setCommand = (project: string | undefined, { remote, bandwidthMibPerSecond
     "check-timeout": v.timeoutSeconds,
     rehearse: v.rehearsals,
     "time-zone": v.rehearsals && v.timeZone,
+    witness: v.witness,
+    lease: v.witness && interval(leaseSeconds),
     "map-network": lines(v.networks),
     "map-pool": toLines(remote?.pools).split("\n"),
     keep: remote?.keepSeconds === 0 ? 0 : interval(remote?.keepSeconds),

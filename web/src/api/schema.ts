@@ -175,6 +175,8 @@ export interface components {
             change: string;
             /** @description When it got its status, RFC 3339. */
             changedAt: string;
+            /** @description For the kind migrate: the command that begins it. `ApplyAdvice` refuses that kind. */
+            command?: string;
             /** @description The cluster's currency, such as EUR. */
             currency: string;
             /**
@@ -190,10 +192,10 @@ export interface components {
              */
             id: string;
             /**
-             * @description resize, relocate, empty-host, make-room or rebalance. resize: another size or machine type. relocate: another zone.
+             * @description resize, relocate, migrate, empty-host, make-room or rebalance. resize: another size or machine type. relocate: another zone. migrate: another region or an own host, with the VM's disk.
              * @enum {string}
              */
-            kind: "resize" | "relocate" | "empty-host" | "make-room" | "rebalance";
+            kind: "resize" | "relocate" | "migrate" | "empty-host" | "make-room" | "rebalance";
             /** @description Why it is out of date, has failed or was undone, or what it waits for. */
             message?: string;
             /** @description The live migrations that the change needs. */
@@ -696,10 +698,10 @@ export interface components {
             /** @description Equals `key` in the outcome of the request. The same as `object`, except that a snapshot, lock or member has only its own name here, and an alert that of its rule. */
             key?: string;
             /**
-             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan, commitment or standby. A change of a VM's instance is a change of the VM. Bills and savings have no events.
+             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan, commitment, standby or cloud migration. A change of a VM's instance is a change of the VM. Bills and savings have no events.
              * @enum {string}
              */
-            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment" | "standby";
+            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment" | "standby" | "cloud migration";
             lock?: components["schemas"]["Lock"];
             /** @description The object's name. For a deleted object it is known only while older events with the name are kept. An operation has the name of its VM or host. */
             name?: string;
@@ -716,6 +718,26 @@ export interface components {
             vmBefore?: components["schemas"]["Vm"];
         };
         CheckGuestAccessResponse: Record<string, never>;
+        /** @description The options of a migration to or from a cloud. */
+        CloudOptions: {
+            /** @description The earliest time for the cut-over, RFC 3339, within 7 days; empty for as soon as the disk is copied. */
+            at?: string;
+            /** @description The check that the guest must pass at the target, or the VM returns: `tcp:PORT` or `http:PORT/PATH`. Empty for none. */
+            check?: string;
+            /** @description The image from which the target is created, before its disk is overwritten; empty for that of the VM. */
+            image?: string;
+            /** @description The limits for the rented machine, without the provider. A price of 0 is the project's limit for one VM. */
+            rent?: components["schemas"]["Rent"];
+            /** @description Only boot a copy at the target, check it and delete it. The VM keeps running. */
+            test?: boolean;
+            /**
+             * Format: uint32
+             * @description The time in which it must pass; 0 for 5 minutes.
+             */
+            timeoutSeconds?: number;
+            /** @description `HOST:PORT` at which rented machines reach one node's API; empty for the address of the node that gets this request. */
+            via?: string;
+        };
         Cluster: {
             /** @description The node that responded. */
             answeredBy: string;
@@ -1322,6 +1344,14 @@ export interface components {
             reason?: string;
             vm?: string;
         };
+        EstimateMigrationRequest: {
+            cloud?: components["schemas"]["CloudOptions"];
+            /** @description As in `MigrateVmRequest`. */
+            host?: string;
+            project?: string;
+            /** @description Name or id. */
+            vm?: string;
+        };
         /** @description The changes that one log entry made. */
         Event: {
             /** @description RFC 3339. */
@@ -1510,6 +1540,11 @@ export interface components {
             minRevision?: string;
             /** @description Use the node's local state, however old; works without a quorum. */
             stale?: boolean;
+        };
+        GetMigrationScriptRequest: {
+            project?: string;
+            /** @description Name or id. */
+            vm?: string;
         };
         /** @description A host with a guard. */
         GuardedHost: {
@@ -2308,13 +2343,17 @@ export interface components {
              * @description Maximum bandwidth, MiB/s; 0 for the value of the VM's migration policy, or no limit.
              */
             bandwidthMibPerSecond?: number;
+            /** @description Only for a migration to or from a cloud. */
+            cloud?: components["schemas"]["CloudOptions"];
             /**
              * Format: uint32
-             * @description Maximum downtime of the guest during the switch, milliseconds; 0 for the value of the policy, or 300.
+             * @description Maximum downtime of the guest during the switch, milliseconds; 0 for the value of the policy, or 300. To or from a cloud: the longest round that may be the last; 0 for 10 minutes.
              */
             downtimeMs?: number;
-            /** @description The target host; empty for any that can take the VM. Naming one needs a credential for the whole cluster. Or another cluster: `cluster:PROVIDER[/PROJECT]`, or only the provider's name if no host has it. */
+            /** @description The target host; empty for any that can take the VM. Naming one needs a credential for the whole cluster. Or another cluster: `cluster:PROVIDER[/PROJECT]`, or only the provider's name if no host has it. Or a cloud: `cloud:PROVIDER`, or likewise the name. Or `own:`, which takes a rented VM to any own host. */
             host?: string;
+            /** @description Only for a migration to another cluster: the guest keeps running instead of rebooting. That cluster needs the setting live-from-clusters. */
+            live?: boolean;
             mutation?: components["schemas"]["Mutation"];
             /** @description Do not throttle a guest that writes memory faster than it can be copied. */
             neverSlowDown?: boolean;
@@ -2324,10 +2363,33 @@ export interface components {
              */
             priority?: number;
             project?: string;
-            /** @description Only for a migration to another cluster. */
+            /** @description Only for a migration to another cluster. `keep_seconds` also applies to one to or from a cloud. */
             remote?: components["schemas"]["RemoteOptions"];
             /** @description Name or id. */
             vm?: string;
+        };
+        /** @description The expected result of a migration to or from a cloud. It is empty for any other migration. */
+        MigrationEstimate: {
+            /** @description A shell script that checks the guest for that target, and changes nothing. */
+            checkScript?: string;
+            /**
+             * Format: uint32
+             * @description The size of the disk.
+             */
+            diskMib?: number;
+            /**
+             * Format: uint64
+             * @description The price of sending the whole disk once, millionths of the cluster's currency.
+             */
+            egressMicros?: string;
+            machine?: string;
+            /**
+             * Format: uint64
+             * @description The machine's price, millionths of the cluster's currency.
+             */
+            priceMicrosPerHour?: string;
+            /** @description The provider's region and machine type; empty for an own host. */
+            region?: string;
         };
         /** @description How the VMs that it applies to are migrated. If several policies apply to a VM, only the most specific one counts: the one with the most labels; then one with a project before one without; then the first by name. */
         MigrationPolicy: {
@@ -2382,6 +2444,10 @@ export interface components {
              * @enum {string}
              */
             whenSilent?: "stay" | "return";
+        };
+        MigrationScript: {
+            /** @description A shell script for root in the guest. It has a key that is valid until the migration ends. */
+            script?: string;
         };
         MoveVmDisksRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -3949,10 +4015,10 @@ export interface components {
             /** @description The latest rehearsals and failovers in this cluster, newest first. */
             runs?: components["schemas"]["StandbyRun"][];
             /**
-             * @description ok, overdue, failing, rehearsal, failover or switchover. overdue: a copy is missing or older than the RPO. failing: the last rehearsal had findings. The last three are under way.
+             * @description ok, overdue, degraded, failing, rehearsal, failover or switchover. overdue: a copy is missing or older than the RPO. degraded: it has a witness, but would not fail over by itself. failing: the last rehearsal had findings. The last three are under way.
              * @enum {string}
              */
-            state: "ok" | "overdue" | "failing" | "rehearsal" | "failover" | "switchover";
+            state: "ok" | "overdue" | "degraded" | "failing" | "rehearsal" | "failover" | "switchover";
         };
         /** @description The copy of a VM at the standby site. */
         StandbyCopy: {
@@ -3995,7 +4061,7 @@ export interface components {
             program: "none" | "pending" | "done" | "failed";
             /**
              * Format: uint64
-             * @description The time until the last VM was up.
+             * @description The time until the last VM was up. In a rehearsal or an automatic failover it includes `lease_seconds`.
              */
             recoveryMs?: string;
             /**
@@ -4054,7 +4120,7 @@ export interface components {
             problem?: string;
             /** @description Only for `outbound`: why the last switchover was rolled back. */
             rolledBack?: string;
-            /** @description For `inbound` it has only the objectives, checks and rehearsals. */
+            /** @description For `inbound` it has only the objectives, checks, rehearsals and witness. */
             spec: components["schemas"]["StandbySpec"];
         };
         /** @description The target, objectives and checks of a standby. */
@@ -4070,6 +4136,11 @@ export interface components {
             checks?: {
                 [key: string]: string;
             };
+            /**
+             * Format: uint32
+             * @description Only with a witness: the time for which the source must be unreachable before a failover; 0 for 60.
+             */
+            leaseSeconds?: number;
             /** @description A rehearsal begins once in each of these windows, such as `sun 3-5`; empty for none. */
             rehearsals?: string;
             /** @description Networks and pools that have other names there, and how long the copy of a deleted VM is kept. */
@@ -4093,6 +4164,8 @@ export interface components {
             timeoutSeconds?: number;
             /** @description The standby site: `PROVIDER[/PROJECT]`, for a provider of the kind `novacron`. */
             to?: string;
+            /** @description A third cluster, as `PROVIDER[/PROJECT]`. With it the standby site fails over by itself, and the source ends its guests if it reaches neither of the two. */
+            witness?: string;
         };
         StopVmRequest: {
             /** @description Power the guest off at once, without a shutdown. Data that it has not written to disk is lost. */
@@ -5264,6 +5337,7 @@ export type CancelStandbyRequest = components['schemas']['CancelStandbyRequest']
 export type CapacityForecast = components['schemas']['CapacityForecast'];
 export type Change = components['schemas']['Change'];
 export type CheckGuestAccessResponse = components['schemas']['CheckGuestAccessResponse'];
+export type CloudOptions = components['schemas']['CloudOptions'];
 export type Cluster = components['schemas']['Cluster'];
 export type Commitment = components['schemas']['Commitment'];
 export type ComparePricesResponse = components['schemas']['ComparePricesResponse'];
@@ -5312,6 +5386,7 @@ export type DetachVolumeRequest = components['schemas']['DetachVolumeRequest'];
 export type Disk = components['schemas']['Disk'];
 export type DismissAdviceRequest = components['schemas']['DismissAdviceRequest'];
 export type DrainRow = components['schemas']['DrainRow'];
+export type EstimateMigrationRequest = components['schemas']['EstimateMigrationRequest'];
 export type Event = components['schemas']['Event'];
 export type ExplainVmResponse = components['schemas']['ExplainVmResponse'];
 export type FailOverStandbyRequest = components['schemas']['FailOverStandbyRequest'];
@@ -5327,6 +5402,7 @@ export type ForecastHorizon = components['schemas']['ForecastHorizon'];
 export type ForecastPoint = components['schemas']['ForecastPoint'];
 export type ForeignVm = components['schemas']['ForeignVm'];
 export type Freshness = components['schemas']['Freshness'];
+export type GetMigrationScriptRequest = components['schemas']['GetMigrationScriptRequest'];
 export type GuardedHost = components['schemas']['GuardedHost'];
 export type HeldLockRequest = components['schemas']['HeldLockRequest'];
 export type Host = components['schemas']['Host'];
@@ -5394,7 +5470,9 @@ export type MappedImage = components['schemas']['MappedImage'];
 export type MeasuredPoint = components['schemas']['MeasuredPoint'];
 export type Member = components['schemas']['Member'];
 export type MigrateVmRequest = components['schemas']['MigrateVmRequest'];
+export type MigrationEstimate = components['schemas']['MigrationEstimate'];
 export type MigrationPolicy = components['schemas']['MigrationPolicy'];
+export type MigrationScript = components['schemas']['MigrationScript'];
 export type MoveVmDisksRequest = components['schemas']['MoveVmDisksRequest'];
 export type MoveVolumeRequest = components['schemas']['MoveVolumeRequest'];
 export type Mutation = components['schemas']['Mutation'];

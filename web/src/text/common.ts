@@ -86,7 +86,7 @@ const kinds: Labels = {
   backup: "Back up",
   restore_backup: "Restore backup",
   store_job: "Job in store",
-  remote_migrate: "Migrate to cluster",
+  remote_migrate: "Migrate to another site",
 };
 
 const shortcuts: [string, string][] = [

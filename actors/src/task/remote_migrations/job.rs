@@ -114,6 +114,7 @@ impl Job {
             Step::Copy | Step::Final => self.copy(input, cursor).await,
             // The grace period limits this step.
             Step::Stop => Ok(Attempt::Advanced),
+            Step::Stream => self.stream(input).await,
             Step::Activate => activate(input).await,
             // If the target has lost the VM, the copy here is all that is left.
             Step::Keep(_) => Ok(Attempt::Ended(match input.peer.vm(self.vm).await? {
@@ -147,6 +148,46 @@ impl Job {
         })
     }
 
+    /// Sends the running guest. It is paused until the activation, so that follows the switch without another question.
+    async fn stream(&self, input: &Input<'_>) -> Result<Attempt, PeerError> {
+        let Input { state, vm, outgoing: Outgoing { to, checkpoint, rounds, .. }, peer } = *input;
+        let Some((copier, live)) = self.copier.as_ref().zip(to.live) else {
+            return Ok(Attempt::Waiting(String::new()));
+        };
+        let round = Round {
+            state,
+            vm,
+            to,
+            peer,
+            checkpoint: *checkpoint,
+            operation: Some((self.operation, *rounds)),
+        };
+        let send = async {
+            if let Err(error) = copier.stream(&round, live).await? {
+                return Ok(Attempt::Ended(SourceReport::StreamFailed(error.message)));
+            }
+            // The host reports the guest's end, which causes the switch.
+            tokio::time::sleep(RETRY_DELAY_MAX).await;
+            Ok(Attempt::Waiting(String::new()))
+        };
+        let outgoing = |state: &State| {
+            state.vms.get(&vm.id)?.outgoing().filter(|it| it.operation == self.operation).cloned()
+        };
+        let mut views = self.store.views();
+        let next_step = async {
+            let view = views
+                .wait_for(|view| outgoing(&view.state).is_none_or(|it| it.step != Step::Stream));
+            outgoing(&view.await.ok()?.state)
+        };
+        let next = tokio::select! {
+            result = send => return result,
+            next = next_step => next.filter(|it| it.step == Step::Activate),
+        };
+        let Some(outgoing) = &next else { return Ok(Attempt::Advanced) };
+        // The next attempt repeats a failed order.
+        order_activation(&Input { outgoing, ..*input }).await.or(Ok(Attempt::Advanced))
+    }
+
     async fn report(&self, report: SourceReport) {
         let command = RemoteCommand::Report { vm: self.vm, operation: self.operation, report };
         remote::propose(&self.store, Command::Remote(command)).await;
@@ -172,12 +213,15 @@ fn setback(
             (is_final || is_late).then_some(SourceReport::Finished)
         }
         Step::Keep(_) => is_final.then_some(SourceReport::Finished),
+        Step::Stream if is_final || stalled > STOPPED_TIMEOUT => {
+            Some(SourceReport::StreamFailed(problem))
+        }
         _ if is_final => Some(SourceReport::Failed(problem)),
         step if step.is_before_switch() && stalled > timeout => {
             let reason = if problem.is_empty() { "a host is not ready" } else { &problem };
             Some(SourceReport::Failed(format!("no progress for {} s: {reason}", timeout.as_secs())))
         }
-        Step::Copy | Step::Stop | Step::Final | Step::Activate => {
+        Step::Copy | Step::Stop | Step::Final | Step::Stream | Step::Activate => {
             let operation = state.operations.get(&outgoing.operation);
             let is_new = operation.is_some_and(|it| !it.status.is_final() && it.message != problem);
             (is_new && !problem.is_empty()).then_some(SourceReport::Progress(None, problem))
@@ -185,17 +229,20 @@ fn setback(
     }
 }
 
+async fn order_activation(input: &Input<'_>) -> Result<Attempt, PeerError> {
+    let Input { state, vm, outgoing, .. } = *input;
+    let checkpoint = state.snapshots_of(vm.id).find(|row| row.layer == outgoing.checkpoint);
+    let checkpoint =
+        checkpoint.ok_or_else(|| PeerError::Refused("the checkpoint is lost".to_owned()))?;
+    let (start, keep_s) = (outgoing.has_stopped_guest, outgoing.to.keep_s);
+    input.order(Order::Activate { snapshot: state.snapshot_id(checkpoint), start, keep_s }).await
+}
+
 /// Orders the activation, and waits until the guest is in its desired state.
 async fn activate(input: &Input<'_>) -> Result<Attempt, PeerError> {
     let Input { state, vm, outgoing, peer } = *input;
     let Some(there) = peer.vm(vm.id).await?.filter(|it| it.has_taken_over(vm.remote_term())) else {
-        let checkpoint = state.snapshots_of(vm.id).find(|row| row.layer == outgoing.checkpoint);
-        let checkpoint =
-            checkpoint.ok_or_else(|| PeerError::Refused("the checkpoint is lost".to_owned()))?;
-        let (start, keep_s) = (outgoing.has_stopped_guest, outgoing.to.keep_s);
-        return input
-            .order(Order::Activate { snapshot: state.snapshot_id(checkpoint), start, keep_s })
-            .await;
+        return order_activation(input).await;
     };
     let is_late = state.operations.get(&outgoing.operation).is_none_or(|it| it.status.is_final());
     let is_settled = matches!(there.phase, Some(Phase::Running | Phase::Stopped | Phase::Paused));

@@ -1,4 +1,4 @@
-//! Passes the chunks that peers send to the drivers of this node's hosts.
+//! Passes the chunks that peers send to the drivers of this node's hosts: those of replicas, and of cloud migrations.
 
 use std::sync::Arc;
 
@@ -16,6 +16,7 @@ use crate::{
     context::LocalHost,
     files::ImageFiles,
     host::{host_guard::host_if_leased, launch_spec, with_timeout},
+    remote::own_disk,
 };
 
 /// The chunks that a node stores at a time.
@@ -60,6 +61,9 @@ pub(super) async fn serve(store: Store, hosts: Vec<Arc<LocalHost>>, images: Arc<
     let mut chunks = store.receive_layers();
     let (store, hosts, images) = (&store, &hosts, &images);
     let respond = |chunk: IncomingChunk| async move {
+        if let Ok(request) = codec::decode(&chunk.header) {
+            return chunk.respond(&own_disk::serve(store, hosts, images, request).await);
+        }
         let response = write(store, hosts, images, &chunk).await;
         chunk.respond(&response);
     };

@@ -205,7 +205,7 @@ impl Planner<'_> {
             }
             Spec::Standby(spec) => {
                 row.project.clone_from(&name);
-                compare(standby::current(session, &name, &spec.to).await?, object, row)?;
+                compare(standby::current(session, &name, spec).await?, object, row)?;
                 let spec = Some(*spec.clone());
                 Change::SetStandby(
                     v1::SetStandbyRequest { mutation: None, project: name, spec }.into(),

@@ -99,6 +99,13 @@ pub struct Spec {
     /// The standby site: a provider of the kind `novacron`, and its project if it has several.
     #[arg(long, value_name = "PROVIDER[/PROJECT]")]
     to: String,
+    /// A third cluster, which both sites have as a provider. With it the standby site fails over by itself, and guests
+    /// end here if their host reaches neither of the two.
+    #[arg(long, value_name = "PROVIDER[/PROJECT]")]
+    witness: Option<String>,
+    /// The time for which this site must be unreachable before the standby site fails over. Default: 1m.
+    #[arg(long, value_name = "TIME", requires = "witness", value_parser = when::seconds)]
+    lease: Option<u32>,
     /// The recovery point objective: the greatest age of a copy. Copies are updated twice as often.
     #[arg(long, value_name = "TIME", default_value = "15m", value_parser = when::seconds)]
     rpo: u32,
@@ -140,6 +147,7 @@ const COLUMNS: &[Column] = &[
     }),
     column("RPO", |row| seconds(&main_side(row)["spec"], "rpoSeconds")),
     column("RTO", |row| seconds(&main_side(row)["spec"], "rtoSeconds")),
+    wide("WITNESS", |row| at(&main_side(row)["spec"], "witness")),
     wide("REHEARSALS", |row| at(&main_side(row)["spec"], "rehearsals")),
     wide("HEARD", |row| at(&row["inbound"], "heardAt")),
     column("REASON", |row| at(row, "message")),
@@ -207,7 +215,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.finish(&done, Some(outcome)).await
         }
         Verb::Confirm(Asking { project, confirm }) => {
-            confirm.warn("if the standby site has taken over, the VMs will run twice").await?;
+            confirm.warn("if the standby site has taken over, or does so before it hears from this one, the VMs will run twice").await?;
             let (done, mutation) =
                 (format!("project {project} confirmed"), session.mutation(false).await?);
             let request = v1::ConfirmStandbyRequest { mutation, project };
@@ -232,14 +240,20 @@ async fn get(session: &Session, project: &str) -> Result<v1::Standby> {
     Ok(call!(session, StandbysClient<_>, get_standby, request).await?)
 }
 
-/// Returns a project's standby for comparison with a manifest, whose `to` may omit the project there.
-pub(crate) async fn current(session: &Session, project: &str, to: &str) -> Result<Option<Object>> {
+/// Returns a project's standby for comparison with a manifest, whose `to` and `witness` may omit the project there.
+pub(crate) async fn current(
+    session: &Session,
+    project: &str,
+    wanted: &v1::StandbySpec,
+) -> Result<Option<Object>> {
     session.ensure_protocol("`standby`", domain::Feature::Remote.protocol()).await?;
     let mut standby = if_exists(get(session, project).await)?.unwrap_or_default();
-    if let Some(v1::StandbySide { cluster, spec: Some(spec), .. }) = &mut standby.outbound
-        && cluster == to
-    {
-        to.clone_into(&mut spec.to);
+    if let Some(v1::StandbySide { spec: Some(spec), .. }) = &mut standby.outbound {
+        for (site, wanted) in [(&mut spec.to, &wanted.to), (&mut spec.witness, &wanted.witness)] {
+            if site.split('/').next() == Some(wanted) {
+                wanted.clone_into(site);
+            }
+        }
     }
     Ok(manifest::standby::object(&standby))
 }
@@ -269,6 +283,8 @@ async fn show(session: &Session, project: &str) -> Result<()> {
 async fn set(session: &Session, options: Spec) -> Result<()> {
     let mut spec = v1::StandbySpec {
         to: options.to,
+        witness: options.witness.unwrap_or_default(),
+        lease_seconds: options.lease.unwrap_or_default(),
         remote: options.remote.options(),
         bandwidth_mib_per_second: options.bandwidth.unwrap_or_default(),
         rpo_seconds: options.rpo,

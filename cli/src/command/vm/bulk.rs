@@ -28,6 +28,7 @@ impl Action<'_> {
             Action::Reboot { .. } => "rebooted",
             Action::Pause => "paused",
             Action::Resume => "resumed",
+            Action::Migrate(flags) if flags.cloud.test => "tested",
             Action::Migrate(_) => "migrated",
             Action::Delete { .. } => "deleted",
         }
@@ -93,7 +94,12 @@ pub(super) async fn apply_to_each(
     let mut last_error = None;
     for name in names {
         match send_action(session, &selection.project.resolve(session), &name, action).await {
-            Ok(_) if matches!(action, Action::Migrate(flags) if flags.dry_run) => {
+            Ok(_)
+                if let Action::Migrate(flags) = action
+                    && flags.dry_run =>
+            {
+                super::cloud::explain(session, &selection.project.resolve(session), &name, flags)
+                    .await?;
                 session.finish(&format!("VM {name} can be migrated"), None).await?;
             }
             Ok(outcome) => {
@@ -152,12 +158,14 @@ async fn send_action(
                 mutation,
                 project,
                 vm,
-                host: flags.to.clone(),
+                host: flags.target(),
+                cloud: flags.cloud.options(),
                 bandwidth_mib_per_second: flags.bandwidth,
                 downtime_ms: flags.downtime,
                 never_slow_down: flags.never_slow_down,
                 priority: flags.priority,
                 remote: flags.remote.options(),
+                live: flags.live,
             };
             call!(session, VmsClient<_>, migrate_vm, migrate).await
         }

@@ -11,7 +11,7 @@ use crate::{Session, call, confirm::Confirm, output::plain, when};
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "To another cluster")]
 pub(in crate::command) struct RemoteFlags {
-    /// How long to keep a passive copy that is no longer updated. A return to it sends only the changes. Default: 7d.
+    /// How long to keep a passive copy that is no longer updated. It applies to clouds too. Default: 7d.
     #[arg(long, value_name = "TIME", value_parser = when::seconds)]
     keep: Option<u32>,
     /// A network that has another name there. Can be repeated.

@@ -56,8 +56,8 @@ pub struct Selection {
 /// How VMs are migrated.
 #[derive(Clone, Debug, Args)]
 pub struct MigrateFlags {
-    /// The target host, or a provider that is another cluster. `cluster:NAME` always means a cluster. Default: the
-    /// cluster chooses a host for each VM.
+    /// The target host, or a provider: a cloud or another cluster. `cloud:NAME` and `cluster:NAME` always mean a
+    /// provider. Default: the cluster chooses a host for each VM.
     #[arg(long, value_name = "HOST", default_value = "")]
     pub(super) to: String,
     /// The bandwidth limit per second: MiB, or with a unit as in 1G. 0 takes the limit of the VM's migration policy, if
@@ -65,7 +65,7 @@ pub struct MigrateFlags {
     #[arg(long, value_name = "MIB", default_value_t = 0, value_parser = parse_bandwidth)]
     pub(super) bandwidth: u32,
     /// How long the guest may be paused for the switch: milliseconds, or with a unit as in 2s. 0 takes the limit of the
-    /// VM's migration policy, or 300ms without one.
+    /// VM's migration policy, or 300ms without one. To or from a cloud: how long the last round may take, by default 10m.
     #[arg(long, value_name = "MS", default_value_t = 0, value_parser = when::milliseconds)]
     pub(super) downtime: u32,
     /// Do not throttle the guest's CPUs when it writes memory faster than it can be copied.
@@ -74,11 +74,17 @@ pub struct MigrateFlags {
     /// Migrations with a higher priority start first.
     #[arg(long, value_name = "0-100", default_value_t = 0)]
     pub(super) priority: u32,
+    /// Keep the guest running on its way to another cluster, which needs the setting live-from-clusters. Between hosts a
+    /// migration is always live.
+    #[arg(long)]
+    pub(super) live: bool,
     /// Only check whether the VMs can migrate.
     #[arg(long)]
     pub(super) dry_run: bool,
     #[command(flatten)]
     pub(super) remote: super::remote::RemoteFlags,
+    #[command(flatten)]
+    pub(crate) cloud: Box<super::cloud::CloudFlags>,
 }
 
 /// Subcommands for VMs.
@@ -285,7 +291,7 @@ pub enum Verb {
     ///
     /// A VM that migrates to another cluster takes its image, snapshots and volumes along, and reboots there.
     #[command(
-        after_help = "Examples:\n  novacron vm migrate web --to h2 --bandwidth 100\n  novacron vm migrate web --to muc --map-network lan=lan-muc"
+        after_help = "Examples:\n  novacron vm migrate web --to h2 --bandwidth 100\n  novacron vm migrate web --to muc --live --map-network lan=lan-muc\n  novacron vm migrate web --to aws --at 22:00 --check tcp:443\n  novacron vm migrate web --to-own"
     )]
     Migrate {
         #[command(flatten)]
@@ -293,7 +299,12 @@ pub enum Verb {
         #[command(flatten)]
         flags: MigrateFlags,
     },
-    /// Make a passive copy the active VM, when the other cluster is lost. On a terminal it asks first.
+    /// Print the script for which a migration to or from a cloud waits. Run it as root in the guest.
+    #[command(
+        after_help = "Example:\n  novacron vm migration-script web | ssh admin@192.0.2.7 sudo sh"
+    )]
+    MigrationScript(super::cloud::Script),
+    /// Make a passive copy the active VM, when its successor is lost. On a terminal it asks first.
     ///
     /// The VM must run in no other cluster, and must not start there again.
     Activate(super::remote::Activate),

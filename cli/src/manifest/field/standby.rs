@@ -8,6 +8,8 @@ const NAMES: FieldType = FieldType::Map(&FieldType::Text);
 
 pub(super) const STANDBY: &[Field] = &[
     field("to", FieldType::Text, "to: muc"),
+    field("witness", FieldType::Text, "witness: ham"),
+    alias(field("leaseSeconds", FieldType::Seconds, "lease: 2m"), "lease"),
     alias(field("rpoSeconds", FieldType::Seconds, "rpo: 5m"), "rpo"),
     alias(field("rtoSeconds", FieldType::Seconds, "rto: 15m"), "rto"),
     field("check", FieldType::Text, "check: 'tcp:22'"),

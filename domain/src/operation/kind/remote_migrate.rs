@@ -1,4 +1,5 @@
-//! The kind `remote_migrate`: migrates a VM to another cluster, with a reboot. See [`crate::remote`].
+//! The kind `remote_migrate`: migrates a VM to another cluster. See [`crate::remote`]. A migration to or from a cloud
+//! has this kind too, and the steps in [`crate::cloud_migration`].
 //!
 //! | step | goal | undo | done when |
 //! |---|---|---|---|
@@ -6,7 +7,7 @@
 //! | shut_down | the guest is off; another copy follows | the guest starts again | it has ended |
 //! | start | the VM is active at the target | none: only a user can activate it here again | its guest is in its desired state there |
 //!
-//! It has no deadline while a node copies.
+//! A live migration has no step shut_down. There is no deadline while a node copies.
 
 use super::{DEFAULTS, KindDefinition, StepName};
 

@@ -1,6 +1,8 @@
 //! Remote migrations between two state machines. VM 1 begins in cluster 0, and each cluster is provider 1 of the other.
 //! `Sites::step` does what the source's node does, and keeps every order, so that tests can deliver it again.
 
+mod live;
+
 use std::sync::Arc;
 
 use novacron_domain::{
@@ -9,7 +11,7 @@ use novacron_domain::{
     id::VmId,
     operation::OperationCommand,
     provider::ProviderCommand,
-    remote::{Destination, Order, RemoteCommand, SourceReport, Step, Term},
+    remote::{Destination, Live, Order, RemoteCommand, SourceReport, Step, Term},
     state::NewEpoch,
     vm::{Phase as VmPhase, Vm},
     volume::VolumeCommand,
@@ -23,7 +25,9 @@ use crate::{
     world::{create_provider, grant},
 };
 
+#[derive(Clone)]
 struct Sites {
+    live: Option<Live>,
     worlds: [World; 2],
     /// All orders so far, each with its target and term.
     orders: Vec<(usize, Term, Order)>,
@@ -46,7 +50,15 @@ pub(super) fn site(number: u128, vms: &[(u128, u128)]) -> World {
 
 pub(super) fn other_site() -> Destination {
     let (networks, pools, project) = (Vec::new(), Vec::new(), name("default"));
-    Destination { provider: id(1), project, networks, pools, keep_s: 60, bandwidth_mib_s: 0 }
+    Destination {
+        provider: id(1),
+        project,
+        networks,
+        pools,
+        keep_s: 60,
+        bandwidth_mib_s: 0,
+        live: None,
+    }
 }
 
 /// The next order that brings a checkpoint to `there`, or `Err` once it has arrived.
@@ -115,14 +127,14 @@ impl Sites {
         run_hosts(&mut world);
         snapshot(&mut world, 1, "full").unwrap();
         run_hosts(&mut world);
-        Sites { worlds: [world, site(1, &[])], orders: Vec::new() }
+        Sites { worlds: [world, site(1, &[])], orders: Vec::new(), live: None }
     }
 
     fn migrate(&mut self, from: usize) -> Result<OperationId, Rejected> {
         let (target_term, operation) =
             (vm(&self.worlds[1 - from]).map(Vm::remote_term).unwrap_or_default(), new_id());
-        let migrate =
-            RemoteCommand::Migrate { vm: id(1), to: other_site(), target_term, operation };
+        let to = Destination { live: self.live, ..other_site() };
+        let migrate = RemoteCommand::Migrate { vm: id(1), to, target_term, operation };
         remote(&mut self.worlds[from], migrate).map(|_| operation)
     }
 
@@ -140,7 +152,10 @@ impl Sites {
         let has_taken_over =
             copy.is_some_and(|it| it.passive().is_none() || it.remote_term() > term);
         match outgoing.step {
-            Step::Stop => None,
+            Step::Stream if !copy.is_some_and(Vm::expects_stream) => {
+                Some(Ok(Order::Expect(checkpoint?)))
+            }
+            Step::Stop | Step::Stream => None,
             Step::Cancel => Some(Ok(Order::Cancel)),
             Step::Keep(_) => here.is_copy_expired(own).then_some(Err(SourceReport::Expired)),
             Step::Activate if has_taken_over => Some(Err(SourceReport::Activated)),

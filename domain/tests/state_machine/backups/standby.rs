@@ -1,11 +1,13 @@
 //! A standby between two state machines. Cluster 0 begins with VM 1, which has a volume, and VM 2, which starts after it.
 //! `Sites::work` does what a cluster's nodes do, and keeps every message, so that tests can deliver it again.
 
+mod witness;
+
 use novacron_domain::{
     alert::AlertState,
     name::Name,
     remote::{RemoteCommand, Standing},
-    standby::{CopyReport, Rules, Run, StandbyCommand, VmProgress},
+    standby::{CopyReport, LeaseReport, Rules, Run, StandbyCommand, VmProgress},
     vm::{Phase as VmPhase, SpecPatch, Vm},
     vm_group::HealthCheck,
     volume::VolumeCommand,
@@ -26,6 +28,7 @@ use crate::{
 const RUNNING: Option<VmPhase> = Some(VmPhase::Running);
 const PASSIVE: Option<VmPhase> = Some(VmPhase::Passive);
 
+#[derive(Clone)]
 struct Sites {
     worlds: [World; 2],
     is_off: [bool; 2],
@@ -38,6 +41,11 @@ struct Sites {
 
 fn project() -> Name {
     name("default")
+}
+
+fn rules() -> Box<Rules> {
+    let (check, checks) = (Some(HealthCheck::Agent), [].into());
+    Box::new(Rules { rpo_s: 60, rto_s: 60, check, checks, timeout_s: 10, rehearsals: None })
 }
 
 fn connect_host(world: &mut World) {
@@ -65,12 +73,8 @@ impl Sites {
             broken: Vec::new(),
             messages: Vec::new(),
         };
-        let (check, checks) = (Some(HealthCheck::Agent), [].into());
-        let rules = Rules { rpo_s: 60, rto_s: 60, check, checks, timeout_s: 10, rehearsals: None };
         for at in [0, 1] {
-            sites
-                .ask(at, StandbyCommand::Set(project(), other_site(), Box::new(rules.clone())))
-                .unwrap();
+            sites.ask(at, StandbyCommand::Set(project(), other_site(), rules(), None)).unwrap();
         }
         sites.pass(15);
         sites
@@ -149,12 +153,17 @@ impl Sites {
             .unwrap();
         }
         let plan = state.plan(row).unwrap();
-        let (sent, receive) =
-            (plan.handed_over.clone(), StandbyCommand::Receive(project(), Box::new(plan)));
-        let result =
-            self.deliver(1 - at, Command::Standby(receive)).map(|it| it.map(|_| sent).unwrap());
-        self.ask(at, StandbyCommand::Sent(project(), result.ok_or_else(|| "no link".to_owned())))
-            .unwrap();
+        let (sent, revision) = (plan.handed_over.clone(), plan.revision);
+        let receive = Command::Standby(StandbyCommand::Receive(project(), Box::new(plan)));
+        let result = match self.deliver(1 - at, receive) {
+            Some(response) => response.map(|_| sent).map_err(|it| it.message),
+            None => Err("no link".to_owned()),
+        };
+        if result.is_ok() && row.lease().is_some_and(|it| it.unacknowledged.is_some()) {
+            self.ask(at, StandbyCommand::Lease(project(), LeaseReport::Acknowledged(revision)))
+                .unwrap();
+        }
+        self.ask(at, StandbyCommand::Sent(project(), result)).unwrap();
     }
 
     fn pass(&mut self, seconds: u32) {

@@ -1,14 +1,18 @@
-//! One of each command about remote migrations and standbys, and of each order.
+//! One of each command about remote migrations, cloud migrations and standbys, and of each order.
 
 use novacron_domain::{
     Revision,
     backup::{ImageManifest, VolumeManifest},
+    cloud_migration::{BootDisk, CloudCommand, CloudReport, Options, Place},
     disk::Layer,
     envelope::Command,
     id::Digest,
-    remote::{Destination, Offer, Order, RemoteCommand, SnapshotOffer, SourceReport, Term},
+    remote::{Destination, Live, Offer, Order, RemoteCommand, SnapshotOffer, SourceReport, Term},
     snapshot::Purpose,
-    standby::{CopyReport, Plan, PlannedVm, Rules, StandbyCommand},
+    standby::{
+        Claim, CopyReport, LeaseReport, Locks, Plan, PlannedVm, Rules, StandbyCommand, Witness,
+        WitnessReport,
+    },
     vm::Network,
     vm_group::HealthCheck,
 };
@@ -26,6 +30,7 @@ pub fn commands() -> impl Iterator<Item = Command> {
         pools: vec![(name("fast"), None)],
         keep_s: 4,
         bandwidth_mib_s: 5,
+        live: Some(Live { downtime_ms: 6, auto_converge: true }),
     };
     let volume = VolumeManifest {
         id: id(8),
@@ -37,6 +42,7 @@ pub fn commands() -> impl Iterator<Item = Command> {
     let offer = Offer {
         cluster: name("ber"),
         is_standby: false,
+        is_live: true,
         name: name("web"),
         first_name: None,
         spec: spec(),
@@ -63,6 +69,7 @@ pub fn commands() -> impl Iterator<Item = Command> {
         Order::Commit { snapshot, fence: Revision::new(1, 5) },
         Order::Activate { snapshot, start: true, keep_s: 4 },
         Order::Cancel,
+        Order::Expect(snapshot),
     ];
     let received = orders.map(|order| {
         let (project, order) = (name("shop"), Box::new(order));
@@ -80,10 +87,36 @@ pub fn commands() -> impl Iterator<Item = Command> {
             operation,
         },
     ];
-    received.into_iter().chain(others).map(Command::Remote).chain(standby(to).map(Command::Standby))
+    let remote = received.into_iter().chain(others).map(Command::Remote);
+    remote.chain(standby(to).map(Command::Standby)).chain(cloud().map(Command::CloudMigration))
 }
 
-fn standby(to: Destination) -> [StandbyCommand; 13] {
+/// A migration to any own host. Its times are one minute each.
+pub fn cloud_options() -> Options {
+    Options {
+        to: Place::Own(None),
+        image: None,
+        via: "vm.example:7400".to_owned(),
+        is_test: false,
+        at_wall_ms: 0,
+        check: None,
+        timeout_s: 60,
+        keep_s: 60,
+        bandwidth_mib_s: 5,
+        round_ms_max: 60_000,
+    }
+}
+
+fn cloud() -> [CloudCommand; 2] {
+    let (options, receiver) =
+        (cloud_options().into(), Some((3, BootDisk { size_bytes: 4, is_uefi: true })));
+    [
+        CloudCommand::Begin { vm: id(2), options, operation: id(3), target: (id(4), id(5)) },
+        CloudCommand::Report(id(3), CloudReport::Attached { previous: 1, job: 2, receiver }),
+    ]
+}
+
+fn standby(to: Destination) -> [StandbyCommand; 15] {
     let (shop, vm) = (|| name("shop"), id(2));
     let rules = Rules {
         rpo_s: 60,
@@ -99,7 +132,10 @@ fn standby(to: Destination) -> [StandbyCommand; 13] {
         is_running: true,
         is_copied: true,
         problem: "full".to_owned(),
+        takeover: TERM,
     };
+    let locks = Locks { standby: Revision::new(1, 2), witness: Revision::new(1, 3) };
+    let witness = Witness { provider: id(5), project: shop(), ttl_s: 60 };
     let plan = Plan {
         source: (id(4), shop()),
         cluster: name("ber"),
@@ -108,9 +144,16 @@ fn standby(to: Destination) -> [StandbyCommand; 13] {
         keep_s: 7,
         vms: vec![planned],
         handed_over: vec![(vm, TERM)],
+        claim: Some(Claim {
+            cluster: "ham".to_owned(),
+            project: shop(),
+            ttl_s: 60,
+            locks,
+            vms: [vm].into(),
+        }),
     };
     [
-        StandbyCommand::Set(shop(), to, Box::new(rules)),
+        StandbyCommand::Set(shop(), to, Box::new(rules), Some(witness)),
         StandbyCommand::Delete(shop()),
         StandbyCommand::Confirm(shop()),
         StandbyCommand::SwitchOver(shop()),
@@ -128,5 +171,7 @@ fn standby(to: Destination) -> [StandbyCommand; 13] {
         },
         StandbyCommand::Checked { vm, starts: 1, problem: None },
         StandbyCommand::Notified(shop(), 1, Some(Ok(()))),
+        StandbyCommand::Lease(shop(), LeaseReport::Acquired(id(5), locks.witness, 60)),
+        StandbyCommand::Witnessed(shop(), WitnessReport::Expired(locks)),
     ]
 }

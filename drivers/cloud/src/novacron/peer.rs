@@ -1,12 +1,14 @@
-//! Another cluster as the target of a remote migration, or as a standby site.
+//! Another cluster as the target of a remote migration, as a standby site, or as a witness.
+
+mod locks;
 
 use std::{path::PathBuf, time::Duration};
 
 use client::{
     Client, Error, Upload,
     v1::{
-        self, images_client::ImagesClient, remote_migrations_client::RemoteMigrationsClient,
-        standbys_client::StandbysClient,
+        self, consoles_client::ConsolesClient, images_client::ImagesClient,
+        remote_migrations_client::RemoteMigrationsClient, standbys_client::StandbysClient,
     },
 };
 use domain::{
@@ -19,6 +21,10 @@ use domain::{
     vm::Phase,
 };
 use drivers::{Blocks, DriverError, Part};
+use futures_util::{
+    FutureExt, StreamExt,
+    stream::{self, BoxStream},
+};
 
 use super::{CONTACT_TIMEOUT, access, image::remote_name};
 use crate::Credentials;
@@ -211,6 +217,32 @@ impl PeerCluster {
             RemoteMigrationsClient::new(channel).write_blocks(request).await
         });
         Ok(response.await.map(drop)?)
+    }
+
+    /// Connects to the driver of a copy that expects a live migration. Returns that driver's bytes.
+    pub async fn open_stream(
+        &self,
+        vm: VmId,
+        mut input: tokio::sync::mpsc::Receiver<Vec<u8>>,
+    ) -> Result<BoxStream<'static, Vec<u8>>, PeerError> {
+        let first = v1::AttachConsoleRequest {
+            project: self.project.clone(),
+            vm: vm.to_string(),
+            data: Vec::new(),
+        };
+        let rest = stream::poll_fn(move |context| input.poll_recv(context))
+            .map(|data| v1::AttachConsoleRequest { data, ..Default::default() });
+        let (channel, request) =
+            self.client.with_own_connections()?.stream(stream::iter([first]).chain(rest));
+        let call =
+            async move { ConsolesClient::new(channel).attach_migration(request).await }.boxed();
+        let response = tokio::time::timeout(drivers::stream::TIMEOUT, call).await;
+        let response =
+            response.map_err(|_| PeerError::Transient("it does not respond".to_owned()))?;
+        let output = response.map_err(|status| Error::Refused(Box::new(status)))?.into_inner();
+        Ok(output
+            .scan((), |(), message| std::future::ready(message.ok().map(|it| it.data)))
+            .boxed())
     }
 
     /// Returns the name that the image has or gets there, and whether it exists. It keeps its name unless another

@@ -2,7 +2,6 @@
 
 use std::{collections::BTreeMap, net::IpAddr};
 
-use drivers::health::{SIMULATED_FAILURE, simulates_failure};
 use serde::{Deserialize, Serialize};
 
 use crate::{Key, Machine, MachineRequest, Reason, State};
@@ -79,7 +78,7 @@ pub(super) struct CreateRequest {
     #[serde(default)]
     disk_mib: u32,
     #[serde(default)]
-    unhealthy: bool,
+    user_data: Vec<u8>,
 }
 
 impl From<&MachineRequest> for CreateRequest {
@@ -92,7 +91,7 @@ impl From<&MachineRequest> for CreateRequest {
             image: request.image.clone(),
             spot_max: request.spot_max_micros,
             disk_mib: request.disk_mib,
-            unhealthy: simulates_failure(&request.user_data),
+            user_data: request.user_data.clone(),
         }
     }
 }
@@ -107,7 +106,7 @@ impl CreateRequest {
             machine_type: self.machine,
             image: self.image,
             disk_mib: self.disk_mib,
-            user_data: if self.unhealthy { SIMULATED_FAILURE.into() } else { Vec::new() },
+            user_data: self.user_data,
             labels: BTreeMap::new(),
             spot_max_micros: self.spot_max,
         })

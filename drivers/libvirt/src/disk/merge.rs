@@ -162,6 +162,8 @@ impl CallContext {
                     return Err(DriverError::new(ErrorKind::Transient, message));
                 }
                 HoldReason::Frozen => {}
+                HoldReason::Stream if self.transfers.is_streaming(id) => return Ok(()),
+                HoldReason::Stream => self.undo_stream(&domain)?,
                 HoldReason::MergePivot(file) => self.finish_merge_pivot(record, &domain, &file)?,
                 HoldReason::Repair(repair) => self.finish_repair(&domain, &repair)?,
                 HoldReason::CopyPivot(finish_merge_pivot) => {

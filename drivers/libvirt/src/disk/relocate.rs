@@ -217,7 +217,10 @@ impl CallContext {
             ObservedState::Running | ObservedState::Paused => true,
             ObservedState::Ready
             | ObservedState::Stopped(
-                EndReason::Shutdown | EndReason::Killed | EndReason::Crashed,
+                EndReason::Shutdown
+                | EndReason::Killed
+                | EndReason::Crashed
+                | EndReason::HandedOver,
             ) => false,
             ObservedState::Absent
             | ObservedState::Incoming

@@ -46,7 +46,7 @@ struct Device {
 /// A file that QEMU has open.
 pub(crate) struct OpenFile {
     pub(crate) path: PathBuf,
-    index: u32,
+    pub(crate) index: u32,
     /// The device that has this file as its top layer.
     device: Option<String>,
 }
@@ -146,11 +146,11 @@ pub(crate) fn reopen_read_only(domain: &Domain, disk: &AttachedDisk) -> Result<(
     BlockGraph::read(domain)?.reopen(*layer, below.first(), true)
 }
 
-fn node_names(index: u32) -> [String; 2] {
+pub(crate) fn node_names(index: u32) -> [String; 2] {
     ["format", "storage"].map(|kind| format!("libvirt-{index}-{kind}"))
 }
 
-fn qmp<T: DeserializeOwned>(
+pub(crate) fn qmp<T: DeserializeOwned>(
     domain: &Domain,
     name: &str,
     arguments: &Value,
@@ -162,4 +162,33 @@ fn qmp<T: DeserializeOwned>(
         DriverError::new(ErrorKind::Protocol, format!("QEMU refuses {name}: {response}"))
     })?;
     Ok(response.result)
+}
+
+/// Gives QEMU a socket under this name. Unlike a path, it needs no rule in the guest's AppArmor profile.
+#[allow(unsafe_code, reason = "the virt crate lacks a wrapper for this call")]
+pub(crate) fn pass_socket(
+    domain: &Domain,
+    name: &str,
+    socket: &impl std::os::fd::AsRawFd,
+) -> Result<(), DriverError> {
+    use std::ptr::null_mut;
+    let command = format!("{}\0", json!({ "execute": "getfd", "arguments": { "fdname": name } }));
+    let (mut descriptor, mut response) = (socket.as_raw_fd(), null_mut());
+    // SAFETY: the command ends with a zero, and libvirt duplicates the descriptor. The response is null or libvirt's
+    // allocation, and is freed once.
+    let result = unsafe {
+        let result = virt::sys::virDomainQemuMonitorCommandWithFiles(
+            domain.as_ptr(),
+            command.as_ptr().cast(),
+            1,
+            &mut descriptor,
+            null_mut(),
+            null_mut(),
+            &mut response,
+            0,
+        );
+        libc::free(response.cast());
+        result
+    };
+    if result < 0 { Err(from_libvirt(&virt::error::Error::last_error())) } else { Ok(()) }
 }

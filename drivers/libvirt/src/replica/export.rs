@@ -49,22 +49,34 @@ impl Drop for Server {
 impl Export {
     /// Opens a file with its backing chain. The socket is in `sockets` until it is connected.
     pub(super) fn open(
-        (file, kind): (&Path, FileKind),
+        file: (&Path, FileKind),
         access: Access,
         sockets: &Path,
     ) -> io::Result<Export> {
+        Export::open_shared(file, access, sockets).map(|(export, [])| export)
+    }
+
+    /// Like `open`, with further connections for other clients, which negotiate by themselves.
+    pub(super) fn open_shared<const N: usize>(
+        (file, kind): (&Path, FileKind),
+        access: Access,
+        sockets: &Path,
+    ) -> io::Result<(Export, [io::Result<UnixStream>; N])> {
         DirBuilder::new().recursive(true).mode(0o700).create(sockets)?;
         let (directory, name) = (File::open(sockets)?, uuid::Uuid::new_v4().to_string());
         let mut command = Command::new("qemu-nbd");
         // The path of a socket has at most 107 bytes, so both sides reach the directory through /proc.
         command.current_dir(sockets).arg(format!("--socket=/proc/self/cwd/{name}"));
         command.arg(if access == Access::Read { "--read-only" } else { "--discard=unmap" });
+        command.arg(format!("--shared={}", N + 1));
         command.args(["--format", qemu_format(kind)]).arg(file);
         let mut server = Server::spawn(command)?;
-        let connected = server.connect(&format!("/proc/self/fd/{}/{name}", directory.as_raw_fd()));
+        let socket = format!("/proc/self/fd/{}/{name}", directory.as_raw_fd());
+        let connected = server.connect(&socket);
+        let others = std::array::from_fn(|_| UnixStream::connect(&socket));
         let _ = std::fs::remove_file(sockets.join(name));
         let connection = connected.map_err(|error| server.explain(error))?;
-        Ok(Export { connection, _server: server })
+        Ok((Export { connection, _server: server }, others))
     }
 
     /// Reads a range. The part beyond the disk's end is zeros.

@@ -95,6 +95,7 @@ impl Differences {
         let new = chain(disk, top, image)?;
         let old = match transfer.since {
             Layer::FIRST => image.map(|(path, kind)| (path.to_owned(), kind)).into_iter().collect(),
+            since if since == transfer.until && transfer.replica == Some(0) => Chain::new(),
             since => chain(disk, below(since)?, image)?,
         };
         let open = || {

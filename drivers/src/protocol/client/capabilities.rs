@@ -27,6 +27,7 @@ use crate::{
         storage::{read_progress, write_copy_task, write_files},
         write_launch, write_outgoing,
     },
+    stream::Source,
 };
 
 #[async_trait]
@@ -206,6 +207,15 @@ impl Replicas for RemoteDriver {
         let (order, part) = (Some(write_launch(launch)), part.to_string());
         let blocks = Some(replicas::write_blocks(blocks));
         call!(self.write_blocks(pb::WriteBlocksRequest { order, part, blocks })).map(drop)
+    }
+
+    async fn open_stream(
+        &self,
+        launch: &LaunchSpec,
+        source: Option<Source>,
+    ) -> Result<PathBuf, DriverError> {
+        let (order, source) = (Some(write_launch(launch)), source.map(replicas::write_source));
+        call!(self.open_stream(pb::OpenStreamRequest { order, source })).map(|it| it.path.into())
     }
 
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {

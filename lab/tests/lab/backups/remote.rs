@@ -1,6 +1,10 @@
 //! A real guest that moves between two clusters, each with one host in its own network. A relay is their only link.
 
+mod clouds;
 mod faults;
+mod live;
+mod qemu_cloud;
+mod witness;
 
 use std::time::{Duration, Instant};
 
@@ -37,7 +41,8 @@ fn await_output(cluster: &Cluster, line: &str, expected: &str) -> String {
 
 /// Makes `other` a provider of `cluster`, behind a relay that drops all connections while `is_up` is false.
 fn add_peer(cluster: &Cluster, name: &str, other: &Cluster, mut is_up: watch::Receiver<bool>) {
-    let listener = cluster.collector().unwrap();
+    let listener = cluster.listen(0).unwrap();
+    let address = std::net::SocketAddr::new(COLLECTOR.ip(), listener.local_addr().unwrap().port());
     listener.set_nonblocking(true).unwrap();
     let (listener, target) =
         (TcpListener::from_std(listener).unwrap(), other.access.endpoints[0].clone());
@@ -47,16 +52,18 @@ fn add_peer(cluster: &Cluster, name: &str, other: &Cluster, mut is_up: watch::Re
             tokio::select! {
                 Ok(()) = is_up.changed() => connections.abort_all(),
                 Ok((mut from, _)) = listener.accept() => if *is_up.borrow() {
-                    let mut to = TcpStream::connect(&target).await.unwrap();
+                    let Ok(mut to) = TcpStream::connect(&target).await else { continue };
+                    from.set_nodelay(true).and(to.set_nodelay(true)).unwrap();
                     connections.spawn(async move { tokio::io::copy_bidirectional(&mut from, &mut to).await });
                 },
             }
         }
     });
     let file = other.access_file();
-    run(cluster, "secret init");
+    // It fails from the second peer on.
+    _ = try_run(cluster, "secret init");
     let limits = "--vcpus-max 8 --price-max 1.00/h";
-    let access = format!("--credentials {} --endpoint https://{COLLECTOR}", file.display());
+    let access = format!("--credentials {} --endpoint https://{address}", file.display());
     run(cluster, &format!("provider create {name} --kind novacron {access} {limits}"));
 }
 

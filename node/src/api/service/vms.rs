@@ -187,8 +187,15 @@ impl Vms for Api {
         let message = request.get_ref();
         let since = Revision::from_u64(message.mutation.as_ref().map_or(0, |it| it.since_revision));
         let view = self.store.read(Consistency::AtLeast(since)).await;
-        if view.is_ok_and(|view| view.is_cluster_target(&message.host)) {
-            return Box::pin(self.migrate_to_cluster(request)).await;
+        if let Ok(view) = view {
+            if view.is_cluster_target(&message.host) {
+                return Box::pin(self.migrate_to_cluster(request)).await;
+            }
+            if let Ok(vm) = view.vm(&message.project, &message.vm)
+                && let Some(to) = view.cloud_place(vm, &message.host, message.cloud.as_ref())?
+            {
+                return Box::pin(self.migrate_disk(request, to)).await;
+            }
         }
         let (overrides, priority) =
             convert::vm::read_migration(request.get_ref()).map_err(errors::rejected)?;

@@ -6,7 +6,7 @@ use actors::ImageFiles;
 use cloud::PeerCluster;
 use domain::{
     Fence,
-    id::HostId,
+    id::{HostId, VmId},
     image::Image,
     name::Name,
     provider::Provider,
@@ -131,6 +131,22 @@ impl CallerView {
             receiving: receiving.map(|(it, _)| it.id.to_string()).unwrap_or_default(),
             fence: receiving.map_or(0, |(_, fence)| fence.as_u64()),
         }
+    }
+
+    /// Returns the launch spec of a passive copy that expects a live migration.
+    pub(in crate::api) fn streamable(
+        &self,
+        vm: VmId,
+        images: &ImageFiles,
+    ) -> Result<LaunchSpec, Refused> {
+        let state = self.state();
+        let instance = self
+            .vm_by_id(vm)
+            .filter(|vm| vm.expects_stream())
+            .and_then(|vm| state.idle_instance(vm));
+        let launch = instance.and_then(|it| actors::local_launch_spec(state, it, images));
+        Ok(launch
+            .ok_or_else(|| Rejected::new(Reason::VmBusy, "the VM expects no live migration"))?)
     }
 
     /// Returns the host and the launch spec of a passive copy that accepts blocks under this fence.

@@ -48,9 +48,8 @@ impl Target {
             "name" | "lock" | "rule" | "volume" | "snapshot" | "alert_rule"
             | "migration_policy" | "silence" | "host" | "node" | "orphan" | "provider"
             | "token" | "setting" | "pool" | "issuer" | "user" | "domain" => text(vm),
-            "backup" | "backup_policy" | "deleted_vm" | "store" | "vm_group" | "like_host" => {
-                text(vm)
-            }
+            "backup" | "backup_policy" | "deleted_vm" | "store" | "vm_group" | "like_host"
+            | "witness" => text(vm),
             "network" | "firewall" | "address" | "from" if field.kind() == Kind::String => text(vm),
             // A search must not find it either.
             "q" | "object" => text(vm),

@@ -192,6 +192,15 @@ fn rows() -> Vec<(&'static str, String)> {
         ("reports that a standby keeps", format_count(limit::STANDBY_RUNS_MAX)),
         ("shortest RPO of a standby", seconds(limit::RPO_S_MIN)),
         ("longest RPO or RTO of a standby", seconds(limit::OBJECTIVE_S_MAX)),
+        (
+            "site lease of a standby with a witness",
+            range(seconds(limit::SITE_LEASE_S_MIN), seconds(limit::SITE_LEASE_S_MAX)),
+        ),
+        ("unfinished migrations to and from clouds", format_count(limit::CLOUD_MIGRATIONS_MAX)),
+        (
+            "longest wait for the cut-over of such a migration",
+            format_time(limit::CUT_OVER_WAIT_MS_MAX),
+        ),
         ("time that a passive copy is kept", seconds(limit::KEEP_S_MAX)),
         ("boot tests at a time", format_count(limit::BOOT_TESTS_MAX)),
         ("time for a guest to respond in a boot test", seconds(limit::BOOT_TEST_S_MAX)),

@@ -151,3 +151,24 @@ async fn manifest_replaces_the_whole_standby() {
     ]);
     tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn standby_with_a_witness_fails_over_by_itself() {
+    let dns = tempfile::NamedTempFile::new().unwrap();
+    let ((mut ber, muc), ham) = tokio::join!(sites(dns.path()), Site::start(1));
+    ber.add_peer("ham", &ham);
+    ber.shell.check(&[
+        (&format!("{SET} --witness muc"), 2, "must be a third cluster"),
+        (&format!("{SET} --witness ham --lease 5s"), 2, "lease_seconds"),
+        (&format!("{SET} --witness ham"), 1, "no provider for project shop of the witness"),
+    ]);
+    muc.add_peer("ham", &ham);
+    ber.shell.ok(&format!("{SET} --witness ham --lease 20s"));
+    muc.await_output(STATE, "shop,ok,2").await;
+    ber.shell.check(&[("standby delete shop", 1, "witness")]);
+    ber.lab.cluster.stop_node(0).await;
+    muc.await_output(PHASE, "db,running\nweb,running").await;
+    ber.lab.cluster.start_node(0).await.unwrap();
+    ber.await_output(PHASE, "db,passive\nweb,passive").await;
+    tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop(), ham.lab.cluster.stop());
+}

@@ -6,7 +6,7 @@ use domain::{
     limit,
     name::Name,
     rejected::Rejected,
-    remote::{Content, Destination, Step},
+    remote::{Content, Destination, Live, Step},
     vm::{Desired, Vm},
 };
 
@@ -25,11 +25,27 @@ pub fn read_destination(
     provider: ProviderId,
     project: Name,
 ) -> Result<Destination, Rejected> {
-    if message.downtime_ms > 0 {
-        return Err(invalid("downtime_ms", "must be 0: a VM reboots in the other cluster"));
-    }
+    super::cloud::ensure_no_options(message)?;
+    let downtime_ms = match message.downtime_ms {
+        0 => Live::DEFAULT_DOWNTIME_MS,
+        _ if !message.live => {
+            return Err(invalid("downtime_ms", "must be 0 unless the migration is live"));
+        }
+        ms if ms > limit::DOWNTIME_MS_MAX => {
+            return Err(invalid(
+                "downtime_ms",
+                format!("must be at most {}", limit::DOWNTIME_MS_MAX),
+            ));
+        }
+        downtime_ms => downtime_ms,
+    };
+    let live =
+        message.live.then_some(Live { downtime_ms, auto_converge: !message.never_slow_down });
     let options = message.remote.as_ref();
-    read_remote_options(options, (provider, project), message.bandwidth_mib_per_second)
+    Ok(Destination {
+        live,
+        ..read_remote_options(options, (provider, project), message.bandwidth_mib_per_second)?
+    })
 }
 
 pub(in crate::convert) fn read_remote_options(
@@ -55,16 +71,20 @@ pub(in crate::convert) fn read_remote_options(
         pools: pools.collect::<Result<_, Rejected>>()?,
         keep_s: options.keep_seconds.unwrap_or(Destination::DEFAULT_KEEP_S),
         bandwidth_mib_s,
+        live: None,
     })
 }
 
 /// Says where the active VM is, and what the passive copy has.
 pub(super) fn passive_note(state: &State, vm: &Vm) -> Option<String> {
     let passive = vm.passive()?;
+    if let Some(row) = state.cloud_migration_of(vm) {
+        return Some(super::cloud::passive_note(row, vm));
+    }
     let peer = &passive.peer;
     if passive.content == Content::Unknown {
         return Some(format!(
-            "this cluster was restored, and the VM may be active in cluster {peer}; activate or delete this copy"
+            "this cluster was restored, and the VM may be active elsewhere ({peer}); activate or delete this copy"
         ));
     }
     let status = match vm.outgoing().map(|outgoing| outgoing.step) {

@@ -17,4 +17,4 @@ export const total = (rows: Advice[], field: "savesMicrosPerMonth" | "oneTimeMic
 
 export const isRunning = ({ status }: Advice) => status === "applying" || status === "undoing";
 export const canDismiss = ({ status }: Advice) => status === "proposed" || status === "scheduled";
-export const canApply = (row: Advice) => !row.outOfDate && (canDismiss(row) || row.status === "dismissed");
+export const canApply = (row: Advice) => !row.outOfDate && row.kind !== "migrate" && (canDismiss(row) || row.status === "dismissed");

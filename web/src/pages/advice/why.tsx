@@ -32,7 +32,7 @@ function Places({ vm }: { vm: Vm }) {
 export function explainAdvice(row: Advice): void {
   const vm = vmNamed(row.project, row.vm);
   openDialog(
-    <ActionDialog large title={t.whyTitle(subjectOf(row))} verb={t.why} command={() => novacron("advice get", [row.id])}>
+    <ActionDialog large title={t.whyTitle(subjectOf(row))} verb={t.why} command={() => row.command || novacron("advice get", [row.id])}>
       <Facts
         of={[
           [t.change, row.change],

@@ -80,13 +80,14 @@ function summary(standby: Standby): string {
   const parts = [
     copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t.loss(oldest(side)),
     t.objectives(seconds(side?.spec.rpoSeconds), seconds(side?.spec.rtoSeconds)),
+    side?.spec.witness && standby.state !== "degraded" && t.witnessed(side.spec.witness, seconds(side.spec.leaseSeconds)),
     isStandbySite ? rehearsedAt && t.rehearsed(ago(rehearsedAt)) : standby.outbound && t.reportsThere(standby.outbound.cluster ?? ""),
   ];
   return parts.filter(Boolean).join(" · ");
 }
 
 function problems({ state, message, outbound }: Standby) {
-  const all = [[t.finding, state === "failing" && message], [t.unreachable, outbound?.problem], [t.rolledBack, outbound?.rolledBack]] as const;
+  const all = [[t.finding, state === "failing" && message], [t.degraded, state === "degraded" && message], [t.unreachable, outbound?.problem], [t.rolledBack, outbound?.rolledBack]] as const;
   return all.flatMap(([title, why]) => (why ? [{ title, level: "warning" as const, effect: reason(why), actions: null }] : []));
 }
 

@@ -149,6 +149,10 @@ pub(super) fn effect(row: &v1::Advice, is_undo: bool) -> String {
         machine => format!("machine type {machine}, and a spec of {vcpus} and {memory} of memory"),
     };
     plain(&match row.disruption.as_str() {
+        _ if !row.command.is_empty() => format!(
+            "VM {vm} reboots elsewhere with its disk, and {size}; its addresses change. Begin with `{}`",
+            row.command
+        ),
         "new-disks" => format!(
             "VM {vm} starts elsewhere from its image, with {size}; its addresses change, and the data on its disks is lost"
         ),

@@ -34,7 +34,7 @@ const ROUNDS: &[&[Fault]] = &[
 ];
 
 /// Waits until one site runs both VMs, and the other has fresh copies. Returns the first.
-fn await_owner(sites: &[Cluster; 2]) -> usize {
+pub(super) fn await_owner(sites: &[Cluster; 2]) -> usize {
     until(|| {
         let list = |line| sites.each_ref().map(|site| try_run(site, line).unwrap_or_default());
         let phases = list("vm list -o csv --no-headers --columns phase");
@@ -46,7 +46,16 @@ fn await_owner(sites: &[Cluster; 2]) -> usize {
     })
 }
 
-fn check_one_site_at_a_time(sites: &[Cluster; 2]) {
+/// Creates the VMs `db` and `web`.
+pub(super) fn create_vms(site: &Cluster) {
+    let empty = tempfile::NamedTempFile::new().unwrap();
+    empty.as_file().set_len(1 << 20).unwrap();
+    run(site, &format!("image create empty --raw {}", empty.path().display()));
+    run(site, "vm create db --image empty --memory 64 --nic none");
+    run(site, "vm create web --image empty --memory 64 --nic none --failover-after db");
+}
+
+pub(super) fn check_one_site_at_a_time(sites: &[Cluster; 2]) {
     let ids = run(&sites[0], "vm list -o csv --no-headers --columns id");
     let [here, there] = sites.each_ref().map(|site| {
         let histories = ids.lines().map(|vm| site.execution_history(vm).unwrap());
@@ -74,11 +83,7 @@ async fn project_runs_at_one_site_under_faults() {
         run(&sites[at], "setting set stop-grace-ms 1000");
         run(&sites[at], "standby set default --to other --rpo 30s");
     }
-    let empty = tempfile::NamedTempFile::new().unwrap();
-    empty.as_file().set_len(1 << 20).unwrap();
-    run(&sites[0], &format!("image create empty --raw {}", empty.path().display()));
-    run(&sites[0], "vm create db --image empty --memory 64 --nic none");
-    run(&sites[0], "vm create web --image empty --memory 64 --nic none --failover-after db");
+    create_vms(&sites[0]);
 
     for faults in ROUNDS {
         let source = await_owner(&sites);

@@ -85,6 +85,7 @@ impl Consoles for Api {
     type AttachConsoleStream = GuestOutput;
     type AttachScreenStream = GuestOutput;
     type AttachSshStream = GuestOutput;
+    type AttachMigrationStream = GuestOutput;
 
     async fn attach_console(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
         self.attach(GuestPort::Console, request).await
@@ -96,5 +97,9 @@ impl Consoles for Api {
 
     async fn attach_ssh(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
         self.attach(GuestPort::Ssh, request).await
+    }
+
+    async fn attach_migration(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
+        self.attach(GuestPort::Migration, request).await
     }
 }

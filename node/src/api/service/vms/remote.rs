@@ -1,8 +1,9 @@
-//! Migrations between clusters: the calls of users at the source, and those of the source at the target.
+//! Migrations between clusters and clouds: the calls of users at the source, and those of the source at the target.
 
 use cloud::{PeerCluster, PeerError};
 use domain::{
     Fence,
+    cloud_migration::{CloudCommand, Place},
     envelope::Command,
     name::Name,
     rejected::{Reason, Rejected},
@@ -59,6 +60,26 @@ impl Api {
         let target_term =
             checked.map_err(|error| peer_failed(&name, &format!("VM {}", vm.name), error))?;
         self.change(request, |_, _, operation| Ok(command(target_term, operation))).await
+    }
+
+    /// Begins a migration to or from a cloud.
+    pub(super) async fn migrate_disk(
+        &self,
+        request: Request<v1::MigrateVmRequest>,
+        to: Place,
+    ) -> Reply {
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
+            let address = view.node(self.store.node()).map_or("", |node| &node.api_address);
+            let options = Box::new(convert::vm::read_cloud_options(message, to.clone(), address)?);
+            Ok(Command::CloudMigration(CloudCommand::Begin {
+                vm,
+                options,
+                operation,
+                target: (new_id(), new_id()),
+            }))
+        })
+        .await
     }
 
     /// Refuses if the cluster to which the VM went responds, and has the VM.
@@ -124,6 +145,23 @@ async fn check_target(
 
 #[tonic::async_trait]
 impl RemoteMigrations for Api {
+    async fn estimate_migration(
+        &self,
+        request: Request<v1::EstimateMigrationRequest>,
+    ) -> Reply<v1::MigrationEstimate> {
+        Ok(Response::new(self.view(None).await?.estimate(request.get_ref())?))
+    }
+
+    async fn get_migration_script(
+        &self,
+        request: Request<v1::GetMigrationScriptRequest>,
+    ) -> Reply<v1::MigrationScript> {
+        let (message, view) = (request.get_ref(), self.view(None).await?);
+        let script =
+            view.migration_script(view.vm(&message.project, &message.vm)?, &self.disk_agents)?;
+        Ok(Response::new(v1::MigrationScript { script }))
+    }
+
     async fn activate_vm(&self, request: Request<v1::ActivateVmRequest>) -> Reply {
         let (message, view) = (request.get_ref(), self.view(None).await?);
         self.ensure_not_taken_over(&view, view.vm(&message.project, &message.vm)?).await?;

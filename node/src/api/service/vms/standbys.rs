@@ -1,9 +1,14 @@
 //! Standbys of projects in other clusters.
 
 use cloud::PeerError;
-use domain::{envelope::Command, name::Name, rejected::Rejected, standby::StandbyCommand};
+use domain::{
+    envelope::Command,
+    name::Name,
+    rejected::Rejected,
+    standby::{StandbyCommand, Witness},
+};
 use proto::{convert, v1, v1::standbys_server::Standbys};
-use tonic::{Request, Response};
+use tonic::{Request, Response, Status};
 
 use super::remote::{peer_failed, read_json, unreachable_cluster};
 use crate::{
@@ -26,6 +31,23 @@ fn about(
     Ok(Command::Standby(command(view.existing_project(project)?)))
 }
 
+fn read_witness(
+    view: &CallerView,
+    spec: &v1::StandbySpec,
+    own: &Name,
+) -> Result<Option<Witness>, Status> {
+    let ttl_s = match (spec.witness.as_str(), spec.lease_seconds) {
+        ("", 0) => return Ok(None),
+        ("", _) => {
+            return Err(errors::rejected(convert::invalid("lease_seconds", "needs a witness")));
+        }
+        (_, 0) => Witness::DEFAULT_TTL_S,
+        (_, seconds) => seconds,
+    };
+    let (provider, project) = view.cluster_target(&spec.witness, own)?;
+    Ok(Some(Witness { provider: provider.id, project, ttl_s }))
+}
+
 #[tonic::async_trait]
 impl Standbys for Api {
     async fn set_standby(&self, request: Request<v1::SetStandbyRequest>) -> Reply {
@@ -43,7 +65,9 @@ impl Standbys for Api {
         let (to, rules) = read.map_err(errors::rejected)?;
         let opened = view.peer_cluster(&Sealer::new(&self.files.authority), &to);
         let (name, peer) = opened.map_err(|reason| unreachable_cluster(&reason))?;
-        let command = Command::Standby(StandbyCommand::Set(project.clone(), to, Box::new(rules)));
+        let witness = read_witness(&view, spec, &project)?;
+        let command =
+            Command::Standby(StandbyCommand::Set(project.clone(), to, Box::new(rules), witness));
         view.dry_run(None, command.clone()).map_err(errors::rejected)?;
         // An unreachable site is accepted, so that the way back can be set up after a failover.
         if let Some(plan) = view.standby_plan(&project)

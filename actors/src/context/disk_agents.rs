@@ -1,0 +1,128 @@
+//! The keys of disk agents, and their connections between the API, which accepts them, and the jobs that use them.
+
+use std::{
+    collections::BTreeMap,
+    io,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use disk_agent::{Hello, Request, Response, Segments, script};
+use domain::{
+    State,
+    cloud_migration::{BootDisk, CloudMigration, Role},
+    id::{Digest, OperationId},
+};
+use serde::de::DeserializeOwned;
+use tokio::{
+    io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
+    time::timeout,
+};
+
+/// The timeout of one request, with its data.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// An upgraded HTTP connection.
+pub trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
+
+type Side = (OperationId, Role);
+type Sign = Box<dyn Fn(&str) -> String + Send + Sync>;
+
+/// The disk agents that have connected to this node.
+pub struct DiskAgents {
+    server_name: String,
+    ca_pem: String,
+    sign: Sign,
+    /// The newest connection of each side, until its job takes it.
+    waiting: Mutex<BTreeMap<Side, DiskAgent>>,
+}
+
+/// A connected agent. Everything that it sends is untrusted.
+pub(crate) struct DiskAgent {
+    pub(crate) hello: Hello,
+    connection: Box<dyn Connection>,
+}
+
+pub(crate) enum AgentError {
+    /// The connection is broken, and the agent will open another one.
+    Disconnected,
+    /// The agent cannot read or write its disk.
+    Failed(String),
+}
+
+impl DiskAgents {
+    /// `server_name` and `ca_pem` let agents verify the node. `sign` returns a text's signature by a secret of the cluster.
+    #[must_use]
+    pub fn new(server_name: String, ca_pem: String, sign: Sign) -> DiskAgents {
+        DiskAgents { server_name, ca_pem, sign, waiting: Mutex::default() }
+    }
+
+    fn key(&self, (id, role): Side) -> String {
+        let side = format!("{id}.{}", if role == Role::Target { "target" } else { "source" });
+        format!("{side}.{}", (self.sign)(&side))
+    }
+
+    /// Returns the migration and the side to which a key belongs.
+    #[must_use]
+    pub fn authenticate(&self, key: &str) -> Option<Side> {
+        let id = key.split('.').next()?.parse().ok()?;
+        // The time that a comparison of hashes takes reveals nothing about the key.
+        let hash = |key: &str| Digest::of(&[key.as_bytes()]);
+        [(id, Role::Source), (id, Role::Target)]
+            .into_iter()
+            .find(|side| hash(&self.key(*side)) == hash(key))
+    }
+
+    /// Returns the script that starts the agent of one side.
+    #[must_use]
+    pub fn script(&self, state: &State, row: &CloudMigration, role: Role) -> String {
+        let (DiskAgents { server_name, ca_pem, .. }, key) = (self, &self.key((row.id, role)));
+        let access = script::Access { address: &row.options.via, server_name, ca_pem, key };
+        match role == Role::Target {
+            true => script::target(access),
+            false => script::source(state.kind_at(&row.options.to), Some(access)),
+        }
+    }
+
+    /// Keeps an authenticated connection for its job. That of a second machine with the target's user data is closed.
+    pub async fn accept(
+        &self,
+        row: &CloudMigration,
+        role: Role,
+        mut connection: Box<dyn Connection>,
+    ) {
+        let Ok(Ok(hello)) = timeout(TIMEOUT, read::<Hello>(&mut connection)).await else { return };
+        if role == Role::Source || row.receiver.is_none_or(|session| session == hello.session) {
+            self.waiting().insert((row.id, role), DiskAgent { hello, connection });
+        }
+    }
+
+    pub(crate) fn waiting(&self) -> MutexGuard<'_, BTreeMap<Side, DiskAgent>> {
+        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+async fn read<T: DeserializeOwned>(from: &mut impl Connection) -> io::Result<T> {
+    let mut body = disk_agent::buffer_for(from.read_u32().await?.to_be_bytes())?;
+    from.read_exact(&mut body).await?;
+    disk_agent::decode(&body)
+}
+
+impl DiskAgent {
+    pub(crate) const fn disk(&self) -> BootDisk {
+        BootDisk { size_bytes: self.hello.size_bytes, is_uefi: self.hello.is_uefi }
+    }
+
+    pub(crate) async fn call(&mut self, request: &Request) -> Result<Segments, AgentError> {
+        let exchange = async {
+            self.connection.write_all(&disk_agent::encode(request)?).await?;
+            self.connection.flush().await?;
+            read::<Response>(&mut self.connection).await
+        };
+        let Ok(Ok(response)) = timeout(TIMEOUT, exchange).await else {
+            return Err(AgentError::Disconnected);
+        };
+        response.map_err(AgentError::Failed)
+    }
+}

@@ -1,0 +1,128 @@
+//! Runs migrations to and from clouds. The node that the disk agents reach copies the disk. The nodes of the two hosts
+//! prepare the guest and check it.
+
+mod job;
+mod round;
+
+use std::{sync::Arc, time::Duration};
+
+use disk_agent::script;
+use domain::{
+    cloud_migration::{BootDisk, CloudCommand, CloudMigration, CloudReport, Step},
+    envelope::Command,
+    id::OperationId,
+    limit,
+};
+use drivers::{
+    guest_access::{AgentAction, AgentResult, RunCommand},
+    health::CheckResult,
+};
+use raft_store::Store;
+
+use crate::{
+    context::{LocalHost, NodeContext},
+    host::{host_guard::host_if_leased, with_timeout},
+    remote,
+    task_set::TaskSet,
+};
+
+/// The time for preparing a guest, which may have to rebuild its initrd.
+const PREPARE_TIMEOUT_S: u32 = 900;
+const PREPARE_RETRY_DELAY: Duration = Duration::from_secs(10);
+
+#[derive(Default)]
+pub(super) struct CloudMigrations {
+    jobs: TaskSet<OperationId, ()>,
+    preparations: TaskSet<OperationId, ()>,
+    checks: TaskSet<OperationId, ()>,
+}
+
+impl CloudMigrations {
+    pub(super) async fn start(&mut self, context: &NodeContext) {
+        tokio::join!(self.jobs.finished(), self.preparations.finished(), self.checks.finished());
+        let (store, agents) = (&context.store, &context.disk_agents);
+        for (id, _) in agents.waiting().keys() {
+            self.jobs.spawn(*id, job::Job::new(store.clone(), agents.clone()).run(*id));
+        }
+        let state = &store.view().state;
+        let local_host = |vm| {
+            let id = state.instance_of(vm)?.host;
+            context
+                .driven_hosts()
+                .into_iter()
+                .find(|host| host.id == id && host_if_leased(store, state, host).is_some())
+        };
+        for row in state.cloud_migrations.values() {
+            if row.step == Step::Prepare
+                && let Some(host) = local_host(row.source)
+            {
+                let script = script::source(state.kind_at(&row.options.to), None);
+                self.preparations.spawn(row.id, prepare(store.clone(), host, row.clone(), script));
+            }
+            if row.step == Step::Check
+                && let Some(host) = local_host(row.target)
+            {
+                self.checks.spawn(row.id, check(store.clone(), host, row.clone()));
+            }
+        }
+    }
+}
+
+/// Proposes a report, unless the step has ended or the log has the same message.
+async fn report(store: &Store, row: &CloudMigration, report: CloudReport) {
+    let view = store.view();
+    let shown = view.state.operations.get(&row.id).map(|it| &it.message);
+    let is_known =
+        matches!(&report, CloudReport::Waiting(text) if Some(&limit::truncate(text)) == shown);
+    if !is_known && view.state.cloud_migrations.get(&row.id).is_some_and(|now| now.step == row.step)
+    {
+        remote::propose(store, Command::CloudMigration(CloudCommand::Report(row.id, report))).await;
+    }
+}
+
+fn ask_for_script(CloudMigration { name, project, .. }: &CloudMigration) -> String {
+    format!(
+        "waiting for the guest; run `novacron vm migration-script {name} -p {project} | ssh USER@GUEST sudo sh`"
+    )
+}
+
+/// Returns the last line of a guest's text, short and safe to print.
+fn from_guest(text: &str) -> String {
+    limit::truncate_to(text.trim().lines().last().unwrap_or_default(), 300)
+        .replace(char::is_control, " ")
+}
+
+/// Runs the script through the guest's agent, or asks the user to run it.
+async fn prepare(store: Store, host: Arc<LocalHost>, row: Arc<CloudMigration>, script: String) {
+    let run = RunCommand {
+        command: vec!["sh".to_owned()],
+        stdin: script.into(),
+        timeout_seconds: PREPARE_TIMEOUT_S,
+    };
+    let call =
+        async { host.driver.guest_access()?.call_agent(row.source, AgentAction::Run(run)).await };
+    let result = tokio::time::timeout(Duration::from_secs(PREPARE_TIMEOUT_S.into()), call).await;
+    let Ok(Ok(AgentResult::Ran(output))) = result else {
+        report(&store, &row, CloudReport::Waiting(ask_for_script(&row))).await;
+        return tokio::time::sleep(PREPARE_RETRY_DELAY).await;
+    };
+    let disk = script::read_check(&String::from_utf8_lossy(&output.stdout));
+    let result = match disk.filter(|_| output.exit_code == 0 && !output.timed_out) {
+        Some((size_bytes, is_uefi)) => CloudReport::Prepared(BootDisk { size_bytes, is_uefi }),
+        None => CloudReport::Failed(format!(
+            "the guest cannot migrate: {}",
+            from_guest(&String::from_utf8_lossy(&output.stderr))
+        )),
+    };
+    report(&store, &row, result).await;
+}
+
+async fn check(store: Store, host: Arc<LocalHost>, row: Arc<CloudMigration>) {
+    let Some(check) = &row.options.check else { return };
+    let result = match with_timeout(host.driver.check_health(row.target, check)).await {
+        Ok(CheckResult::Passed) => CloudReport::Healthy,
+        Ok(CheckResult::Failed(problem)) => CloudReport::Waiting(problem),
+        Err(error) => CloudReport::Waiting(error.message),
+    };
+    report(&store, &row, result).await;
+}

@@ -1,0 +1,349 @@
+//! The admission of a cloud migration, and the creation of its target.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use super::{BootDisk, CloudMigration, Options, Place, Role, Rounds, Step};
+use crate::{
+    Draft, Revision, State, admission,
+    cost::{Extra, Tariff},
+    host::Host,
+    id::{HostId, OperationId, VmId},
+    image::{FileKind, Image},
+    instance::{self, Phase},
+    limit,
+    name::Name,
+    operation::{self, Kind},
+    project,
+    reconcile::Effect,
+    rejected::{Reason, Rejected, Violation},
+    remote::{self, CLUSTER_KIND, Content},
+    rental::Rental,
+    snapshot,
+    standby::EXEMPT_LABEL,
+    vm::{self, Desired, Failover, Firmware, Network, Nic, Vm, VmSpec},
+    vm_group::{self, HealthCheck},
+};
+
+/// The expected result of a cloud migration.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Estimate {
+    /// The cheapest host or zone that can take the VM.
+    pub host: HostId,
+    /// `None` on an own host.
+    pub rental: Option<Rental>,
+    /// The size of the disk, MiB.
+    pub disk_mib: u32,
+    /// The price of sending the whole disk once, millionths of the cluster's currency.
+    pub egress_micros: u64,
+}
+
+fn refusal(vm: &Vm, to: &Place, reason: &str) -> Rejected {
+    let place = if to.rent().is_some() { to.name() } else { "own hosts" };
+    Rejected::new(Reason::VmState, format!("VM {} cannot migrate to {place}: {reason}", vm.name))
+}
+
+fn boots_from_disk(image: &Image) -> bool {
+    let has = |kind| image.files.iter().any(|file| file.kind == kind);
+    (has(FileKind::Qcow2) || has(FileKind::Raw)) && !has(FileKind::Kernel)
+}
+
+pub(super) fn begin(
+    draft: &mut Draft,
+    source: VmId,
+    options: Options,
+    id: OperationId,
+    (target, creation): (VmId, OperationId),
+) -> Result<(), Rejected> {
+    let (vm, state) = (vm::find_vm(draft, source, None)?, draft.state());
+    validate(&options, draft.wall_ms())?;
+    let unfinished =
+        state.cloud_migrations.values().filter(|row| !matches!(row.step, Step::Keep(..)));
+    draft.ensure_below_limit(
+        "migrations to and from clouds",
+        unfinished.count(),
+        limit::CLOUD_MIGRATIONS_MAX,
+    )?;
+    state.estimate(&vm, &options.to, options.image.as_ref())?;
+    let is_from_cloud = state.host_of(&vm).is_some_and(|host| host.zone().is_some());
+    if !is_from_cloud {
+        snapshot::ensure_can_take(state, &vm, false)?;
+        snapshot::check_limits(draft, &vm)?;
+    }
+    let (opened, now_ms) = (operation::open(draft, id, Kind::RemoteMigrate, &vm)?, state.now_ms);
+    draft.put(CloudMigration {
+        id,
+        project: vm.project.clone(),
+        name: vm.name.clone(),
+        source,
+        target,
+        creation,
+        options: Arc::new(options),
+        is_from_cloud,
+        step: Step::Prepare,
+        since_ms: now_ms,
+        advanced_ms: now_ms,
+        disk: BootDisk::default(),
+        receiver: None,
+        job: 0,
+        rounds: Rounds::default(),
+        revision: Revision::ZERO,
+    });
+    draft.put(vm.with_remote(|remote| remote.cloud = Some((id, Role::Source))));
+    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
+    draft.reply_operation(id);
+    draft.reply_object("vm", source);
+    Ok(())
+}
+
+fn validate(options: &Options, wall_ms: u64) -> Result<(), Rejected> {
+    let Options { to, via, check, is_test, at_wall_ms, .. } = options;
+    let is_host = |text: &str| {
+        (1..=253).contains(&text.len())
+            && text.bytes().all(|it| it.is_ascii_alphanumeric() || b".-".contains(&it))
+    };
+    let is_address = via
+        .split_once(':')
+        .is_some_and(|(host, port)| is_host(host) && port.parse::<u16>().is_ok());
+    let refuse = |is_wrong: bool, field, message| is_wrong.then(|| Violation::new(field, message));
+    let violations = [
+        refuse(
+            !is_address,
+            "cloud.via",
+            "must be a name or an IPv4 address with a port, as in vm.example:7400",
+        ),
+        refuse(
+            check.as_ref().is_some_and(|it| !it.is_valid()),
+            "cloud.check",
+            HealthCheck::EXPECTED,
+        ),
+        refuse(
+            to.rent().is_some() && *check == Some(HealthCheck::Agent),
+            "cloud.check",
+            "must be tcp or http at a cloud",
+        ),
+        refuse(*is_test && check.is_none(), "cloud.check", "is required for a test, as in tcp:22"),
+        refuse(*is_test && *at_wall_ms > 0, "cloud.at", "is not for a test"),
+        refuse(
+            *at_wall_ms > wall_ms + limit::CUT_OVER_WAIT_MS_MAX,
+            "cloud.at",
+            "must be within 7 days",
+        ),
+        refuse(
+            to.rent().is_some_and(|it| it.spot),
+            "cloud.rent.spot",
+            "must be false: a spot machine can lose its disk",
+        ),
+        Violation::check_range(
+            "cloud.timeout_seconds",
+            options.timeout_s,
+            1..=limit::BOOT_TEST_S_MAX,
+        ),
+        Violation::check_range("remote.keep_seconds", options.keep_s, 0..=limit::KEEP_S_MAX),
+    ];
+    Rejected::check_violations(violations.into_iter().flatten().collect())
+}
+
+impl State {
+    /// Checks that a VM can migrate to a place, and finds its cheapest machine there. See [`Options::image`].
+    ///
+    /// # Errors
+    /// If the VM cannot migrate now, or nothing there can take it.
+    pub fn estimate(
+        &self,
+        vm: &Vm,
+        to: &Place,
+        image: Option<&Name>,
+    ) -> Result<Estimate, Rejected> {
+        vm::ensure_idle(vm)?;
+        remote::ensure_not_in_transit(vm)?;
+        vm_group::ensure_not_member(self, vm, "let the group rent its members instead")?;
+        if let Some(reason) = self.cloud_obstacle(vm, to) {
+            return Err(refusal(vm, to, &reason));
+        }
+        let tariff = self.host_of(vm).and_then(|host| self.tariff_at(host));
+        let machine = self.instance_of(vm.id).and_then(|it| it.machine.as_ref());
+        let disk_mib = match vm.spec.root_disk_mib {
+            0 => vm.image_disk_mib.max(tariff.map_or(0, |it| it.image_disk_mib)),
+            mib => mib,
+        };
+        let disk_mib = disk_mib.max(machine.map_or(0, |it| it.disk_mib));
+        let disk = BootDisk { size_bytes: u64::from(disk_mib) << 20, is_uefi: false };
+        let spec = Arc::new(self.target_spec(vm, to, image, disk));
+        let image = admission::admit(self, &vm.project, None, &spec, None)?;
+        if to.rent().is_none() && self.images.get(&image).is_none_or(|it| !boots_from_disk(it)) {
+            return Err(refusal(
+                vm,
+                to,
+                &format!(
+                    "image {} has no bootable disk; name any that has with --image",
+                    spec.image
+                ),
+            ));
+        }
+        let (pool, origin, remote, addresses) = (None, None, None, Vec::new());
+        let target = Vm {
+            id: VmId::nil(),
+            spec,
+            image,
+            image_disk_mib: 0,
+            adopted: false,
+            pool,
+            origin,
+            remote,
+            addresses,
+            ..vm.clone()
+        };
+        project::check_vm_quota(self, &target)?;
+        let (host, rental) =
+            self.cheapest_place(&target, to).map_err(|reason| refusal(vm, to, &reason))?;
+        let provider = self.host_of(vm).and_then(|host| self.providers.get(&host.zone()?.provider));
+        let per_gib = tariff.zip(provider).map_or(0, |(it, provider)| {
+            provider.prices.extra_price(Extra::Egress, &it, &self.currency())
+        });
+        Ok(Estimate {
+            host,
+            rental,
+            disk_mib,
+            egress_micros: per_gib.saturating_mul(disk_mib.into()) >> 10,
+        })
+    }
+
+    fn tariff_at(&self, host: &Host) -> Option<Tariff> {
+        Some(self.tariff_of(host.zone()?))
+    }
+
+    /// The hosts or zones at a place.
+    fn hosts_at<'a>(&'a self, to: &'a Place) -> impl Iterator<Item = &'a Arc<Host>> {
+        let provider =
+            to.rent().and_then(|rent| self.provider_named(rent.provider.as_ref()?)).map(|it| it.id);
+        self.hosts.values().filter(move |host| {
+            to.admits(host) && host.zone().map(|zone| zone.provider) == provider
+        })
+    }
+
+    fn cheapest_place(&self, target: &Vm, to: &Place) -> Result<(HostId, Option<Rental>), String> {
+        let mut reasons = BTreeSet::new();
+        let fitting = self.hosts_at(to).filter_map(|host| {
+            let rental = host.zone().map(|_| self.rental(target, host)).transpose();
+            let rental = rental
+                .and_then(|it| instance::placement_refusal(self, target, host).map_or(Ok(it), Err));
+            Some((host.id, rental.map_err(|reason| reasons.insert(reason)).ok()?))
+        });
+        let cheapest =
+            fitting.min_by_key(|(_, rental)| rental.as_ref().map(|it| it.price_micros_per_hour));
+        let (kind, reasons) = (
+            if to.rent().is_some() { "zones" } else { "hosts" },
+            Vec::from_iter(reasons).join(", or "),
+        );
+        cheapest.ok_or_else(|| {
+            format!(
+                "there are no {kind}{}{reasons}",
+                if reasons.is_empty() { "" } else { " but those " }
+            )
+        })
+    }
+
+    fn cloud_obstacle(&self, vm: &Vm, to: &Place) -> Option<String> {
+        let instance = self
+            .instance_of(vm.id)
+            .filter(|it| it.phase == Phase::Running && self.is_reachable(it));
+        let Some(instance) = instance.filter(|_| vm.desired == Desired::Running) else {
+            return Some(format!(
+                "it is {}, and must run so that its guest can be checked",
+                self.phase(vm).as_str()
+            ));
+        };
+        let is_own = instance.rental.is_none();
+        let has_loader =
+            vm.adopted || self.images.get(&vm.image).is_some_and(|it| boots_from_disk(it));
+        let has_standby =
+            format!("its standby site could start it; give it the label {EXEMPT_LABEL} first");
+        let obstacles = [
+            (is_own && to.rent().is_none(), "it is on an own host already"),
+            (is_own && !has_loader, "its image is a kernel, so its disk has no boot loader"),
+            (
+                !vm.spec.disks.is_empty() || self.volumes_of(vm.id).next().is_some(),
+                "it has more than one disk",
+            ),
+            (vm.spec.tpm, "its TPM cannot go along"),
+            (
+                instance.rental.as_ref().is_some_and(|it| it.spot.is_some()),
+                "its spot machine is lost when it stops",
+            ),
+            (
+                vm.spec.failover == Failover::Rebuild,
+                "its failover is rebuild, which can replace its disk at any time",
+            ),
+            (vm.replication().is_some() || self.needs_site_lease(vm), &has_standby),
+            (
+                self.snapshots_of(vm.id).count() + 3 > limit::SNAPSHOTS_PER_VM_MAX,
+                "it has too many snapshots; delete three",
+            ),
+            (
+                matches!(self.kind_at(to), Some("proxmox" | CLUSTER_KIND)),
+                "that kind of provider cannot start the disk agent",
+            ),
+        ];
+        let reason = obstacles
+            .into_iter()
+            .find(|(applies, _)| *applies)
+            .map(|(_, reason)| reason.to_owned());
+        reason.or_else(|| remote::unfit_reason(self, vm).filter(|_| is_own))
+    }
+
+    /// The source's spec without what only its present place has.
+    fn target_spec(&self, vm: &Vm, to: &Place, image: Option<&Name>, disk: BootDisk) -> VmSpec {
+        let (old, image) = (VmSpec::clone(&vm.spec), image.unwrap_or(&vm.spec.image).clone());
+        // A disk cannot be smaller than the image from which it is created.
+        let least = self.hosts_at(to).filter_map(|host| Some(self.tariff_at(host)?.image_disk_mib));
+        let least = least.chain(self.image_in(&vm.project, &image).map(|it| it.disk_mib));
+        let disk_mib = u32::try_from(disk.size_bytes.div_ceil(1 << 20)).unwrap_or(u32::MAX);
+        VmSpec {
+            root_disk_mib: least.fold(disk_mib, u32::max),
+            nics: old.nics.iter().take(1).map(|_| Nic::on(Network::Nat)).collect(),
+            firmware: if disk.is_uefi && to.rent().is_none() {
+                Firmware::Uefi
+            } else {
+                Firmware::Bios
+            },
+            rent: to.rent().cloned(),
+            run_policy: old.run_policy,
+            deletion_protection: old.deletion_protection,
+            labels: old.labels,
+            placement: old.placement,
+            until_wall_ms: old.until_wall_ms,
+            description: old.description,
+            ..VmSpec::new(image, old.vcpus, old.memory_mib)
+        }
+    }
+}
+
+/// Returns a free name for a VM that is not the active one, such as `web-before-aws`.
+pub(super) fn side_name(state: &State, row: &CloudMigration, word: &str) -> Name {
+    let [name, place] = [(row.name.as_str(), 32), (row.options.to.name(), 16)]
+        .map(|(it, max)| limit::truncate_to(it, max));
+    let wanted = format!("{name}-{word}-{}", place.trim_end_matches('-'));
+    Name::unused(&wanted, |name| state.vm_named(&row.project, name).is_some())
+}
+
+/// Creates the target as a passive VM. A rented one starts, and runs the disk agent.
+pub(super) fn create_target(draft: &mut Draft, row: &CloudMigration) -> Result<(), Rejected> {
+    let (source, state) = (vm::find_vm(draft, row.source, None)?, draft.state());
+    let Options { to, image, .. } = &*row.options;
+    let spec = Arc::new(state.target_spec(&source, to, image.as_ref(), row.disk));
+    let name = (row.project.clone(), side_name(state, row, "at"));
+    vm::create_from(
+        draft,
+        row.target,
+        name,
+        spec,
+        to.rent().is_some(),
+        (row.creation, Kind::Create),
+        None,
+    )?;
+    let first_name = Some(source.launch_name().clone());
+    let target = Vm { first_name, restored: true, ..vm::find_vm(draft, row.target, None)? };
+    let target = remote::make_passive(draft, &target, row.name.clone(), Content::Image);
+    draft.put(target.with_remote(|remote| remote.cloud = Some((row.id, Role::Target))));
+    Ok(())
+}

@@ -1,0 +1,223 @@
+//! The receiving end of a stream.
+
+use std::{
+    os::unix::net::UnixStream,
+    path::{Path, PathBuf},
+    pin::pin,
+    time::Duration,
+};
+
+use domain::{
+    id::VmId,
+    image::FileKind,
+    instance::{EndReason, ObservedState},
+    vm::Firmware,
+};
+use drivers::{
+    DriverError, LaunchSpec,
+    stream::{Frame, Message, broken, in_time},
+};
+use rustix::fs::{CWD, Mode, mkfifoat};
+use tokio::{io::AsyncWriteExt, net::unix::pipe};
+use virt::sys;
+
+use super::{Channels, Link, MEMORY, conflict, hardware::Hardware};
+use crate::{
+    calls::CallKind,
+    guest::xml,
+    host::{CallContext, LibvirtHost},
+    libvirt::error::io,
+    network::nics,
+    replica::{
+        ensure_free_space,
+        export::{Access, Export},
+    },
+};
+
+/// A stopped VM that is ready for its guest.
+struct Prepared {
+    definition: String,
+    /// The pipe from which libvirt restores the guest.
+    pipe: PathBuf,
+    exports: Vec<Export>,
+    /// A connection to each export, for the source's QEMU.
+    disks: Vec<UnixStream>,
+}
+
+/// Receives the guest and leaves it paused. Returns the stream's last message.
+pub(super) async fn receive(
+    host: &LibvirtHost,
+    launch: LaunchSpec,
+    link: &mut Link,
+) -> Result<Message, DriverError> {
+    let Message::Offer(offer) = Message::read(&mut link.from).await? else {
+        return Err(broken("it does not begin with an offer"));
+    };
+    let (vm, spec, hardware) =
+        (launch.vm, launch.clone(), serde_json::from_value(offer).map_err(broken)?);
+    let prepared = host.with_lock(vm, move |ctx| ctx.prepare_for_stream(&spec, &hardware)).await?;
+    let pipe = prepared.pipe.clone();
+    let mut restoring = pin!(host.call(CallKind::Transfer, None, move |ctx| {
+        let restored = ctx.connect()?.restore_domain_flags(
+            &pipe.to_string_lossy(),
+            None,
+            sys::VIR_DOMAIN_SAVE_PAUSED,
+        );
+        restored.map_err(|error| ctx.failed(&error))
+    }));
+    let mut result = {
+        let mut copying = pin!(copy(prepared, link));
+        tokio::select! {
+            restored = &mut restoring => match restored {
+                Ok(()) => copying.await,
+                failed => failed,
+            },
+            // The pipe is closed, so QEMU either has the whole guest or exits.
+            copied = &mut copying => restoring.await.and(copied),
+        }
+    };
+    if result.is_ok() {
+        result = host.with_lock(vm, move |ctx| ctx.confirm_arrival(&launch)).await;
+    }
+    if result.is_err() {
+        host.with_lock(vm, move |ctx| ctx.discard_arrival(vm)).await?;
+    }
+    result.map(|()| Message::Arrived)
+}
+
+/// Passes the stream's data to libvirt and the disks, until the memory has ended.
+async fn copy(
+    Prepared { definition, pipe, exports, disks }: Prepared,
+    link: &mut Link,
+) -> Result<(), DriverError> {
+    let opened = in_time(open_when_read(&pipe)).await;
+    // Without the file, a libvirt that is late fails instead of waiting for a writer.
+    let mut memory = opened.inspect_err(|_| _ = std::fs::remove_file(&pipe))?;
+    in_time(memory.write_all(&save_header(&definition)?)).await?;
+    link.send(Message::Ready).await?;
+    let (mut channels, mut exports) = (Channels::connect(link, MEMORY + 1, disks)?, Some(exports));
+    loop {
+        match Frame::read(&mut link.from).await? {
+            Frame::Data(MEMORY, data) if data.is_empty() => {
+                return exports.map_or(Ok(()), |_| {
+                    Err(broken("it has ended before the disks were complete"))
+                });
+            }
+            Frame::Data(MEMORY, data) => in_time(memory.write_all(&data)).await?,
+            Frame::Data(channel, data) => channels.deliver(channel, &data).await?,
+            // QEMU takes the disks over at the end of the memory, so they must be closed before.
+            Frame::Message(Message::DisksComplete) => {
+                let mut open = exports.take().into_iter().flatten();
+                let close = move || open.try_for_each(|mut export| export.connection.flush());
+                tokio::task::spawn_blocking(close)
+                    .await
+                    .map_err(broken)?
+                    .map_err(io("the VM's disk"))?;
+            }
+            Frame::Message(_) => {}
+        }
+    }
+}
+
+async fn open_when_read(path: &Path) -> std::io::Result<pipe::Sender> {
+    loop {
+        match pipe::OpenOptions::new().open_sender(path) {
+            Err(error) if error.raw_os_error() == Some(libc::ENXIO) => {
+                tokio::time::sleep(Duration::from_millis(10)).await
+            }
+            result => return result,
+        }
+    }
+}
+
+/// The start of a saved guest in version 2 of libvirt's format: the magic, 19 numbers and the definition. The numbers
+/// that are 0 say that the guest was not running, and that the memory is not compressed.
+fn save_header(definition: &str) -> Result<Vec<u8>, DriverError> {
+    let mut numbers = [0_u32; 19];
+    (numbers[0], numbers[1]) = (2, u32::try_from(definition.len() + 1).map_err(broken)?);
+    Ok([
+        b"LibvirtQemudSave",
+        numbers.map(u32::to_ne_bytes).as_flattened(),
+        definition.as_bytes(),
+        b"\0",
+    ]
+    .concat())
+}
+
+impl CallContext {
+    fn pipe_path(&self, vm: VmId) -> PathBuf {
+        self.directory(vm).join("stream")
+    }
+
+    fn prepare_for_stream(
+        &self,
+        launch: &LaunchSpec,
+        hardware: &Hardware,
+    ) -> Result<Prepared, DriverError> {
+        let (vm, failed) = (launch.vm, |error| self.failed(&error));
+        if self.require_domain(vm)?.is_active().map_err(failed)? {
+            return Err(conflict("the VM has a guest at the target already"));
+        }
+        let ids: Vec<_> = self.disks_by_id(launch)?.into_keys().collect();
+        let files = self.restore_files(launch, &ids)?.disks;
+        let mut record = self.records.claim(vm, launch.fence)?;
+        self.create_network(launch, &mut record)?;
+        let own = xml::domain(
+            launch,
+            &self.instance_files(launch, true)?,
+            &nics::desired(launch)?,
+            &self.virt_type,
+        )?;
+        self.rename_domain(launch)?;
+        let domain = self.connect()?.define_domain_xml(&hardware.apply(&own)?).map_err(failed)?;
+        let mut definition = domain.xml_desc(sys::VIR_DOMAIN_XML_SECURE).map_err(failed)?;
+        hardware.ensure_same(&Hardware::of(&definition)?)?;
+        self.install_restored_firmware(vm, &domain)?;
+        if launch.spec.firmware != Firmware::Bios {
+            // libvirt 9.0 selects the firmware's files for a start, but not for a restore.
+            domain.create_with_flags(sys::VIR_DOMAIN_START_PAUSED).map_err(failed)?;
+            let completed =
+                domain.xml_desc(sys::VIR_DOMAIN_XML_SECURE | sys::VIR_DOMAIN_XML_MIGRATABLE);
+            self.end_guest(vm, Some(&domain), &mut record)?;
+            definition = completed.map_err(failed)?;
+        }
+
+        let (mut exports, mut disks, pipe) = (Vec::new(), Vec::new(), self.pipe_path(vm));
+        for file in files.values() {
+            ensure_free_space(file.parent().unwrap_or(file))?;
+            let opened = Export::open_shared(
+                (file, FileKind::Qcow2),
+                Access::Write,
+                &self.socket_directory(),
+            );
+            let (export, [connection]) = opened.map_err(io("the VM's disk"))?;
+            exports.push(export);
+            disks.push(connection.map_err(io("the VM's disk"))?);
+        }
+        let _ = std::fs::remove_file(&pipe);
+        mkfifoat(CWD, &pipe, Mode::RUSR | Mode::WUSR).map_err(broken)?;
+        (record.starts, record.generation) = (record.starts + 1, Some(launch.generation));
+        (record.ended, record.process, record.blank) = (Some(EndReason::Killed), None, false);
+        self.records.write(vm, &record)?;
+        Ok(Prepared { definition, pipe, exports, disks })
+    }
+
+    fn confirm_arrival(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let _ = std::fs::remove_file(self.pipe_path(launch.vm));
+        let mut record = self.records.claim(launch.vm, launch.fence)?;
+        let has_arrived =
+            !record.released && self.inspect(launch.vm, &mut record)? == ObservedState::Paused;
+        has_arrived.then_some(()).ok_or_else(|| conflict("the target has ended the guest"))
+    }
+
+    /// Ends a guest whose stream has failed. A running guest stays, because a user has started it since.
+    fn discard_arrival(&self, vm: VmId) -> Result<(), DriverError> {
+        let _ = std::fs::remove_file(self.pipe_path(vm));
+        let Some(mut record) = self.records.read(vm)? else { return Ok(()) };
+        if self.inspect(vm, &mut record)? == ObservedState::Paused {
+            self.kill(vm, record.fence)
+        } else {
+            Ok(())
+        }
+    }
+}

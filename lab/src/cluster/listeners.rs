@@ -1,0 +1,34 @@
+//! Sockets for a test's own servers, which the cluster's hosts reach.
+
+use std::net::TcpListener;
+
+use anyhow::{Context, Result};
+
+use super::{COLLECTOR, Cluster};
+
+impl Cluster {
+    /// Listens at [`COLLECTOR`], for traces that are enabled with [`crate::ClusterOptions::traces`].
+    ///
+    /// # Errors
+    /// If the cluster has no network of its own.
+    pub fn collector(&self) -> Result<TcpListener> {
+        self.listen(COLLECTOR.port())
+    }
+
+    /// Listens at another port of [`COLLECTOR`]'s address, or with 0 at any.
+    ///
+    /// # Errors
+    /// If the cluster has no network of its own.
+    pub fn listen(&self, port: u16) -> Result<TcpListener> {
+        self.network.as_ref().context("it has no network of its own")?.listen(port)
+    }
+
+    /// Listens at a free port of a host's loopback address.
+    ///
+    /// # Errors
+    /// If the cluster has no network of its own.
+    pub fn listen_on_host(&self, node: usize) -> Result<TcpListener> {
+        let network = self.network.as_ref().context("it has no network of its own")?;
+        network.netns(node).open(|| TcpListener::bind("127.0.0.1:0"))
+    }
+}

@@ -1,0 +1,102 @@
+//! Migrations to and from clouds.
+
+use actors::DiskAgents;
+use domain::{
+    cloud_migration::{Place, Role},
+    name::Name,
+    rejected::{Reason, Rejected},
+    remote::CLUSTER_KIND,
+    vm::Vm,
+};
+use proto::{convert, v1};
+
+use super::CallerView;
+use crate::api::{change::not_found, errors::Refused};
+
+impl CallerView {
+    /// Resolves the target of a migration. `None` unless it is a cloud, or takes a rented VM to an own host.
+    pub(in crate::api) fn cloud_place(
+        &self,
+        vm: &Vm,
+        text: &str,
+        options: Option<&v1::CloudOptions>,
+    ) -> Result<Option<Place>, Refused> {
+        let (state, options) = (self.state(), options.cloned().unwrap_or_default());
+        let host = state.hosts.values().find(|host| host.name.as_str() == text);
+        let is_rented = state.host_of(vm).is_some_and(|host| host.zone().is_some());
+        let own = host
+            .filter(|host| is_rented && host.zone().is_none() && self.caller_project().is_none());
+        if text == "own:" || own.is_some() {
+            return match options.rent {
+                Some(_) => {
+                    Err(convert::invalid("cloud.rent", "is only for a migration to a cloud").into())
+                }
+                None => Ok(Some(Place::Own(own.map(|host| host.id)))),
+            };
+        }
+        let explicit = text.strip_prefix("cloud:");
+        let name = Name::new(explicit.unwrap_or(text)).ok().filter(|_| host.is_none());
+        let offers = state.projects.get(&vm.project).map(|project| &project.offers.providers);
+        let allowance = name.as_ref().and_then(|name| offers?.get(name));
+        let provider = name
+            .and_then(|name| state.provider_named(&name))
+            .filter(|it| it.kind.as_str() != CLUSTER_KIND);
+        match (
+            provider.filter(|_| allowance.is_some() || self.caller_project().is_none()),
+            explicit,
+        ) {
+            (Some(provider), _) => {
+                // Admission explains a missing allowance.
+                let price_max = allowance.map_or(1, |it| it.vm_price_micros_per_hour);
+                Ok(Some(Place::Cloud(convert::vm::read_cloud_rent(
+                    &options,
+                    &provider.name,
+                    price_max,
+                ))))
+            }
+            (None, Some(name)) => Err(not_found("provider", name).into()),
+            (None, None) => Ok(None),
+        }
+    }
+
+    pub(in crate::api) fn estimate(
+        &self,
+        message: &v1::EstimateMigrationRequest,
+    ) -> Result<v1::MigrationEstimate, Refused> {
+        let (state, vm, options) =
+            (self.state(), self.vm(&message.project, &message.vm)?, message.cloud.as_ref());
+        let Some(to) = self.cloud_place(vm, &message.host, options)? else {
+            return Ok(v1::MigrationEstimate::default());
+        };
+        let image = options.map(convert::vm::read_cloud_image).transpose()?.flatten();
+        let estimate = state.estimate(vm, &to, image.as_ref())?;
+        let zone = state.hosts.get(&estimate.host).and_then(|host| host.zone());
+        Ok(v1::MigrationEstimate {
+            region: zone.map(|zone| zone.region.clone()).unwrap_or_default(),
+            price_micros_per_hour: estimate
+                .rental
+                .as_ref()
+                .map_or(0, |it| it.price_micros_per_hour),
+            machine: estimate.rental.map(|it| it.machine_type).unwrap_or_default(),
+            disk_mib: estimate.disk_mib,
+            egress_micros: estimate.egress_micros,
+            check_script: disk_agent::script::check(state.kind_at(&to)),
+        })
+    }
+
+    pub(in crate::api) fn migration_script(
+        &self,
+        vm: &Vm,
+        agents: &DiskAgents,
+    ) -> Result<String, Refused> {
+        let row = self
+            .state()
+            .cloud_migration_of(vm)
+            .filter(|row| row.source == vm.id && row.needs_agent(Role::Source));
+        let message = || {
+            format!("no migration waits for the guest of VM {}; see `novacron vm migrate`", vm.name)
+        };
+        let row = row.ok_or_else(|| Rejected::new(Reason::VmState, message()))?;
+        Ok(agents.script(self.state(), row, Role::Source))
+    }
+}

@@ -1,0 +1,106 @@
+//! Migrations to and from clouds.
+
+use domain::{
+    cloud_migration::{CloudMigration, Options, Place, Step},
+    name::Name,
+    rejected::Rejected,
+    remote::Destination,
+    rental::RentalPolicy,
+    vm::Vm,
+    vm_group::HealthCheck,
+};
+
+use crate::{
+    convert::{format_time, invalid, name, read_time},
+    v1,
+};
+
+pub(super) fn ensure_no_options(message: &v1::MigrateVmRequest) -> Result<(), Rejected> {
+    message
+        .cloud
+        .as_ref()
+        .map_or(Ok(()), |_| Err(invalid("cloud", "is only for a migration to or from a cloud")))
+}
+
+/// Reads the limits for a machine at this provider. `price_max` is the default of its price.
+#[must_use]
+pub fn read_cloud_rent(
+    options: &v1::CloudOptions,
+    provider: &Name,
+    price_max: u64,
+) -> RentalPolicy {
+    let (rent, text) =
+        (options.rent.clone().unwrap_or_default(), |it: String| (!it.is_empty()).then_some(it));
+    RentalPolicy {
+        price_max_micros_per_hour: Some(rent.price_max_micros_per_hour)
+            .filter(|it| *it > 0)
+            .unwrap_or(price_max),
+        provider: Some(provider.clone()),
+        region: text(rent.region),
+        zone: text(rent.zone),
+        machine_type: text(rent.machine),
+        allow_shared_cpu: rent.shared_cpus,
+        spot: rent.spot,
+    }
+}
+
+/// Reads the target's image.
+///
+/// # Errors
+/// If the name is invalid.
+pub fn read_cloud_image(options: &v1::CloudOptions) -> Result<Option<Name>, Rejected> {
+    (!options.image.is_empty()).then(|| name("cloud.image", &options.image)).transpose()
+}
+
+/// Reads the options of a migration to this place. `address` is the default of `via`.
+///
+/// # Errors
+/// If an option is malformed, or is for another kind of migration.
+pub fn read_cloud_options(
+    message: &v1::MigrateVmRequest,
+    to: Place,
+    address: &str,
+) -> Result<Options, Rejected> {
+    let (cloud, remote) =
+        (message.cloud.clone().unwrap_or_default(), message.remote.clone().unwrap_or_default());
+    if message.live {
+        return Err(invalid(
+            "live",
+            "must be false: a guest reboots on its way to or from a cloud",
+        ));
+    }
+    if !remote.networks.is_empty() || !remote.pools.is_empty() {
+        return Err(invalid("remote", "maps networks and pools only for another cluster"));
+    }
+    let check = (!cloud.check.is_empty()).then(|| cloud.check.parse::<HealthCheck>());
+    let or = |value, default| if value == 0 { default } else { value };
+    Ok(Options {
+        to,
+        image: read_cloud_image(&cloud)?,
+        via: if cloud.via.is_empty() { address } else { &cloud.via }.to_owned(),
+        is_test: cloud.test,
+        at_wall_ms: read_time("cloud.at", &cloud.at)?.unwrap_or(0),
+        check: check.transpose().map_err(|problem| invalid("cloud.check", problem))?,
+        timeout_s: or(cloud.timeout_seconds, Options::DEFAULT_TIMEOUT_S),
+        keep_s: remote.keep_seconds.unwrap_or(Destination::DEFAULT_KEEP_S),
+        bandwidth_mib_s: message.bandwidth_mib_per_second,
+        round_ms_max: or(message.downtime_ms, Options::DEFAULT_ROUND_MS_MAX),
+    })
+}
+
+/// Says why a VM of a cloud migration is passive.
+pub(super) fn passive_note(row: &CloudMigration, vm: &Vm) -> String {
+    let (name, operation) = (&row.name, row.id);
+    match (&row.step, vm.id == row.source) {
+        (Step::Keep(_, until_ms), _) => {
+            format!("VM {name} has replaced it, and it is kept until {}", format_time(*until_ms))
+        }
+        (Step::Return(_), _) => format!(
+            "operation {operation} has failed, and the source starts once the target is off"
+        ),
+        (_, true) => {
+            format!("it starts again if VM {name} fails the check of operation {operation}")
+        }
+        (_, false) => format!("it gets the disk of VM {name} in operation {operation}"),
+    }
+}
