@@ -53,7 +53,7 @@ pub struct Block {
     pub data: Vec<u8>,
 }
 
-/// A node's request. Each may be repeated.
+/// A node's request. All requests are idempotent.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Request {
     /// Keeps the connection open.

@@ -10,7 +10,7 @@ use std::{
 use disk_agent::{Agent, Exit, PROGRAM};
 use rustix::system::{RebootCommand, reboot};
 
-/// Tells the script to shut the guest down.
+/// The exit code at which the script shuts the guest down.
 const SHUT_DOWN: u8 = 3;
 
 #[allow(clippy::print_stderr, reason = "the log is the journal or the console")]

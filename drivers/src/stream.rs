@@ -17,7 +17,8 @@ use crate::{DriverError, ErrorKind};
 
 /// The largest payload of a frame.
 pub const PAYLOAD_BYTES_MAX: usize = 256 << 10;
-/// A stream ends if no frame arrives, or none can be sent, for this long. Its guest may be paused meanwhile.
+/// A stream ends if no frame arrives, or none can be sent, for this long.
+/// The timeout is short because a stall can keep the guest paused.
 pub const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The options of the sending end.

@@ -48,7 +48,7 @@ pub(super) struct Rented<'a> {
     pub(super) needed: (u32, u32),
     /// Whether it would take its disk along, and keep its size.
     is_migrating: bool,
-    /// Set if it may go elsewhere.
+    /// Set if the plan can move the VM to another host or zone.
     pub(super) mover: Option<Mover<'a>>,
     /// Cheaper machines, each with the index of its zone; the cheapest first.
     pub(super) options: Vec<(usize, Machine<'a>)>,
