@@ -23,32 +23,35 @@ release: ## The packages, the archive, their checksums and a list of their conte
 	$(if $(PROGRAMS),,scripts/release-build)
 	PROGRAMS=$(or $(PROGRAMS),target/optimised) scripts/release
 
+QUICK_BUILD = cargo build --profile quick -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net -p novacron-disk-agent
+QUICK = PROGRAMS=$(or $(PROGRAMS),target/quick)
+
 .PHONY: package-test
 package-test: ## Install the package on fresh Debian 12 and 13 roots, reboot, upgrade and remove it with a VM running; needs root. PROGRAMS=… RELEASES=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net -p novacron-disk-agent)
+	$(if $(PROGRAMS),,$(QUICK_BUILD))
 	scripts/cargo-all build --bin novacron-lab-watchdog
-	scripts/package-test
+	$(QUICK) scripts/package-test
 
 .PHONY: upgrade-test
 upgrade-test: ## Upgrade three machines with the previous release, installed by hand, to the package, with a VM running; needs root. PROGRAMS=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net -p novacron-disk-agent)
+	$(if $(PROGRAMS),,$(QUICK_BUILD))
 	scripts/previous
-	scripts/upgrade-test
+	$(QUICK) scripts/upgrade-test
 
 .PHONY: quickstart-test
 quickstart-test: ## Follow the quickstart on two fresh Debian roots, up to a live migration; needs root. PROGRAMS=…
 	scripts/packages dpkg-dev mmdebstrap
-	$(if $(PROGRAMS),,cargo build --release -p novacron -p novacron-driver-libvirt -p novacron-guard -p novacron-backup -p novacron-net -p novacron-disk-agent)
-	scripts/quickstart-test
+	$(if $(PROGRAMS),,$(QUICK_BUILD))
+	$(QUICK) scripts/quickstart-test
 
 .PHONY: demo
 demo: ## Run three nodes with real hypervisors on this machine, and boot, stop, start and delete real VMs. YES=1 SIM=1 ONCE=1
 	scripts/demo
 
 .PHONY: demo-down
-demo-down: ## Clean up after a demo that crashed.
+demo-down: ## Clean up after demos and tests that crashed.
 	target/debug/novacron-demo --down
 
 .PHONY: dev
@@ -56,8 +59,14 @@ dev: ## Run a three-node cluster with simulated hosts in one process. Ctrl-C sto
 	cargo run --quiet -- dev
 
 .PHONY: test
-test: ## Run the tests that need only a compiler, and list the skipped ones. SEEDS=5
+test: ## Run the tests that need only a compiler, and list the skipped ones. SEEDS=5 CASES_PERCENT=25
 	scripts/test
+
+.PHONY: long
+long: ## Run the long suites whose files have changed since their last pass, and record the passes; needs root. SUITES="…"
+	suites="$(or $(SUITES),$$(scripts/plan --due))" || exit; failed=; \
+	for suite in $$suites; do scripts/suite $$suite || failed="$$failed $$suite"; done; \
+	if [ -n "$$failed" ]; then echo "failed:$$failed" >&2; exit 1; fi
 
 .PHONY: test-all
 test-all: ## Run all tests, including those with real VMs; needs root, and installs Debian packages. LINTS=1 SEEDS=100
@@ -76,7 +85,7 @@ chaos: ## Inject every kind of fault into five nodes and check the invariants, t
 	scripts/previous
 	target/debug/chaos-tests run --seconds 240 $(PREVIOUS) $(if $(SEED),--seed $(SEED))
 	target/debug/chaos-tests rent --vms 200 $(if $(SEED),--seed $(SEED))
-	cargo test -p novacron-lab --test lab -- --test-threads=1 $(PLANNED)
+	scripts/cargo-all test --test lab -- --test-threads=1 $(PLANNED)
 
 .PHONY: upgrade-next
 upgrade-next: ## Upgrade five nodes under faults from the last release to a build with one more field and resource than this one; needs root. SEED=…
@@ -91,6 +100,7 @@ upgrade-next: ## Upgrade five nodes under faults from the last release to a buil
 months: ## Run three projects for two months on a moved clock, under faults, and compare every bill with the simulated clouds' own; needs PyPI the first time. SEED=…
 	scripts/packages
 	scripts/cargo-all build
+	scripts/focus-check --install
 	target/debug/chaos-tests months $(if $(SEED),--seed $(SEED))
 
 .PHONY: week
@@ -191,15 +201,15 @@ debian: ## Build a standard Debian 12 disk image from packages, boot it as a VM 
 	scripts/packages openssh-client
 	scripts/cargo-all build
 	lab/debian/build target/machine
-	DEBIAN_IMAGE=$(CURDIR)/target/machine/debian.qcow2 cargo test -p novacron-lab --test lab -- --ignored --nocapture an_ordinary_debian
+	DEBIAN_IMAGE=$(CURDIR)/target/machine/debian.qcow2 scripts/cargo-all test --test lab -- --ignored --nocapture an_ordinary_debian
 
 .PHONY: bench
 bench: ## Compare the package's programs with etcd, Incus, virsh and the disk; writes docs/benchmarks.md. About 40 minutes after the build; real guests need root. ROWS=1,2 PROFILE=no
 	scripts/packages
 	scripts/peers
 	scripts/release-build
-	cargo build --release -p novacron-benchmarks -p novacron-lab
-	cp target/release/{benchmarks,novacron-driver-simulator,novacron-lab-{power,reaper,rpc-proxy,watchdog}} target/optimised/
+	cargo build --profile quick -p novacron-benchmarks -p novacron-lab
+	cp target/quick/{benchmarks,novacron-driver-simulator,novacron-lab-{power,reaper,rpc-proxy,watchdog}} target/optimised/
 	PATH="$(CURDIR)/target/peers/usr/bin:$$PATH" target/optimised/benchmarks $(if $(ROWS),--row $(ROWS)) --page docs/benchmarks.md --json docs/benchmarks.json
 
 .PHONY: bench-growth
@@ -233,8 +243,9 @@ web-test: ## Test the dashboard in a browser against a cluster with simulated ho
 .PHONY: web-guests
 web-guests: ## Test a real VM in the dashboard: keyboard, screen, migration and rollback; needs root, Node 18, npm and Chromium. CHROMIUM=…
 	scripts/packages
+	scripts/web install
 	scripts/cargo-all build
-	cargo test -p novacron-lab --test lab -- --nocapture a_real_guest_is_used_in_the_dashboard
+	scripts/cargo-all test --test lab -- --nocapture a_real_guest_is_used_in_the_dashboard
 
 .PHONY: bench-web
 bench-web: ## Measure the dashboard in Chromium, and write docs/dashboard-benchmarks.md. About 5 minutes; ROWS=1,2 selects rows. PROGRAM=…
@@ -249,6 +260,7 @@ web-types: ## Regenerate the dashboard's types for the API's messages; needs `ma
 check: ## Check formatting, systemd units and lints; changes nothing.
 	cargo fmt --all --check
 	scripts/units
+	! command -v shellcheck >/dev/null || shellcheck -x .ci/run scripts/{build-costs,cargo-all,offline,plan,suite,suite-table,test,test-all,timed-rustc}
 	scripts/cargo-all clippy --all-targets -- -D warnings
 
 .PHONY: deny
@@ -269,5 +281,5 @@ fix: ## Format the code.
 
 .PHONY: snapshots
 snapshots: ## Regenerate test snapshots and transcripts; review the diff.
-	UPDATE=1 INSTA_UPDATE=always cargo test -p novacron-domain
-	UPDATE=1 cargo test -p novacron --test api reference
+	UPDATE=1 INSTA_UPDATE=always CASES_PERCENT=100 scripts/cargo-all test --test state_machine
+	UPDATE=1 scripts/cargo-all test --test api reference

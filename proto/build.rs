@@ -7,8 +7,8 @@ mod access;
 mod changes;
 #[path = "build/fields.rs"]
 mod fields;
-#[path = "build/serve.rs"]
-mod serve;
+#[path = "build/services.rs"]
+mod services;
 
 use std::{
     collections::HashMap,
@@ -67,7 +67,8 @@ fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
     use rest_over_grpc::build::{DescriptorOptions, Generator, OpenApiInfo, ServiceDefinition};
     let mut files = api_files(root)?;
     let mut all = compiler(root, &files)?;
-    let code = tonic_prost_build::configure().btree_map(".").extern_path(
+    let code = tonic_prost_build::configure().build_client(false).build_server(false);
+    let code = code.btree_map(".").extern_path(
         format!(".{PACKAGE}.{WATCH_RESPONSE}"),
         format!("crate::v1::{WATCH_RESPONSE}"),
     );
@@ -88,6 +89,7 @@ fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
         .build(&[format!(".{PACKAGE}")])?;
     let options = DescriptorOptions::new().package(format!(".{PACKAGE}"));
     Generator::builder()
+        .emit_tonic_bridge(false)
         .emit_openapi_spec(Some(OpenApiInfo::new("NovaCron", "v1").add_server("/")))
         .build()
         .add_all(ServiceDefinition::from_fds(&descriptors, &options)?)
@@ -96,8 +98,10 @@ fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
     fs::write(out.join("methods.rs"), access::methods(&all.descriptor_pool())?)?;
     fs::write(out.join("routes.rs"), access::routes(&compiler.descriptor_pool())?)?;
     fs::write(out.join("changes.rs"), changes::impls(&all.descriptor_pool()))?;
-    let macros = serve::macros(&all.descriptor_pool(), &compiler.descriptor_pool());
-    fs::write(out.join("services.rs"), macros)?;
+    fs::write(out.join("traits.rs"), services::traits(&all.descriptor_pool())?)?;
+    fs::write(out.join("clients.rs"), services::clients(&all.descriptor_pool())?)?;
+    fs::write(out.join("grpc_routes.rs"), services::grpc_routes(&all.descriptor_pool())?)?;
+    fs::write(out.join("rest_routes.rs"), services::rest_routes(&compiler.descriptor_pool())?)?;
     let reflection = all.include_source_info(false).encode_file_descriptor_set();
     fs::write(out.join("descriptors.bin"), reflection)?;
     Ok(())

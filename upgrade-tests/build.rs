@@ -1,4 +1,4 @@
-//! Turns the sources of `domain` in the previous release and in a future one into modules of the test program.
+//! Turns the sources of `domain` in a future release into a module of the test program.
 
 use std::{
     env, fs, io,
@@ -11,29 +11,25 @@ fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=../domain/src");
     println!("cargo::rerun-if-changed=../scripts/release-source");
     println!("cargo::rustc-check-cfg=cfg(has_previous)");
-    assert!(export("next", &out)?, "scripts/release-source has failed");
+    let next = out.join("next");
+    if next.exists() {
+        fs::remove_dir_all(&next)?;
+    }
+    assert!(export("next", &next, "domain/src")?, "scripts/release-source has failed");
     // A shallow clone or a source archive does not have the previous release.
-    if export("previous", &out)? {
+    if export("previous", &out.join("previous"), "Cargo.toml")? {
         println!("cargo::rustc-cfg=has_previous");
     }
-    Ok(())
+    into_module(&next.join("domain/src"), "next")
 }
 
-/// Writes the module of a release to `out/RELEASE/domain/src`. Returns whether its sources were found.
-fn export(release: &str, out: &Path) -> io::Result<bool> {
-    let directory = out.join(release);
-    if directory.exists() {
-        fs::remove_dir_all(&directory)?;
-    }
+/// Writes a path of a release to a directory. Returns whether the release was found.
+fn export(release: &str, directory: &Path, path: &str) -> io::Result<bool> {
     let mut script = Command::new("../scripts/release-source");
-    if !script.arg(release).arg(&directory).arg("domain/src").status()?.success() {
-        return Ok(false);
-    }
-    into_module(&directory.join("domain/src"), release)?;
-    Ok(true)
+    Ok(script.arg(release).arg(directory).arg(path).status()?.success())
 }
 
-/// Rewrites a crate's files so that they compile as the module `name`, without their tests.
+/// Rewrites a crate's files so that they compile as the module `name`.
 fn into_module(directory: &Path, name: &str) -> io::Result<()> {
     for entry in fs::read_dir(directory)? {
         let path = entry?.path();
@@ -43,7 +39,6 @@ fn into_module(directory: &Path, name: &str) -> io::Result<()> {
         }
         let text = fs::read_to_string(&path)?
             .replace("crate::", &format!("crate::{name}::"))
-            .replace("#[cfg(test)]", "#[cfg(any())]")
             // `include!` takes no inner doc comments.
             .replace("//!", "//");
         fs::write(path, text)?;

@@ -81,7 +81,7 @@ impl TaskEntry {
             start: |context, ticks, root| {
                 let ticks = ticks.subscribe();
                 let actor = PeriodicActor::<T> { task: None, context, ticks, last_run: None };
-                Box::pin(actor.start(root))
+                actor.start(root)
             },
         }
     }

@@ -1,7 +1,8 @@
 //! The actor for a loop that has no children and receives no messages.
 
-use std::{marker::PhantomData, time::Duration};
+use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
 use telemetry::CountGuard;
 
@@ -20,26 +21,48 @@ pub(crate) trait Stepper: Sized + Send + Sync + 'static {
     fn step(&mut self) -> impl Future<Output = Result<Duration, ActorProcessingErr>> + Send;
 
     /// Starts the loop as a child of `supervisor`.
-    fn start(
-        self,
-        supervisor: ActorCell,
-    ) -> impl Future<Output = Result<ActorCell, String>> + Send {
-        let actor = StepActor { _count: metrics::count_running(Self::NAME), stepper: PhantomData };
-        supervision::spawn(actor, self, supervisor)
+    fn start(self, supervisor: ActorCell) -> BoxFuture<'static, Result<ActorCell, String>> {
+        StepActor::start(Self::NAME, Box::new(self), supervisor)
     }
 }
 
-struct StepActor<S> {
-    _count: CountGuard,
-    stepper: PhantomData<S>,
+/// A [`Stepper`] as a trait object, so that ractor is compiled once for all of them.
+trait AnyStepper: Send + Sync {
+    fn step(&mut self) -> BoxFuture<'_, Result<Duration, ActorProcessingErr>>;
 }
 
-impl<S: Stepper> Actor for StepActor<S> {
-    type Msg = Wake;
-    type State = S;
-    type Arguments = S;
+impl<S: Stepper> AnyStepper for S {
+    fn step(&mut self) -> BoxFuture<'_, Result<Duration, ActorProcessingErr>> {
+        Box::pin(Stepper::step(self))
+    }
+}
 
-    async fn pre_start(&self, me: ActorRef<Wake>, stepper: S) -> Result<S, ActorProcessingErr> {
+struct StepActor {
+    name: &'static str,
+    _count: CountGuard,
+}
+
+impl StepActor {
+    fn start(
+        name: &'static str,
+        stepper: Box<dyn AnyStepper>,
+        supervisor: ActorCell,
+    ) -> BoxFuture<'static, Result<ActorCell, String>> {
+        let actor = StepActor { name, _count: metrics::count_running(name) };
+        Box::pin(supervision::spawn(actor, stepper, supervisor))
+    }
+}
+
+impl Actor for StepActor {
+    type Msg = Wake;
+    type State = Box<dyn AnyStepper>;
+    type Arguments = Self::State;
+
+    async fn pre_start(
+        &self,
+        me: ActorRef<Wake>,
+        stepper: Self::State,
+    ) -> Result<Self::State, ActorProcessingErr> {
         me.cast(Wake::now())?;
         Ok(stepper)
     }
@@ -48,9 +71,9 @@ impl<S: Stepper> Actor for StepActor<S> {
         &self,
         me: ActorRef<Wake>,
         wake: Wake,
-        stepper: &mut S,
+        stepper: &mut Self::State,
     ) -> Result<(), ActorProcessingErr> {
-        wake.record_age(S::NAME);
+        wake.record_age(self.name);
         match stepper.step().await? {
             Duration::ZERO => me.cast(Wake::now())?,
             delay => drop(me.send_after(delay, Wake::now)),

@@ -31,6 +31,9 @@ fn check(arguments: &[&str], rows: &[u64], may_be_zero: impl Fn(&Value) -> bool)
 
 #[test]
 fn every_row_is_measured() {
+    if !lab::isolate_test() {
+        return;
+    }
     if Command::new("etcd").arg("--version").output().is_err() {
         println!("SKIPPED: etcd is not installed; `scripts/packages` installs it");
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "it must be installed here");
@@ -52,11 +55,17 @@ fn every_row_is_measured() {
 /// Row 6 also yields partial results for other rows, which would replace their complete ones.
 #[test]
 fn only_the_chosen_row_is_measured() {
+    if !lab::isolate_test() {
+        return;
+    }
     check(&["--row", "6"], &[6], |_| false);
 }
 
 #[test]
 fn a_comparison_of_builds_is_measured() {
+    if !lab::isolate_test() {
+        return;
+    }
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_benchmarks"));
     let build = program.parent().unwrap().display();
     let builds = format!("--compare={build},{build}");
@@ -72,6 +81,9 @@ fn a_comparison_of_builds_is_measured() {
 
 #[test]
 fn growth_is_measured() {
+    if !lab::isolate_test() {
+        return;
+    }
     let links = lab::bridges_are_possible().and_then(|()| lab::late_packets_are_possible());
     if let Err(reason) = &links {
         println!("SKIPPED: network latency: {reason}");

@@ -16,6 +16,7 @@ use std::{
 
 use anyhow::{Context, Result, bail};
 use clap::{Args, Subcommand};
+use futures_util::future::LocalBoxFuture;
 use lab::{Cluster, ClusterOptions, SimulatedCloud, WallClock};
 
 use crate::workload::rentals::IMAGE;
@@ -108,7 +109,16 @@ impl CostTest {
     ///
     /// # Errors
     /// If the run was aborted: the cluster did not start, refused a valid request, or did not converge.
-    pub async fn run(self, programs: PathBuf, report: &dyn Fn(&str)) -> Result<ExitCode> {
+    pub fn run(
+        self,
+        programs: PathBuf,
+        report: &dyn Fn(&str),
+    ) -> LocalBoxFuture<'_, Result<ExitCode>> {
+        // Boxed, so that only this crate compiles it.
+        Box::pin(self.run_test(programs, report))
+    }
+
+    async fn run_test(self, programs: PathBuf, report: &dyn Fn(&str)) -> Result<ExitCode> {
         let (name, options) = match &self {
             CostTest::Months { options, .. } => ("months", options),
             CostTest::Week { options, .. } => ("week", options),

@@ -179,6 +179,11 @@ async fn main() -> ExitCode {
 
 /// Returns exit code 0 only if the run is conclusive and has no violation, else 1.
 async fn execute(command: Command) -> Result<ExitCode> {
+    let starts_labs = !matches!(command, Command::Simulate(_) | Command::Judge { .. });
+    if starts_labs && lab::needs_isolation() {
+        let code = lab::run_isolated(&programs()?)?.code().and_then(|code| code.try_into().ok());
+        return Ok(ExitCode::from(code.unwrap_or(2)));
+    }
     match command {
         Command::Run(Run { seed, options }) => {
             run_once(seed.unwrap_or_else(|| fastrand::u64(..)), options).await
@@ -348,7 +353,7 @@ async fn run_renting(RentArgs { seed, vms, bug, out }: RentArgs) -> Result<ExitC
     let out = out.join(format!("rent-{seed}"));
     let plan = RentingPlan { seed, vms, bug, programs: programs()?, out };
     println!("seed {seed}");
-    let rented = rent(&plan, |step| println!("{step}")).await?;
+    let rented = rent(&plan, &|step| println!("{step}")).await?;
     println!("{rented}");
     let good = if bug == InjectedBug::Nothing {
         rented.is_good()
@@ -383,7 +388,7 @@ async fn run_and_print(seed: u64, options: Options) -> Result<Summary> {
         out: options.out.join(format!("{seed}-{}", options.bug).trim_end_matches("-nothing")),
     };
     println!("seed {seed}");
-    let summary = run(&plan, |step| println!("{step}")).await?;
+    let summary = run(&plan, &|step| println!("{step}")).await?;
     println!("{summary}\n{}", plan.out.join("index.html").display());
     Ok(summary)
 }

@@ -14,6 +14,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
+use futures_util::future::LocalBoxFuture;
 use lab::{Cluster, ClusterOptions, Hosts, InjectedBug, SimulatedCloud, VENDORS};
 
 use self::node_kills::NodeKills;
@@ -88,7 +89,15 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(15);
 ///
 /// # Errors
 /// If the run was aborted: the cluster did not start, or a node did not restart.
-pub async fn rent(plan: &RentingPlan, report: impl Fn(&str) + Sync) -> Result<RentingResult> {
+pub fn rent<'a>(
+    plan: &'a RentingPlan,
+    report: &'a (dyn Fn(&str) + Sync),
+) -> LocalBoxFuture<'a, Result<RentingResult>> {
+    // Boxed, so that only this crate compiles it.
+    Box::pin(rent_plan(plan, report))
+}
+
+async fn rent_plan(plan: &RentingPlan, report: &(dyn Fn(&str) + Sync)) -> Result<RentingResult> {
     std::fs::create_dir_all(&plan.out)?;
     let each = plan.vms / VMS_PER_REGION / VENDORS.len();
     let each = each.clamp(REGION_LIMITS.0, REGION_LIMITS.1);

@@ -6,6 +6,7 @@ use std::{
 };
 
 use anyhow::{Context, Result};
+use futures_util::future::LocalBoxFuture;
 use lab::{Cluster, ClusterOptions, HostRecords, Hosts, InjectedBug, Storage};
 
 use crate::{
@@ -94,7 +95,15 @@ fn bias(plan: &Plan) -> FaultBias {
 ///
 /// # Errors
 /// If the run was aborted: the cluster did not start, or the output cannot be written.
-pub async fn run(plan: &Plan, report: impl Fn(&str) + Sync) -> Result<Summary> {
+pub fn run<'a>(
+    plan: &'a Plan,
+    report: &'a (dyn Fn(&str) + Sync),
+) -> LocalBoxFuture<'a, Result<Summary>> {
+    // Boxed, so that only this crate compiles it.
+    Box::pin(run_plan(plan, report))
+}
+
+async fn run_plan(plan: &Plan, report: &(dyn Fn(&str) + Sync)) -> Result<Summary> {
     fastrand::seed(plan.seed);
     std::fs::create_dir_all(&plan.out)?;
     let options = ClusterOptions {

@@ -18,10 +18,14 @@ use tempfile::NamedTempFile;
 use crate::text::read_text;
 
 /// The contents of an access file. `novacron init` and `novacron dev` write one.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Access {
     /// `host:port` of some nodes' API.
     pub endpoints: Vec<String>,
+    /// Whether to use only `endpoints`, and never the addresses that the nodes advertise. For tunnels and forwarded
+    /// ports.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub fixed_endpoints: bool,
     /// The cluster's certificate authority, PEM.
     pub authority: String,
     /// The server name in the nodes' certificates.
@@ -38,12 +42,15 @@ impl Access {
     pub const SYSTEM: &str = "/etc/novacron/access.json";
 
     /// Returns this access with another credential, and with all known nodes as endpoints.
-    pub(crate) fn with_bearer(mut self, bearer: &str, project: Option<String>) -> Access {
-        let known = known_nodes::nodes(&self.server_name);
-        let others = known.into_iter().filter(|node| !self.endpoints.contains(node));
-        let others: Vec<String> = others.collect();
-        self.endpoints.extend(others);
-        Access { bearer: bearer.to_owned(), project, ..self }
+    pub(crate) fn with_bearer(self, bearer: &str, project: Option<String>) -> Access {
+        Access { endpoints: self.all_endpoints(), bearer: bearer.to_owned(), project, ..self }
+    }
+
+    /// Returns the endpoints in the file, and then the cached ones.
+    fn all_endpoints(&self) -> Vec<String> {
+        let cached = known_nodes::nodes(&self.server_name).into_iter();
+        let others = cached.filter(|node| !self.fixed_endpoints && !self.endpoints.contains(node));
+        self.endpoints.iter().cloned().chain(others).collect()
     }
 }
 
@@ -133,12 +140,8 @@ impl AccessOptions {
     /// Returns a client for the endpoints in the access file and the cached ones.
     pub(crate) fn client(&self) -> Result<Client> {
         let access = self.read()?;
-        let mut endpoints = access.endpoints;
-        let cached = known_nodes::nodes(&access.server_name).into_iter();
-        let others: Vec<String> = cached.filter(|node| !endpoints.contains(node)).collect();
-        endpoints.extend(others);
         let options = Options {
-            endpoints,
+            endpoints: access.all_endpoints(),
             ca_pem: access.authority,
             server_name: access.server_name,
             bearer: access.bearer,
@@ -146,7 +149,8 @@ impl AccessOptions {
             // Set by a caller that traces this command.
             traceparent: std::env::var("TRACEPARENT").ok(),
         };
-        Ok(Client::new(options)?)
+        let client = Client::new(options)?;
+        Ok(if access.fixed_endpoints { client.with_fixed_endpoints() } else { client })
     }
 
     pub(crate) fn path(&self) -> Result<PathBuf> {
@@ -204,7 +208,7 @@ fn access_hint() -> String {
 
 /// Replaces the endpoints in an access file atomically: another command may be reading it.
 fn update_endpoints(file: &Path, access: Access, nodes: Vec<String>) -> Result<()> {
-    if nodes.is_empty() || access.endpoints == nodes {
+    if access.fixed_endpoints || nodes.is_empty() || access.endpoints == nodes {
         return Ok(());
     }
     let temp_file = temporary(file, &Access { endpoints: nodes, ..access })?;
@@ -282,6 +286,7 @@ mod tests {
         let text = |name: &str| name.to_owned();
         let access = Access {
             endpoints: nodes(1),
+            fixed_endpoints: false,
             authority: text("a"),
             server_name: text("s"),
             bearer: text("b"),
@@ -309,6 +314,7 @@ mod tests {
         let path = directory.path().join("alice.json");
         let access = Access {
             endpoints: vec!["10.0.0.1:7400".to_owned()],
+            fixed_endpoints: false,
             authority: "PEM".to_owned(),
             server_name: "nobody-knows-it.novacron".to_owned(),
             bearer: "mine".to_owned(),

@@ -144,14 +144,14 @@ const STALE: Option<v1::Freshness> =
 pub(crate) async fn top_vms(session: &Session, project: &str, top: &TopOptions) -> Result<()> {
     let request =
         v1::ListUseRequest { project: project.to_owned(), freshness: STALE, ..Default::default() };
-    let response = call!(session, MonitoringClient<_>, list_vm_use, request).await?;
+    let response = call!(session, MonitoringClient, list_vm_use, request).await?;
     show_top(session, response, top, VM_COLUMNS)
 }
 
 /// Shows the current usage of hosts.
 pub(crate) async fn top_hosts(session: &Session, top: &TopOptions) -> Result<()> {
     let request = v1::ListUseRequest { freshness: STALE, ..Default::default() };
-    let response = call!(session, MonitoringClient<_>, list_host_use, request).await?;
+    let response = call!(session, MonitoringClient, list_host_use, request).await?;
     show_top(session, response, top, HOST_COLUMNS)
 }
 
@@ -195,7 +195,7 @@ pub(crate) async fn show_vm(
         freshness: STALE,
         ..Default::default()
     };
-    let series = call!(session, MonitoringClient<_>, get_vm_metrics, request).await?;
+    let series = call!(session, MonitoringClient, get_vm_metrics, request).await?;
     show_series(session, &series, window.since)
 }
 
@@ -208,7 +208,7 @@ pub(crate) async fn show_host(session: &Session, host: String, window: &TimeRang
         freshness: STALE,
         ..Default::default()
     };
-    let series = call!(session, MonitoringClient<_>, get_host_metrics, request).await?;
+    let series = call!(session, MonitoringClient, get_host_metrics, request).await?;
     show_series(session, &series, window.since)
 }
 

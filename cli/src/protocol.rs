@@ -15,7 +15,7 @@ impl Session {
     /// Fails if the cluster's protocol is older than `since`. `option` names what needs it.
     pub(crate) async fn ensure_protocol(&self, option: &str, since: u32) -> Result<()> {
         let request = v1::GetClusterRequest { freshness: self.freshness() };
-        let cluster = call!(self, ClustersClient<_>, get_cluster, request).await?;
+        let cluster = call!(self, ClustersClient, get_cluster, request).await?;
         Ok(check(option, since, cluster.protocol_version)?)
     }
 

@@ -29,7 +29,7 @@ type ProbeResult = (usize, Result<Discovery, Status>);
 
 impl Client {
     /// Finds a reachable node, preferably one that knows a leader. The client asks it first from then on, and learns
-    /// the addresses of all nodes from it.
+    /// the addresses of all nodes from it, unless its endpoints are fixed.
     ///
     /// # Errors
     /// [`Error::Unreachable`] with each node's error, if none responds before the timeout.
@@ -84,7 +84,9 @@ impl Client {
             });
             return Err(error::all_unreachable(errors.collect()));
         };
-        self.nodes.learn(&discovery.nodes);
+        if self.learns_nodes {
+            self.nodes.learn(&discovery.nodes);
+        }
         self.nodes.set_current(index);
         Ok(discovery)
     }

@@ -3,6 +3,7 @@
 //! A [`Client`] knows several nodes, and tries the next one if a node does not respond. That is safe for changes too:
 //! each carries a request id, and the cluster executes an id once.
 
+mod attempts;
 mod backup;
 mod changes;
 mod discovery;
@@ -22,7 +23,6 @@ pub use upload::Upload;
 pub use watch::Watch;
 
 use std::{
-    collections::BTreeMap,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
@@ -35,6 +35,7 @@ use tonic::{
     transport::Channel,
 };
 
+use attempts::Attempts;
 use nodes::Nodes;
 
 /// The endpoints, credential and timeout of a client.
@@ -62,6 +63,8 @@ pub struct Client {
     traceparent: Option<MetadataValue<Ascii>>,
     seen: Arc<Mutex<SeenRevision>>,
     deadline: Duration,
+    /// Whether [`Client::discover`] adds the addresses that the nodes advertise.
+    learns_nodes: bool,
 }
 
 /// The newest revision seen in a response, and when it was seen.
@@ -104,6 +107,7 @@ impl Client {
             traceparent: None,
             seen: Arc::default(),
             deadline: options.deadline,
+            learns_nodes: true,
         }
         .on_behalf_of(&options.bearer, options.traceparent)
     }
@@ -143,6 +147,13 @@ impl Client {
     #[must_use]
     pub fn ca_pem(&self) -> &str {
         &self.nodes.ca_pem
+    }
+
+    /// Keeps the client to the endpoints of its options. Behind a tunnel, the addresses that the nodes advertise may
+    /// belong to other machines.
+    #[must_use]
+    pub fn with_fixed_endpoints(self) -> Client {
+        Client { learns_nodes: false, ..self }
     }
 
     /// Sets the timeout of each call.
@@ -203,28 +214,16 @@ impl Client {
     where
         Q: Clone,
     {
-        let deadline = Instant::now() + self.deadline;
-        let mut retry_delays = retry_delays();
-        let mut errors = BTreeMap::new();
+        let mut attempts = Attempts::new(self);
         loop {
-            let current = self.nodes.current();
-            let nodes::Node { address, channel } = self.nodes.get(current);
-            let left = deadline.saturating_duration_since(Instant::now());
-            let request = self.request(message.clone(), left);
-            let response = tokio::time::timeout_at(deadline, method(channel, request)).await;
-            let status = match response {
+            let (channel, request) = attempts.begin();
+            let (metadata, extensions, ()) = request.into_parts();
+            let call = method(channel, Request::from_parts(metadata, extensions, message.clone()));
+            match tokio::time::timeout_at(attempts.deadline, call).await {
                 Ok(Ok(response)) => return Ok(response.into_inner()),
-                Ok(Err(status)) if error::is_retryable(&status) => status,
-                Ok(Err(status)) => return Err(Error::Refused(Box::new(status))),
-                Err(_) => Status::deadline_exceeded("the request timed out"),
-            };
-            errors.insert(address.to_string(), status);
-            self.nodes.switch_to_next(current);
-            let next = Instant::now() + retry_delays.next().unwrap_or_default();
-            if next >= deadline {
-                return Err(error::all_unreachable(errors));
+                Ok(Err(status)) => attempts.failed(status)?.await,
+                Err(_) => attempts.timed_out()?.await,
             }
-            tokio::time::sleep_until(next).await;
         }
     }
 

@@ -27,6 +27,8 @@ use serde::{Deserialize, Serialize};
 pub use command::AlertCommand;
 pub(crate) use default_rules::add_rules_of_protocol_6;
 pub use evaluate::Trend;
+#[doc(hidden)]
+pub use evaluate::evict_resolved;
 pub(crate) use evaluate::{evaluate, forget_project};
 pub use notification::Notification;
 pub(crate) use notification::notification_ended;

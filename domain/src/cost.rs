@@ -32,6 +32,8 @@ pub(crate) use ledger::Ledger;
 pub use ledger::{BudgetUse, Payer};
 pub use month::{InvalidMonth, Month};
 pub(crate) use reprice::{price_of_existing, reprice};
+#[doc(hidden)]
+pub use room::describe as describe_budget_use;
 pub use room::without_amounts;
 pub(crate) use room::{OVER_PROJECT_BUDGET, Room, check_extension};
 pub use statement::Line;

@@ -48,7 +48,8 @@ pub struct Draft {
 
 impl Draft {
     /// Creates a draft. `state` must already have the entry's index and time.
-    pub(crate) fn new(state: State, principal: Principal, wall_ms: u64) -> Draft {
+    #[doc(hidden)]
+    pub fn new(state: State, principal: Principal, wall_ms: u64) -> Draft {
         let outcome = Outcome { revision: state.revision(), ..Outcome::default() };
         Draft {
             state,
@@ -156,7 +157,8 @@ impl Draft {
     }
 
     /// Runs a handler that may write only the kinds of rows in `writes`.
-    pub(crate) fn run_handler<T>(
+    #[doc(hidden)]
+    pub fn run_handler<T>(
         &mut self,
         writes: &'static [&'static str],
         handler: impl FnOnce(&mut Draft) -> T,

@@ -41,6 +41,7 @@ pub struct Envelope {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
     /// The command to apply.
+    #[serde(with = "crate::codec::shared")]
     pub command: Command,
 }
 

@@ -33,6 +33,7 @@ mod zone;
 pub use capability::{Capability, migration_refusal};
 pub use capacity::Capacity;
 pub use command::{Grant, HostCommand};
+pub use decide::decide;
 pub use fencing::{Evidence, Fencing};
 pub(crate) use fencing::{guests_ended, host_of_caller};
 pub(crate) use lease::expire;

@@ -75,37 +75,6 @@ pub(crate) fn has_all(labels: &Labels, wanted: &Labels) -> bool {
 }
 
 /// The protocol feature that these keys need, if one of them is not a valid [`Name`].
-pub(crate) fn required_feature<'a>(
-    keys: impl IntoIterator<Item = &'a LabelKey>,
-) -> Option<Feature> {
+pub fn required_feature<'a>(keys: impl IntoIterator<Item = &'a LabelKey>) -> Option<Feature> {
     keys.into_iter().any(|key| Name::new(key.as_str()).is_err()).then_some(Feature::LabelKeys)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn kubernetes_style_keys_are_accepted() {
-        // Each key with the oldest protocol that accepts it.
-        let good = [
-            ("tier", 4),
-            ("a-1-", 4),
-            ("Env", 5),
-            ("team_name", 5),
-            ("app.kubernetes.io/name", 5),
-            (&"x".repeat(63), 4),
-            (&"x".repeat(317), 5),
-        ];
-        for (text, since) in good {
-            let key = LabelKey::new(text).unwrap();
-            assert_eq!(
-                (key.as_str(), required_feature([&key]).map_or(4, Feature::protocol)),
-                (text, since)
-            );
-        }
-        for bad in ["", "a b", "a=b", "a:b", "a!", "ä", "a\0", "a,b", &"x".repeat(318)] {
-            assert!(LabelKey::new(bad).is_err(), "{bad:?}");
-        }
-    }
 }

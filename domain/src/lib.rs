@@ -82,7 +82,8 @@ pub mod request;
 
 // These modules hold the state, encode it and check it.
 pub mod codec;
-mod fingerprint;
+#[doc(hidden)]
+pub mod fingerprint;
 pub mod invariant;
 mod protocol;
 mod resource;

@@ -115,18 +115,3 @@ macro_rules! checked_text {
 pub(crate) use checked_text;
 
 checked_text!(Name, InvalidName, "a name");
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_lowercase_digits_and_hyphens_are_accepted() {
-        for good in ["a", "web-1", "0", &"x".repeat(63)] {
-            assert_eq!(Name::new(good).unwrap().as_str(), good);
-        }
-        for bad in ["", "Web", "a_b", "../etc", "a/b", "ä", "a b", "a\0", &"x".repeat(64)] {
-            assert!(Name::new(bad).is_err(), "{bad:?}");
-        }
-    }
-}

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// The newest protocol version that this program understands. Nothing newer than [`State::protocol_version`] is
-/// proposed.
+/// proposed. Protocol 6 is released and must not change: the first new feature, command or field raises this to 7.
 pub const PROTOCOL_VERSION: u32 = 6;
 
 /// The oldest protocol version that was released.

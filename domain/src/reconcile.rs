@@ -122,16 +122,3 @@ fn reconcile_vm(draft: &mut Draft, id: VmId) {
     }
     operation::reconcile(draft, id);
 }
-
-#[cfg(test)]
-mod tests {
-    use crate::{Draft, State, name::Name, principal::Principal, project::Project};
-
-    #[test]
-    #[cfg(debug_assertions)]
-    #[should_panic(expected = "request it as an effect")]
-    fn handler_that_writes_another_resource_panics() {
-        let mut draft = Draft::new(State::default(), Principal::Founder, 0);
-        draft.run_handler(&["vm"], |draft| draft.put(Project::new(Name::default_project(), false)));
-    }
-}

@@ -60,17 +60,3 @@ impl std::fmt::Display for Revision {
         write!(f, "{}", self.0)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn later_epoch_sorts_after_any_index() {
-        let old = Revision::new(1, 1 << 47);
-        let new = Revision::new(2, 1);
-        assert!(old < new);
-        assert_eq!((new.epoch(), new.index()), (2, 1));
-        assert_eq!(Revision::from_u64(new.as_u64()), new);
-    }
-}

@@ -4,7 +4,7 @@
 
 mod country;
 
-pub use country::country_code;
+pub use country::{COUNTRY_CODES, country_code};
 
 use std::collections::BTreeSet;
 

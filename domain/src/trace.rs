@@ -92,30 +92,3 @@ impl Operation {
         Operation { parent: Some(parent.id), trace: Some(parent.span_context()), ..self }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn traceparent_is_parsed_and_formatted() {
-        let known = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
-        assert_eq!(Trace::parse(known).unwrap().to_string(), known);
-        let read: (u64, u64, u64, bool) = Trace::parse(known).unwrap().into();
-        assert_eq!(Trace::from(read).to_string(), known);
-        for (text, is_good) in [
-            ("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-00", true),
-            // A later version, with an extra field.
-            ("01-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-more", true),
-            ("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-more", false),
-            ("ff-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", false),
-            ("00-00000000000000000000000000000000-b7ad6b7169203331-01", false),
-            ("00-0af7651916cd43dd8448eb211c80319c-0000000000000000-01", false),
-            ("00-0af7651916cd43dd8448eb211c80319-b7ad6b7169203331-01", false),
-            ("00-+af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", false),
-            ("", false),
-        ] {
-            assert_eq!(Trace::parse(text).is_some(), is_good, "{text}");
-        }
-    }
-}

@@ -61,6 +61,8 @@ pub use hardware::{DiskBus, Firmware};
 pub use host_shutdown::is_down_with_host;
 pub(crate) use host_shutdown::shut_down_with_host;
 pub(crate) use label_index::LabelIndex;
+#[doc(hidden)]
+pub use mac::assign as assign_macs;
 pub use mac::{InvalidMac, Mac};
 pub use mutability::{FIELDS, TakesEffect};
 pub use nic::{Network, Nic};

@@ -83,13 +83,7 @@ impl Cluster {
             // The hypervisors must see the nodes' disks, which have the images.
             root.make_shared_mount()?;
         }
-        let access = Access {
-            endpoints: Vec::new(),
-            authority: String::new(),
-            server_name: String::new(),
-            bearer: String::new(),
-            project: None,
-        };
+        let access = Access::default();
         let network = match options.hosts {
             Hosts::Simulated => None,
             Hosts::Bridged | Hosts::Processes | Hosts::Real => {
@@ -116,6 +110,8 @@ impl Cluster {
             let forwarded =
                 (0..inside.len()).map(|node| network.forwarded_address(node).to_string());
             cluster.access.endpoints = forwarded.collect();
+            // Outside of the lab's network, the nodes' own addresses would lead to other machines.
+            cluster.access.fixed_endpoints = true;
         }
         cluster.write(ACCESS, &cluster.access)?;
         cluster.start_node(0)?;
@@ -358,7 +354,8 @@ impl Cluster {
         let backup = backup.to_str().context("the path is not UTF-8")?;
         self.novacron(node, &["init", "--restore", backup, "--access-out", FILE])?;
         let access = self.access_of(node, FILE)?;
-        self.access = Access { endpoints: self.access.endpoints.clone(), ..access };
+        let Access { endpoints, fixed_endpoints, .. } = self.access.clone();
+        self.access = Access { endpoints, fixed_endpoints, ..access };
         self.start_node(node)?;
         self.await_ready(node).await?;
         self.client_with(vec![self.access.endpoints[node].clone()], READY_TIMEOUT)

@@ -65,7 +65,7 @@ impl Cluster {
     /// # Errors
     /// If the node is not running, or the cgroup cannot be set up.
     pub fn limit(&self, node: usize, limit: Limit) -> Result<LimitedProcess> {
-        LimitedProcess::begin(self.nodes[node].pid()?, limit)
+        LimitedProcess::begin(self.root.path(), self.nodes[node].pid()?, limit)
     }
 
     /// Returns the wall clock of a node's process.

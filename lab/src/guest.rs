@@ -24,16 +24,16 @@ pub struct Guest {
 }
 
 impl Guest {
-    /// Builds the guest in the directory of the binaries. Existing files are kept.
+    /// Builds the guest beside the directory of the binaries, unless `scripts/packages` has done so.
     ///
     /// # Errors
     /// If the build fails. It needs Debian's packages.
     pub fn build(programs: &Path) -> Result<Guest> {
-        let out = programs.join("guest");
+        let out = programs.with_file_name("guest");
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("guest/build");
         let output = Command::new(script).arg(&out).output().context("cannot build the guest")?;
         let stderr = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success(), "cannot build the guest: {stderr}");
+        ensure!(output.status.success(), "cannot build the guest; run scripts/packages: {stderr}");
         let kernels = [out.join("vmlinux"), out.join("vmlinuz")];
         let kernel = kernels.into_iter().find(|path| path.exists()).context("it has no kernel")?;
         Ok(Guest { kernel, initrd: out.join("initrd.cpio"), disk: out.join("disk.raw") })

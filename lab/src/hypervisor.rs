@@ -301,9 +301,6 @@ fn spawn(directory: &Path, name: &str, netns: &Netns, programs_dir: &Path) -> Re
     const SCRIPT: &str = r#"
         set -e
         hostname "$2"
-        # Unmount other labs' disks: while they are mounted here, those labs cannot detach them.
-        grep -o ' /tmp/nc[^ ]*/data ' /proc/mounts | grep -v "^ ${1%/*/*}/" |
-            xargs -r umount --lazy || true
         mount --bind "$1/run" /run/libvirt
         mount --bind "$1/lib" /var/lib/libvirt
         mount --bind "$1/log" /var/log/libvirt

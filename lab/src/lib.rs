@@ -1,7 +1,7 @@
 //! Clusters of real processes on one machine. The demo, tests and fault tests all use this harness.
 //!
 //! A lab stops each process that it started by its pid, even after a panic. It keeps all files in its own directory, so
-//! that several labs can run on one machine.
+//! that several labs can run on one machine. As root, tests and fault runs also get namespaces of their own.
 
 mod cleanup;
 mod cluster;
@@ -12,6 +12,7 @@ mod guard;
 mod guest;
 mod host_process;
 mod hypervisor;
+mod isolation;
 mod net_process;
 mod network;
 mod node;
@@ -26,7 +27,7 @@ mod simulated_cloud;
 mod watchdog;
 
 pub use ::guard::InjectedBug;
-pub use cleanup::sweep;
+pub use cleanup::{clean_up, sweep};
 pub use cluster::{
     COLLECTOR, Cluster,
     clients::{status, step_start_us},
@@ -47,6 +48,7 @@ pub use fault::{
 };
 pub use guest::{Guest, idle_kernel};
 pub use hypervisor::is_possible;
+pub use isolation::{isolate_test, needs_isolation, run_isolated};
 pub use network::{duplication_is_possible, is_possible as bridges_are_possible};
 pub use records::{
     ExecutionRecord, HostRecords,

@@ -1,20 +1,22 @@
 //! A lab's root directory.
 
 use std::{
-    fs::Permissions,
+    fs::{File, Permissions},
     os::unix::{fs::PermissionsExt, process::CommandExt},
-    path::Path,
+    path::{Path, PathBuf},
     process::{ChildStdin, Command, Stdio},
 };
 
 use anyhow::{Context, Result};
 
-use crate::{cleanup, disk};
+use crate::{cleanup, disk, isolation};
 
 /// The directory with all files of a lab; removed when dropped.
 pub(crate) struct Root {
     directory: tempfile::TempDir,
     is_shared: bool,
+    /// Locked while the lab lives. Unlike a pid, a lock means the same in every PID namespace.
+    _lock: File,
     /// When this pipe closes, a helper process cleans up any leftovers.
     _cleaner_pipe: ChildStdin,
 }
@@ -22,11 +24,19 @@ pub(crate) struct Root {
 impl Root {
     pub(crate) fn create(programs: &Path) -> Result<Root> {
         // A short path, since QEMU's sockets are in it.
-        let root = tempfile::Builder::new().prefix("nc").tempdir_in("/tmp")?;
+        let (parent, prefix, random) = match isolation::directory() {
+            Some(directory) => (directory, "", 3),
+            None => (PathBuf::from(cleanup::PARENT), "nc", 5),
+        };
+        let root = tempfile::Builder::new().prefix(prefix).rand_bytes(random).tempdir_in(parent)?;
         // QEMU's user must be able to traverse it.
         std::fs::set_permissions(root.path(), Permissions::from_mode(0o711))?;
-        std::fs::write(root.path().join(cleanup::PID_FILE), std::process::id().to_string())?;
-        Ok(Root { directory: root, is_shared: false, _cleaner_pipe: spawn_cleaner(programs)? })
+        Ok(Root {
+            _lock: cleanup::lock(root.path())?,
+            _cleaner_pipe: spawn_cleaner(programs, root.path())?,
+            directory: root,
+            is_shared: false,
+        })
     }
 
     pub(crate) fn path(&self) -> &Path {
@@ -42,13 +52,14 @@ impl Root {
     }
 }
 
-/// Starts a helper that cleans up after this process has exited. It has its own process group, so that it survives when
-/// a test run's whole group is killed.
-fn spawn_cleaner(programs: &Path) -> Result<ChildStdin> {
-    const WAIT: &str = r#"cat >/dev/null; exec "$0" --down"#;
+/// Starts a helper that cleans up this lab, and no other, after this process has exited. It has its own process group,
+/// so that it survives when a test run's whole group is killed.
+fn spawn_cleaner(programs: &Path, lab: &Path) -> Result<ChildStdin> {
+    const WAIT: &str = r#"cat >/dev/null; exec "$0" --down "$1""#;
     let mut cleaner = Command::new("sh")
         .args(["-c", WAIT])
         .arg(programs.join("novacron-demo"))
+        .arg(lab)
         .env_remove("LD_PRELOAD")
         .process_group(0)
         .current_dir("/")

@@ -51,9 +51,10 @@ pub use pages::serve as serve_pages;
 pub(crate) use permits::PermitPool;
 pub use secret::{JoinSecret, format_bearer, random_secret};
 
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, path::PathBuf, sync::Arc, time::Duration};
 
-use proto::v1;
+use futures_util::FutureExt as _;
+use proto::{AnyApi, v1};
 use raft_store::{Consistency, Store};
 use tonic::Status;
 
@@ -65,7 +66,7 @@ use visible::CallerView;
 const BODY_BYTES_MAX: usize = 1 << 20;
 
 /// The result of a call. Changes respond with their outcome.
-type Reply<M = v1::Outcome> = Result<tonic::Response<M>, Status>;
+type Reply<M = v1::Outcome> = proto::Reply<M>;
 
 /// The state that all handlers share.
 #[derive(Clone)]
@@ -156,8 +157,7 @@ pub(crate) fn rate_limits(per_second: std::num::NonZeroU32) -> Arc<auth::RateLim
 pub(crate) fn router(api: Api, store: Store) -> axum::Router {
     let (health, health_service) = tonic_health::server::health_reporter();
     drop(health);
-    let grpc = tonic::service::Routes::default().add_service(health_service);
-    let mut grpc = proto::add_services!(grpc, api, BODY_BYTES_MAX);
+    let mut grpc = tonic::service::Routes::default().add_service(health_service);
     let reflection = tonic_reflection::server::Builder::configure()
         .register_encoded_file_descriptor_set(proto::DESCRIPTORS)
         .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
@@ -167,8 +167,21 @@ pub(crate) fn router(api: Api, store: Store) -> axum::Router {
         Err(error) => tracing::error!(%error, "gRPC reflection is unavailable"),
     }
     let plain = rest::plain_routes(&api, &store);
-    let router = grpc.into_axum_router().reset_fallback().merge(plain);
     let middleware = Middleware::new(store, api.rate_limits.clone());
+    let api: Arc<dyn AnyApi> = Arc::new(api);
+    let router = with_grpc(grpc.into_axum_router().reset_fallback().merge(plain), &api);
     let layer = axum::middleware::from_fn_with_state(Arc::new(middleware), middleware::handle);
-    rest::with_rest(router, &api).layer(layer)
+    rest::with_rest(router, api).layer(layer)
+}
+
+/// Adds a route for each gRPC service of the API.
+fn with_grpc(router: axum::Router, api: &Arc<dyn AnyApi>) -> axum::Router {
+    let api = api.clone();
+    let serve = tower::service_fn(move |request: axum::extract::Request| {
+        proto::serve(api.clone(), request.map(tonic::body::Body::new), BODY_BYTES_MAX).map(Ok)
+    });
+    let services = proto::METHODS.iter().filter_map(|method| Some(method.name.split_once('/')?.0));
+    services.collect::<BTreeSet<_>>().into_iter().fold(router, |router, service| {
+        router.route_service(&format!("/novacron.v1.{service}/{{*method}}"), serve.clone())
+    })
 }

@@ -43,6 +43,7 @@ pub async fn access(config: &Config, reason: &str) -> Result<cli::Access> {
     let proof = Sealer::new(&files.authority).seal_token(&serde_json::to_vec(&proof)?, PURPOSE);
     let access = cli::Access {
         endpoints: vec![config.node.api_address.get_ref().clone()],
+        fixed_endpoints: false,
         authority: files.authority.certificate_pem().to_owned(),
         server_name: cluster_name(files.node.cluster),
         bearer: String::new(),

@@ -8,8 +8,6 @@
 //! A load is the posted number, or the busy CPUs of all members. Times are the cluster's wall time, Unix seconds.
 
 mod explain;
-#[cfg(test)]
-mod tests;
 mod tracker;
 
 use std::sync::Arc;
@@ -22,7 +20,7 @@ use domain::{
 use serde::{Deserialize, Serialize};
 
 use crate::scaling;
-pub use explain::{Explanation, Reason, Source, explain};
+pub use explain::{Explanation, Reason, Source, explain, explain_with_budget};
 pub use tracker::Tracker;
 
 /// The interval at which the leader collects measurements, seconds.

@@ -3,10 +3,12 @@
 //! The planner proposes hosts; the state machine (`decide`) must accept each proposal. Hosts and VMs are written as
 //! `cpus/memory_mib`, and are named by position: `h1`, `h2`, … and `vm1`, `vm2`, …, with ids 1, 2, …. A zone is a cloud
 //! location that rents out machines; `$30` is its price. An expected line has a VM's host, or why no host suits it.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 #[path = "scenario/advice.rs"]
 mod advice;
+#[path = "scenario/explanations.rs"]
+mod explanations;
 #[path = "scenario/fleet.rs"]
 mod fleet;
 #[path = "scenario/forecasts.rs"]

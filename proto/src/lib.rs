@@ -2,11 +2,15 @@
 //! types.
 
 pub mod convert;
+mod grpc;
 mod method;
 mod shared;
+mod transcoder;
 
+pub use grpc::{AnyApi, Messages, Pending, Reply, serve};
 pub use method::{METHODS, Method, Needs, Reach};
 pub use shared::Shared;
+pub use transcoder::Transcoder;
 
 /// The protocol between nodes.
 #[allow(
@@ -46,6 +50,8 @@ pub mod novacron {
         include!(concat!(env!("OUT_DIR"), "/novacron.v1.rs"));
         include!(concat!(env!("OUT_DIR"), "/novacron.v1.serde.rs"));
         include!(concat!(env!("OUT_DIR"), "/novacron.v1.rest.rs"));
+        include!(concat!(env!("OUT_DIR"), "/traits.rs"));
+        include!(concat!(env!("OUT_DIR"), "/clients.rs"));
     }
 }
 pub use novacron::v1;
@@ -63,8 +69,6 @@ pub mod rest {
     include!(concat!(env!("OUT_DIR"), "/transcoder.rest.rs"));
     include!(concat!(env!("OUT_DIR"), "/routes.rs"));
 }
-
-include!(concat!(env!("OUT_DIR"), "/services.rs"));
 
 /// A request message that changes the cluster. Implemented for every message with a `mutation`.
 pub trait ChangeRequest: prost::Message + Clone {

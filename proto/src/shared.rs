@@ -106,24 +106,3 @@ pub struct WatchResponse {
     #[prost(uint64, tag = "2")]
     pub bookmark: u64,
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn shared_message_encodes_like_the_plain_one() {
-        let event = |revision| Event { revision, author: "node:1".to_owned(), ..Event::default() };
-        let shared = Shared::from(event(7));
-        assert_eq!(shared.encode_to_vec(), event(7).encode_to_vec());
-        // A merge discards the cached encoding.
-        let mut merged = shared.clone();
-        merged.merge(&*event(8).encode_to_vec()).unwrap();
-        assert_eq!(merged.encode_to_vec(), event(8).encode_to_vec());
-        assert_eq!(shared.into_inner(), event(7));
-
-        let sent = WatchResponse { event: Some(merged), bookmark: 0 };
-        let received = WatchResponse::decode(&*sent.encode_to_vec()).unwrap();
-        assert_eq!(received.event.unwrap().into_inner(), event(8));
-    }
-}

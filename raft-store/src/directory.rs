@@ -106,6 +106,17 @@ impl Marker {
     }
 }
 
+/// Locks a file, waiting up to a second. A store that this process has just closed may still hold the lock: through a
+/// write in progress, or through a child process that has not reached `exec`.
+fn acquire(lock: &File) -> bool {
+    let try_lock = || flock(lock, FlockOperation::NonBlockingLockExclusive).is_ok();
+    try_lock()
+        || (0..20).any(|_| {
+            std::thread::sleep(std::time::Duration::from_millis(50));
+            try_lock()
+        })
+}
+
 /// An open data directory, locked until dropped.
 pub(crate) struct Directory {
     root: PathBuf,
@@ -131,8 +142,9 @@ impl Directory {
             .write(true)
             .open(&lock)
             .map_err(DataDirError::io(&lock))?;
-        flock(&lock, FlockOperation::NonBlockingLockExclusive)
-            .map_err(|_| DataDirError::InUse { directory: root.to_owned() })?;
+        if !acquire(&lock) {
+            return Err(DataDirError::InUse { directory: root.to_owned() });
+        }
         sync(root)?;
         if let Some(parent) = root.parent().filter(|parent| !parent.as_os_str().is_empty()) {
             sync(parent)?;

@@ -62,23 +62,25 @@ impl Store {
     ///
     /// # Errors
     /// As [`Store::open`].
-    pub async fn open_simulated(
+    pub fn open_simulated(
         options: Options,
         world: SimEnvironment,
-    ) -> Result<Store, StoreError> {
-        let directory = Directory::open(&options.directory, options.store)?;
-        let log = Arc::new(MemoryLog::open(world.disk));
-        directory.mark_used()?;
-        let base = recovery::recover(&directory, &log.index(), false)?;
-        let environment = Environment {
-            clocks: Clocks { since_boot: world.since_boot, wall_ms: world.wall_ms },
-            blocking: BlockingWork::Inline,
-            dial: Arc::new(Dialer(world.dial)),
-        };
-        let store = Store::assemble(options, directory, log, base, environment).await?;
-        let routes = transport::routes(store.core.clone());
-        tokio::spawn(serve(world.incoming, routes));
-        Ok(store)
+    ) -> BoxFuture<'static, Result<Store, StoreError>> {
+        Box::pin(async move {
+            let directory = Directory::open(&options.directory, options.store)?;
+            let log = Arc::new(MemoryLog::open(world.disk));
+            directory.mark_used()?;
+            let base = recovery::recover(&directory, &log.index(), false)?;
+            let environment = Environment {
+                clocks: Clocks { since_boot: world.since_boot, wall_ms: world.wall_ms },
+                blocking: BlockingWork::Inline,
+                dial: Arc::new(Dialer(world.dial)),
+            };
+            let store = Store::assemble(options, directory, log, base, environment).await?;
+            let routes = transport::routes(store.core.clone());
+            tokio::spawn(serve(world.incoming, routes));
+            Ok(store)
+        })
     }
 }
 

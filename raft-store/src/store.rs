@@ -29,6 +29,7 @@ use domain::{
     id::{Digest, NodeId},
     principal::Principal,
 };
+use futures_util::future::BoxFuture;
 use tokio::{
     io::DuplexStream,
     net::TcpListener,
@@ -79,6 +80,8 @@ pub enum StoreError {
 }
 
 /// The cluster's state on one node.
+///
+/// Its methods return boxed futures. With `async fn`, each crate that awaits them would compile openraft again.
 #[derive(Clone)]
 pub struct Store {
     pub(crate) core: Arc<Core>,
@@ -107,41 +110,48 @@ impl Store {
     ///
     /// # Errors
     /// [`StoreError::Damage`] if the directory is unusable. The node must not serve then.
-    pub async fn open(options: Options, identity: &Arc<Identity>) -> Result<Store, StoreError> {
-        let (root, wal_options, store) = (options.directory.clone(), options.wal, options.store);
-        let opened = tokio::task::spawn_blocking(move || {
-            let directory = Directory::open(&root, store)?;
-            let wal = Wal::open(&directory.log(), wal_options, directory.log_info())?;
-            // The log now contains its first checkpoint.
-            directory.mark_used()?;
-            let base = recovery::recover(&directory, &wal.index(), true)?;
-            Ok::<_, DataDirError>((directory, wal, base))
-        });
-        let (directory, wal, base) =
-            opened.await.map_err(|error| StoreError::Raft(error.to_string()))??;
-        let connector = TlsConnector::from(Arc::new(identity.client_config()?));
-        let environment = Environment {
-            clocks: Clocks::REAL,
-            blocking: BlockingWork::Thread,
-            dial: Arc::new(TlsDialer { cluster: options.cluster, connector }),
-        };
-        let (listener, tls) = (listen(options.peer_address).await?, identity.server_config(true)?);
-        let copy = (directory.state_copy(), base.copy.clone());
-        let mut store =
-            Store::assemble(options, directory, Arc::new(wal), base, environment).await?;
-        let copier =
-            Copier::start(copy.0.clone(), store.core.views.clone(), copy.1, copy::BATCH_WAIT);
-        let (core, stopped) = (store.core.clone(), store.resources.stop.subscribe());
-        let purging = log_size::purge_by_size(core.clone(), stopped.clone());
-        let sealing =
-            core.clone().seal(Arc::downgrade(&store.resources.directory), stopped.clone());
-        let resources = Arc::get_mut(&mut store.resources).expect("it is not shared yet");
-        resources.copier = Some(copier.map_err(DataDirError::io(&copy.0))?);
-        let serving = transport::serve(listener, tls, core, stopped);
-        resources.serve(async {
-            tokio::join!(serving, purging, sealing);
-        });
-        Ok(store)
+    pub fn open<'a>(
+        options: Options,
+        identity: &'a Arc<Identity>,
+    ) -> BoxFuture<'a, Result<Store, StoreError>> {
+        Box::pin(async move {
+            let (root, wal_options, store) =
+                (options.directory.clone(), options.wal, options.store);
+            let opened = tokio::task::spawn_blocking(move || {
+                let directory = Directory::open(&root, store)?;
+                let wal = Wal::open(&directory.log(), wal_options, directory.log_info())?;
+                // The log now contains its first checkpoint.
+                directory.mark_used()?;
+                let base = recovery::recover(&directory, &wal.index(), true)?;
+                Ok::<_, DataDirError>((directory, wal, base))
+            });
+            let (directory, wal, base) =
+                opened.await.map_err(|error| StoreError::Raft(error.to_string()))??;
+            let connector = TlsConnector::from(Arc::new(identity.client_config()?));
+            let environment = Environment {
+                clocks: Clocks::REAL,
+                blocking: BlockingWork::Thread,
+                dial: Arc::new(TlsDialer { cluster: options.cluster, connector }),
+            };
+            let (listener, tls) =
+                (listen(options.peer_address).await?, identity.server_config(true)?);
+            let copy = (directory.state_copy(), base.copy.clone());
+            let mut store =
+                Store::assemble(options, directory, Arc::new(wal), base, environment).await?;
+            let copier =
+                Copier::start(copy.0.clone(), store.core.views.clone(), copy.1, copy::BATCH_WAIT);
+            let (core, stopped) = (store.core.clone(), store.resources.stop.subscribe());
+            let purging = log_size::purge_by_size(core.clone(), stopped.clone());
+            let sealing =
+                core.clone().seal(Arc::downgrade(&store.resources.directory), stopped.clone());
+            let resources = Arc::get_mut(&mut store.resources).expect("it is not shared yet");
+            resources.copier = Some(copier.map_err(DataDirError::io(&copy.0))?);
+            let serving = transport::serve(listener, tls, core, stopped);
+            resources.serve(async {
+                tokio::join!(serving, purging, sealing);
+            });
+            Ok(store)
+        })
     }
 
     /// Starts Raft in `environment`, without listening for peers yet. Shared by real and simulated stores.
@@ -197,40 +207,42 @@ impl Store {
     ///
     /// # Errors
     /// If the directory already belongs to a cluster, or the log cannot be written.
-    pub async fn create_cluster(
-        &self,
-        peer_address: &str,
+    pub fn create_cluster<'a>(
+        &'a self,
+        peer_address: &'a str,
         init: ClusterInit,
-    ) -> Result<(), StoreError> {
-        let peers: BTreeMap<u64, Peer> =
-            [(self.core.me.node, Peer { address: peer_address.to_owned() })].into();
-        let begun = self.core.raft.initialize(peers).await;
-        if let Err(error) = begun
-            && !matches!(
-                error,
-                openraft::errors::RaftError::APIError(
-                    openraft::errors::InitializeError::NotAllowed(_)
+    ) -> BoxFuture<'a, Result<(), StoreError>> {
+        Box::pin(async move {
+            let peers: BTreeMap<u64, Peer> =
+                [(self.core.me.node, Peer { address: peer_address.to_owned() })].into();
+            let begun = self.core.raft.initialize(peers).await;
+            if let Err(error) = begun
+                && !matches!(
+                    error,
+                    openraft::errors::RaftError::APIError(
+                        openraft::errors::InitializeError::NotAllowed(_)
+                    )
                 )
-            )
-        {
-            return Err(StoreError::Raft(error.to_string()));
-        }
-        let create_cluster = Command::Cluster(ClusterCommand::Create(Box::new(init)));
-        self.propose(Principal::Founder, None, create_cluster).await?;
-        Ok(())
+            {
+                return Err(StoreError::Raft(error.to_string()));
+            }
+            let create_cluster = Command::Cluster(ClusterCommand::Create(Box::new(init)));
+            self.propose(Principal::Founder, None, create_cluster).await?;
+            Ok(())
+        })
     }
 
     /// Proposes a command, forwarding it to the leader if necessary, and waits until it is committed and applied there.
     ///
     /// # Errors
     /// [`ProposeError`]. A command with a `request` is retried until its outcome is known or the deadline passes.
-    pub async fn propose(
+    pub fn propose(
         &self,
         principal: Principal,
         request: Option<Request>,
         command: Command,
-    ) -> Result<Outcome, ProposeError> {
-        self.core.propose(principal, request, command).await
+    ) -> BoxFuture<'_, Result<Outcome, ProposeError>> {
+        Box::pin(self.core.propose(principal, request, command))
     }
 
     /// Proposes a command with this node as the principal.
@@ -238,23 +250,27 @@ impl Store {
     /// # Errors
     /// As [`Store::propose`].
     pub async fn propose_as_node(&self, command: Command) -> Result<Outcome, ProposeError> {
-        self.core.propose(Principal::Node(self.core.me.node), None, command).await
+        self.propose(Principal::Node(self.core.me.node), None, command).await
     }
 
     /// Starts fetching a file from a peer's [`Options::shared`] directory. `None` if the peer does not have it.
     ///
     /// # Errors
     /// A message, if the peer is unknown, unreachable or refuses.
-    pub async fn fetch(&self, from: NodeId, file: Digest) -> Result<Option<Download>, String> {
-        Download::begin(&self.core.pool, from, file).await
+    pub fn fetch(
+        &self,
+        from: NodeId,
+        file: Digest,
+    ) -> BoxFuture<'_, Result<Option<Download>, String>> {
+        Box::pin(Download::begin(&self.core.pool, from, file))
     }
 
     /// Opens a connection to a peer, which accepts it through [`Store::driver_connections`].
     ///
     /// # Errors
     /// A message, if the peer is unknown, unreachable or refuses.
-    pub async fn connect(&self, to: NodeId) -> Result<DuplexStream, String> {
-        transport::pipe::connect(&self.core.pool, to).await
+    pub fn connect(&self, to: NodeId) -> BoxFuture<'_, Result<DuplexStream, String>> {
+        Box::pin(transport::pipe::connect(&self.core.pool, to))
     }
 
     /// Returns the connections that peers' drivers open to this node's drivers. Only the first caller receives any.
@@ -305,28 +321,30 @@ impl Store {
 
     /// Waits until Raft stops, and returns the reason: the log cannot be written, an entry cannot be applied, the node
     /// has lost acknowledged data, or it was shut down.
-    pub async fn stopped(&self) -> StoreError {
-        self.core.stopped().await
+    pub fn stopped(&self) -> BoxFuture<'_, StoreError> {
+        Box::pin(self.core.stopped())
     }
 
     /// Shuts down, with all acknowledged data on disk. Does not transfer leadership; see [`Store::transfer_leader`].
-    pub async fn shutdown(&self) {
-        const TIMEOUT: Duration = Duration::from_secs(5);
-        self.resources.stop.send_replace(true);
-        let _ = tokio::time::timeout(TIMEOUT, self.core.raft.shutdown()).await;
-        let serving = self.resources.serving.lock().ok().and_then(|mut serving| serving.take());
-        if let Some(serving) = serving {
-            let _ = tokio::time::timeout(TIMEOUT, serving).await;
-        }
-        self.core.flush_acks().await;
-        let resources = self.resources.clone();
-        let closed = tokio::task::spawn_blocking(move || {
-            resources.log.close();
-            if let Some(copier) = &resources.copier {
-                copier.stop();
+    pub fn shutdown(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            const TIMEOUT: Duration = Duration::from_secs(5);
+            self.resources.stop.send_replace(true);
+            let _ = tokio::time::timeout(TIMEOUT, self.core.raft.shutdown()).await;
+            let serving = self.resources.serving.lock().ok().and_then(|mut serving| serving.take());
+            if let Some(serving) = serving {
+                let _ = tokio::time::timeout(TIMEOUT, serving).await;
             }
-        });
-        let _ = closed.await;
+            self.core.flush_acks().await;
+            let resources = self.resources.clone();
+            let closed = tokio::task::spawn_blocking(move || {
+                resources.log.close();
+                if let Some(copier) = &resources.copier {
+                    copier.stop();
+                }
+            });
+            let _ = closed.await;
+        })
     }
 }
 

@@ -19,12 +19,6 @@ mod next {
     include!(concat!(env!("OUT_DIR"), "/next/domain/src/lib.rs"));
 }
 
-#[cfg(has_previous)]
-#[allow(warnings, clippy::all, reason = "released code")]
-mod previous {
-    include!(concat!(env!("OUT_DIR"), "/previous/domain/src/lib.rs"));
-}
-
 use novacron_domain::{
     cluster::{PROTOCOL_OLDEST, PROTOCOL_VERSION},
     codec::encode,

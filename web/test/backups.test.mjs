@@ -28,7 +28,7 @@ async function until(what, condition) {
 const idle = () => until("operations", async () => !(await api("GET", "/v1/operations?page.filter=done!%3Dtrue")).operations);
 
 before(async () => {
-  assert.ok(existsSync(`${program}-backup`), "run `cargo build -p novacron-backup` first");
+  assert.ok(existsSync(`${program}-backup`), "run `scripts/cargo-all build` first");
   directory = await mkdtemp(join(tmpdir(), "novacron-store-"));
   cluster = await start("--nodes", "1", "--hosts", "2");
   await api("POST", "/v1/images", { name: "debian" });

@@ -155,13 +155,11 @@ impl Writer {
             }};
         }
         Ok(match change {
-            Change::CreateVm(request) => Answer::Outcome(call!(VmsClient<_>, create_vm, request)),
-            Change::UpdateVm(request) => Answer::Outcome(call!(VmsClient<_>, update_vm, request)),
-            Change::AcquireLock(request) => {
-                Answer::Lock(call!(LocksClient<_>, acquire_lock, request))
-            }
+            Change::CreateVm(request) => Answer::Outcome(call!(VmsClient, create_vm, request)),
+            Change::UpdateVm(request) => Answer::Outcome(call!(VmsClient, update_vm, request)),
+            Change::AcquireLock(request) => Answer::Lock(call!(LocksClient, acquire_lock, request)),
             Change::ReleaseLock(request) => {
-                Answer::Outcome(call!(LocksClient<_>, release_lock, request))
+                Answer::Outcome(call!(LocksClient, release_lock, request))
             }
             Change::DeleteVm(_)
             | Change::StartVm(_)

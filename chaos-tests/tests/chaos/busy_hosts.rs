@@ -56,6 +56,9 @@ impl Test {
 
 #[tokio::test]
 async fn busy_host_gives_vms_away_after_ten_minutes_and_not_again_within_the_hour() -> Result<()> {
+    if !lab::isolate_test() {
+        return Ok(());
+    }
     if let Err(reason) = lab::wall_clocks_are_possible() {
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
         println!("SKIPPED: {reason}");

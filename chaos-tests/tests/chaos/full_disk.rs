@@ -53,6 +53,9 @@ async fn await_creation_allowed(client: &client::Client, allowed: bool) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn filling_disk_first_blocks_creation_and_then_stops_its_node() {
+    if !lab::isolate_test() {
+        return;
+    }
     if !is_possible() {
         return;
     }

@@ -8,10 +8,6 @@ use std::{path::PathBuf, time::Duration};
 
 use lab::InjectedBug;
 use novacron_chaos_tests::{Plan, Summary, is_detected, is_possible, run};
-use tokio::sync::Mutex;
-
-/// One run at a time: ten nodes on one machine would cause timeouts.
-static RUN_LOCK: Mutex<()> = Mutex::const_new(());
 
 fn env_u64(variable: &str) -> Option<u64> {
     std::env::var(variable).ok()?.parse().ok()
@@ -24,7 +20,6 @@ async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
         println!("SKIPPED the general run: {reason}");
         return None;
     }
-    let _one = RUN_LOCK.lock().await;
     let seed = env_u64("SEED").unwrap_or_else(|| fastrand::u64(..));
     let test = std::env::current_exe().unwrap();
     let programs: PathBuf = test.ancestors().nth(2).unwrap().to_owned();
@@ -43,13 +38,16 @@ async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
         programs,
     };
     println!("SEED={seed}, with the bug {bug}");
-    let summary = run(&plan, |step| println!("{step}")).await.unwrap();
+    let summary = run(&plan, &|step| println!("{step}")).await.unwrap();
     println!("{summary}");
     Some(summary)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_breaks_under_any_fault() {
+    if !lab::isolate_test() {
+        return;
+    }
     let Some(summary) =
         run_with(InjectedBug::Nothing, env_u64("CHAOS_SECONDS").unwrap_or(90)).await
     else {
@@ -62,6 +60,9 @@ async fn nothing_breaks_under_any_fault() {
 /// `chaos-tests planted` runs all of them.
 #[tokio::test(flavor = "multi_thread")]
 async fn injected_bugs_are_detected() {
+    if !lab::isolate_test() {
+        return;
+    }
     let bugs = [
         InjectedBug::NeverSyncs,
         InjectedBug::ForgetsRequests,

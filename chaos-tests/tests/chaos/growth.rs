@@ -95,6 +95,9 @@ async fn remove_node(cluster: &Cluster, node: usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn three_nodes_become_five_and_three_again_under_load() {
+    if !lab::isolate_test() {
+        return;
+    }
     let mut fixture = Fixture::start(Storage::Directory).await.unwrap();
     let client = fixture.cluster.client().unwrap();
     let repeater = Repeater::begin(&fixture.cluster).await;

@@ -20,6 +20,9 @@ fn env_u64(variable: &str) -> Option<u64> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_acknowledged_is_lost() {
+    if !lab::isolate_test() {
+        return;
+    }
     if !is_possible() {
         return;
     }

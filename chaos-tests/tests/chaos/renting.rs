@@ -19,19 +19,25 @@ async fn rent_with(bug: InjectedBug) -> RentingResult {
     let out = programs.join("chaos").join(format!("rent-{seed}-{bug}"));
     let plan = RentingPlan { seed, vms: VMS, bug, programs, out };
     println!("SEED={seed}, with the bug {bug}");
-    let rented = rent(&plan, |step| println!("{step}")).await.unwrap();
+    let rented = rent(&plan, &|step| println!("{step}")).await.unwrap();
     println!("{rented}");
     rented
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn billed_machines_match_the_vms() {
+    if !lab::isolate_test() {
+        return;
+    }
     let rented = rent_with(InjectedBug::Nothing).await;
     assert!(rented.is_good(), "{rented}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn blind_retry_of_a_launch_is_detected() {
+    if !lab::isolate_test() {
+        return;
+    }
     let bug = InjectedBug::RetryWithoutLooking;
     let rented = rent_with(bug).await;
     assert!(is_detected(bug, &rented.violations), "{rented}");

@@ -55,6 +55,9 @@ async fn await_why(cluster: &Cluster, node: usize, name: &str, parts: &[&str]) -
 /// Placements and the hosts' reports take further entries, in batches, as for any VMs.
 #[tokio::test]
 async fn group_of_200_takes_one_entry_for_each_change_of_its_count() -> Result<()> {
+    if !lab::isolate_test() {
+        return Ok(());
+    }
     let cluster = start(1).await?;
     let client = cluster.client()?;
     create(&cluster, "web --min 0 --max 200 --target load=1 --drain 1h")?;
@@ -88,6 +91,9 @@ async fn group_of_200_takes_one_entry_for_each_change_of_its_count() -> Result<(
 async fn cpu_usage_comes_from_all_nodes_and_from_the_cloud() -> Result<()> {
     const FOLLOWS_CPU: &str = "--min 3 --max 3 --target cpu=40 --grace 1s";
     const RENTS: &str = "--rent 1.00/h --host-label provider=sky";
+    if !lab::isolate_test() {
+        return Ok(());
+    }
     let cluster = start(3).await?;
     let cloud = SimulatedCloud::serve([("r1".into(), Simulated::new("sky", "r1"))].into()).await?;
     let (region, credentials) = (&cloud.regions()["r1"], tempfile::NamedTempFile::new()?);

@@ -230,7 +230,7 @@ pub(crate) async fn run(session: &Session, alerts: Alerts) -> Result<()> {
             let shows_all = !selector.is_empty() || session.output.format != Format::Table;
             let page = Some(v1::Page { filter: selector, ..Default::default() });
             let request = v1::ListAlertsRequest { page, freshness: None };
-            let (mut rows, _) = all_pages!(session, AlertsClient<_>, list_alerts, request, alerts);
+            let (mut rows, _) = all_pages!(session, AlertsClient, list_alerts, request, alerts);
             rows.retain(|alert| shows_all || alert.state != "resolved");
             session.output.rows(&rows, ALERTS)
         }
@@ -240,7 +240,7 @@ pub(crate) async fn run(session: &Session, alerts: Alerts) -> Result<()> {
             let mutation = session.client.new_mutation().await?;
             let project = project.resolve(session);
             let request = v1::AcknowledgeAlertRequest { mutation, rule, name, project };
-            let outcome = call!(session, AlertsClient<_>, acknowledge_alert, request).await?;
+            let outcome = call!(session, AlertsClient, acknowledge_alert, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }
@@ -251,25 +251,25 @@ pub(crate) async fn run_rule(session: &Session, verb: RuleVerb) -> Result<()> {
         RuleVerb::Set(rule) => {
             let what = format!("alert rule {} set", rule.name);
             let request = rule.request(session.client.new_mutation().await?)?;
-            let outcome = call!(session, AlertsClient<_>, set_alert_rule, request).await?;
+            let outcome = call!(session, AlertsClient, set_alert_rule, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         RuleVerb::Get { name } => {
             let request = v1::GetAlertRuleRequest { alert_rule: name, freshness: None };
-            let rule = call!(session, AlertsClient<_>, get_alert_rule, request).await?;
+            let rule = call!(session, AlertsClient, get_alert_rule, request).await?;
             session.output.row(&rule, RULES)
         }
         RuleVerb::List => {
             let request = v1::ListAlertRulesRequest::default();
             let (rows, _) =
-                all_pages!(session, AlertsClient<_>, list_alert_rules, request, alert_rules);
+                all_pages!(session, AlertsClient, list_alert_rules, request, alert_rules);
             session.output.rows(&rows, RULES)
         }
         RuleVerb::Delete { name } => {
             let what = format!("alert rule {name} deleted");
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteAlertRuleRequest { mutation, alert_rule: name };
-            let outcome = call!(session, AlertsClient<_>, delete_alert_rule, request).await?;
+            let outcome = call!(session, AlertsClient, delete_alert_rule, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }
@@ -280,19 +280,19 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
         SilenceVerb::Set(silence) => {
             let what = format!("silence {} set", silence.name);
             let request = silence.request(session.client.new_mutation().await?)?;
-            let outcome = call!(session, AlertsClient<_>, set_silence, request).await?;
+            let outcome = call!(session, AlertsClient, set_silence, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         SilenceVerb::List => {
             let request = v1::ListSilencesRequest::default();
-            let (rows, _) = all_pages!(session, AlertsClient<_>, list_silences, request, silences);
+            let (rows, _) = all_pages!(session, AlertsClient, list_silences, request, silences);
             session.output.rows(&rows, SILENCES)
         }
         SilenceVerb::Delete { name } => {
             let what = format!("silence {name} deleted");
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteSilenceRequest { mutation, silence: name };
-            let outcome = call!(session, AlertsClient<_>, delete_silence, request).await?;
+            let outcome = call!(session, AlertsClient, delete_silence, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

@@ -129,7 +129,7 @@ async fn planned(session: &Session, apply: &Apply) -> Result<Plan> {
     for vms in batches {
         let networks = networks.clone();
         let request = v1::PlanVmsRequest { vms, freshness: None, exact: true, networks };
-        planned.extend(call!(session, VmsClient<_>, plan_vms, request).await?.vms);
+        planned.extend(call!(session, VmsClient, plan_vms, request).await?.vms);
     }
     Ok(Plan { steps, vms: desired_vms.into_iter().zip(planned).collect() })
 }

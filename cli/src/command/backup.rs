@@ -203,7 +203,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 store: store.unwrap_or_default(),
                 must_freeze,
             };
-            let outcome = call!(session, VmBackupsClient<_>, create_backup, request).await?;
+            let outcome = call!(session, VmBackupsClient, create_backup, request).await?;
             let done = format!("backup {} of VM {vm} created", short_id(&outcome.object));
             session.finish(&done, Some(outcome)).await
         }
@@ -233,7 +233,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 async fn get(session: &Session, project: &str, backup: &str) -> Result<v1::Backup> {
     let (project, backup) = (project.to_owned(), backup.to_owned());
     let request = v1::GetBackupRequest { project, backup, freshness: None };
-    Ok(call!(session, VmBackupsClient<_>, get_backup, request).await?)
+    Ok(call!(session, VmBackupsClient, get_backup, request).await?)
 }
 
 async fn list(
@@ -244,7 +244,7 @@ async fn list(
 ) -> Result<Vec<v1::Backup>> {
     let page = Some(v1::Page { filter, page_size: 1000, ..Default::default() });
     let request = v1::ListBackupsRequest { project, page, freshness: None, vm };
-    Ok(all_pages!(session, VmBackupsClient<_>, list_backups, request, backups).0)
+    Ok(all_pages!(session, VmBackupsClient, list_backups, request, backups).0)
 }
 
 impl Source {
@@ -299,7 +299,7 @@ async fn protect(session: &Session, which: BackupRef, protected: bool) -> Result
         backup: which.id,
         protected,
     };
-    let outcome = call!(session, VmBackupsClient<_>, protect_backup, request).await?;
+    let outcome = call!(session, VmBackupsClient, protect_backup, request).await?;
     session.finish(&done, Some(outcome)).await
 }
 
@@ -315,7 +315,7 @@ async fn delete(session: &Session, which: BackupRef, confirm: Confirm) -> Result
     let mutation = session.client.new_mutation().await?;
     let request =
         v1::DeleteBackupRequest { mutation, project: project.clone(), backup: backup.id.clone() };
-    let outcome = call!(session, VmBackupsClient<_>, delete_backup, request).await?;
+    let outcome = call!(session, VmBackupsClient, delete_backup, request).await?;
     session.finish(&format!("{} deleted", describe(&backup)), Some(outcome)).await?;
     let left = get(session, &project, &backup.id).await.map(|it| it.copies).unwrap_or_default();
     for copy in left.iter().filter(|copy| copy.state != "deleting") {

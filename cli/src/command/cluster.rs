@@ -81,7 +81,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let what = format!("node {node} removed");
             let request =
                 v1::RemoveNodeRequest { mutation: session.client.new_mutation().await?, node };
-            let outcome = call!(session, ClustersClient<_>, remove_node, request).await?;
+            let outcome = call!(session, ClustersClient, remove_node, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Backup { out: Some(out), .. } if out.as_os_str() == "-" => {
@@ -96,7 +96,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::TransferLeader { node } => {
             let request = v1::TransferLeaderRequest { node };
-            let response = call!(session, ClustersClient<_>, transfer_leader, request).await?;
+            let response = call!(session, ClustersClient, transfer_leader, request).await?;
             session.report(&format!("node {} is the leader now", response.leader), response)
         }
     }
@@ -160,7 +160,7 @@ async fn status(session: &Session) -> Result<()> {
     const TIMEOUT: Duration = Duration::from_secs(4);
     let stale_view = stale_view(session).await?;
     let request = v1::GetClusterRequest::default();
-    let response = async { call!(session, ClustersClient<_>, get_cluster, request).await };
+    let response = async { call!(session, ClustersClient, get_cluster, request).await };
     let Ok(cluster) = tokio::time::timeout(TIMEOUT, response).await else {
         return status_without_quorum(session, &stale_view).await;
     };
@@ -220,7 +220,7 @@ fn print_health(cluster: &v1::Cluster) {
 pub(crate) async fn stale_view(session: &Session) -> Result<v1::Cluster> {
     let freshness = Some(v1::Freshness { stale: true, ..Default::default() });
     let request = v1::GetClusterRequest { freshness };
-    Ok(call!(session, ClustersClient<_>, get_cluster, request).await?)
+    Ok(call!(session, ClustersClient, get_cluster, request).await?)
 }
 
 /// Returns a message for each host that is in a node's configuration, but that the node has not taken over.

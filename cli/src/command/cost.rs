@@ -179,7 +179,7 @@ pub(crate) async fn run(session: &Session, Verb::List(list): Verb) -> Result<()>
         limit: list.limit,
         freshness: session.freshness(),
     };
-    let bill = call!(session, CostsClient<_>, list_costs, request).await?;
+    let bill = call!(session, CostsClient, list_costs, request).await?;
     if is_focus {
         print!("{}", focus::write(&bill)?);
     } else if output.is_table() {

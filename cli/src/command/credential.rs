@@ -81,7 +81,7 @@ fn is_past(time: &str) -> bool {
 
 async fn list(session: &Session) -> Result<Vec<v1::Credential>> {
     let request = v1::ListCredentialsRequest::default();
-    Ok(all_pages!(session, CredentialsClient<_>, list_credentials, request, credentials).0)
+    Ok(all_pages!(session, CredentialsClient, list_credentials, request, credentials).0)
 }
 
 /// Adds the remedy to a refusal that other credentials of the same name explain.
@@ -143,7 +143,7 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
                 ttl_seconds: ttl,
                 project: project.clone(),
             };
-            let created = call!(session, CredentialsClient<_>, create_credential, request).await;
+            let created = call!(session, CredentialsClient, create_credential, request).await;
             let response = match created {
                 Ok(response) => response,
                 Err(error) => return Err(explain(session, error, &name, &project).await),
@@ -174,7 +174,7 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             let credential = name.clone();
             let request =
                 v1::RevokeCredentialRequest { mutation, credential, project: project.clone() };
-            match call!(session, CredentialsClient<_>, revoke_credential, request).await {
+            match call!(session, CredentialsClient, revoke_credential, request).await {
                 Ok(outcome) => session.finish(&what, Some(outcome)).await,
                 Err(error) => Err(explain(session, error, &name, &project).await),
             }

@@ -115,7 +115,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         None => {}
     }
-    let response = call!(session, EventsClient<_>, list_events, request).await?;
+    let response = call!(session, EventsClient, list_events, request).await?;
     if !follow {
         return show(&session.output, &response.events, limit, |_| ());
     }

@@ -253,7 +253,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
     match verb {
         HostVerb::Get { name } => {
             let request = v1::GetHostRequest { host: name, freshness: None };
-            let host = call!(session, HostsClient<_>, get_host, request).await?;
+            let host = call!(session, HostsClient, get_host, request).await?;
             let columns = columns(session, host.bridges_known);
             session.output.row(
                 &host,
@@ -266,7 +266,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
         HostVerb::List { selector } => {
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
             let request = v1::ListHostsRequest { page: Some(page), freshness: None };
-            let (hosts, _) = all_pages!(session, HostsClient<_>, list_hosts, request, hosts);
+            let (hosts, _) = all_pages!(session, HostsClient, list_hosts, request, hosts);
             session.output.rows(&hosts, &columns(session, false))?;
             hosts.iter().for_each(|host| problems::warn(session, host));
             // This only adds hints, so errors are ignored.
@@ -283,31 +283,31 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
         HostVerb::Foreign { name } => foreign::list(session, name).await,
         HostVerb::Orphans { name } => {
             let request = v1::ListOrphansRequest { host: name };
-            let found = call!(session, HostsClient<_>, list_orphans, request).await?;
+            let found = call!(session, HostsClient, list_orphans, request).await?;
             session.output.rows(&found.orphans, ORPHAN_COLUMNS)
         }
         HostVerb::DeleteOrphan { name, orphan, end_guest, confirm } => {
             confirm.ask(&format!("Delete orphaned disk {orphan} on host {name}?")).await?;
             let request = v1::DeleteOrphanRequest { host: name, orphan: orphan.clone(), end_guest };
-            call!(session, HostsClient<_>, delete_orphan, request).await?;
+            call!(session, HostsClient, delete_orphan, request).await?;
             session.finish(&format!("orphaned disk {orphan} deleted"), None).await
         }
         HostVerb::Cordon { name } => {
             let mutation = session.client.new_mutation().await?;
             let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
-            let outcome = call!(session, HostsClient<_>, cordon_host, request).await?;
+            let outcome = call!(session, HostsClient, cordon_host, request).await?;
             session.finish(&format!("host {name} cordoned"), Some(outcome)).await
         }
         HostVerb::Uncordon { name } => {
             let mutation = session.client.new_mutation().await?;
             let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
-            let outcome = call!(session, HostsClient<_>, uncordon_host, request).await?;
+            let outcome = call!(session, HostsClient, uncordon_host, request).await?;
             session.finish(&format!("host {name} uncordoned"), Some(outcome)).await
         }
         HostVerb::Restore { name } => {
             let mutation = session.client.new_mutation().await?;
             let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
-            let outcome = call!(session, HostsClient<_>, restore_host, request).await?;
+            let outcome = call!(session, HostsClient, restore_host, request).await?;
             session.finish(&format!("host {name} restored"), Some(outcome)).await
         }
         HostVerb::Drain { name, dry_run: true } => drain::dry_run(session, &name).await,
@@ -321,7 +321,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let mutation = session.client.new_mutation().await?;
             let request =
                 v1::UpdateHostRequest { mutation, host: name, description: Some(description) };
-            let outcome = call!(session, HostsClient<_>, update_host, request).await?;
+            let outcome = call!(session, HostsClient, update_host, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         HostVerb::Probe { names, class } => probe(session, names, class).await,
@@ -329,7 +329,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let what = format!("host {name} confirmed dead");
             let mutation = session.client.new_mutation().await?;
             let request = v1::ConfirmHostDeadRequest { mutation, host: name };
-            let outcome = call!(session, HostsClient<_>, confirm_host_dead, request).await?;
+            let outcome = call!(session, HostsClient, confirm_host_dead, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         HostVerb::Remove { name } => {
@@ -338,7 +338,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
                 mutation: session.client.new_mutation().await?,
                 host: name,
             };
-            let outcome = call!(session, HostsClient<_>, remove_host, request).await?;
+            let outcome = call!(session, HostsClient, remove_host, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }
@@ -348,7 +348,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
 async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<()> {
     let mutation = session.client.new_mutation().await?;
     let request = v1::ProbeHostsRequest { mutation, hosts, class };
-    let outcome = call!(session, OperationsClient<_>, probe_hosts, request).await?;
+    let outcome = call!(session, OperationsClient, probe_hosts, request).await?;
     session.client.record_revision(outcome.revision);
     if session.no_wait {
         return session.print_accepted(&outcome.operation, &outcome);
@@ -357,8 +357,7 @@ async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<(
     let filter = format!("parent={}", outcome.operation);
     let page = v1::Page { filter, page_size: 1000, ..Default::default() };
     let request = v1::ListOperationsRequest { page: Some(page), freshness: None };
-    let (children, _) =
-        all_pages!(session, OperationsClient<_>, list_operations, request, operations);
+    let (children, _) = all_pages!(session, OperationsClient, list_operations, request, operations);
     session.output.rows(&children, PROBE_COLUMNS)?;
     let (text, _) = ended?;
     if !session.output.is_structured() {

@@ -192,7 +192,7 @@ pub(crate) async fn ensure_name_free(
         project: project.to_owned(),
         freshness: None,
     };
-    match call!(session, ImagesClient<_>, get_image, request).await {
+    match call!(session, ImagesClient, get_image, request).await {
         // A project's image may have the same name as a cluster-wide one.
         Ok(found) if found.project.is_empty() && is_in_project => Ok(()),
         Ok(_) => Err(refused(
@@ -279,7 +279,7 @@ pub(crate) async fn upload_and_create(
     });
     let (mutation, files) = (session.client.new_mutation().await?, files.collect());
     let request = v1::CreateImageRequest { mutation, name, files, origin, holder, project };
-    Ok(call!(session, ImagesClient<_>, create_image, request).await?)
+    Ok(call!(session, ImagesClient, create_image, request).await?)
 }
 
 pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
@@ -289,12 +289,12 @@ pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
         ImageVerb::Get { name, owner } => {
             let project = owner.project;
             let request = v1::GetImageRequest { image: name, project, freshness: None };
-            let image = call!(session, ImagesClient<_>, get_image, request).await?;
+            let image = call!(session, ImagesClient, get_image, request).await?;
             session.output.row(&image, &columns(|row| at(row, "origin")))
         }
         ImageVerb::List => {
             let request = v1::ListImagesRequest::default();
-            let (images, _) = all_pages!(session, ImagesClient<_>, list_images, request, images);
+            let (images, _) = all_pages!(session, ImagesClient, list_images, request, images);
             session.output.rows(&images, &columns(short_origin))
         }
         ImageVerb::Delete { name, owner, confirm } => {
@@ -304,7 +304,7 @@ pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
             let project = owner.project;
             session.ensure_project_option(&project).await?;
             let request = v1::DeleteImageRequest { mutation, image: name, project };
-            let outcome = call!(session, ImagesClient<_>, delete_image, request).await?;
+            let outcome = call!(session, ImagesClient, delete_image, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

@@ -101,17 +101,17 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::CreateIssuerRequest {
                 mutation, name, url, client_id, client_secret, groups_claim, scopes,
             };
-            let outcome = call!(session, IssuersClient<_>, create_issuer, request).await?;
+            let outcome = call!(session, IssuersClient, create_issuer, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Get { name } => {
             let request = v1::GetIssuerRequest { issuer: name, freshness: None };
-            let issuer = call!(session, IssuersClient<_>, get_issuer, request).await?;
+            let issuer = call!(session, IssuersClient, get_issuer, request).await?;
             session.output.row(&issuer, COLUMNS)
         }
         Verb::List => {
             let request = v1::ListIssuersRequest::default();
-            let (rows, _) = all_pages!(session, IssuersClient<_>, list_issuers, request, issuers);
+            let (rows, _) = all_pages!(session, IssuersClient, list_issuers, request, issuers);
             session.output.rows(&rows, COLUMNS)
         }
         Verb::Update { name, client_id, client_secret_file, groups_claim, scopes } => {
@@ -125,14 +125,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 scopes,
                 etag: 0,
             };
-            let outcome = call!(session, IssuersClient<_>, update_issuer, request).await?;
+            let outcome = call!(session, IssuersClient, update_issuer, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Delete { name } => {
             let what = format!("issuer {name} deleted, with its members");
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteIssuerRequest { mutation, issuer: name };
-            let outcome = call!(session, IssuersClient<_>, delete_issuer, request).await?;
+            let outcome = call!(session, IssuersClient, delete_issuer, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Access { file } => {

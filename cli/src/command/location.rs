@@ -97,13 +97,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let what = format!("location {} set", flags.name);
             let mutation = session.client.new_mutation().await?;
             let request = v1::SetLocationRequest { mutation, ..flags.into_request() };
-            (what, call!(session, PlacesClient<_>, set_location, request).await?)
+            (what, call!(session, PlacesClient, set_location, request).await?)
         }
         Verb::Delete { name } => {
             let what = format!("location {name} deleted");
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteLocationRequest { mutation, location: name };
-            (what, call!(session, PlacesClient<_>, delete_location, request).await?)
+            (what, call!(session, PlacesClient, delete_location, request).await?)
         }
     };
     session.finish(&what, Some(outcome)).await
@@ -111,7 +111,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn list_all(session: &Session) -> Result<Vec<v1::Location>> {
     let request = v1::ListLocationsRequest { freshness: session.freshness() };
-    Ok(call!(session, PlacesClient<_>, list_locations, request).await?.locations)
+    Ok(call!(session, PlacesClient, list_locations, request).await?.locations)
 }
 
 /// Prints a location. Tables have its round trips below it.

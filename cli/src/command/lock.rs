@@ -119,7 +119,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Release(held) => {
             let request = request(session, &held).await?;
-            let outcome = call!(session, LocksClient<_>, release_lock, request).await?;
+            let outcome = call!(session, LocksClient, release_lock, request).await?;
             session.finish(&format!("lock {} released", held.name), Some(outcome)).await
         }
         Verb::Run { wish, command } => run_with_lock(session, wish, command).await,
@@ -129,7 +129,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 lock: name,
                 freshness: None,
             };
-            let lock = call!(session, LocksClient<_>, get_lock, request).await?;
+            let lock = call!(session, LocksClient, get_lock, request).await?;
             session.output.row(&lock, COLUMNS)
         }
         Verb::List { project, selector } => {
@@ -139,7 +139,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 page: Some(page),
                 freshness: None,
             };
-            let (locks, _) = all_pages!(session, LocksClient<_>, list_locks, request, locks);
+            let (locks, _) = all_pages!(session, LocksClient, list_locks, request, locks);
             session.output.rows(&locks, COLUMNS)
         }
     }
@@ -174,7 +174,7 @@ async fn acquire(session: &Session, options: &LockRequest) -> Result<u64> {
     };
     // Repeating the same request keeps its position in the queue.
     loop {
-        let response = call!(session, LocksClient<_>, acquire_lock, request.clone()).await?;
+        let response = call!(session, LocksClient, acquire_lock, request.clone()).await?;
         if response.held {
             return Ok(response.fence);
         }
@@ -183,7 +183,7 @@ async fn acquire(session: &Session, options: &LockRequest) -> Result<u64> {
 
 async fn renew(session: &Session, held: &HeldLock) -> Result<v1::Outcome, client::Error> {
     let request = request(session, held).await?;
-    call!(session, LocksClient<_>, renew_lock, request).await
+    call!(session, LocksClient, renew_lock, request).await
 }
 
 async fn run_with_lock(
@@ -232,7 +232,7 @@ async fn run_with_lock(
         }
     };
     let request = request(session, &held).await?;
-    call!(session, LocksClient<_>, release_lock, request).await?;
+    call!(session, LocksClient, release_lock, request).await?;
     match status.code() {
         Some(0) => Ok(()),
         _ => Err(Exit::Stuck(format!("{program}: {status}")).into()),

@@ -81,12 +81,12 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             let request = v1::AddMemberRequest { mutation, issuer, user, group, role, project };
-            let outcome = call!(session, MembersClient<_>, add_member, request).await?;
+            let outcome = call!(session, MembersClient, add_member, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::List => {
             let request = v1::ListMembersRequest::default();
-            let (rows, _) = all_pages!(session, MembersClient<_>, list_members, request, members);
+            let (rows, _) = all_pages!(session, MembersClient, list_members, request, members);
             session.output.rows(&rows, COLUMNS)
         }
         Verb::Remove { who } => {
@@ -95,7 +95,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
             let request = v1::RemoveMemberRequest { mutation, issuer, user, group, project };
-            let outcome = call!(session, MembersClient<_>, remove_member, request).await?;
+            let outcome = call!(session, MembersClient, remove_member, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

@@ -122,20 +122,20 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let mutation = session.client.new_mutation().await?;
             let request = policy.request(mutation)?;
             let outcome =
-                call!(session, MigrationPoliciesClient<_>, set_migration_policy, request).await?;
+                call!(session, MigrationPoliciesClient, set_migration_policy, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Get { name } => {
             let request = v1::GetMigrationPolicyRequest { migration_policy: name, freshness: None };
             let policy =
-                call!(session, MigrationPoliciesClient<_>, get_migration_policy, request).await?;
+                call!(session, MigrationPoliciesClient, get_migration_policy, request).await?;
             session.output.row(&policy, COLUMNS)
         }
         Verb::List => {
             let request = v1::ListMigrationPoliciesRequest::default();
             let (rows, _) = all_pages!(
                 session,
-                MigrationPoliciesClient<_>,
+                MigrationPoliciesClient,
                 list_migration_policies,
                 request,
                 migration_policies
@@ -147,8 +147,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteMigrationPolicyRequest { mutation, migration_policy: name };
             let outcome =
-                call!(session, MigrationPoliciesClient<_>, delete_migration_policy, request)
-                    .await?;
+                call!(session, MigrationPoliciesClient, delete_migration_policy, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

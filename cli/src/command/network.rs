@@ -255,7 +255,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let (project, page) = options.scope(session);
             let request = v1::ListNetworksRequest { project, page, freshness: None };
             let (networks, _) =
-                all_pages!(session, NetworksClient<_>, list_networks, request, networks);
+                all_pages!(session, NetworksClient, list_networks, request, networks);
             options.show(session, &networks, &showing_used(COLUMNS, OPTIONAL, &networks))
         }
         Verb::Update(options) => update(session, options).await,
@@ -269,7 +269,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let what = format!("network {name} deleted");
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteNetworkRequest { mutation, project, network: name, etag };
-            let outcome = call!(session, NetworksClient<_>, delete_network, request).await?;
+            let outcome = call!(session, NetworksClient, delete_network, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Join(pair) => Change::Join(pair.request(session)).make(session).await,
@@ -282,7 +282,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 pub(super) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::Network> {
     let (project, network) = (project.to_owned(), name.to_owned());
     let request = v1::GetNetworkRequest { project, network, freshness: None };
-    Ok(call!(session, NetworksClient<_>, get_network, request).await?)
+    Ok(call!(session, NetworksClient, get_network, request).await?)
 }
 
 /// Turns the error for a missing object into `None`.

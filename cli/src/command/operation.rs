@@ -100,14 +100,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Get { id } => {
             let request = v1::GetOperationRequest { operation: id, freshness: None };
-            let operation = call!(session, OperationsClient<_>, get_operation, request).await?;
+            let operation = call!(session, OperationsClient, get_operation, request).await?;
             session.output.row(&operation, COLUMNS)
         }
         Verb::List { selector } => {
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
             let request = v1::ListOperationsRequest { page: Some(page), freshness: None };
             let (mut operations, _) =
-                all_pages!(session, OperationsClient<_>, list_operations, request, operations);
+                all_pages!(session, OperationsClient, list_operations, request, operations);
             if session.output.is_table() {
                 operations
                     .sort_by_cached_key(|it| Reverse(it.created_at.parse::<Timestamp>().ok()));
@@ -120,31 +120,31 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Cancel { id } => {
             let mutation = session.client.new_mutation().await?;
             let request = v1::CancelOperationRequest { mutation, operation: id.clone() };
-            let outcome = call!(session, OperationsClient<_>, cancel_operation, request).await?;
+            let outcome = call!(session, OperationsClient, cancel_operation, request).await?;
             session
                 .report(&format!("operation {id} cancelled; its changes are being undone"), outcome)
         }
         Verb::Retry { id } => {
             let mutation = session.client.new_mutation().await?;
             let request = v1::RetryOperationRequest { mutation, operation: id.clone() };
-            let outcome = call!(session, OperationsClient<_>, retry_operation, request).await?;
+            let outcome = call!(session, OperationsClient, retry_operation, request).await?;
             session.finish(&format!("operation {id} completed"), Some(outcome)).await
         }
         Verb::Resume { id } => {
             let mutation = session.client.new_mutation().await?;
             let request = v1::ResumeOperationRequest { mutation, operation: id.clone() };
-            let outcome = call!(session, OperationsClient<_>, resume_operation, request).await?;
+            let outcome = call!(session, OperationsClient, resume_operation, request).await?;
             session.finish(&format!("operation {id} completed"), Some(outcome)).await
         }
         Verb::Abandon { id } => {
             let mutation = session.client.new_mutation().await?;
             let request = v1::AbandonOperationRequest { mutation, operation: id.clone() };
-            let outcome = call!(session, OperationsClient<_>, abandon_operation, request).await?;
+            let outcome = call!(session, OperationsClient, abandon_operation, request).await?;
             session.report(&format!("operation {id} abandoned"), outcome)
         }
         Verb::Queues => {
             let request = v1::ListQueuesRequest { freshness: None };
-            let queues = call!(session, OperationsClient<_>, list_queues, request).await?.queues;
+            let queues = call!(session, OperationsClient, list_queues, request).await?.queues;
             session.output.rows(&queues, QUEUE_COLUMNS)
         }
     }

@@ -51,13 +51,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Get { name } => {
             let request = v1::GetPoolRequest { pool: name, freshness: None };
-            let pool = call!(session, PoolsClient<_>, get_pool, request).await?;
+            let pool = call!(session, PoolsClient, get_pool, request).await?;
             session.output.row(&pool, COLUMNS)
         }
         Verb::List { selector } => {
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
             let request = v1::ListPoolsRequest { page: Some(page), freshness: None };
-            let (pools, _) = all_pages!(session, PoolsClient<_>, list_pools, request, pools);
+            let (pools, _) = all_pages!(session, PoolsClient, list_pools, request, pools);
             session.output.rows(&pools, COLUMNS)
         }
     }

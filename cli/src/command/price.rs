@@ -195,7 +195,7 @@ async fn check_price(session: &Session, of: &Machine, new: u64, confirm: Confirm
     let (provider, region) = (of.provider.clone(), of.region.clone());
     let request = v1::ListOffersRequest { provider, region, ..Default::default() };
     // If a name is wrong, setting the price gives the better error.
-    let offers = call!(session, ProvidersClient<_>, list_offers, request).await.unwrap_or_default();
+    let offers = call!(session, ProvidersClient, list_offers, request).await.unwrap_or_default();
     let offer = offers.offers.into_iter().find(|offer| offer.machine == of.machine);
     let present = offer.map_or(0, |offer| offer.price_micros_per_hour);
     if !is_unlikely(present, new) {
@@ -224,7 +224,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let extra = extra.to_owned();
             let mutation = session.client.new_mutation().await?;
             let request = v1::SetExtraPriceRequest { mutation, provider, extra, micros };
-            (what, call!(session, ProvidersClient<_>, set_extra_price, request).await?)
+            (what, call!(session, ProvidersClient, set_extra_price, request).await?)
         }
         Verb::Adjust { provider, percent } => {
             let what = match percent {
@@ -233,7 +233,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             };
             let mutation = session.client.new_mutation().await?;
             let request = v1::AdjustPricesRequest { mutation, provider, percent };
-            (what, call!(session, ProvidersClient<_>, adjust_prices, request).await?)
+            (what, call!(session, ProvidersClient, adjust_prices, request).await?)
         }
         Verb::Set { machine, price, confirm } => {
             check_price(session, &machine, price, confirm).await?;
@@ -246,18 +246,18 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let mutation = session.client.new_mutation().await?;
             let request =
                 v1::SetPriceRequest { mutation, provider, region, machine, price_micros_per_hour };
-            (what, call!(session, ProvidersClient<_>, set_price, request).await?)
+            (what, call!(session, ProvidersClient, set_price, request).await?)
         }
         Verb::Currency { code, dollar } => {
             let Some((code, dollar_micros)) = code.zip(dollar) else {
                 let request = v1::GetCurrencyRequest::default();
-                let currency = call!(session, ProvidersClient<_>, get_currency, request).await?;
+                let currency = call!(session, ProvidersClient, get_currency, request).await?;
                 return session.output.row(&currency, COLUMNS);
             };
             let what = format!("a US dollar costs {} {code}", format_micros(dollar_micros));
             let mutation = session.client.new_mutation().await?;
             let request = v1::SetCurrencyRequest { mutation, code, dollar_micros };
-            (what, call!(session, ProvidersClient<_>, set_currency, request).await?)
+            (what, call!(session, ProvidersClient, set_currency, request).await?)
         }
     };
     session.finish(&what, Some(outcome)).await

@@ -247,7 +247,7 @@ const COLUMNS: &[Column] = &[
 
 async fn get(session: &Session, name: String) -> Result<v1::Project, client::Error> {
     let request = v1::GetProjectRequest { project: name, freshness: None };
-    call!(session, ProjectsClient<_>, get_project, request).await
+    call!(session, ProjectsClient, get_project, request).await
 }
 
 /// Returns all columns. With `show_budget`, those of the budget are shown without `-o wide`.
@@ -280,7 +280,7 @@ pub(crate) async fn explain_not_found(session: &Session, error: Error) -> Error 
 async fn create(session: &Session, name: String, change: UpdateFlags) -> Result<()> {
     let mutation = session.client.new_mutation().await?;
     let request = v1::CreateProjectRequest { mutation, name: name.clone() };
-    let outcome = call!(session, ProjectsClient<_>, create_project, request).await?;
+    let outcome = call!(session, ProjectsClient, create_project, request).await?;
     if change == UpdateFlags::default() {
         return session.finish(&format!("project {name} created"), Some(outcome)).await;
     }
@@ -304,7 +304,7 @@ async fn update(session: &Session, name: String, change: UpdateFlags, done: &str
     let request = change.into_request(get(session, name.clone()).await?);
     let request = v1::UpdateProjectRequest { mutation, ..request };
     let advice = request.advice.as_ref().map(policy::describe);
-    let outcome = call!(session, ProjectsClient<_>, update_project, request).await?;
+    let outcome = call!(session, ProjectsClient, update_project, request).await?;
     session.finish(&format!("project {name} {done}"), Some(outcome)).await?;
     if let Some(text) = advice {
         session.hint(&text);
@@ -330,8 +330,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::List => {
             let request = v1::ListProjectsRequest::default();
-            let (rows, _) =
-                all_pages!(session, ProjectsClient<_>, list_projects, request, projects);
+            let (rows, _) = all_pages!(session, ProjectsClient, list_projects, request, projects);
             session.output.rows(&rows, &columns(false))
         }
         Verb::Update { name, change } => update(session, name, *change, "updated").await,
@@ -339,7 +338,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let what = format!("project {name} deleted");
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteProjectRequest { mutation, project: name };
-            let outcome = call!(session, ProjectsClient<_>, delete_project, request).await?;
+            let outcome = call!(session, ProjectsClient, delete_project, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

@@ -191,7 +191,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::List => {
             let request = v1::ListProvidersRequest::default();
             let (rows, _) =
-                all_pages!(session, ProvidersClient<_>, list_providers, request, providers);
+                all_pages!(session, ProvidersClient, list_providers, request, providers);
             return session.output.rows(&rows, &columns());
         }
         Verb::Update(change) => return update(session, *change).await,
@@ -199,7 +199,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let what = format!("image {image} mapped at provider {name}");
             let called = if id == "none" { String::new() } else { id };
             let request = v1::MapImageRequest { mutation, provider: name, region, image, called };
-            (what, call!(session, ProvidersClient<_>, map_image, request).await?)
+            (what, call!(session, ProvidersClient, map_image, request).await?)
         }
         Verb::UploadImage { name, image, region } => {
             let what = format!("image {image} uploaded to provider {name}");
@@ -213,13 +213,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Confirm { name } => {
             let what = format!("provider {name} confirmed");
             let request = v1::ConfirmProviderRequest { mutation, provider: name };
-            (what, call!(session, ProvidersClient<_>, confirm_provider, request).await?)
+            (what, call!(session, ProvidersClient, confirm_provider, request).await?)
         }
         Verb::Delete { name, abandon } => {
             let what = format!("provider {name} deleted");
             let request =
                 v1::DeleteProviderRequest { mutation, provider: name, abandon: Some(abandon) };
-            (what, call!(session, ProvidersClient<_>, delete_provider, request).await?)
+            (what, call!(session, ProvidersClient, delete_provider, request).await?)
         }
         Verb::Offers { name, region, vcpus, memory } => {
             let request = v1::ListOffersRequest {
@@ -229,7 +229,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 memory_mib: memory,
                 freshness: None,
             };
-            let offers = call!(session, ProvidersClient<_>, list_offers, request).await?.offers;
+            let offers = call!(session, ProvidersClient, list_offers, request).await?.offers;
             return session.output.rows(&offers, OFFER_COLUMNS);
         }
     };
@@ -242,7 +242,7 @@ fn columns() -> Vec<Column> {
 
 async fn get(session: &Session, name: String) -> Result<v1::Provider> {
     let request = v1::GetProviderRequest { provider: name, freshness: None };
-    Ok(call!(session, ProvidersClient<_>, get_provider, request).await?)
+    Ok(call!(session, ProvidersClient, get_provider, request).await?)
 }
 
 /// Creates a provider, and then sets its budget. Nothing is rented in between: no project is offered it yet.
@@ -255,12 +255,12 @@ async fn create(session: &Session, new: NewProvider) -> Result<()> {
     }
     let mutation = session.client.new_mutation().await?;
     let request = v1::CreateProviderRequest { mutation, ..new.request()? };
-    let outcome = call!(session, ProvidersClient<_>, create_provider, request).await?;
+    let outcome = call!(session, ProvidersClient, create_provider, request).await?;
     if budget.is_some() {
         let mutation = session.client.new_mutation().await?;
         let request =
             v1::UpdateProviderRequest { mutation, provider, budget, ..Default::default() };
-        let updated = call!(session, ProvidersClient<_>, update_provider, request).await;
+        let updated = call!(session, ProvidersClient, update_provider, request).await;
         updated
             .with_context(|| format!("{what} without a budget; use `novacron provider update`"))?;
     }
@@ -275,7 +275,7 @@ async fn update(session: &Session, change: UpdateFlags) -> Result<()> {
     }
     let mutation = session.client.new_mutation().await?;
     let request = v1::UpdateProviderRequest { mutation, ..change.request()? };
-    let outcome = call!(session, ProvidersClient<_>, update_provider, request).await?;
+    let outcome = call!(session, ProvidersClient, update_provider, request).await?;
     session.finish(&format!("provider {name} updated"), Some(outcome)).await?;
     // This only adds a warning, so errors are ignored.
     if sets_budget && let Ok(provider) = get(session, name).await {

@@ -58,7 +58,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let recovery_key = read_recovery_key(&recovery_key)?;
             let mutation = session.client.new_mutation().await?;
             let request = v1::UnlockSecretsRequest { mutation, recovery_key };
-            let outcome = call!(session, SecretsClient<_>, unlock_secrets, request).await?;
+            let outcome = call!(session, SecretsClient, unlock_secrets, request).await?;
             session
                 .finish("the recovery key is right, and secrets can be used", Some(outcome))
                 .await
@@ -68,13 +68,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn data_key(session: &Session) -> Result<v1::DataKey> {
     let request = v1::GetDataKeyRequest::default();
-    Ok(call!(session, SecretsClient<_>, get_data_key, request).await?)
+    Ok(call!(session, SecretsClient, get_data_key, request).await?)
 }
 
 async fn create_key(session: &Session, replaces: u32, discard_secrets: bool) -> Result<()> {
     let mutation = session.client.new_mutation().await?;
     let request = v1::CreateDataKeyRequest { mutation, replaces, discard_secrets };
-    let response = call!(session, SecretsClient<_>, create_data_key, request).await?;
+    let response = call!(session, SecretsClient, create_data_key, request).await?;
     ensure!(
         !response.recovery_key.is_empty(),
         "the key was created, but its recovery key is lost; run `novacron secret rotate` for another"

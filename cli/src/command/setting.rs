@@ -90,7 +90,7 @@ pub(crate) async fn run(session: &Session, verb: SettingVerb) -> Result<()> {
     let (setting, value) = match verb {
         SettingVerb::List => {
             let request = v1::ListSettingsRequest::default();
-            let response = call!(session, SettingsClient<_>, list_settings, request).await?;
+            let response = call!(session, SettingsClient, list_settings, request).await?;
             let columns = if session.output.is_terminal_table() { TABLE_COLUMNS } else { COLUMNS };
             return session.output.rows(&response.settings, columns);
         }
@@ -104,6 +104,6 @@ pub(crate) async fn run(session: &Session, verb: SettingVerb) -> Result<()> {
     let what = format!("setting {setting} {done}");
     let mutation = session.client.new_mutation().await?;
     let request = v1::SetSettingRequest { mutation, setting, value };
-    let outcome = call!(session, SettingsClient<_>, set_setting, request).await?;
+    let outcome = call!(session, SettingsClient, set_setting, request).await?;
     session.finish(&what, Some(outcome)).await
 }

@@ -122,7 +122,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 name,
                 must_freeze,
             };
-            let outcome = call!(session, SnapshotsClient<_>, create_snapshot, request).await?;
+            let outcome = call!(session, SnapshotsClient, create_snapshot, request).await?;
             session.finish(&done, Some(outcome)).await
         }
         Verb::Get(which) => {
@@ -140,7 +140,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             confirm.ask(&format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm)).await?;
             let done = format!("snapshot {} of VM {} deleted", which.snapshot, which.vm);
             let request = which.request(session).await?;
-            let outcome = call!(session, SnapshotsClient<_>, delete_snapshot, request).await?;
+            let outcome = call!(session, SnapshotsClient, delete_snapshot, request).await?;
             session.finish(&done, Some(outcome)).await
         }
     }
@@ -154,7 +154,7 @@ pub(crate) async fn list(
 ) -> Result<Vec<v1::Snapshot>> {
     let page = Some(v1::Page { page_size: 1000, ..Default::default() });
     let request = v1::ListSnapshotsRequest { project, vm, page, freshness: None };
-    Ok(all_pages!(session, SnapshotsClient<_>, list_snapshots, request, snapshots).0)
+    Ok(all_pages!(session, SnapshotsClient, list_snapshots, request, snapshots).0)
 }
 
 pub(crate) async fn get(
@@ -164,7 +164,7 @@ pub(crate) async fn get(
     snapshot: String,
 ) -> Result<v1::Snapshot> {
     let request = v1::GetSnapshotRequest { project, vm, snapshot, freshness: None };
-    Ok(call!(session, SnapshotsClient<_>, get_snapshot, request).await?)
+    Ok(call!(session, SnapshotsClient, get_snapshot, request).await?)
 }
 
 /// Rolls a VM's disks back to a snapshot.
@@ -175,7 +175,7 @@ pub(crate) async fn roll_back(session: &Session, which: SnapshotRef) -> Result<(
     let (project, vm, name) =
         (request.project.clone(), request.vm.clone(), request.snapshot.clone());
     let snapshot = get(session, project, vm, name).await?;
-    let outcome = call!(session, SnapshotsClient<_>, roll_back_vm, request).await?;
+    let outcome = call!(session, SnapshotsClient, roll_back_vm, request).await?;
     for volume in snapshot.skipped_volumes {
         eprintln!("warning: volume {} is not rolled back: {}", volume.name, volume.message);
     }

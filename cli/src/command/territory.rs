@@ -61,13 +61,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let what = format!("territory {name} set");
             let mutation = session.client.new_mutation().await?;
             let request = v1::SetTerritoryRequest { mutation, territory: name, add, remove };
-            (what, call!(session, PlacesClient<_>, set_territory, request).await?)
+            (what, call!(session, PlacesClient, set_territory, request).await?)
         }
         Verb::Delete { name } => {
             let what = format!("territory {name} deleted");
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteTerritoryRequest { mutation, territory: name };
-            (what, call!(session, PlacesClient<_>, delete_territory, request).await?)
+            (what, call!(session, PlacesClient, delete_territory, request).await?)
         }
     };
     session.finish(&what, Some(outcome)).await
@@ -75,5 +75,5 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn list_all(session: &Session) -> Result<Vec<v1::Territory>> {
     let request = v1::ListTerritoriesRequest { freshness: session.freshness() };
-    Ok(call!(session, PlacesClient<_>, list_territories, request).await?.territories)
+    Ok(call!(session, PlacesClient, list_territories, request).await?.territories)
 }

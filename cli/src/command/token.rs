@@ -46,7 +46,7 @@ pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
     match verb {
         TokenVerb::Create { node, ttl } => {
             let request = v1::CreateTokenRequest { mutation, node, ttl_seconds: ttl };
-            let response = call!(session, TokensClient<_>, create_token, request).await?;
+            let response = call!(session, TokensClient, create_token, request).await?;
             ensure_secret("token", &response.token)?;
             if session.output.is_structured() {
                 return session.report("", response);
@@ -57,7 +57,7 @@ pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
         }
         TokenVerb::List => {
             let request = v1::ListTokensRequest::default();
-            let (mut rows, _) = all_pages!(session, TokensClient<_>, list_tokens, request, tokens);
+            let (mut rows, _) = all_pages!(session, TokensClient, list_tokens, request, tokens);
             if session.output.is_table() {
                 rows.sort_by_cached_key(|token| token.expires_at.parse::<jiff::Timestamp>().ok());
             }
@@ -66,7 +66,7 @@ pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
         TokenVerb::Revoke { id } => {
             let what = format!("token {id} revoked");
             let request = v1::RevokeTokenRequest { mutation, token: id };
-            let outcome = call!(session, TokensClient<_>, revoke_token, request).await?;
+            let outcome = call!(session, TokensClient, revoke_token, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

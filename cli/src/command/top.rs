@@ -60,7 +60,7 @@ async fn sample(session: &Session) -> Result<ClusterSample> {
     // There may be many finished operations: the newest page is enough.
     let newest = v1::Page { order_by: "created_at desc".to_owned(), ..page.clone() };
     let status = v1::GetClusterRequest { freshness };
-    let cluster = call!(session, ClustersClient<_>, get_cluster, status);
+    let cluster = call!(session, ClustersClient, get_cluster, status);
     let hosts = v1::ListHostsRequest { page: Some(page.clone()), freshness };
     let vms = v1::ListVmsRequest {
         project: "-".to_owned(),
@@ -69,15 +69,15 @@ async fn sample(session: &Session) -> Result<ClusterSample> {
         ..Default::default()
     };
     let operations = v1::ListOperationsRequest { page: Some(newest), freshness };
-    let operations = call!(session, OperationsClient<_>, list_operations, operations);
+    let operations = call!(session, OperationsClient, list_operations, operations);
     Ok(ClusterSample {
         cluster: cluster.await?,
         // A project's credential may not list hosts.
         hosts: match session.own_project {
             Some(_) => Vec::new(),
-            None => values(&all_pages!(session, HostsClient<_>, list_hosts, hosts, hosts).0)?,
+            None => values(&all_pages!(session, HostsClient, list_hosts, hosts, hosts).0)?,
         },
-        vms: values(&all_pages!(session, VmsClient<_>, list_vms, vms, vms).0)?,
+        vms: values(&all_pages!(session, VmsClient, list_vms, vms, vms).0)?,
         operations: values(&operations.await?.operations)?,
     })
 }

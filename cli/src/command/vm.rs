@@ -162,7 +162,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Cp(cp) => cp::run(session, cp).await,
         Verb::Usage { name, project } => {
             let request = v1::GetVmUsageRequest { project: project.resolve(session), vm: name };
-            let usage = call!(session, VmsClient<_>, get_vm_usage, request).await?;
+            let usage = call!(session, VmsClient, get_vm_usage, request).await?;
             session.output.row(&usage, USAGE_COLUMNS)
         }
         Verb::Top { project, top } => metrics::top_vms(session, &project, &top).await,
@@ -217,7 +217,7 @@ async fn rename(session: &Session, project: String, name: String, new_name: Stri
     let what = format!("VM {name} renamed");
     let mutation = session.client.new_mutation().await?;
     let request = v1::RenameVmRequest { mutation, project, name, new_name: new_name.clone() };
-    let outcome = call!(session, VmsClient<_>, rename_vm, request).await?;
+    let outcome = call!(session, VmsClient, rename_vm, request).await?;
     session.finish(&what, Some(outcome)).await?;
     session.add_to_result("name", new_name);
     session.hint("the guest keeps its host name");
@@ -247,7 +247,7 @@ async fn move_disks(
     let staying: Vec<_> = volumes.iter().filter(|it| it.vm == vm.name && it.pool != pool).collect();
     let mutation = session.client.new_mutation().await?;
     let request = v1::MoveVmDisksRequest { mutation, project, vm: name.clone(), pool };
-    let outcome = call!(session, VmsClient<_>, move_vm_disks, request).await?;
+    let outcome = call!(session, VmsClient, move_vm_disks, request).await?;
     for volume in staying {
         eprintln!("warning: volume {} is not moved; use `novacron volume move`", volume.name);
     }
@@ -262,7 +262,7 @@ async fn ensure_attached(session: &Session, project: &str, vm: &str, volume: &st
         volume: volume.to_owned(),
         freshness: None,
     };
-    let found = call!(session, VolumesClient<_>, get_volume, request).await?;
+    let found = call!(session, VolumesClient, get_volume, request).await?;
     if found.vm == vm.name {
         return Ok(());
     }
@@ -289,20 +289,20 @@ pub(crate) async fn create(
         stopped,
         from,
     };
-    let outcome = call!(session, VmsClient<_>, create_vm, request).await?;
+    let outcome = call!(session, VmsClient, create_vm, request).await?;
     session.finish_vm(&name, "created", &outcome).await
 }
 
 pub(crate) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::Vm> {
     let (project, vm) = (project.to_owned(), name.to_owned());
     let request = v1::GetVmRequest { project, vm, freshness: None };
-    Ok(call!(session, VmsClient<_>, get_vm, request).await?)
+    Ok(call!(session, VmsClient, get_vm, request).await?)
 }
 
 async fn list(session: &Session, project: &str, page: v1::Page) -> Result<(Vec<v1::Vm>, u64)> {
     let request =
         v1::ListVmsRequest { project: project.to_owned(), page: Some(page), ..Default::default() };
-    Ok(all_pages!(session, VmsClient<_>, list_vms, request, vms))
+    Ok(all_pages!(session, VmsClient, list_vms, request, vms))
 }
 
 async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {
@@ -315,7 +315,7 @@ async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {
         ..Default::default()
     };
     let request = v1::ListOperationsRequest { page: Some(page), freshness: None };
-    let found = call!(session, OperationsClient<_>, list_operations, request).await?;
+    let found = call!(session, OperationsClient, list_operations, request).await?;
     println!("last operations:");
     for operation in found.operations {
         println!(
@@ -348,7 +348,7 @@ async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) 
         etag: vm.etag,
         exact: true,
     };
-    let outcome = call!(session, VmsClient<_>, update_vm, request).await?;
+    let outcome = call!(session, VmsClient, update_vm, request).await?;
     session.finish_vm(name, done, &outcome).await?;
     let vm = get(session, project, name).await?;
     // If its host is lost, the VM starts elsewhere with the whole change.

@@ -141,7 +141,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 pool,
                 delete_with_vm,
             };
-            let outcome = call!(session, VolumesClient<_>, create_volume, request).await?;
+            let outcome = call!(session, VolumesClient, create_volume, request).await?;
             session.finish(&format!("volume {name} created"), Some(outcome)).await
         }
         Verb::Get { name, project } => {
@@ -150,15 +150,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 volume: name,
                 freshness: None,
             };
-            let volume = call!(session, VolumesClient<_>, get_volume, request).await?;
+            let volume = call!(session, VolumesClient, get_volume, request).await?;
             session.output.row(&volume, COLUMNS)
         }
         Verb::List { project, all_projects, selector } => {
             let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
             let request = v1::ListVolumesRequest { project, page: Some(page), freshness: None };
-            let (volumes, _) =
-                all_pages!(session, VolumesClient<_>, list_volumes, request, volumes);
+            let (volumes, _) = all_pages!(session, VolumesClient, list_volumes, request, volumes);
             session.output.rows(&volumes, &showing(COLUMNS, "PROJECT", all_projects))
         }
         Verb::Resize { name, size, project } => {
@@ -170,7 +169,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 delete_with_vm: None,
                 etag: 0,
             };
-            let outcome = call!(session, VolumesClient<_>, update_volume, request).await?;
+            let outcome = call!(session, VolumesClient, update_volume, request).await?;
             session.finish(&format!("volume {name} resized"), Some(outcome)).await
         }
         Verb::Move { name, to, project } => {
@@ -181,7 +180,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 volume: name.clone(),
                 pool,
             };
-            let outcome = call!(session, VolumesClient<_>, move_volume, request).await?;
+            let outcome = call!(session, VolumesClient, move_volume, request).await?;
             session.finish(&format!("volume {name} moved to {destination}"), Some(outcome)).await
         }
         Verb::Delete { name, project, confirm } => {
@@ -195,7 +194,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 volume: name.clone(),
                 etag: 0,
             };
-            let outcome = call!(session, VolumesClient<_>, delete_volume, request).await?;
+            let outcome = call!(session, VolumesClient, delete_volume, request).await?;
             session.finish(&format!("volume {name} deleted"), Some(outcome)).await
         }
     }
@@ -211,7 +210,7 @@ pub(crate) async fn attach(
     let done = format!("volume {volume} attached");
     let mutation = session.client.new_mutation().await?;
     let request = v1::AttachVolumeRequest { mutation, project, volume, vm };
-    let outcome = call!(session, VolumesClient<_>, attach_volume, request).await?;
+    let outcome = call!(session, VolumesClient, attach_volume, request).await?;
     session.finish(&done, Some(outcome)).await
 }
 
@@ -220,7 +219,7 @@ pub(crate) async fn detach(session: &Session, project: String, volume: String) -
     let done = format!("volume {volume} detached");
     let mutation = session.client.new_mutation().await?;
     let request = v1::DetachVolumeRequest { mutation, project, volume };
-    let outcome = call!(session, VolumesClient<_>, detach_volume, request).await?;
+    let outcome = call!(session, VolumesClient, detach_volume, request).await?;
     session.finish(&done, Some(outcome)).await
 }
 
@@ -228,6 +227,6 @@ pub(crate) async fn detach(session: &Session, project: String, volume: String) -
 pub(crate) async fn list_all(session: &Session, project: &str) -> Result<Vec<v1::Volume>> {
     let page = Some(v1::Page { page_size: 1000, ..Default::default() });
     let request = v1::ListVolumesRequest { project: project.to_owned(), page, freshness: None };
-    let (volumes, _) = all_pages!(session, VolumesClient<_>, list_volumes, request, volumes);
+    let (volumes, _) = all_pages!(session, VolumesClient, list_volumes, request, volumes);
     Ok(volumes)
 }

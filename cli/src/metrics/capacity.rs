@@ -63,7 +63,7 @@ pub(crate) async fn show_capacity(session: &Session, what_if: WhatIf) -> Result<
         reserve_hosts: what_if.reserve,
         freshness: session.freshness(),
     };
-    let forecast = call!(session, ForecastsClient<_>, get_capacity_forecast, request).await?;
+    let forecast = call!(session, ForecastsClient, get_capacity_forecast, request).await?;
     if matches!(session.output.format, Format::Json | Format::Ndjson | Format::Yaml) {
         return session.output.row(&forecast, COLUMNS);
     }

@@ -32,12 +32,12 @@ const HOUR_S: u64 = 3_600;
 pub(crate) async fn forecast_vm(session: &Session, project: Project, vm: String) -> Result<()> {
     let request =
         v1::GetVmForecastRequest { project: project.resolve(session), vm, freshness: STALE };
-    show(session, &call!(session, ForecastsClient<_>, get_vm_forecast, request).await?)
+    show(session, &call!(session, ForecastsClient, get_vm_forecast, request).await?)
 }
 
 pub(crate) async fn forecast_host(session: &Session, host: String) -> Result<()> {
     let request = v1::GetHostForecastRequest { host, freshness: STALE };
-    show(session, &call!(session, ForecastsClient<_>, get_host_forecast, request).await?)
+    show(session, &call!(session, ForecastsClient, get_host_forecast, request).await?)
 }
 
 fn show(session: &Session, forecast: &v1::Forecast) -> Result<()> {

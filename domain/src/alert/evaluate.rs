@@ -80,7 +80,7 @@ fn evaluate_rule(draft: &mut Draft, rule: &Rule) {
 
 /// Deletes the rule's resolved alerts that need no notification, if new alerts would exceed its limit. Returns the
 /// number of alerts that the rule has afterwards.
-fn evict_resolved(
+pub fn evict_resolved(
     draft: &mut Draft,
     rule: &Rule,
     matching: &BTreeMap<Subject, Option<i64>>,
@@ -246,62 +246,4 @@ fn delete_expired(draft: &mut Draft) {
     let ended: Vec<Name> = ended.map(|silence| silence.name.clone()).collect();
     stale.into_iter().for_each(|key| draft.delete::<Alert>(key));
     ended.into_iter().for_each(|name| draft.delete::<Silence>(name));
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{
-        alert::{Severity, Signal},
-        principal::Principal,
-    };
-
-    #[test]
-    fn resolved_alerts_are_evicted_for_new_ones() {
-        const MAX: u64 = limit::ALERTS_PER_RULE_MAX as u64;
-        let rule = Rule {
-            name: Name::default_project(),
-            signal: Signal::DiskUsedPercent,
-            condition: RuleCondition::Above(80),
-            for_ms: 0,
-            project: None,
-            labels: Default::default(),
-            severity: Severity::Warning,
-            summary: String::new(),
-            revision: Revision::ZERO,
-        };
-        let stale = |node: u64, notified: NotifiedState| Alert {
-            rule: rule.name.clone(),
-            subject: Subject::Node(node),
-            project: None,
-            name: String::new(),
-            state: AlertState::Resolved,
-            severity: rule.severity,
-            value: None,
-            since_ms: 0,
-            began_wall_ms: 0,
-            fired_wall_ms: 0,
-            resolved_wall_ms: 0,
-            acknowledged: None,
-            notified,
-            notification: None,
-            notify_not_before_ms: 0,
-            revision: Revision::ZERO,
-        };
-        // Alert 1 stays because its resolution has not been sent yet, and alert 2 because its condition holds again.
-        for (protocol_version, new, remaining) in [
-            (5, MAX + 1, 2),
-            (5, 2, limit::ALERTS_PER_RULE_MAX),
-            (4, MAX + 1, limit::ALERTS_PER_RULE_MAX),
-        ] {
-            let state = State { protocol_version, ..State::default() };
-            let mut draft = Draft::new(state, Principal::Founder, 0);
-            draft.put(stale(1, NotifiedState::Firing));
-            (2..=MAX).for_each(|node| draft.put(stale(node, NotifiedState::Nothing)));
-            let matching = [2, new].map(|node| (Subject::Node(node), None)).into();
-            let found = evict_resolved(&mut draft, &rule, &matching);
-            assert_eq!(found, remaining, "protocol {protocol_version}, node {new}");
-            assert_eq!(draft.state().alerts_of(&rule.name).count(), remaining);
-        }
-    }
 }

@@ -25,7 +25,7 @@ const NAMES: [&str; 12] = [
 
 impl Month {
     /// The last month, in the year 7431. It also stands for "never".
-    pub(super) const LAST: Month = Month(u16::MAX);
+    pub const LAST: Month = Month(u16::MAX);
 
     /// The month of a time in Unix milliseconds.
     #[must_use]
@@ -100,30 +100,5 @@ impl FromStr for Month {
         parts
             .and_then(|(year, month)| Month::new(year.parse().ok()?, month.parse().ok()?))
             .ok_or_else(|| InvalidMonth(text.chars().take(32).collect()))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn months_have_their_start_and_length() {
-        for (text, start_s, days) in [
-            ("1970-01", 0, 31),
-            ("2026-12", 1_796_083_200, 31),
-            ("2027-02", 1_801_440_000, 28),
-            ("2028-02", 1_832_976_000, 29),
-        ] {
-            let month: Month = text.parse().unwrap();
-            let found = (month.to_string(), month.start_wall_ms(), month.days());
-            assert_eq!(found, (text.to_owned(), start_s * 1000, days));
-            assert_eq!(Month::of(month.end_wall_ms() - 1), month);
-            assert_eq!(Month::of(month.end_wall_ms()), month.next());
-        }
-        for bad in ["", "2026", "2026-13", "2026-00", "1969-12", "26-12", "2026-12-01", "9999-01"] {
-            assert!(bad.parse::<Month>().is_err(), "{bad:?}");
-        }
-        assert_eq!(Month::of(u64::MAX).start_wall_ms(), Month::LAST.end_wall_ms());
     }
 }

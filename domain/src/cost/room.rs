@@ -120,7 +120,7 @@ fn cost(micros_per_hour: u64, until_wall_ms: Option<u64>, period: &Range<u64>) -
 }
 
 /// Words a refusal. `more_next` is what the machine would add to the next month, if only that month is exceeded.
-fn describe(payer: &Payer, used: &BudgetUse, more_next: Option<u64>, budget: String) -> String {
+pub fn describe(payer: &Payer, used: &BudgetUse, more_next: Option<u64>, budget: String) -> String {
     let next_month = used.month.next().name();
     match (payer, more_next) {
         (Payer::Project(name), None) => {
@@ -160,26 +160,4 @@ pub(crate) fn check_extension(state: &State, vm: &Vm, rental: &Rental) -> Result
     let Some(reason) = Budgets::of(state, vm, provider, zone).refusal(price) else { return Ok(()) };
     let message = format!("VM {} cannot run that long: it would be {reason}", vm.name);
     Err(Rejected::new(Reason::BudgetExceeded, message))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::name::Name;
-
-    #[test]
-    fn refusals_that_differ_in_the_taken_amount_have_the_same_parts() {
-        let payer = Payer::Project(Name::default_project());
-        for more_next in [None, Some(1)] {
-            let [a, b] = [1_000_000, 25_000_000].map(|taken_micros| {
-                let used = BudgetUse {
-                    taken_micros,
-                    taken_next_micros: taken_micros,
-                    ..BudgetUse::default()
-                };
-                describe(&payer, &used, more_next, "30.00".to_owned())
-            });
-            assert!(a != b && without_amounts(&a).eq(without_amounts(&b)), "{a} and {b}");
-        }
-    }
 }

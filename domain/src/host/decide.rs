@@ -20,7 +20,8 @@ use crate::{
     vm::BridgeName,
 };
 
-pub(super) fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
+#[doc(hidden)]
+pub fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
     match command {
         HostCommand::Grant(grant) => grant_lease(draft, *grant),
         HostCommand::Renew(rows) => lease::renew(draft, &rows),
@@ -286,35 +287,4 @@ fn remove(draft: &mut Draft, id: HostId) -> Result<(), Rejected> {
     draft.delete::<Host>(id);
     draft.reply_object(Host::KIND, id);
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use newtype_uuid::GenericUuid;
-
-    use super::*;
-    use crate::{State, id::BootId, name::Name};
-
-    #[test]
-    fn deleted_zone_is_not_recreated_as_a_machine() {
-        let check = |cpu_millicores, protocol_version, is_granted| {
-            let state = State { protocol_version, ..State::default() };
-            let mut draft = Draft::new(state, Principal::Node(1), 0);
-            let grant = Grant {
-                host: HostId::from_untyped_uuid(uuid::Uuid::from_u128(1)),
-                name: Name::default_project(),
-                driver: Name::default_project(),
-                capacity: Capacity { cpu_millicores, ..Capacity::default() },
-                reserved: Capacity::default(),
-                boot: BootId::from_untyped_uuid(uuid::Uuid::from_u128(2)),
-                foreign: 0,
-            };
-            let granted = decide(&mut draft, HostCommand::Grant(Box::new(grant))).is_ok();
-            assert_eq!(granted, is_granted, "{cpu_millicores} in protocol {protocol_version}");
-        };
-        check(1_000, 5, true);
-        check(0, 5, false);
-        // Protocol 4 has no zones, and accepts such a grant.
-        check(0, 4, true);
-    }
 }

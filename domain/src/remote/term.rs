@@ -18,7 +18,8 @@ impl Term {
     }
 
     /// The term after a takeover.
-    pub(crate) const fn after_takeover(self) -> Term {
+    #[must_use]
+    pub const fn after_takeover(self) -> Term {
         Term(self.0 | Term::TRANSFERS).next()
     }
 
@@ -61,27 +62,4 @@ pub enum Standing {
     Replaced,
     /// The VM is active in both, and only a user can decide.
     Disputed,
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn takeover_outranks_all_transfers() {
-        let old = Term(7);
-        let (ahead, taken) = (Term(1_000), old.after_takeover());
-        for (own, copy, is_active, expected) in [
-            (old, old, false, Standing::Owner),
-            (old, ahead, false, Standing::Owner),
-            (old, ahead, true, Standing::Replaced),
-            (ahead, old, true, Standing::Disputed),
-            (ahead, taken, true, Standing::Replaced),
-            (ahead, taken.next(), false, Standing::Replaced),
-            (taken, ahead, true, Standing::Owner),
-            (taken, ahead.after_takeover(), true, Standing::Disputed),
-        ] {
-            assert_eq!(own.standing(copy, is_active), expected, "{own:?} {copy:?} {is_active}");
-        }
-    }
 }

@@ -2,7 +2,7 @@
 
 /// The assigned codes, in order.
 #[rustfmt::skip]
-const CODES: [&str; 249] = [
+pub const COUNTRY_CODES: [&str; 249] = [
     "AD", "AE", "AF", "AG", "AI", "AL", "AM", "AO", "AQ", "AR", "AS", "AT", "AU", "AW", "AX", "AZ", "BA", "BB",
     "BD", "BE", "BF", "BG", "BH", "BI", "BJ", "BL", "BM", "BN", "BO", "BQ", "BR", "BS", "BT", "BV", "BW", "BY",
     "BZ", "CA", "CC", "CD", "CF", "CG", "CH", "CI", "CK", "CL", "CM", "CN", "CO", "CR", "CU", "CV", "CW", "CX",
@@ -26,7 +26,10 @@ const MISTAKES: [(&str, &str); 4] = [("UK", "GB"), ("EL", "GR"), ("USA", "US"), 
 #[must_use]
 pub fn country_code(text: &str) -> Option<&'static str> {
     let upper = || text.bytes().map(|byte| byte.to_ascii_uppercase());
-    CODES.binary_search_by(|code| code.bytes().cmp(upper())).ok().map(|index| CODES[index])
+    COUNTRY_CODES
+        .binary_search_by(|code| code.bytes().cmp(upper()))
+        .ok()
+        .map(|index| COUNTRY_CODES[index])
 }
 
 /// The message for a text that is no country. It ends with `remedy`, unless the text is a common mistake.
@@ -36,20 +39,5 @@ pub(super) fn unknown_country(text: &str, remedy: &str) -> String {
         Some((_, code)) => format!("there is no country {shown}; did you mean {code}?"),
         None if text.is_empty() => format!("a country is empty; {remedy}"),
         None => format!("there is no country {shown}; {remedy}"),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_code_is_found_in_any_case() {
-        for code in CODES {
-            assert_eq!(country_code(&code.to_lowercase()), Some(code));
-        }
-        for bad in ["", "D", "DEU", "EU", "UK", "ä"] {
-            assert_eq!(country_code(bad), None, "{bad}");
-        }
     }
 }

@@ -49,7 +49,8 @@ impl Mac {
     }
 
     /// The candidate addresses for a VM's NICs, in the order in which they are tried.
-    fn candidates(vm: VmId) -> impl Iterator<Item = Mac> {
+    #[doc(hidden)]
+    pub fn candidates(vm: VmId) -> impl Iterator<Item = Mac> {
         (0_u64..).map(move |attempt| {
             let id = vm.into_untyped_uuid();
             let parts: [&[u8]; 2] = [id.as_bytes(), &attempt.to_be_bytes()];
@@ -124,7 +125,8 @@ pub(super) fn allocate_again(state: &State, old: &Vm, nics: &[Nic]) -> Vec<Mac> 
     allocate(state, old.id, None, &nics)
 }
 
-fn assign(
+/// Gives each NIC the address that it had before, or else a new one that is not taken.
+pub fn assign(
     id: VmId,
     mut previous: Vec<(Network, Mac)>,
     nics: &[Nic],
@@ -166,63 +168,4 @@ impl State {
 fn holders(index: &OrdSet<(Mac, VmId)>, mac: Mac) -> impl Iterator<Item = VmId> {
     let from = (mac, VmId::from_untyped_uuid(uuid::Uuid::nil()));
     index.range(from..).take_while(move |(taken, _)| *taken == mac).map(|(_, vm)| *vm)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::name::Name;
-
-    fn nics(networks: &[&str]) -> Vec<Nic> {
-        let network = |name: &&str| match *name {
-            "nat" => Network::Nat,
-            bridge => Network::Bridge(Name::new(bridge).unwrap().into()),
-        };
-        networks.iter().map(|name| Nic::on(network(name))).collect()
-    }
-
-    fn previous(networks: &[&str], macs: &[Mac]) -> Vec<(Network, Mac)> {
-        nics(networks).into_iter().map(|nic| nic.network).zip(macs.iter().copied()).collect()
-    }
-
-    #[test]
-    fn taken_address_is_skipped() {
-        let vm = VmId::from_untyped_uuid(uuid::Uuid::from_u128(7));
-        let first: Vec<Mac> = Mac::candidates(vm).take(4).collect();
-        let taken = [first[0], first[2]];
-        let assigned = assign(vm, Vec::new(), &nics(&["nat", "nat"]), |mac| taken.contains(&mac));
-        assert_eq!(assigned, [first[1], first[3]]);
-        assert!(assigned.iter().all(|mac| mac.0[0] & 3 == 2), "unicast and locally administered");
-    }
-
-    #[test]
-    fn nic_keeps_its_address_when_the_nics_change() {
-        let vm = VmId::from_untyped_uuid(uuid::Uuid::from_u128(7));
-        let [a, b] = [0, 1].map(|number| Mac::legacy(vm, number));
-        let new = Mac::candidates(vm).next().unwrap();
-        let cases: [(&[&str], &[&str], &[Mac]); 6] = [
-            (&["nat"], &["nat", "nat"], &[a, new]),
-            (&["nat"], &["br0", "nat"], &[new, a]),
-            (&["nat", "br0"], &["br0"], &[b]),
-            (&["nat", "br0"], &["br0", "nat"], &[b, a]),
-            (&["nat", "br0"], &["nat", "br1"], &[a, b]),
-            (&["nat"], &[], &[]),
-        ];
-        for (before, after, expected) in cases {
-            let assigned = assign(vm, previous(before, &[a, b]), &nics(after), |_| false);
-            assert_eq!(assigned, expected, "{before:?} to {after:?}");
-        }
-    }
-
-    #[test]
-    fn address_is_formatted_and_parsed() {
-        let mac = Mac([0x62, 0, 1, 0xab, 0xcd, 0xff]);
-        assert_eq!(mac.to_string(), "62:00:01:ab:cd:ff");
-        assert_eq!("62:00:01:ab:cd:ff".parse(), Ok(mac));
-        for wrong in
-            ["", "62:00:01:ab:cd", "62:00:01:ab:cd:ff:00", "62:00:01:ab:cd:fg", "6200:01:ab:cd:f:f"]
-        {
-            assert_eq!(wrong.parse::<Mac>(), Err(InvalidMac), "{wrong}");
-        }
-    }
 }

@@ -24,29 +24,3 @@ pub fn redact_hosts(text: &str) -> String {
         None => format!("{before}{REDACTED}"),
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn host_details_are_redacted_for_projects() {
-        let reason = unplaceable_message(5, "3 cordoned, 2 without enough memory");
-        let check = |text: &str, expected: &str| assert_eq!(redact_hosts(text), expected);
-        check("", "");
-        check("the guest ended with 1", "the guest ended with 1");
-        check(&reason, REDACTED);
-        let budget = "over the budget of project shop (9.00 of 10.00 are taken)";
-        check(
-            &unplaceable_message(
-                5,
-                &format!("1 cordoned, 2 {budget}, 2 too expensive (m1 costs 1/h)"),
-            ),
-            &format!("{REDACTED}: renting a machine would go {budget}"),
-        );
-        check(
-            &format!("the deadline passed: {reason}"),
-            &format!("the deadline passed: {REDACTED}"),
-        );
-    }
-}

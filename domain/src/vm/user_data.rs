@@ -79,21 +79,3 @@ impl<'de> Deserialize<'de> for UserData {
         deserializer.deserialize_any(TextOrBytesVisitor)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::codec::{decode, encode};
-
-    #[test]
-    fn utf8_is_encoded_as_a_string_and_other_data_as_bytes() {
-        let text = "#cloud-config\nhostname: wéb\n".to_owned();
-        let data = UserData::from(text.clone());
-        assert_eq!(encode(&data), encode(&text));
-        assert_eq!(decode::<UserData>(&encode(&text)).unwrap().as_text(), Some(text.as_str()));
-        let compressed: &[u8] = &[0x1f, 0x8b, 8, 0, 0xff];
-        let data = UserData::from(compressed);
-        assert_eq!(data.as_text(), None);
-        assert_eq!(decode::<UserData>(&encode(&data)).unwrap().as_bytes(), compressed);
-    }
-}

@@ -1,7 +1,7 @@
 //! Long random histories. A `RandomCluster` applies one pseudo-random sequence of commands and faults for each seed.
 //! The effect of an entry at a given protocol must never change. A history's hash (`chain`) covers every row that an
-//! entry changed. If a line of the snapshot (protocol, seed, hash) changes for protocol 4 or 5, nodes of an older
-//! release would diverge from this one.
+//! entry changed. The snapshot has the hashes of the releases: 1233af9 for protocol 4, a5b2af1b for 5 and 7dfe8d85
+//! for 6. If one of these lines (protocol, seed, hash) changes, nodes of that release would diverge from this one.
 //!
 //! To run more: `HISTORY_SEEDS=300 HISTORY_STEPS=600 scripts/cargo-all test --test state_machine history::`
 
@@ -13,7 +13,7 @@ use novacron_domain::{
     invariant,
 };
 
-use crate::random_cluster::RandomCluster;
+use crate::{cases::cases, random_cluster::RandomCluster};
 
 fn env_u64(variable: &str, default: u64) -> u64 {
     std::env::var(variable).map_or(default, |text| text.parse().unwrap())
@@ -21,7 +21,8 @@ fn env_u64(variable: &str, default: u64) -> u64 {
 
 #[test]
 fn hashes_of_long_histories_are_stable() {
-    let (seeds, steps) = (env_u64("HISTORY_SEEDS", 24), env_u64("HISTORY_STEPS", 600));
+    let (seeds, steps) =
+        (env_u64("HISTORY_SEEDS", cases(24).into()), env_u64("HISTORY_STEPS", 600));
     let mut table = String::new();
     let mut accepted: BTreeMap<&str, u32> = BTreeMap::new();
     let mut operation_counts: BTreeMap<String, u32> = BTreeMap::new();
@@ -47,6 +48,12 @@ fn hashes_of_long_histories_are_stable() {
     // The snapshot exists only for the default sizes.
     if seeds == 24 && steps == 600 {
         insta::assert_snapshot!(table);
+    } else if seeds < 24 && steps == 600 {
+        let recorded = include_str!(
+            "snapshots/state_machine__history__hashes_of_long_histories_are_stable.snap"
+        );
+        let is_recorded = |line: &&str| recorded.lines().any(|it| it == *line);
+        assert_eq!(table.lines().find(|line| !is_recorded(line)), None, "a hash has changed");
     } else {
         println!("{table}");
     }
@@ -68,7 +75,8 @@ fn assert_charges_match_rentals(state: &State, what: &str) {
 /// Every third cluster starts at the oldest protocol and is upgraded halfway.
 #[test]
 fn invariants_hold_in_random_histories() {
-    let (seeds, steps) = (env_u64("HISTORY_SEEDS", 12), env_u64("HISTORY_STEPS", 600));
+    let (seeds, steps) =
+        (env_u64("HISTORY_SEEDS", cases(12).into()), env_u64("HISTORY_STEPS", 600));
     let mut accepted: BTreeMap<&str, u32> = BTreeMap::new();
     for seed in 0..seeds {
         let is_old = seed % 3 == 1;
@@ -98,7 +106,8 @@ fn invariants_hold_in_random_histories() {
 
 #[test]
 fn nothing_hangs_once_all_faults_are_healed() {
-    let (seeds, steps) = (env_u64("HISTORY_SEEDS", 24), env_u64("HISTORY_STEPS", 300));
+    let (seeds, steps) =
+        (env_u64("HISTORY_SEEDS", cases(24).into()), env_u64("HISTORY_STEPS", 300));
     for seed in 0..seeds {
         let mut cluster = RandomCluster::with_all_commands(seed, PROTOCOL_VERSION);
         for step in 1..=steps {

@@ -263,7 +263,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: crate::cases::cases(200), ..ProptestConfig::default() })]
 
     #[test]
     fn invariants_hold(steps in prop::collection::vec(step(), 1..80)) {

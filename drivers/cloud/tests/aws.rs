@@ -1,5 +1,5 @@
 //! Tests the EC2 driver against moto, a mock of AWS: `make clouds`, or
-//! `scripts/clouds --aws cargo test -p novacron-driver-cloud --test aws`.
+//! `scripts/clouds --aws scripts/cargo-all test --test aws`.
 //!
 //! The script sets `CLOUDS_AWS` to moto's URL and `CLOUDS_PYTHON` to a Python with boto3. The tests use boto3 to read
 //! back what the driver has created.

@@ -1,5 +1,5 @@
 //! Tests the Azure driver against a mock: `make clouds`, or
-//! `scripts/clouds --azure cargo test -p novacron-driver-cloud --test azure`.
+//! `scripts/clouds --azure scripts/cargo-all test --test azure`.
 //!
 //! The script sets `CLOUDS_AZURE` to the mock's URL and `CLOUDS_PYTHON` to a Python with Microsoft's clients. These
 //! first validate the mock, then read back what the driver has created.

@@ -1,5 +1,5 @@
 //! Tests the Google driver against a mock built from Google's API description: `make clouds`, or
-//! `scripts/clouds --google cargo test -p novacron-driver-cloud --test google`.
+//! `scripts/clouds --google scripts/cargo-all test --test google`.
 //!
 //! The script sets `CLOUDS_GOOGLE` to the mock's URL and `CLOUDS_PYTHON` to a Python with Google's client. That client
 //! validates the mock, and reads back what the driver has created.

@@ -1,5 +1,5 @@
 //! Tests the Hetzner Cloud driver against cloudalone, an emulator of its API: `make clouds`, or
-//! `scripts/clouds --hetzner cargo test -p novacron-driver-cloud --test hetzner`.
+//! `scripts/clouds --hetzner scripts/cargo-all test --test hetzner`.
 //!
 //! The script sets `CLOUDS_HETZNER` to cloudalone's URL and `CLOUDS_PYTHON` to a Python with hcloud, Hetzner's client.
 //! The tests use it to read back what the driver has created.

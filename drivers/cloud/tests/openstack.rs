@@ -1,5 +1,5 @@
 //! Tests the driver against released OpenStack services: `make clouds`, or
-//! `scripts/clouds cargo test -p novacron-driver-cloud --test openstack`.
+//! `scripts/clouds scripts/cargo-all test --test openstack`.
 //!
 //! The script sets `CLOUDS` to their directory. OpenStack's own client reads back what the driver has created.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]

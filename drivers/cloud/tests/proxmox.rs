@@ -1,5 +1,5 @@
 //! Tests the Proxmox VE driver against fakepve, a mock of its API: `make clouds`, or
-//! `scripts/clouds --proxmox cargo test -p novacron-driver-cloud --test proxmox`.
+//! `scripts/clouds --proxmox scripts/cargo-all test --test proxmox`.
 //!
 //! The script sets `CLOUDS_PROXMOX` to fakepve's URL, `CLOUDS_PROXMOX_CERTIFICATE` to its certificate file, and
 //! `CLOUDS_PYTHON` to a Python with proxmoxer. The tests use proxmoxer to read back what the driver has created.

@@ -2,7 +2,7 @@
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "the demo prints its steps")]
 
 use std::{
-    path::Path,
+    path::{Path, PathBuf},
     process::ExitCode,
     time::{Duration, Instant},
 };
@@ -13,7 +13,7 @@ use client::{
     Client,
     v1::{self, vms_client::VmsClient},
 };
-use novacron_lab::{Cluster, ClusterOptions, Fencing, Guest, Hosts, is_possible, sweep};
+use novacron_lab::{Cluster, ClusterOptions, Fencing, Guest, Hosts, clean_up, is_possible, sweep};
 
 /// How long a guest may take to boot without acceleration, on a busy machine.
 const BOOT_TIMEOUT: Duration = Duration::from_secs(180);
@@ -29,15 +29,18 @@ struct Arguments {
     /// Exit at the end, and fail if this machine cannot run real VMs
     #[arg(long, env = "ONCE", value_parser = FalseyValueParser::new())]
     once: bool,
-    /// Only clean up after a demo that crashed
+    /// Only clean up after the demos and tests that crashed
     #[arg(long)]
     down: bool,
+    /// Clean up only the lab in this directory
+    #[arg(requires = "down")]
+    lab: Option<PathBuf>,
 }
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
     if arguments.down {
-        let ended = sweep();
+        let ended = arguments.lab.as_deref().map_or_else(sweep, clean_up);
         println!("ended {ended} processes that a demo had left behind");
         return ExitCode::SUCCESS;
     }

@@ -10,8 +10,11 @@ use std::{
 use anyhow::{Context, Result, ensure};
 
 const ROOT: &str = "/sys/fs/cgroup";
-/// The prefix of the names of a lab's cgroups.
-const PREFIX: &str = "novacron-lab-";
+
+/// The prefix of the names of a lab's cgroups. It has the lab's path, since pids repeat in other PID namespaces.
+fn prefix(lab: &Path) -> String {
+    format!("novacron-lab{}-", lab.display()).replace('/', "-")
+}
 
 /// A limit of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -70,7 +73,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 const PERIOD_US: u64 = 100_000;
 
 impl LimitedProcess {
-    pub(crate) fn begin(pid: u32, limit: Limit) -> Result<LimitedProcess> {
+    pub(crate) fn begin(lab: &Path, pid: u32, limit: Limit) -> Result<LimitedProcess> {
         let v1 = Path::new(ROOT).join(limit.controller());
         let is_v1 = v1.join("cgroup.procs").exists();
         let root = if is_v1 { v1 } else { PathBuf::from(ROOT) };
@@ -79,7 +82,7 @@ impl LimitedProcess {
             fs::write(root.join("cgroup.subtree_control"), enable)?;
         }
         let original = root.join(cgroup_of(pid, is_v1.then(|| limit.controller()))?);
-        let group = root.join(format!("{PREFIX}{pid}-{}", limit.controller()));
+        let group = root.join(format!("{}{pid}-{}", prefix(lab), limit.controller()));
         fs::create_dir(&group).with_context(|| format!("cannot create {}", group.display()))?;
         let limited = LimitedProcess { limit, group, original, is_v1, pid };
         limited.move_into(&limited.group)?;
@@ -156,29 +159,29 @@ impl LimitedProcess {
         fs::write(&file, value.to_string())
             .with_context(|| format!("cannot write to {}", file.display()))
     }
-
-    /// Lifts the limit, moves any remaining processes back, and removes the cgroup.
-    fn release(&self) {
-        lift(&self.group);
-        let begun = Instant::now();
-        loop {
-            // Also move the children that it has started meanwhile.
-            let members = fs::read_to_string(self.group.join("cgroup.procs")).unwrap_or_default();
-            for member in members.lines() {
-                let _ = fs::write(self.original.join("cgroup.procs"), member);
-            }
-            // An exiting process takes a moment to leave the cgroup.
-            if fs::remove_dir(&self.group).is_ok() || begun.elapsed() > TIMEOUT {
-                return;
-            }
-            std::thread::sleep(Duration::from_millis(10));
-        }
-    }
 }
 
 impl Drop for LimitedProcess {
     fn drop(&mut self) {
-        self.release();
+        release(&self.group, &self.original);
+    }
+}
+
+/// Lifts a cgroup's limit, moves any remaining processes to another cgroup, and removes it.
+fn release(group: &Path, other: &Path) {
+    lift(group);
+    let begun = Instant::now();
+    loop {
+        // Also move the children that it has started meanwhile.
+        let members = fs::read_to_string(group.join("cgroup.procs")).unwrap_or_default();
+        for member in members.lines() {
+            let _ = fs::write(other.join("cgroup.procs"), member);
+        }
+        // An exiting process takes a moment to leave the cgroup.
+        if fs::remove_dir(group).is_ok() || begun.elapsed() > TIMEOUT {
+            return;
+        }
+        std::thread::sleep(Duration::from_millis(10));
     }
 }
 
@@ -200,22 +203,13 @@ fn lift(group: &Path) {
     }
 }
 
-/// Lifts the limits that a killed lab left on a process. A frozen process cannot even be killed.
-pub(crate) fn lift_leftovers(pid: i32) {
-    let root = Path::new(ROOT);
-    for parent in ["cpu", "memory", "freezer"]
-        .map(|name| root.join(name))
-        .iter()
-        .map(PathBuf::as_path)
-        .chain([root])
-    {
-        for controller in ["cpu", "memory", "freezer"] {
-            let group = parent.join(format!("{PREFIX}{pid}-{controller}"));
-            if group.is_dir() {
-                lift(&group);
-                let _ = fs::write(parent.join("cgroup.procs"), pid.to_string());
-                let _ = fs::remove_dir(group);
-            }
+/// Removes the cgroups that a killed lab has left. A frozen process cannot even be killed.
+pub(crate) fn remove_leftovers(lab: &Path) {
+    let prefix = prefix(lab);
+    for parent in ["cpu", "memory", "freezer", ""].map(|name| Path::new(ROOT).join(name)) {
+        let groups = fs::read_dir(&parent).into_iter().flatten().flatten();
+        for group in groups.filter(|it| it.file_name().to_string_lossy().starts_with(&prefix)) {
+            release(&group.path(), &parent);
         }
     }
 }

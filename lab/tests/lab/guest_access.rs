@@ -6,9 +6,8 @@ mod freeze;
 use std::{
     fs,
     os::unix::fs::PermissionsExt,
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::Command,
-    sync::Once,
     time::{Duration, Instant},
 };
 
@@ -81,14 +80,9 @@ impl User {
     }
 }
 
-/// Creates the image `access`.
+/// Creates the image `access`, from files that `scripts/packages` has built.
 pub fn import_image(cluster: &Cluster) {
-    static BUILD: Once = Once::new();
     let directory = guest().initrd.parent().unwrap();
-    BUILD.call_once(|| {
-        let build = Path::new(env!("CARGO_MANIFEST_DIR")).join("guest/build-access");
-        assert!(Command::new(build).arg(directory).status().unwrap().success());
-    });
     let access = Guest { initrd: directory.join("initrd-access.cpio"), ..guest().clone() };
     access.import(cluster, "access").unwrap();
 }

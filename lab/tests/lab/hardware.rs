@@ -77,6 +77,7 @@ async fn await_boot(client: &Client, name: &str) -> bool {
             return true;
         }
         if vm.message.contains("ovmf") || vm.message.contains("swtpm") {
+            assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{}", vm.message);
             println!("SKIPPED UEFI and TPMs: {}", vm.message);
             return false;
         }

@@ -26,6 +26,9 @@ const EXPECTED: [&str; 3] = [
 
 #[tokio::test(flavor = "multi_thread")]
 async fn log_lines_are_json_without_secrets() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     let options = ClusterOptions { json_log: Some("trace"), ..options(Hosts::Simulated) };
     let cluster = start(options).await;
     cluster.await_voters(3).await.unwrap();

@@ -14,6 +14,7 @@ mod hardware;
 mod harness;
 mod injected_bugs;
 mod isolation;
+mod labs;
 mod logs;
 mod migration;
 mod migration_cases;

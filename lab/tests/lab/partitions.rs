@@ -85,6 +85,9 @@ async fn await_same_history(cluster: &Cluster) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_that_is_cut_off_is_replaced_and_serves_nothing_stale() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     if let Err(reason) = bridges_are_possible() {
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
         println!("SKIPPED partitions: {reason}");

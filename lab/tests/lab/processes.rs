@@ -1,14 +1,8 @@
 //! Node processes are killed at any moment, wiped, and join again.
 //!
-//! The first test has three nodes with simulated hosts. Node index 0 is `n1`, with host `h1`. A lab is the temporary
-//! directory that holds a test cluster's files.
+//! There are three nodes with simulated hosts. Node index 0 is `n1`, with host `h1`.
 
-use std::{
-    io::{BufRead, BufReader},
-    path::{Path, PathBuf},
-    process::{Command, Stdio},
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use client::{
     Client,
@@ -17,15 +11,15 @@ use client::{
 
 use novacron_lab::{Hosts, status};
 
-use crate::{
-    harness::{await_phase, cluster, create, create_simulated_image, get, programs, spec},
-    ticking_guest::can_run,
-};
+use crate::harness::{await_phase, cluster, create, create_simulated_image, get, spec};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn any_process_may_be_killed_and_wiped() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     let mut cluster = cluster(Hosts::Simulated).await;
     let client = cluster.client().unwrap();
     create_simulated_image(&client).await;
@@ -96,46 +90,5 @@ async fn await_host_lost(client: &Client, cluster: &mut novacron_lab::Cluster) {
         assert!(begun.elapsed() < TIMEOUT, "the host is not marked as lost");
         let _ = status(client).await;
         tokio::time::sleep(Duration::from_secs(1)).await;
-    }
-}
-
-/// Returns the directory of a process's lab.
-fn lab_of(pid: u32) -> PathBuf {
-    let labs = std::fs::read_dir("/tmp").unwrap().flatten().map(|entry| entry.path());
-    let owner = |lab: &Path| std::fs::read_to_string(lab.join("lab.pid")).unwrap_or_default();
-    labs.into_iter().find(|lab| owner(lab) == pid.to_string()).unwrap()
-}
-
-/// How many processes have a path in their arguments.
-fn processes_with(path: &Path) -> usize {
-    let path = path.to_str().unwrap();
-    let processes = std::fs::read_dir("/proc").unwrap().flatten();
-    let arguments = processes.filter_map(|entry| std::fs::read(entry.path().join("cmdline")).ok());
-    arguments.filter(|all| String::from_utf8_lossy(all).contains(path)).count()
-}
-
-/// A killed run leaves no process, mount or file.
-#[test]
-fn a_killed_run_leaves_nothing_behind() {
-    if !can_run("the end of a killed run") {
-        return;
-    }
-    let mut run = Command::new(programs().join("novacron-demo"))
-        .env_remove("SIM")
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let mut output = BufReader::new(run.stdout.take().unwrap()).lines();
-    assert!(output.any(|line| line.unwrap().contains("node 2 joins")));
-    let lab = lab_of(run.id());
-    assert!(processes_with(&lab) > 0);
-    run.kill().unwrap();
-    run.wait().unwrap();
-    let begun = Instant::now();
-    let mounted = || std::fs::read_to_string("/proc/mounts").unwrap();
-    while lab.exists() || processes_with(&lab) > 0 || mounted().contains(lab.to_str().unwrap()) {
-        assert!(begun.elapsed() < TIMEOUT, "{} is still there", lab.display());
-        std::thread::sleep(Duration::from_millis(100));
     }
 }

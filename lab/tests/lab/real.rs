@@ -12,11 +12,12 @@ use std::{
 };
 
 use client::{Client, v1, v1::vms_client::VmsClient};
-use novacron_lab::{Cluster, Hosts, is_possible};
+use novacron_lab::{Cluster, Hosts};
 
 use crate::harness::{
     await_phase, cluster, cluster_of, console_log, create, get, guest, programs, spec,
 };
+use crate::ticking_guest::can_run;
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -67,9 +68,7 @@ async fn action(client: &Client, vm: &str) -> v1::VmActionRequest {
 /// The whole lifecycle of a real guest, with kills of the guest, its QEMU, its driver and its node.
 #[tokio::test(flavor = "multi_thread")]
 async fn real_guest_goes_through_its_whole_lifecycle() {
-    if let Err(reason) = is_possible() {
-        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
-        println!("SKIPPED real VMs: {reason}");
+    if !can_run("real VMs") {
         return;
     }
     let guest = guest();
@@ -212,9 +211,7 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
 /// input at the console.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_guest_has_disks_networks_and_a_seed() {
-    if let Err(reason) = is_possible() {
-        assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
-        println!("SKIPPED a guest with disks and networks: {reason}");
+    if !can_run("a guest with disks and networks") {
         return;
     }
     let disk = &guest().disk;

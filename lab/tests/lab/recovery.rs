@@ -39,6 +39,9 @@ async fn await_hosts(client: &Client, ready: u32) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     let mut cluster = cluster(Hosts::Simulated).await;
     cluster.await_voters(3).await.unwrap();
     cluster.novacron(0, &["image", "create", "none"]).unwrap();

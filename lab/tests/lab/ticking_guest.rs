@@ -23,9 +23,10 @@ pub const TIMEOUT: Duration = Duration::from_secs(180);
 /// The timeout for one poll.
 const POLL_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Whether the test called `what` can run here.
+/// Whether this process is to run a test with real VMs. It is not if the machine cannot, or if the test has just passed
+/// in its own namespaces.
 pub fn can_run(what: &str) -> bool {
-    let Err(reason) = is_possible() else { return true };
+    let Err(reason) = is_possible() else { return novacron_lab::isolate_test() };
     assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
     println!("SKIPPED {what}: {reason}");
     false

@@ -154,6 +154,9 @@ fn check_trace(spans: &[NodeSpan], expected: &[(&str, &str)]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn creation_and_migration_each_give_one_trace() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     if let Err(reason) = novacron_lab::bridges_are_possible() {
         panic!("{reason}");
     }

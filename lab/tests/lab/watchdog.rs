@@ -123,6 +123,9 @@ fn watchdog_without_magic_close_is_not_relied_on() {
 
 #[test]
 fn device_that_is_not_a_watchdog_is_refused() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     let host = tempfile::tempdir().unwrap();
     let mut guard = spawn_guard(host.path(), Path::new("/dev/null"));
     assert!(!guard.wait().unwrap().success());

@@ -7,11 +7,14 @@ use domain::{
     rejected::{Reason, Rejected},
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
-use proto::{ChangeRequest, v1};
+use proto::{ChangeRequest, Pending, v1};
 use raft_store::Consistency;
 use tonic::{Response, Status};
 
-use super::{Api, Reply, errors, visible::CallerView};
+use super::{Api, errors, visible::CallerView};
+
+/// Makes a command from the caller's view and the id of its operation.
+type Build<'a> = dyn Fn(&CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync + 'a;
 
 /// Generates a UUIDv7.
 pub(crate) fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
@@ -20,38 +23,52 @@ pub(crate) fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
 
 impl Api {
     /// Proposes the command that `build` makes from the request and the caller's view. `build` may run twice.
-    pub(super) async fn change<M: ChangeRequest>(
-        &self,
+    pub(super) fn change<'a, M: ChangeRequest + 'a>(
+        &'a self,
         request: tonic::Request<M>,
-        build: impl Fn(&M, &CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync,
-    ) -> Reply {
+        build: impl Fn(&M, &CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync + 'a,
+    ) -> Pending<'a, v1::Outcome> {
         let mut message = request.into_inner();
-        let mutation = message.take_mutation();
-        self.change_with_digest(M::DIGEST_NAME, mutation, &message, build).await
+        let mutation = message.take_mutation().unwrap_or_default();
+        let request = self::request(&mutation, M::DIGEST_NAME, &message);
+        self.propose(mutation, request, Box::new(move |view, id| build(&message, view, id)))
     }
 
     /// Like [`Api::change`], for calls that share a request message. The digest of `name` and `message` distinguishes a
     /// retry from another request with the same id. Digests are stored, so neither may change between releases.
-    pub(super) async fn change_with_digest<M: prost::Message>(
-        &self,
+    pub(super) fn change_with_digest<'a, M: prost::Message>(
+        &'a self,
         name: &str,
         mutation: Option<v1::Mutation>,
-        message: &M,
-        build: impl Fn(&M, &CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync,
-    ) -> Reply {
+        message: &'a M,
+        build: impl Fn(&M, &CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync + 'a,
+    ) -> Pending<'a, v1::Outcome> {
         let mutation = mutation.unwrap_or_default();
-        let request = request(&mutation, name, message).map_err(errors::rejected)?;
-        let since = Revision::from_u64(mutation.since_revision);
-        let command = match self.build(since, &|seen, id| build(message, seen, id)).await {
-            Ok(command) => command,
-            // This may be a retry that names an object which its first attempt deleted. Return the first response then.
-            Err(error) => return self.stored_response(request.as_ref()).await?.ok_or(error),
-        };
-        if mutation.validate_only {
-            let mut view = self.view(None).await?;
-            return view.dry_run(request, command).map(to_response).map_err(errors::rejected);
-        }
-        self.store.propose(request, command).await.map(to_response)
+        let request = request(&mutation, name, message);
+        self.propose(mutation, request, Box::new(move |view, id| build(message, view, id)))
+    }
+
+    /// The part of a change that does not depend on its message, and is compiled only once.
+    fn propose<'a>(
+        &'a self,
+        mutation: v1::Mutation,
+        request: Result<Option<Request>, Rejected>,
+        build: Box<Build<'a>>,
+    ) -> Pending<'a, v1::Outcome> {
+        Box::pin(async move {
+            let request = request.map_err(errors::rejected)?;
+            let since = Revision::from_u64(mutation.since_revision);
+            let command = match self.build(since, &*build).await {
+                Ok(command) => command,
+                // This may be a retry that names an object which its first attempt deleted. Return the first response then.
+                Err(error) => return self.stored_response(request.as_ref()).await?.ok_or(error),
+            };
+            if mutation.validate_only {
+                let mut view = self.view(None).await?;
+                return view.dry_run(request, command).map(to_response).map_err(errors::rejected);
+            }
+            self.store.propose(request, command).await.map(to_response)
+        })
     }
 
     /// Returns the stored response if the request is a retry. For handlers that do other work, such as calling a cloud,
@@ -76,11 +93,7 @@ impl Api {
 
     /// Builds the command, resolving names in a view at least as new as the client has seen. If that fails, tries again
     /// in the newest view.
-    async fn build(
-        &self,
-        since: Revision,
-        build: &(impl Fn(&CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync),
-    ) -> Result<Command, Status> {
+    async fn build(&self, since: Revision, build: &Build<'_>) -> Result<Command, Status> {
         let operation = new_id();
         if let Ok(view) = self.store.read(Consistency::AtLeast(since)).await
             && let Ok(command) = build(&view, operation)

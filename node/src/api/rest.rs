@@ -24,8 +24,8 @@ use super::{
 };
 
 /// Adds all calls with an HTTP annotation, as the router's fallback.
-pub(super) fn with_rest(router: Router, api: &Api) -> Router {
-    let transcoder = proto::transcoder!(api);
+pub(super) fn with_rest(router: Router, api: Arc<dyn proto::AnyApi>) -> Router {
+    let transcoder = proto::Transcoder::new(api);
     let service = RestService::new(Arc::new(transcoder)).with_max_body_bytes(BODY_BYTES_MAX);
     router.fallback_service(service)
 }

@@ -154,6 +154,7 @@ async fn create_cluster(
     if !is_written {
         let access = cli::Access {
             endpoints: vec![config.node.api_address.get_ref().clone()],
+            fixed_endpoints: false,
             authority: result.authority.clone(),
             server_name: raft_store::identity::cluster_name(result.cluster),
             bearer: result.bearer.clone(),

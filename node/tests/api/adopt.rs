@@ -20,12 +20,12 @@ macro_rules! call {
 
 async fn foreign_vm_names(client: &Client) -> Vec<String> {
     let request = v1::ListForeignVmsRequest { host: "host-0001".to_owned() };
-    let found = call!(client, HostsClient<_>, list_foreign_vms, request).unwrap();
+    let found = call!(client, HostsClient, list_foreign_vms, request).unwrap();
     found.vms.into_iter().map(|vm| vm.name).collect()
 }
 
 async fn adopt(client: &Client, request: &v1::AdoptVmRequest) -> Result<v1::Outcome, Error> {
-    call!(client, VmsClient<_>, adopt_vm, request.clone())
+    call!(client, VmsClient, adopt_vm, request.clone())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -36,7 +36,7 @@ async fn foreign_vm_is_adopted_on_its_host() {
     assert_eq!(foreign_vm_names(client).await, ["legacy"]);
     let (host, domain) = ("host-0001".to_owned(), "legacy".to_owned());
     let request = v1::GetAdoptableVmRequest { host: host.clone(), domain: domain.clone() };
-    let found = call!(client, VmsClient<_>, get_adoptable_vm, request).unwrap();
+    let found = call!(client, VmsClient, get_adoptable_vm, request).unwrap();
     // `lost` lists the features that adoption drops: here the sound card.
     assert_eq!((&*found.phase, found.lost.len()), ("running", 1));
 
@@ -70,7 +70,7 @@ async fn foreign_vm_is_adopted_on_its_host() {
         vm: "legacy".to_owned(),
         ..Default::default()
     };
-    let rebooted = call!(client, VmsClient<_>, reboot_vm, reboot).unwrap();
+    let rebooted = call!(client, VmsClient, reboot_vm, reboot).unwrap();
     assert_eq!(wait_done(client, &rebooted).await.status, "done");
     let vm = get_vm(client, "legacy").await.unwrap();
     assert!(vm.phase == "running" && !vm.restart_needed, "{vm:?}");

@@ -38,7 +38,7 @@ impl Machine {
     /// Writes the configuration, and the files `password` and `wrong`. `None` if `novacron-backup` was not built.
     fn new(host: &str) -> Option<Machine> {
         if !Path::new(NOVACRON).with_file_name(backup_job::PROGRAM).exists() {
-            println!("SKIPPED backups: run `cargo build -p novacron-backup` first");
+            println!("SKIPPED backups: run `scripts/cargo-all build` first");
             return None;
         }
         let machine = Machine { directory: tempfile::tempdir().unwrap(), node: None };

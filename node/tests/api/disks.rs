@@ -40,7 +40,7 @@ pub async fn snapshot(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
         name: SNAPSHOT.to_owned(),
         ..Default::default()
     };
-    call!(client, SnapshotsClient<_>, create_snapshot, request)
+    call!(client, SnapshotsClient, create_snapshot, request)
 }
 
 pub async fn roll_back(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
@@ -50,7 +50,7 @@ pub async fn roll_back(client: &Client, vm: &str) -> Result<v1::Outcome, Error> 
         snapshot: SNAPSHOT.to_owned(),
         ..Default::default()
     };
-    call!(client, SnapshotsClient<_>, roll_back_vm, request)
+    call!(client, SnapshotsClient, roll_back_vm, request)
 }
 
 /// Attaches a new volume, which has the VM's name.
@@ -61,7 +61,7 @@ pub async fn attach(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
         size_mib: 1,
         ..Default::default()
     };
-    let outcome = call!(client, VolumesClient<_>, create_volume, request)?;
+    let outcome = call!(client, VolumesClient, create_volume, request)?;
     client.record_revision(outcome.revision);
     let request = v1::AttachVolumeRequest {
         mutation: client.new_mutation().await?,
@@ -69,13 +69,13 @@ pub async fn attach(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
         vm: vm.to_owned(),
         ..Default::default()
     };
-    call!(client, VolumesClient<_>, attach_volume, request)
+    call!(client, VolumesClient, attach_volume, request)
 }
 
 pub async fn detach(client: &Client, vm: &str) -> Result<v1::Outcome, Error> {
     let mutation = client.new_mutation().await?;
     let request = v1::DetachVolumeRequest { mutation, volume: vm.to_owned(), ..Default::default() };
-    call!(client, VolumesClient<_>, detach_volume, request)
+    call!(client, VolumesClient, detach_volume, request)
 }
 
 async fn move_volume(client: &Client, name: &str, pool: &str) -> Result<v1::Outcome, Error> {
@@ -85,12 +85,12 @@ async fn move_volume(client: &Client, name: &str, pool: &str) -> Result<v1::Outc
         pool: pool.to_owned(),
         ..Default::default()
     };
-    call!(client, VolumesClient<_>, move_volume, request)
+    call!(client, VolumesClient, move_volume, request)
 }
 
 async fn volume(client: &Client, name: &str) -> Result<v1::Volume, Error> {
     let request = v1::GetVolumeRequest { volume: name.to_owned(), ..Default::default() };
-    call!(client, VolumesClient<_>, get_volume, request)
+    call!(client, VolumesClient, get_volume, request)
 }
 
 async fn assert_done(client: &Client, outcome: Result<v1::Outcome, Error>) {
@@ -120,7 +120,7 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
             pool: pool.to_owned(),
             ..Default::default()
         };
-        assert_done(client, call!(client, VmsClient<_>, move_vm_disks, request)).await;
+        assert_done(client, call!(client, VmsClient, move_vm_disks, request)).await;
         let (disk, vm) =
             (volume(client, "web").await.unwrap(), get_vm(client, "web").await.unwrap());
         assert_eq!((&*disk.state, &*disk.pool, &*vm.phase), ("attached", pool, "running"));
@@ -130,7 +130,7 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
     // The volume on the host and the snapshot migrate with their VM.
     let mutation = client.new_mutation().await.unwrap();
     let migrate = v1::MigrateVmRequest { mutation, vm: "web".to_owned(), ..Default::default() };
-    assert_done(client, call!(client, VmsClient<_>, migrate_vm, migrate)).await;
+    assert_done(client, call!(client, VmsClient, migrate_vm, migrate)).await;
     let (source, host) = (host, get_vm(client, "web").await.unwrap().host);
     assert_ne!(host, source);
     assert_eq!(volume(client, "web").await.unwrap().host, host);
@@ -141,7 +141,7 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
         from: Some(v1::SnapshotOfVm { vm: "web".to_owned(), snapshot: SNAPSHOT.to_owned() }),
         ..Default::default()
     };
-    assert_done(client, call!(client, VmsClient<_>, create_vm, clone)).await;
+    assert_done(client, call!(client, VmsClient, create_vm, clone)).await;
     let copy = get_vm(client, "copy").await.unwrap();
     // The clone is on its origin's host and inherits its spec.
     assert_eq!((copy.host, copy.spec.unwrap().memory_mib), (host, spec().memory_mib));
@@ -149,14 +149,14 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
     assert_done(client, roll_back(client, "web").await).await;
     assert_eq!(get_vm(client, "web").await.unwrap().phase, "running");
     let list = v1::ListSnapshotsRequest { vm: "-".to_owned(), ..Default::default() };
-    let list = call!(client, SnapshotsClient<_>, list_snapshots, list).unwrap().snapshots;
+    let list = call!(client, SnapshotsClient, list_snapshots, list).unwrap().snapshots;
     let names: Vec<_> = list.iter().map(|row| (&*row.name, row.expires_in_seconds > 0)).collect();
     // Name, and whether it expires. The rollback has kept the replaced disks as a temporary snapshot.
     assert_eq!(names, [(SNAPSHOT, false), ("replaced-1", true)]);
 
     let mutation = client.new_mutation().await.unwrap();
     let delete = v1::DeleteVmRequest { mutation, vm: "web".to_owned(), ..Default::default() };
-    assert_done(client, call!(client, VmsClient<_>, delete_vm, delete)).await;
+    assert_done(client, call!(client, VmsClient, delete_vm, delete)).await;
     assert_eq!(volume(client, "web").await.unwrap().state, "available");
 
     assert_done(client, move_volume(client, "web", "shared").await).await;
@@ -164,7 +164,7 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
     assert_eq!((&*found.state, &*found.host, &*found.pool), ("available", "", "shared"));
     until("hosts report the pool's free space", async || {
         let pool = v1::GetPoolRequest { pool: "shared".to_owned(), freshness: None };
-        let pool = call!(client, PoolsClient<_>, get_pool, pool).unwrap();
+        let pool = call!(client, PoolsClient, get_pool, pool).unwrap();
         // Both hosts have the pool, the volume takes 1 MiB of it, and no other pool has its name.
         assert_eq!((pool.hosts.len(), pool.booked_mib, pool.namesakes.len()), (2, 1, 0));
         pool.free_mib.is_some_and(|free_mib| Some(free_mib) == pool.size_mib)
@@ -173,10 +173,10 @@ async fn volumes_and_clones_survive_the_deletion_of_their_vm() {
     let mutation = client.new_mutation().await.unwrap();
     let delete =
         v1::DeleteVolumeRequest { mutation, volume: "web".to_owned(), ..Default::default() };
-    call!(client, VolumesClient<_>, delete_volume, delete).unwrap();
+    call!(client, VolumesClient, delete_volume, delete).unwrap();
     until("the volume is removed", async || {
         let list = v1::ListVolumesRequest::default();
-        call!(client, VolumesClient<_>, list_volumes, list).unwrap().volumes.is_empty()
+        call!(client, VolumesClient, list_volumes, list).unwrap().volumes.is_empty()
     })
     .await;
     lab.cluster.stop().await;

@@ -12,6 +12,9 @@ use std::{
 
 use crate::harness::Lab;
 
+/// With a name to look up in a new `PATH`, `Command` would fork this large process, which is slow.
+const BASH: &str = "/bin/bash";
+
 /// The code blocks of a page that have this language.
 fn blocks(page: &str, language: &str) -> Vec<String> {
     let begin = format!("```{language}");
@@ -84,7 +87,7 @@ async fn shell_examples_in_the_docs_work() {
         let access = directory.path().join("access.json");
         std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
         std::fs::copy(root().join("cluster.toml"), directory.path().join("cluster.toml")).unwrap();
-        let mut script = Command::new("bash");
+        let mut script = Command::new(BASH);
         script
             .args(["-euo", "pipefail", "-c", &blocks.concat()])
             .current_dir(directory.path())
@@ -119,7 +122,7 @@ fn console_examples_use_existing_commands() {
                 let end = ends.min().unwrap_or(line.len());
                 let help = format!("{} --help", &line[..end]);
                 let output =
-                    Command::new("bash").args(["-c", &help]).env("PATH", path()).output().unwrap();
+                    Command::new(BASH).args(["-c", &help]).env("PATH", path()).output().unwrap();
                 assert_success(&format!("{}: {line}", page.display()), &output);
                 checked += 1;
             }
@@ -142,7 +145,7 @@ async fn the_readme_works_in_a_fresh_shell() {
     std::fs::create_dir(directory.path().join("target")).unwrap();
     std::os::unix::fs::symlink(binary_dir(), directory.path().join("target/debug")).unwrap();
     let shell = |text: &str| {
-        let mut shell = tokio::process::Command::new("bash");
+        let mut shell = tokio::process::Command::new(BASH);
         shell
             .args(["-euo", "pipefail", "-c", text])
             .current_dir(directory.path())

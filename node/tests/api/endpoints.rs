@@ -16,6 +16,7 @@ use v1::{clusters_client::ClustersClient, vms_client::VmsClient};
 use crate::{
     doctor::free_address,
     harness::{Lab, client},
+    shell::Shell,
 };
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -108,5 +109,35 @@ async fn unreachable_nodes_are_skipped_quickly_and_reported() {
     };
     assert!(list(None).await.is_err());
     list(Some(v1::Freshness { stale: true, ..Default::default() })).await.unwrap();
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn fixed_endpoints_keep_the_cli_from_other_nodes() {
+    let mut lab = Lab::start(3, 0, 0).await;
+    lab.await_voters(3).await;
+    let (shell, all) = (Shell::new(&lab), lab.cluster.access.endpoints.clone());
+    let first = Access { endpoints: all[..1].into(), ..lab.cluster.access.clone() };
+    let access = |is_fixed: bool| {
+        let mut file = serde_json::to_value(&first).unwrap();
+        file["fixed_endpoints"] = is_fixed.into();
+        file.to_string()
+    };
+    shell.write("fixed.json", &access(true));
+    shell.write("learning.json", &access(false));
+    shell.ok("--access learning.json project list");
+    shell.ok("--access fixed.json credential create bob --role viewer --access-out bob.json");
+    let one = client(&first).with_fixed_endpoints();
+    one.discover(TIMEOUT).await.unwrap();
+    assert_eq!(one.probe_all(TIMEOUT).await.len(), 1);
+
+    lab.cluster.stop_node(0).await;
+    cluster(&client(&lab.cluster.access), false).await;
+    shell.ok("--access learning.json project list");
+    for file in ["fixed.json", "bob.json"] {
+        let error = shell.run(&format!("--access {file} --timeout 1 project list")).err;
+        let tried: Vec<_> = all.iter().map(|address| error.contains(address)).collect();
+        assert_eq!(tried, [true, false, false], "{error}");
+    }
     lab.cluster.stop().await;
 }

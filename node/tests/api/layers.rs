@@ -10,6 +10,7 @@ use serde_json::Value;
 /// Each crate's layer, lowest first.
 const LAYERS: &[(&str, u8)] = &[
     ("novacron-domain", 0),
+    ("novacron-previous-domain", 0),
     ("novacron-guard", 0),
     ("novacron-disk-agent", 0),
     ("novacron-backup-job", 0),
@@ -128,4 +129,18 @@ fn each_kind_of_row_is_deleted_in_one_file() {
         let found: BTreeSet<_> = found.lines().collect();
         assert_eq!(found, files.split(' ').collect(), "{code}");
     }
+}
+
+/// A test in a target with `test = false` would never run.
+#[test]
+fn targets_without_unit_tests_have_none() {
+    const SOURCES: &str = "domain/src proto/src planner/src benchmarks/src net/program/src lab/src/bin \
+                           chaos-tests/src/main.rs disk-agent/src/main.rs";
+    let found = Command::new("grep")
+        .args(["--recursive", "--extended-regexp", r"#\[((tokio::)?test|cfg\(test)"])
+        .args(SOURCES.split(' '))
+        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
+        .output()
+        .unwrap();
+    assert_eq!(found.status.code(), Some(1), "move them to the crate's tests/: {found:?}");
 }

@@ -3,24 +3,26 @@
 
 use std::{collections::BTreeSet, fs, path::Path};
 
-/// Each crate with the fields that commit a5b2af1b logs, which must stay, and those added since.
+/// Each crate with the fields that commit 7dfe8d85 logs, which must stay, and those added since.
 const FIELDS: &[(&str, &str, &str)] = &[
     (
         "actors",
         "action actor change count dest_provider error file files for_s from guests host image instance \
-         killed left_s machine of operation part pause_ms program provider receiver region source_provider to vm why",
-        "cluster group location policy project store zone",
+         killed left_s machine of operation part pause_ms program provider receiver region source_provider to vm why \
+         cluster group location policy project store zone",
+        "",
     ),
-    ("drivers/cloud", "cloud disk error force kept kind machine region vm zone", "node why"),
+    ("drivers/cloud", "cloud disk error force kept kind machine region vm zone node why", ""),
     (
         "drivers/libvirt",
-        "body directory disk disks error file name path pid uri vm what why",
-        "files reused_bytes total_bytes",
+        "body directory disk disks error file name path pid uri vm what why files reused_bytes total_bytes",
+        "",
     ),
     (
         "node",
-        "credential duration_ms ended error file host name node_id orphan phase reason secret_of signal state to vm_id",
-        "provider vm why",
+        "credential duration_ms ended error file host name node_id orphan phase reason secret_of signal state to vm_id \
+         provider vm why",
+        "",
     ),
     ("raft-store", "address directory error file heard offset voters", ""),
     ("telemetry", "error", ""),

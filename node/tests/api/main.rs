@@ -10,6 +10,7 @@ mod bundle;
 mod call;
 mod canary;
 mod changes;
+mod ci_plan;
 mod cli_mistakes;
 mod cli_usage;
 mod clones;

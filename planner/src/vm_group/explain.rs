@@ -93,7 +93,9 @@ pub fn explain(state: &State, group: &VmGroup, demand: Option<&Demand>) -> Expla
     explain_with_budget(state, group, demand, state.budget_allows(group))
 }
 
-pub(super) fn explain_with_budget(
+/// Like [`explain`], with the number of VMs that the budget allows; `None` if there is no limit.
+#[must_use]
+pub fn explain_with_budget(
     state: &State,
     group: &VmGroup,
     demand: Option<&Demand>,

@@ -2,6 +2,8 @@
 
 mod summary;
 
+#[doc(hidden)]
+pub use summary::cost_of_cpu_hour;
 pub use summary::{ledger, plan};
 
 use domain::{

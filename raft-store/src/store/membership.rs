@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use domain::id::NodeId;
+use futures_util::future::BoxFuture;
 use openraft::{ChangeMembers, Instant as _, async_runtime::WatchReceiver};
 
 use super::{ProposeError, Store, core::Core};
@@ -111,48 +112,61 @@ impl Store {
     /// # Errors
     /// [`ProposeError::Unknown`] if another change is in progress, this node is not the leader, or the change started
     /// but did not finish. The membership shows which.
-    async fn change(&self, change: ChangeMembers<NodeId, Peer>) -> Result<(), ProposeError> {
-        let changed = self.core.raft.change_membership(change, true);
-        match tokio::time::timeout(self.core.timing.request_timeout, changed).await {
-            Ok(Ok(_)) => Ok(()),
-            // Joint consensus has two steps. If only the first succeeded, the next attempt completes it.
-            Ok(Err(error)) => Err(ProposeError::Unknown(error.to_string())),
-            Err(_) => Err(ProposeError::Unknown("the change did not finish in time".to_owned())),
-        }
+    fn change(
+        &self,
+        change: ChangeMembers<NodeId, Peer>,
+    ) -> BoxFuture<'_, Result<(), ProposeError>> {
+        Box::pin(async move {
+            let changed = self.core.raft.change_membership(change, true);
+            match tokio::time::timeout(self.core.timing.request_timeout, changed).await {
+                Ok(Ok(_)) => Ok(()),
+                // Joint consensus has two steps. If only the first succeeded, the next attempt completes it.
+                Ok(Err(error)) => Err(ProposeError::Unknown(error.to_string())),
+                Err(_) => {
+                    Err(ProposeError::Unknown("the change did not finish in time".to_owned()))
+                }
+            }
+        })
     }
 
     /// Asks the leader to transfer leadership to a voter that is caught up, and waits until that voter leads.
     ///
     /// # Errors
     /// [`ProposeError::Unavailable`] if there is no leader, or `to` cannot take over.
-    pub async fn transfer_leader(&self, to: NodeId) -> Result<(), ProposeError> {
-        let refuse = |reason: String| Err(ProposeError::Unavailable(reason));
-        let Some(leader) = self.core.leader() else {
-            return refuse("there is no leader".to_owned());
-        };
-        if leader == self.core.me.node {
-            return self.core.transfer_leader_here(to).await;
-        }
-        let Some(address) = self.core.pool.address(leader) else {
-            return refuse(format!("the address of node {leader} is unknown"));
-        };
-        let mut request = self.core.pool.request(leader, wire::encode(&to));
-        request.set_timeout(self.core.timing.request_timeout);
-        let response = self.core.pool.client(leader, &address).hand_over(request).await;
-        let transferred: Result<(), String> = match response {
-            Ok(response) => wire::decode(response.get_ref()).unwrap_or_else(|s| Err(s.to_string())),
-            Err(status) => return Err(ProposeError::Unknown(status.message().to_owned())),
-        };
-        transferred.or_else(refuse)
+    pub fn transfer_leader(&self, to: NodeId) -> BoxFuture<'_, Result<(), ProposeError>> {
+        Box::pin(async move {
+            let refuse = |reason: String| Err(ProposeError::Unavailable(reason));
+            let Some(leader) = self.core.leader() else {
+                return refuse("there is no leader".to_owned());
+            };
+            if leader == self.core.me.node {
+                return self.core.transfer_leader_here(to).await;
+            }
+            let Some(address) = self.core.pool.address(leader) else {
+                return refuse(format!("the address of node {leader} is unknown"));
+            };
+            let mut request = self.core.pool.request(leader, wire::encode(&to));
+            request.set_timeout(self.core.timing.request_timeout);
+            let response = self.core.pool.client(leader, &address).hand_over(request).await;
+            let transferred: Result<(), String> = match response {
+                Ok(response) => {
+                    wire::decode(response.get_ref()).unwrap_or_else(|s| Err(s.to_string()))
+                }
+                Err(status) => return Err(ProposeError::Unknown(status.message().to_owned())),
+            };
+            transferred.or_else(refuse)
+        })
     }
 
     /// Triggers a snapshot, after which older log entries can be purged.
     ///
     /// # Errors
     /// [`ProposeError::Unavailable`] if Raft has stopped.
-    pub async fn snapshot(&self) -> Result<(), ProposeError> {
-        let made = self.core.raft.trigger().snapshot().await;
-        made.map_err(|error| ProposeError::Unavailable(error.to_string()))
+    pub fn snapshot(&self) -> BoxFuture<'_, Result<(), ProposeError>> {
+        Box::pin(async move {
+            let made = self.core.raft.trigger().snapshot().await;
+            made.map_err(|error| ProposeError::Unavailable(error.to_string()))
+        })
     }
 }
 

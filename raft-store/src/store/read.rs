@@ -6,6 +6,7 @@ use std::{
 };
 
 use domain::Revision;
+use futures_util::future::BoxFuture;
 use openraft::ReadPolicy;
 use tokio::time::Instant;
 
@@ -49,13 +50,17 @@ impl Store {
     ///
     /// # Errors
     /// [`ReadError`] if the deadline passes first, or the revision is from another epoch.
-    pub async fn read(&self, consistency: Consistency) -> Result<Arc<View>, ReadError> {
-        let deadline = Instant::now() + self.core.timing.request_timeout;
-        match consistency {
-            Consistency::Linearizable => self.core.read_newest(deadline).await,
-            Consistency::AtLeast(revision) => self.core.await_revision(revision, deadline).await,
-            Consistency::MaxAge(age) => self.core.read_max_age(age, deadline).await,
-        }
+    pub fn read(&self, consistency: Consistency) -> BoxFuture<'_, Result<Arc<View>, ReadError>> {
+        Box::pin(async move {
+            let deadline = Instant::now() + self.core.timing.request_timeout;
+            match consistency {
+                Consistency::Linearizable => self.core.read_newest(deadline).await,
+                Consistency::AtLeast(revision) => {
+                    self.core.await_revision(revision, deadline).await
+                }
+                Consistency::MaxAge(age) => self.core.read_max_age(age, deadline).await,
+            }
+        })
     }
 }
 

@@ -179,6 +179,7 @@ pub(crate) struct ProposeRequest {
     /// later one. Since protocol 5.
     #[serde(rename = "only_by", default, skip_serializing_if = "Option::is_none")]
     pub(crate) pinned_leader: Option<Ballot>,
+    #[serde(with = "codec::shared")]
     pub(crate) command: Command,
 }
 

@@ -1,12 +1,12 @@
 //! Data directories and backups that released programs wrote.
 //!
-//! Each archive in `tests/released/` is from one node of a release: protocol 4 is commit 1233af9, protocol 5 is
-//! a5b2af1b. The node got the rows listed below and was backed up. Then it was restarted, got the VM `late`, and was
+//! Each archive in `tests/released/` is from one node of a release: protocol 4 is commit 1233af9, 5 is a5b2af1b and 6
+//! is 7dfe8d85. The node got the rows listed below and was backed up. Then it was restarted, got the VM `late`, and was
 //! killed. Its keys are left out.
 
 use std::{fs::File, path::Path};
 
-use domain::{State, invariant};
+use domain::{State, invariant, network::NAT};
 use novacron_raft_store::offline::{OfflineDirectory, read_backup};
 
 /// The VMs with their phases, and the names of the other rows that users created.
@@ -18,7 +18,12 @@ fn summary(state: &State) -> String {
         .chain(state.credentials.values().map(|row| &row.name))
         .chain(state.migration_policies.keys())
         .chain(state.volumes.values().map(|row| &row.name))
-        .chain(state.snapshots.values().map(|row| &row.name));
+        .chain(state.firewalls.values().map(|row| &row.name))
+        .chain(state.networks.values().map(|row| &row.name))
+        .chain(state.backup_policies.values().map(|row| &row.name))
+        .chain(state.deleted_vms.values().map(|row| &row.vm.name))
+        .chain(state.snapshots.values().map(|row| &row.name))
+        .filter(|name| !name.as_str().starts_with("auto-") && name.as_str() != NAT);
     let mut words: Vec<String> = vms.chain(names.map(ToString::to_string)).collect();
     words.sort();
     words.join(" ")
@@ -28,10 +33,15 @@ fn summary(state: &State) -> String {
 async fn data_of_each_release_loads_completely() {
     // The protocol, and the sorted names in its backup: the credentials `admin` and `alice`, the VMs `db` and `web`,
     // the projects `default` and `shop`, the migration policy `night` and the image `tiny`. Protocol 5 adds the
-    // snapshot `before` and the volume `data`.
+    // snapshot `before` and the volume `data`. Protocol 6 adds the firewall `front`, the deleted VM `gone`, the
+    // backup policy `hourly` and the network `inner`.
     for (protocol, saved) in [
         (4, "admin alice db:stopped default night shop tiny web:running"),
         (5, "admin alice before data db:stopped default night shop tiny web:running"),
+        (
+            6,
+            "admin alice before data db:stopped default front gone hourly inner night shop tiny web:running",
+        ),
     ] {
         let name = format!("tests/released/protocol-{protocol}.tar.zst");
         let archive = File::open(Path::new(env!("CARGO_MANIFEST_DIR")).join(name)).unwrap();
@@ -43,7 +53,10 @@ async fn data_of_each_release_loads_completely() {
 
         // Replaying the log fails if a hash differs from the one that the release computed.
         let node = OfflineDirectory::open(&root.path().join("data")).unwrap();
-        // The directory also has the VM `late`, which sorts just before `night`.
-        assert_eq!(summary(node.state()), saved.replace("night", "late:running night"));
+        let replayed = summary(node.state());
+        assert_eq!(
+            replayed.split_once("late:running ").map(<[_; 2]>::from).unwrap().concat(),
+            saved
+        );
     }
 }

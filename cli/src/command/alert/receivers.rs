@@ -7,7 +7,7 @@ use crate::{Session, call};
 
 pub(super) async fn test(session: &Session, receiver: Option<String>) -> Result<()> {
     let request = v1::TestReceiversRequest { receiver: receiver.unwrap_or_default() };
-    let response = call!(session, AlertsClient<_>, test_receivers, request).await?;
+    let response = call!(session, AlertsClient, test_receivers, request).await?;
     let (node, accepted) = (&response.node, response.accepted.join(", "));
     if response.failures.is_empty() {
         let text = format!("test alert sent by {node}, and accepted by {accepted}");

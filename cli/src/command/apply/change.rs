@@ -64,18 +64,18 @@ impl Change {
             }};
         }
         Ok(match self {
-            Change::CreateNetwork(mut it) => send!(NetworksClient<_>, create_network, it),
-            Change::UpdateNetwork(mut it) => send!(NetworksClient<_>, update_network, it),
-            Change::Leave(mut it) => send!(NetworksClient<_>, leave_network, it),
-            Change::Join(mut it) => send!(NetworksClient<_>, join_networks, it),
-            Change::CreateFirewall(mut it) => send!(FirewallsClient<_>, create_firewall, it),
-            Change::UpdateFirewall(mut it) => send!(FirewallsClient<_>, update_firewall, it),
-            Change::CreateAddress(mut it) => send!(AddressesClient<_>, create_address, it),
-            Change::UpdateAddress(mut it) => send!(AddressesClient<_>, update_address, it),
-            Change::CreateVmGroup(mut it) => send!(VmGroupsClient<_>, create_vm_group, *it),
-            Change::UpdateVmGroup(mut it) => send!(VmGroupsClient<_>, update_vm_group, *it),
-            Change::ScheduleVm(mut it) => send!(VmsClient<_>, schedule_vm, it),
-            Change::SetStandby(mut it) => send!(StandbysClient<_>, set_standby, *it),
+            Change::CreateNetwork(mut it) => send!(NetworksClient, create_network, it),
+            Change::UpdateNetwork(mut it) => send!(NetworksClient, update_network, it),
+            Change::Leave(mut it) => send!(NetworksClient, leave_network, it),
+            Change::Join(mut it) => send!(NetworksClient, join_networks, it),
+            Change::CreateFirewall(mut it) => send!(FirewallsClient, create_firewall, it),
+            Change::UpdateFirewall(mut it) => send!(FirewallsClient, update_firewall, it),
+            Change::CreateAddress(mut it) => send!(AddressesClient, create_address, it),
+            Change::UpdateAddress(mut it) => send!(AddressesClient, update_address, it),
+            Change::CreateVmGroup(mut it) => send!(VmGroupsClient, create_vm_group, *it),
+            Change::UpdateVmGroup(mut it) => send!(VmGroupsClient, update_vm_group, *it),
+            Change::ScheduleVm(mut it) => send!(VmsClient, schedule_vm, it),
+            Change::SetStandby(mut it) => send!(StandbysClient, set_standby, *it),
         })
     }
 

@@ -25,7 +25,7 @@ pub(super) async fn plan(
         spec: Some(spec.clone()),
         networks,
     };
-    let row = call!(session, VmGroupsClient<_>, plan_vm_group, request).await;
+    let row = call!(session, VmGroupsClient, plan_vm_group, request).await;
     let mut row = row.with_context(|| format!("VM group {name}"))?;
     // A manifest with the template that is back in use gives the failed one up.
     let ends_rollback =

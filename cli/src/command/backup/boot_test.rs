@@ -34,7 +34,7 @@ pub(super) async fn run(session: &Session, test: Test) -> Result<()> {
         console_text: test.console_text.unwrap_or_default(),
         timeout_seconds: test.test_timeout.unwrap_or_default(),
     };
-    let outcome = call!(session, VmBackupsClient<_>, test_backup, request).await?;
+    let outcome = call!(session, VmBackupsClient, test_backup, request).await?;
     if session.no_wait {
         return session.print_accepted(&outcome.operation, &outcome);
     }

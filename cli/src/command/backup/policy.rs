@@ -200,7 +200,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::ListBackupPoliciesRequest::default();
             let (rows, _) = all_pages!(
                 session,
-                BackupPoliciesClient<_>,
+                BackupPoliciesClient,
                 list_backup_policies,
                 request,
                 backup_policies
@@ -212,7 +212,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteBackupPolicyRequest { mutation, backup_policy: name };
             let outcome =
-                call!(session, BackupPoliciesClient<_>, delete_backup_policy, request).await?;
+                call!(session, BackupPoliciesClient, delete_backup_policy, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }
@@ -220,7 +220,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn get(session: &Session, name: String) -> Result<v1::BackupPolicy, client::Error> {
     let request = v1::GetBackupPolicyRequest { backup_policy: name, freshness: None };
-    call!(session, BackupPoliciesClient<_>, get_backup_policy, request).await
+    call!(session, BackupPoliciesClient, get_backup_policy, request).await
 }
 
 async fn set(session: &Session, options: Policy) -> Result<()> {
@@ -241,7 +241,7 @@ async fn set(session: &Session, options: Policy) -> Result<()> {
         backup_policy: name.clone(),
         policy: Some(policy),
     };
-    let outcome = call!(session, BackupPoliciesClient<_>, set_backup_policy, request).await?;
+    let outcome = call!(session, BackupPoliciesClient, set_backup_policy, request).await?;
     if dry_run {
         return session.report(&format!("backup policy {name} would be accepted"), outcome);
     }

@@ -84,8 +84,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::List { project, all_projects } => {
             let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
             let request = v1::ListReplicasRequest { project, ..Default::default() };
-            let (rows, _) =
-                all_pages!(session, ReplicasClient<_>, list_replicas, request, replicas);
+            let (rows, _) = all_pages!(session, ReplicasClient, list_replicas, request, replicas);
             if session.output.format == Format::Name {
                 rows.iter().for_each(|row| println!("{}", plain(&row.vm)));
                 return Ok(());
@@ -102,7 +101,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let (done, mutation) =
                 (format!("replica of VM {vm} accepted"), session.client.new_mutation().await?);
             let request = v1::AcceptReplicaRequest { mutation, project, vm };
-            let outcome = call!(session, ReplicasClient<_>, accept_replica, request).await?;
+            let outcome = call!(session, ReplicasClient, accept_replica, request).await?;
             session.finish(&done, Some(outcome)).await
         }
     }
@@ -110,7 +109,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn get(session: &Session, Target { vm, project }: Target) -> Result<v1::Replica> {
     let request = v1::GetReplicaRequest { project: project.resolve(session), vm, freshness: None };
-    Ok(call!(session, ReplicasClient<_>, get_replica, request).await?)
+    Ok(call!(session, ReplicasClient, get_replica, request).await?)
 }
 
 async fn update(session: &Session, target: Target) -> Result<()> {
@@ -118,7 +117,7 @@ async fn update(session: &Session, target: Target) -> Result<()> {
     let (Target { vm, project }, begun) = (target.clone(), Instant::now());
     let (mutation, project) = (session.client.new_mutation().await?, project.resolve(session));
     let request = v1::UpdateReplicaRequest { mutation, project, vm: vm.clone() };
-    let outcome = call!(session, ReplicasClient<_>, update_replica, request).await?;
+    let outcome = call!(session, ReplicasClient, update_replica, request).await?;
     if session.no_wait {
         return session.report(&format!("update of the replica of VM {vm} requested"), outcome);
     }

@@ -104,7 +104,7 @@ impl Job<'_> {
             store: self.store.clone(),
             ..target
         };
-        let outcome = call!(session, VmBackupsClient<_>, restore_backup, request).await?;
+        let outcome = call!(session, VmBackupsClient, restore_backup, request).await?;
         let what = describe(&self.backup);
         if self.dry_run {
             session.report(&format!("{what} would be restored {destination}"), &self.backup)?;

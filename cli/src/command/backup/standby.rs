@@ -191,8 +191,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Set(spec) => set(session, *spec).await,
         Verb::List => {
             let request = v1::ListStandbysRequest::default();
-            let (rows, _) =
-                all_pages!(session, StandbysClient<_>, list_standbys, request, standbys);
+            let (rows, _) = all_pages!(session, StandbysClient, list_standbys, request, standbys);
             if session.output.format == Format::Manifest {
                 return print_manifest(&rows);
             }
@@ -211,7 +210,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let (done, mutation) =
                 (format!("run of project {project} cancelled"), session.mutation(false).await?);
             let request = v1::CancelStandbyRequest { mutation, project };
-            let outcome = call!(session, StandbysClient<_>, cancel_standby, request).await?;
+            let outcome = call!(session, StandbysClient, cancel_standby, request).await?;
             session.finish(&done, Some(outcome)).await
         }
         Verb::Confirm(Asking { project, confirm }) => {
@@ -219,7 +218,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let (done, mutation) =
                 (format!("project {project} confirmed"), session.mutation(false).await?);
             let request = v1::ConfirmStandbyRequest { mutation, project };
-            let outcome = call!(session, StandbysClient<_>, confirm_standby, request).await?;
+            let outcome = call!(session, StandbysClient, confirm_standby, request).await?;
             session.finish(&done, Some(outcome)).await
         }
         Verb::Delete(Asking { project, confirm }) => {
@@ -229,7 +228,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let (done, mutation) =
                 (format!("standby of project {project} deleted"), session.mutation(false).await?);
             let request = v1::DeleteStandbyRequest { mutation, project };
-            let outcome = call!(session, StandbysClient<_>, delete_standby, request).await?;
+            let outcome = call!(session, StandbysClient, delete_standby, request).await?;
             session.finish(&done, Some(outcome)).await
         }
     }
@@ -237,7 +236,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn get(session: &Session, project: &str) -> Result<v1::Standby> {
     let request = v1::GetStandbyRequest { project: project.to_owned(), freshness: None };
-    Ok(call!(session, StandbysClient<_>, get_standby, request).await?)
+    Ok(call!(session, StandbysClient, get_standby, request).await?)
 }
 
 /// Returns a project's standby for comparison with a manifest, whose `to` and `witness` may omit the project there.
@@ -309,7 +308,7 @@ async fn set(session: &Session, options: Spec) -> Result<()> {
     let (project, mutation) = (options.project, session.mutation(options.dry_run).await?);
     let request =
         v1::SetStandbyRequest { mutation, project: project.clone(), spec: Some(spec.clone()) };
-    let outcome = call!(session, StandbysClient<_>, set_standby, request).await?;
+    let outcome = call!(session, StandbysClient, set_standby, request).await?;
     if options.dry_run {
         return session.report(&format!("standby of project {project} would be accepted"), outcome);
     }

@@ -28,7 +28,7 @@ pub(super) async fn run(session: &Session, project: String) -> Result<()> {
     let page = Some(v1::Page { page_size: 1000, ..Default::default() });
     let request = v1::ListBackupStatusesRequest { project, page, freshness: None };
     let (statuses, _) =
-        all_pages!(session, VmBackupsClient<_>, list_backup_statuses, request, statuses);
+        all_pages!(session, VmBackupsClient, list_backup_statuses, request, statuses);
     if session.output.format == Format::Name {
         statuses.iter().for_each(|status| println!("{}", plain(&status.vm)));
         return Ok(());

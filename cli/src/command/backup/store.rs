@@ -176,7 +176,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::List => {
             let request = v1::ListStoresRequest::default();
-            let (stores, _) = all_pages!(session, StoresClient<_>, list_stores, request, stores);
+            let (stores, _) = all_pages!(session, StoresClient, list_stores, request, stores);
             session.output.rows(&stores, COLUMNS)
         }
         Verb::Update(change) => update(session, *change).await,
@@ -200,7 +200,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             }
             let mutation = session.client.new_mutation().await?;
             let request = v1::ConfirmStoreRequest { mutation, store: name.clone() };
-            let outcome = call!(session, StoresClient<_>, confirm_store, request).await?;
+            let outcome = call!(session, StoresClient, confirm_store, request).await?;
             session.finish(&format!("store {name} confirmed"), Some(outcome)).await
         }
         Verb::Delete(RiskyChange { name, confirm }) => {
@@ -210,7 +210,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             confirm.ask(&question).await?;
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteStoreRequest { mutation, store: name.clone() };
-            let outcome = call!(session, StoresClient<_>, delete_store, request).await?;
+            let outcome = call!(session, StoresClient, delete_store, request).await?;
             session.finish(&format!("store {name} removed"), Some(outcome)).await
         }
     }
@@ -218,7 +218,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn get(session: &Session, name: &str) -> Result<v1::Store> {
     let request = v1::GetStoreRequest { store: name.to_owned(), freshness: None };
-    Ok(call!(session, StoresClient<_>, get_store, request).await?)
+    Ok(call!(session, StoresClient, get_store, request).await?)
 }
 
 /// Returns a client for calls in which the node opens the repository before it responds.
@@ -309,7 +309,7 @@ pub(crate) async fn run_job(
     let mutation = session.client.new_mutation().await?;
     let (store, job) = (store.to_owned(), job.to_owned());
     let request = v1::RunStoreJobRequest { mutation, store, job, read_percent };
-    let outcome = call!(session, StoresClient<_>, run_store_job, request).await?;
+    let outcome = call!(session, StoresClient, run_store_job, request).await?;
     session.finish(done, Some(outcome)).await
 }
 

@@ -127,7 +127,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn get(session: &Session, advice: u64) -> Result<v1::Advice> {
     let request = v1::GetAdviceRequest { advice, freshness: None };
-    Ok(call!(session, AdvisorClient<_>, get_advice, request).await?)
+    Ok(call!(session, AdvisorClient, get_advice, request).await?)
 }
 
 fn is_running(row: &v1::Advice) -> bool {
@@ -140,14 +140,14 @@ fn page(page_size: u32, page_token: String) -> v1::Page {
 
 async fn refresh(session: &Session) -> Result<()> {
     let request = v1::RefreshAdviceRequest { mutation: session.mutation(false).await? };
-    let outcome = call!(session, AdvisorClient<_>, refresh_advice, request).await?;
+    let outcome = call!(session, AdvisorClient, refresh_advice, request).await?;
     if session.no_wait {
         return session.finish("new advice requested", Some(outcome)).await;
     }
     let started = Instant::now();
     let request =
         v1::ListAdviceRequest { page: Some(page(1, String::new())), ..Default::default() };
-    while call!(session, AdvisorClient<_>, list_advice, request.clone()).await?.refreshing {
+    while call!(session, AdvisorClient, list_advice, request.clone()).await?.refreshing {
         if started.elapsed() >= session.timeout {
             let text = "the advice is not calculated yet; see `novacron advice list` later";
             return Err(Exit::Timeout(text.to_owned()).into());

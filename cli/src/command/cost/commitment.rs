@@ -71,13 +71,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let ([provider, region, family], mutation) = (name, session.mutation(false).await?);
             let request =
                 v1::SetCommitmentRequest { mutation, provider, region, family, vcpus, until };
-            (what, call!(session, CommitmentsClient<_>, set_commitment, request).await?)
+            (what, call!(session, CommitmentsClient, set_commitment, request).await?)
         }
         Verb::Remove(Target { name }) => {
             let what = format!("commitment {} removed", name.join("/"));
             let ([provider, region, family], mutation) = (name, session.mutation(false).await?);
             let request = v1::DeleteCommitmentRequest { mutation, provider, region, family };
-            (what, call!(session, CommitmentsClient<_>, delete_commitment, request).await?)
+            (what, call!(session, CommitmentsClient, delete_commitment, request).await?)
         }
     };
     session.finish(&what, Some(outcome)).await
@@ -85,5 +85,5 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn list_all(session: &Session) -> Result<Vec<v1::Commitment>> {
     let request = v1::ListCommitmentsRequest::default();
-    Ok(all_pages!(session, CommitmentsClient<_>, list_commitments, request, commitments).0)
+    Ok(all_pages!(session, CommitmentsClient, list_commitments, request, commitments).0)
 }

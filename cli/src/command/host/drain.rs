@@ -30,7 +30,7 @@ pub(super) async fn dry_run(session: &Session, host: &str) -> Result<()> {
 
 async fn preview(session: &Session, host: &str) -> Result<Vec<v1::DrainRow>> {
     let request = v1::PreviewDrainRequest { host: host.to_owned() };
-    Ok(call!(session, HostsClient<_>, preview_drain, request).await?.vms)
+    Ok(call!(session, HostsClient, preview_drain, request).await?.vms)
 }
 
 /// Drains a host, waits until all VMs that can leave have left, and lists the others.
@@ -38,7 +38,7 @@ pub(super) async fn run(session: &Session, name: &str) -> Result<()> {
     const POLL_INTERVAL: Duration = Duration::from_millis(500);
     let mutation = session.client.new_mutation().await?;
     let request = v1::ScheduleHostRequest { mutation, host: name.to_owned() };
-    let outcome = call!(session, HostsClient<_>, drain_host, request).await?;
+    let outcome = call!(session, HostsClient, drain_host, request).await?;
     session.client.record_revision(outcome.revision);
     if session.no_wait {
         return session.print_accepted(&outcome.operation, &outcome);
@@ -63,7 +63,7 @@ pub(super) async fn run(session: &Session, name: &str) -> Result<()> {
             }
         }
         let request = v1::GetHostRequest { host: name.to_owned(), freshness: None };
-        let host = call!(session, HostsClient<_>, get_host, request).await?;
+        let host = call!(session, HostsClient, get_host, request).await?;
         if !host.schedule.starts_with("drain") {
             anyhow::bail!("the drain of host {name} was stopped: it is {} now", host.schedule);
         }

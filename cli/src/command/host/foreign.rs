@@ -20,6 +20,6 @@ const COLUMNS: &[Column] = &[
 
 pub(super) async fn list(session: &Session, host: String) -> Result<()> {
     let request = v1::ListForeignVmsRequest { host };
-    let foreign = call!(session, HostsClient<_>, list_foreign_vms, request).await?;
+    let foreign = call!(session, HostsClient, list_foreign_vms, request).await?;
     session.output.rows(&foreign.vms, COLUMNS)
 }

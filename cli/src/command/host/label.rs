@@ -45,7 +45,7 @@ pub(super) async fn run(session: &Session, flags: LabelFlags) -> Result<()> {
         let what = format!("labels of host {host} changed");
         let mutation = session.client.new_mutation().await?;
         let request = v1::LabelHostRequest { mutation, host, ..change.clone() };
-        let outcome = call!(session, HostsClient<_>, label_host, request).await?;
+        let outcome = call!(session, HostsClient, label_host, request).await?;
         session.finish(&what, Some(outcome)).await?;
     }
     let today = Offset::UTC.to_datetime(Timestamp::now()).date();

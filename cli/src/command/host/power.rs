@@ -36,7 +36,7 @@ pub(super) async fn sleep(session: &Session, name: &str) -> Result<()> {
     session.ensure_protocol("host sleep", Feature::SleepingHosts.protocol()).await?;
     let mutation = session.client.new_mutation().await?;
     let request = v1::SleepHostRequest { mutation, host: name.to_owned() };
-    let outcome = call!(session, HostsClient<_>, sleep_host, request).await?;
+    let outcome = call!(session, HostsClient, sleep_host, request).await?;
     follow(session, name, &outcome, &SLEEP).await
 }
 
@@ -44,7 +44,7 @@ pub(super) async fn wake(session: &Session, name: &str, test: bool) -> Result<()
     session.ensure_protocol("host wake", Feature::SleepingHosts.protocol()).await?;
     let mutation = session.client.new_mutation().await?;
     let request = v1::WakeHostRequest { mutation, host: name.to_owned(), test };
-    let outcome = call!(session, HostsClient<_>, wake_host, request).await?;
+    let outcome = call!(session, HostsClient, wake_host, request).await?;
     follow(session, name, &outcome, if test { &TEST } else { &WAKE }).await
 }
 
@@ -67,7 +67,7 @@ async fn follow(
     bar.enable_steady_tick(Duration::from_millis(100));
     let host = loop {
         let request = v1::GetHostRequest { host: name.to_owned(), freshness: None };
-        let host = call!(session, HostsClient<_>, get_host, request).await?;
+        let host = call!(session, HostsClient, get_host, request).await?;
         if host.power != change.during || started.elapsed() > timeout {
             break host;
         }

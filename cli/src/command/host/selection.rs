@@ -20,7 +20,7 @@ pub(crate) async fn matching(session: &Session, selector: &str) -> Result<Vec<v1
     }
     let page = v1::Page { filter: filter(selector), page_size: 1000, ..Default::default() };
     let request = v1::ListHostsRequest { page: Some(page), freshness: None };
-    let (hosts, _) = all_pages!(session, HostsClient<_>, list_hosts, request, hosts);
+    let (hosts, _) = all_pages!(session, HostsClient, list_hosts, request, hosts);
     if hosts.is_empty() {
         return Err(Exit::NotFound(format!("no host matches {selector}")).into());
     }
@@ -32,7 +32,7 @@ pub(crate) async fn named(session: &Session, names: &[String]) -> Result<Vec<v1:
     let mut hosts = Vec::new();
     for name in names {
         let request = v1::GetHostRequest { host: name.clone(), freshness: None };
-        hosts.push(call!(session, HostsClient<_>, get_host, request).await?);
+        hosts.push(call!(session, HostsClient, get_host, request).await?);
     }
     Ok(hosts)
 }

@@ -93,7 +93,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let (project, page) = options.scope(session);
             let request = v1::ListAddressesRequest { project, page, freshness: None };
             let (addresses, _) =
-                all_pages!(session, AddressesClient<_>, list_addresses, request, addresses);
+                all_pages!(session, AddressesClient, list_addresses, request, addresses);
             options.show(session, &addresses, COLUMNS)
         }
         Verb::Update { target: Target { name, project }, vm, .. } => {
@@ -115,7 +115,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let what = format!("address {name} deleted");
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteAddressRequest { mutation, project, address: name, etag };
-            let outcome = call!(session, AddressesClient<_>, delete_address, request).await?;
+            let outcome = call!(session, AddressesClient, delete_address, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Pool(verb) => pool::run(session, verb).await,
@@ -125,7 +125,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 pub(crate) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::Address> {
     let (project, address) = (project.to_owned(), name.to_owned());
     let request = v1::GetAddressRequest { project, address, freshness: None };
-    Ok(call!(session, AddressesClient<_>, get_address, request).await?)
+    Ok(call!(session, AddressesClient, get_address, request).await?)
 }
 
 /// Adds the IP address to the result of a change.

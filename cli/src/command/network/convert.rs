@@ -45,7 +45,7 @@ pub(super) async fn run(session: &Session, options: Convert) -> Result<()> {
     let Convert { network, project, dry_run, confirm } = options;
     let project = project.resolve(session);
     let request = v1::PreviewNatConversionRequest { project: project.clone(), freshness: None };
-    let preview = call!(session, NetworksClient<_>, preview_nat_conversion, request).await?;
+    let preview = call!(session, NetworksClient, preview_nat_conversion, request).await?;
     if session.output.is_structured() && dry_run {
         return session.output.row(&preview, &[]);
     }
@@ -66,7 +66,7 @@ pub(super) async fn run(session: &Session, options: Convert) -> Result<()> {
     }
     let mutation = session.client.new_mutation().await?;
     let request = v1::ConvertNatRequest { mutation, project: project.clone() };
-    let outcome = call!(session, NetworksClient<_>, convert_nat, request).await?;
+    let outcome = call!(session, NetworksClient, convert_nat, request).await?;
     session.finish(&format!("{subject} converted"), Some(outcome)).await?;
     session.add_to_result("vms", serde_json::to_value(&preview.vms)?);
     let running = names(&preview, |vm| vm.effect == "at_restart");

@@ -178,7 +178,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let (project, page) = options.scope(session);
             let request = v1::ListFirewallsRequest { project, page, freshness: None };
             let (firewalls, _) =
-                all_pages!(session, FirewallsClient<_>, list_firewalls, request, firewalls);
+                all_pages!(session, FirewallsClient, list_firewalls, request, firewalls);
             options.show(session, &firewalls, COLUMNS)
         }
         Verb::Update { target: Target { name, project }, rule } => {
@@ -204,7 +204,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 pub(crate) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::Firewall> {
     let (project, firewall) = (project.to_owned(), name.to_owned());
     let request = v1::GetFirewallRequest { project, firewall, freshness: None };
-    Ok(call!(session, FirewallsClient<_>, get_firewall, request).await?)
+    Ok(call!(session, FirewallsClient, get_firewall, request).await?)
 }
 
 /// Names the VMs that the labels select now, which reveals a mistyped label.
@@ -238,6 +238,6 @@ async fn delete(session: &Session, options: Delete) -> Result<()> {
     let what = format!("firewall {name} deleted");
     let mutation = session.client.new_mutation().await?;
     let request = v1::DeleteFirewallRequest { mutation, project, firewall: name, etag };
-    let outcome = call!(session, FirewallsClient<_>, delete_firewall, request).await?;
+    let outcome = call!(session, FirewallsClient, delete_firewall, request).await?;
     session.finish(&what, Some(outcome)).await
 }

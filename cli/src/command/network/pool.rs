@@ -94,14 +94,14 @@ pub(super) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let what = format!("address pool {name} set");
             let mutation = session.client.new_mutation().await?;
             let request = v1::SetAddressPoolRequest { mutation, name, first, last, quotas };
-            (what, call!(session, AddressesClient<_>, set_address_pool, request).await?)
+            (what, call!(session, AddressesClient, set_address_pool, request).await?)
         }
         Verb::Delete { name, confirm } => {
             confirm.ask(&format!("Delete address pool {name}?")).await?;
             let what = format!("address pool {name} deleted");
             let mutation = session.client.new_mutation().await?;
             let request = v1::DeleteAddressPoolRequest { mutation, name };
-            (what, call!(session, AddressesClient<_>, delete_address_pool, request).await?)
+            (what, call!(session, AddressesClient, delete_address_pool, request).await?)
         }
     };
     session.finish(&what, Some(outcome)).await
@@ -109,5 +109,5 @@ pub(super) async fn run(session: &Session, verb: Verb) -> Result<()> {
 
 async fn list_all(session: &Session) -> Result<Vec<v1::AddressPool>> {
     let request = v1::ListAddressPoolsRequest::default();
-    Ok(all_pages!(session, AddressesClient<_>, list_address_pools, request, pools).0)
+    Ok(all_pages!(session, AddressesClient, list_address_pools, request, pools).0)
 }

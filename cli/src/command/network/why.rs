@@ -59,7 +59,7 @@ pub(super) async fn run(session: &Session, options: Why) -> Result<()> {
     let freshness = session.freshness();
     let request =
         v1::ExplainConnectionRequest { project, vm, from, from_project, port, ipv6, freshness };
-    let found = call!(session, NetworksClient<_>, explain_connection, request).await?;
+    let found = call!(session, NetworksClient, explain_connection, request).await?;
     if session.output.is_table() {
         print!("{}", format(&found));
     } else if session.output.is_structured() {

@@ -70,7 +70,7 @@ pub(super) async fn run(session: &Session, flags: CompareFlags) -> Result<()> {
         egress_gib: flags.egress,
         freshness: session.freshness(),
     };
-    let response = call!(session, CostsClient<_>, compare_prices, request).await?;
+    let response = call!(session, CostsClient, compare_prices, request).await?;
     session.output.rows(&response.quotes, COLUMNS)?;
     if session.output.is_table() && !response.quotes.is_empty() {
         eprintln!("prices in {}, with disk and public address", plain(&response.currency));

@@ -83,7 +83,7 @@ async fn list(
     freshness: Option<v1::Freshness>,
 ) -> Result<v1::ListHostPricesResponse> {
     let request = v1::ListHostPricesRequest { freshness };
-    Ok(call!(session, CostsClient<_>, list_host_prices, request).await?)
+    Ok(call!(session, CostsClient, list_host_prices, request).await?)
 }
 
 /// Shows the price of electricity, or sets it.
@@ -96,7 +96,7 @@ pub(super) async fn power(session: &Session, price: Option<u64>) -> Result<()> {
     };
     let mutation = session.client.new_mutation().await?;
     let request = v1::SetPowerPriceRequest { mutation, micros_per_kwh };
-    let outcome = call!(session, CostsClient<_>, set_power_price, request).await?;
+    let outcome = call!(session, CostsClient, set_power_price, request).await?;
     let what = match micros_per_kwh {
         0 => "power has no price".to_owned(),
         micros => format!("a kWh costs {}", format_micros(micros)),
@@ -121,7 +121,7 @@ pub(super) async fn run(session: &Session, flags: HostFlags) -> Result<()> {
     let hosts: Vec<String> = rows.into_iter().map(|row| row.host).collect();
     let mutation = session.client.new_mutation().await?;
     let request = v1::SetHostPricesRequest { mutation, hosts: hosts.clone(), ..request };
-    let outcome = call!(session, CostsClient<_>, set_host_prices, request).await?;
+    let outcome = call!(session, CostsClient, set_host_prices, request).await?;
     let mut prices = list(session, None).await?;
     prices.hosts.retain(|row| hosts.contains(&row.host));
     if prices.power_micros_per_kwh == 0 && prices.hosts.iter().any(|row| row.watts > 0) {

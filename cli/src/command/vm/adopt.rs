@@ -45,7 +45,7 @@ const COLUMNS: &[Column] = &[
 pub(super) async fn run(session: &Session, adopt: Adopt) -> Result<()> {
     let Adopt { host, domain, name, project, yes, dry_run } = adopt;
     let request = v1::GetAdoptableVmRequest { host: host.clone(), domain };
-    let found = call!(session, VmsClient<_>, get_adoptable_vm, request).await?;
+    let found = call!(session, VmsClient, get_adoptable_vm, request).await?;
     if dry_run {
         session.output.row(&found, COLUMNS)?;
     }
@@ -76,6 +76,6 @@ pub(super) async fn run(session: &Session, adopt: Adopt) -> Result<()> {
         name: name.clone(),
         accept_losses: yes,
     };
-    let outcome = call!(session, VmsClient<_>, adopt_vm, request).await?;
+    let outcome = call!(session, VmsClient, adopt_vm, request).await?;
     session.finish_vm(&name, "adopted", &outcome).await
 }

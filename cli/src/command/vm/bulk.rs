@@ -138,18 +138,18 @@ async fn send_action(
     let mutation = session.client.new_mutation().await?;
     let request = v1::VmActionRequest { mutation, project: project.clone(), vm: vm.clone() };
     match action {
-        Action::Start => call!(session, VmsClient<_>, start_vm, request).await,
-        Action::Pause => call!(session, VmsClient<_>, pause_vm, request).await,
-        Action::Resume => call!(session, VmsClient<_>, resume_vm, request).await,
+        Action::Start => call!(session, VmsClient, start_vm, request).await,
+        Action::Pause => call!(session, VmsClient, pause_vm, request).await,
+        Action::Resume => call!(session, VmsClient, resume_vm, request).await,
         Action::Stop { force } => {
             let mutation = session.client.new_mutation().await?;
             let stop = v1::StopVmRequest { mutation, project, vm, force };
-            call!(session, VmsClient<_>, stop_vm, stop).await
+            call!(session, VmsClient, stop_vm, stop).await
         }
         Action::Reboot { force } => {
             let mutation = session.client.new_mutation().await?;
             let reboot = v1::RebootVmRequest { mutation, project, vm, force };
-            call!(session, VmsClient<_>, reboot_vm, reboot).await
+            call!(session, VmsClient, reboot_vm, reboot).await
         }
         Action::Migrate(flags) => {
             let mutation = session.client.new_mutation().await?;
@@ -167,12 +167,12 @@ async fn send_action(
                 remote: flags.remote.options(),
                 live: flags.live,
             };
-            call!(session, VmsClient<_>, migrate_vm, migrate).await
+            call!(session, VmsClient, migrate_vm, migrate).await
         }
         Action::Delete { now } => {
             let mutation = session.client.new_mutation().await?;
             let delete = v1::DeleteVmRequest { mutation, project, vm, etag: 0, now };
-            call!(session, VmsClient<_>, delete_vm, delete).await
+            call!(session, VmsClient, delete_vm, delete).await
         }
     }
 }

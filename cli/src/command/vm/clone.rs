@@ -54,7 +54,7 @@ pub(super) async fn run(session: &Session, options: CloneVm) -> Result<()> {
         name: snapshot.clone(),
         must_freeze: false,
     };
-    let taken = call!(session, SnapshotsClient<_>, create_snapshot, request).await?;
+    let taken = call!(session, SnapshotsClient, create_snapshot, request).await?;
     session.pending.add(snapshot, leftover.clone());
     let cloned: Result<()> = async {
         wait(session, &format!("snapshot of VM {vm} taken"), &taken).await?;
@@ -110,7 +110,7 @@ fn remedy(vm: &str, source: &v1::VmSpec, clone: &v1::VmSpec) -> String {
 async fn delete_snapshot(session: &Session, mut request: v1::SnapshotRequest) -> Result<()> {
     request.mutation = session.client.new_mutation().await?;
     let what = format!("snapshot {} deleted", request.snapshot);
-    let outcome = call!(session, SnapshotsClient<_>, delete_snapshot, request).await?;
+    let outcome = call!(session, SnapshotsClient, delete_snapshot, request).await?;
     wait(session, &what, &outcome).await
 }
 

@@ -94,13 +94,12 @@ pub(super) async fn explain(
         host: flags.target(),
         cloud,
     };
-    let estimate =
-        match call!(session, RemoteMigrationsClient<_>, estimate_migration, request).await {
-            Ok(estimate) if !estimate.check_script.is_empty() => estimate,
-            // The dry run has passed, and an older cluster lacks this call.
-            Ok(_) | Err(client::Error::Refused(_)) => return Ok(()),
-            Err(error) => return Err(error.into()),
-        };
+    let estimate = match call!(session, RemoteMigrationsClient, estimate_migration, request).await {
+        Ok(estimate) if !estimate.check_script.is_empty() => estimate,
+        // The dry run has passed, and an older cluster lacks this call.
+        Ok(_) | Err(client::Error::Refused(_)) => return Ok(()),
+        Err(error) => return Err(error.into()),
+    };
     let target = match estimate.machine.as_str() {
         "" => "an own host".to_owned(),
         machine => format!(
@@ -116,7 +115,7 @@ pub(super) async fn explain(
     ));
     let (command, stdin) = (vec!["sh".to_owned()], estimate.check_script.into());
     let request = v1::RunGuestCommandRequest { project, vm, command, stdin, ..Default::default() };
-    match call!(session, GuestsClient<_>, run_guest_command, request).await {
+    match call!(session, GuestsClient, run_guest_command, request).await {
         Ok(output) if output.exit_code == 0 && !output.timed_out => {
             session.output.note("Its guest has all that the target needs.")
         }
@@ -147,7 +146,7 @@ pub(super) async fn print_script(
     let request = v1::GetMigrationScriptRequest { project: project.resolve(session), vm: name };
     print!(
         "{}",
-        call!(session, RemoteMigrationsClient<_>, get_migration_script, request).await?.script
+        call!(session, RemoteMigrationsClient, get_migration_script, request).await?.script
     );
     Ok(())
 }

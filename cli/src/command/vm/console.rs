@@ -53,7 +53,7 @@ pub(crate) async fn logs(session: &Session, project: &str, name: &str, follow: b
             offset,
             bytes_max: 0,
         };
-        let log = call!(session, VmsClient<_>, get_console_log, request).await?;
+        let log = call!(session, VmsClient, get_console_log, request).await?;
         print!("{}", log.text);
         std::io::stdout().flush()?;
         let more = log.next_offset > offset;

@@ -113,7 +113,7 @@ pub(super) async fn new_spec(
     flags: SpecFlags,
 ) -> Result<v1::VmSpec> {
     let request = v1::GetVmDefaultsRequest { project: project.to_owned() };
-    let defaults = match call!(session, VmsClient<_>, get_vm_defaults, request).await {
+    let defaults = match call!(session, VmsClient, get_vm_defaults, request).await {
         Err(error) if error.code() == Some(Code::Unimplemented) => defaults_of_older_nodes(),
         defaults => defaults?,
     };

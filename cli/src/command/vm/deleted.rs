@@ -60,7 +60,7 @@ pub(super) async fn show(session: &Session, project: String, page: v1::Page) -> 
 
 async fn list(session: &Session, project: String, page: v1::Page) -> Result<Vec<v1::DeletedVm>> {
     let request = v1::ListDeletedVmsRequest { project, page: Some(page), freshness: None };
-    Ok(all_pages!(session, DeletedVmsClient<_>, list_deleted_vms, request, deleted_vms).0)
+    Ok(all_pages!(session, DeletedVmsClient, list_deleted_vms, request, deleted_vms).0)
 }
 
 pub(super) async fn undelete(session: &Session, options: Undelete) -> Result<()> {
@@ -73,7 +73,7 @@ pub(super) async fn undelete(session: &Session, options: Undelete) -> Result<()>
         name: options.name.unwrap_or_default(),
         stopped: options.stopped,
     };
-    let outcome = call!(session, DeletedVmsClient<_>, undelete_vm, request).await?;
+    let outcome = call!(session, DeletedVmsClient, undelete_vm, request).await?;
     session.finish_vm(&name, "undeleted", &outcome).await
 }
 
@@ -85,7 +85,7 @@ pub(super) async fn purge(session: &Session, Purge { vm, project, confirm }: Pur
         .await?;
     let mutation = session.client.new_mutation().await?;
     let request = v1::PurgeVmRequest { mutation, project, deleted_vm: vm.clone() };
-    let outcome = call!(session, DeletedVmsClient<_>, purge_vm, request).await?;
+    let outcome = call!(session, DeletedVmsClient, purge_vm, request).await?;
     session.finish_vm(&vm, "purged", &outcome).await
 }
 

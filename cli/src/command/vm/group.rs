@@ -41,7 +41,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 project.resolve(session),
             );
             let request = v1::PostVmGroupLoadRequest { project, vm_group: name, load: Some(load) };
-            let response = call!(session, VmGroupsClient<_>, post_vm_group_load, request).await?;
+            let response = call!(session, VmGroupsClient, post_vm_group_load, request).await?;
             session.report(&what, response)
         }
         Verb::Scale { target, count, until } => scale(session, target, count, until).await,
@@ -50,14 +50,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 format!("VM group {name} paused; it keeps its number of VMs until you resume it");
             let (mutation, project) = (session.mutation(false).await?, project.resolve(session));
             let request = v1::PauseVmGroupRequest { mutation, project, vm_group: name };
-            let outcome = call!(session, VmGroupsClient<_>, pause_vm_group, request).await?;
+            let outcome = call!(session, VmGroupsClient, pause_vm_group, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Resume(Target { name, project }) => {
             let what = format!("VM group {name} resumed");
             let (mutation, project) = (session.mutation(false).await?, project.resolve(session));
             let request = v1::ResumeVmGroupRequest { mutation, project, vm_group: name };
-            let outcome = call!(session, VmGroupsClient<_>, resume_vm_group, request).await?;
+            let outcome = call!(session, VmGroupsClient, resume_vm_group, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Protect(member) => protect(session, member, true).await,
@@ -71,7 +71,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
 pub(crate) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::VmGroup> {
     let (project, vm_group) = (project.to_owned(), name.to_owned());
     let request = v1::GetVmGroupRequest { project, vm_group, freshness: None };
-    Ok(call!(session, VmGroupsClient<_>, get_vm_group, request).await?)
+    Ok(call!(session, VmGroupsClient, get_vm_group, request).await?)
 }
 
 impl Target {
@@ -207,7 +207,7 @@ async fn scale(session: &Session, target: Target, vms: Count, until: String) -> 
     let (mutation, project) = (session.mutation(false).await?, project.resolve(session));
     let request =
         v1::ScaleVmGroupRequest { mutation, project, vm_group: name, count: vms.0, until };
-    let outcome = call!(session, VmGroupsClient<_>, scale_vm_group, request).await?;
+    let outcome = call!(session, VmGroupsClient, scale_vm_group, request).await?;
     session.finish(&what, Some(outcome)).await
 }
 
@@ -215,7 +215,7 @@ async fn protect(session: &Session, Member { vm, project }: Member, protected: b
     let what = format!("VM {vm} {}", if protected { "protected" } else { "no longer protected" });
     let (mutation, project) = (session.mutation(false).await?, project.resolve(session));
     let request = v1::ProtectVmRequest { mutation, project, vm, protected };
-    let outcome = call!(session, VmGroupsClient<_>, protect_vm, request).await?;
+    let outcome = call!(session, VmGroupsClient, protect_vm, request).await?;
     session.finish(&what, Some(outcome)).await
 }
 
@@ -233,6 +233,6 @@ async fn delete(
         .await?;
     let (what, mutation) = (format!("VM group {name} deleted"), session.mutation(false).await?);
     let request = v1::DeleteVmGroupRequest { mutation, project, vm_group: name, keep_vms, etag };
-    let outcome = call!(session, VmGroupsClient<_>, delete_vm_group, request).await?;
+    let outcome = call!(session, VmGroupsClient, delete_vm_group, request).await?;
     session.finish(&what, Some(outcome)).await
 }

@@ -245,13 +245,13 @@ async fn ensure_admitted(
     let needed = [1, spec.vcpus, spec.memory_mib].map(u64::from);
     let vms = vec![v1::WantedVm { project: project.clone(), name, spec: Some(spec), from: None }];
     let request = v1::PlanVmsRequest { vms, exact: true, ..Default::default() };
-    let planned = call!(session, VmsClient<_>, plan_vms, request).await?.vms;
+    let planned = call!(session, VmsClient, plan_vms, request).await?.vms;
     let violations = planned.iter().flat_map(|row| &row.violations);
     let violations = violations.filter(|it| it.field != "spec.image");
     let mut problems: Vec<String> =
         violations.map(|it| plain(&format!("{}: {}", it.field, it.description))).collect();
     let request = v1::GetProjectRequest { project, freshness: None };
-    let found = call!(session, ProjectsClient<_>, get_project, request).await?;
+    let found = call!(session, ProjectsClient, get_project, request).await?;
     let (quota, used) = (found.quota.unwrap_or_default(), found.usage.unwrap_or_default());
     let limits = [
         ("VMs", quota.vms, used.vms),

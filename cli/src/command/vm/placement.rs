@@ -71,7 +71,7 @@ pub(super) async fn explain(
 ) -> Result<()> {
     let request =
         v1::ExplainVmRequest { project: project.clone(), vm: vm.clone(), host, freshness: None };
-    let response = call!(session, VmsClient<_>, explain_vm, request).await?;
+    let response = call!(session, VmsClient, explain_vm, request).await?;
     if !response.message.is_empty() {
         eprintln!("{}", plain(&response.message));
     }
@@ -101,7 +101,7 @@ pub(super) async fn plan(
     let from = from.map(|(vm, snapshot)| v1::SnapshotOfVm { vm, snapshot });
     let vm = v1::WantedVm { project, name, spec: Some(spec), from };
     let request = v1::PlanVmsRequest { vms: vec![vm], exact: true, ..Default::default() };
-    Ok(call!(session, VmsClient<_>, plan_vms, request).await?.vms.into_iter().next())
+    Ok(call!(session, VmsClient, plan_vms, request).await?.vms.into_iter().next())
 }
 
 /// Explains the placement of a new VM without creating it.

@@ -60,7 +60,7 @@ pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
         user_data_bytes,
         etag: 0,
     };
-    let outcome = call!(session, VmsClient<_>, rebuild_vm, request).await?;
+    let outcome = call!(session, VmsClient, rebuild_vm, request).await?;
     session.finish_vm(&vm.name, "rebuilt", &outcome).await?;
     session.hint(&format!(
         "the disks' previous contents are kept for a day: `novacron snapshot list {}` shows them as replaced-N",

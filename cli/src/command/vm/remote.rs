@@ -62,7 +62,7 @@ pub(super) async fn activate(session: &Session, options: Activate) -> Result<()>
     }
     let mutation = session.client.new_mutation().await?;
     let request = v1::ActivateVmRequest { mutation, project, vm: name.clone() };
-    let outcome = call!(session, RemoteMigrationsClient<_>, activate_vm, request).await?;
+    let outcome = call!(session, RemoteMigrationsClient, activate_vm, request).await?;
     session.finish(&format!("VM {name} activated"), Some(outcome)).await?;
     session.hint(&format!("start it with `novacron vm start {name}`"));
     Ok(())

@@ -96,7 +96,7 @@ impl Destination {
         }
         let request =
             v1::CheckGuestAccessRequest { project: vm.project.clone(), vm: vm.id.clone() };
-        if let Err(error) = call!(session, GuestsClient<_>, check_guest_access, request).await {
+        if let Err(error) = call!(session, GuestsClient, check_guest_access, request).await {
             let is_unsupported = error.reason() == "NO_GUEST_ACCESS"
                 || matches!(error.code(), Some(Code::Unimplemented | Code::PermissionDenied));
             return if is_unsupported { Destination::direct(vm) } else { Err(error.into()) };

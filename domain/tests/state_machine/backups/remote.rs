@@ -321,7 +321,7 @@ fn restored_source_does_not_start_a_guest_that_may_have_left() {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 16,
+        cases: crate::cases::cases(16),
         rng_seed: proptest::test_runner::RngSeed::Fixed(51),
         failure_persistence: None,
         ..ProptestConfig::default()

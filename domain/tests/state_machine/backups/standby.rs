@@ -341,7 +341,7 @@ fn copies_follow_volumes_and_deletions() {
 
 proptest! {
     #![proptest_config(ProptestConfig {
-        cases: 4,
+        cases: crate::cases::cases(4),
         rng_seed: proptest::test_runner::RngSeed::Fixed(51),
         failure_persistence: None,
         ..ProptestConfig::default()

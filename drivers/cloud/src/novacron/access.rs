@@ -10,6 +10,8 @@ use crate::credentials::{Credentials, InputError, Secret};
 
 /// The project to use with a cluster-wide credential.
 pub(super) const DEFAULT_PROJECT: &str = "default";
+/// The field that keeps the client from using the addresses that the nodes advertise.
+const FIXED: &str = "fixed_endpoints";
 /// Timeout of a call, including retries on other nodes.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -34,6 +36,9 @@ pub(crate) fn read(text: &str, profile: &str) -> Result<Credentials, InputError>
     let endpoints: Option<Vec<&str>> = endpoints.into_iter().flatten().map(Value::as_str).collect();
     let endpoints = endpoints.filter(|it| !it.is_empty()).ok_or_else(|| missing("endpoints"))?;
     fields.insert("endpoints".to_owned(), Secret::new(endpoints.join(",")));
+    if access.get(FIXED) == Some(&Value::Bool(true)) {
+        fields.insert(FIXED.to_owned(), Secret::new("true"));
+    }
     let project = access.get("project").and_then(Value::as_str).unwrap_or(DEFAULT_PROJECT);
     Ok(Credentials { endpoint: None, region: Some(project.to_owned()), fields })
 }
@@ -59,10 +64,11 @@ pub(super) fn connect(credentials: &Credentials, endpoint: &str) -> Result<Clien
         deadline: CALL_TIMEOUT,
         traceparent: None,
     };
-    Client::new(options).map_err(|error| {
+    let client = Client::new(options).map_err(|error| {
         let message = format!("cannot use the other cluster's access file: {error}");
         DriverError::new(ErrorKind::Permanent, message)
-    })
+    })?;
+    Ok(if credentials.fields.contains_key(FIXED) { client.with_fixed_endpoints() } else { client })
 }
 
 #[cfg(test)]

@@ -120,6 +120,9 @@ impl Lab {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes a quarter of an hour: make backup-faults"]
 async fn restic_accepts_what_a_day_of_faults_leaves() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     let seed = std::env::var("SEED").ok().and_then(|it| it.parse().ok());
     let seed = seed.unwrap_or_else(|| fastrand::u64(..));
     println!("SEED={seed}");

@@ -71,6 +71,9 @@ const SNAPSHOTS: &str = "snapshot list db -o csv --no-headers --columns name";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn replica_follows_its_vm_and_an_old_one_waits_for_a_user() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     let mut cluster = cluster(Hosts::Simulated).await;
     cluster.await_voters(3).await.unwrap();
     run(&cluster, "image create none");
@@ -103,6 +106,9 @@ async fn replica_follows_its_vm_and_an_old_one_waits_for_a_user() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "a measurement that takes five minutes"]
 async fn age_of_100_replicas() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     let cluster = start(ClusterOptions {
         profile: novacron_lab::Profile::Normal,
         ..options(Hosts::Simulated)

@@ -184,6 +184,9 @@ impl Lab {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "takes a quarter of an hour: make group-traffic"]
 async fn web_server_doubles_before_an_hourly_load_and_loses_no_request() {
+    if !novacron_lab::isolate_test() {
+        return;
+    }
     // The clocks move towards the real time, so that certificates are valid for this process too.
     let first_hour_s = (real_time_s() / 3_600 - LEARNING_HOURS - 1) * 3_600;
     let clock_offset_s = first_hour_s - 600 - real_time_s();

@@ -15,10 +15,11 @@ use crate::{
 const GUESTS: &[(&str, u32, u16)] =
     &[("web", RED, 1), ("db", RED, 2), ("shop", BLUE, 1), ("copy", PRIVATE[0], 1)];
 
-/// Describes the kernel of a host, without counters and indexes. Each element of a set is a line.
+/// Describes the kernel of a host, without counters and indexes. Each element of a set is a line. A new
+/// link is `UNKNOWN` for up to a second before the kernel calls it `UP`.
 fn kernel(host: u16) -> Vec<String> {
     let commands = r"
-        (ip -brief link; ip -brief -4 address) | sed 's/@if[0-9]*//'
+        (ip -brief link; ip -brief -4 address) | sed 's/@if[0-9]*//; s/ UNKNOWN / UP /'
         ip route show table all proto 110; ip -6 route show table all proto 110
         ip rule; ip -6 rule; ip neighbour show nud permanent; ip neighbour show proxy
         bridge fdb | grep dst || :

@@ -17,7 +17,6 @@ use crate::api::{
     list::{LazyRow, page},
 };
 
-#[tonic::async_trait]
 impl Alerts for Api {
     async fn list_alerts(
         &self,

@@ -20,7 +20,6 @@ use crate::api::{
     list::{LazyRow, page},
 };
 
-#[tonic::async_trait]
 impl BackupPolicies for Api {
     async fn set_backup_policy(&self, request: Request<v1::SetBackupPolicyRequest>) -> Reply {
         self.change(request, |message, _, _| {

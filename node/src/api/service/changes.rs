@@ -3,12 +3,11 @@
 
 use std::{
     collections::HashMap,
-    pin::Pin,
     sync::{Arc, LazyLock},
     time::Duration,
 };
 
-use futures_util::{Stream, StreamExt};
+use futures_util::StreamExt;
 use proto::{
     Method, v1,
     v1::{
@@ -26,15 +25,11 @@ use crate::api::{
 /// Most changes of one stream that are in progress at once.
 const IN_FLIGHT_MAX: usize = 256;
 
-#[tonic::async_trait]
 impl Changes for Api {
-    type MakeChangesStream =
-        Pin<Box<dyn Stream<Item = Result<v1::MakeChangesResponse, Status>> + Send>>;
-
     async fn make_changes(
         &self,
         request: Request<Streaming<v1::MakeChangesRequest>>,
-    ) -> Reply<Self::MakeChangesStream> {
+    ) -> Reply<proto::Messages<v1::MakeChangesResponse>> {
         let caller = auth::caller()?;
         let connection = request.extensions().get::<TcpConnectInfo>();
         let address = connection.and_then(TcpConnectInfo::remote_addr).map(|it| it.ip());

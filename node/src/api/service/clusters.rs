@@ -132,12 +132,11 @@ impl Api {
         let node = self.peer_client(leader, caller, TIMEOUT).ok()?;
         let freshness = Some(v1::Freshness { stale: true, ..Default::default() });
         let request = Request::new(v1::GetClusterRequest { freshness });
-        let remote = forward!(node, ClustersClient<_>, get_cluster, request);
+        let remote = forward!(node, ClustersClient, get_cluster, request);
         remote.ok().map(Response::into_inner).filter(|remote| remote.from_leader)
     }
 }
 
-#[tonic::async_trait]
 impl Clusters for Api {
     async fn get_cluster(&self, request: Request<v1::GetClusterRequest>) -> Reply<v1::Cluster> {
         let (caller, _, message) = request.into_parts();

@@ -18,7 +18,6 @@ use tonic::{Request, Response, Status};
 use super::hosts::host;
 use crate::api::{Api, Reply, change::not_found, errors};
 
-#[tonic::async_trait]
 impl Costs for Api {
     async fn list_costs(
         &self,

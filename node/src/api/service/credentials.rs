@@ -23,7 +23,6 @@ use crate::{
 
 const CREDENTIAL_TTL_DEFAULT_S: u32 = 90 * 24 * 3600;
 
-#[tonic::async_trait]
 impl Credentials for Api {
     async fn create_credential(
         &self,

@@ -10,7 +10,6 @@ use crate::api::{
     list::{LazyRow, page},
 };
 
-#[tonic::async_trait]
 impl DeletedVms for Api {
     async fn list_deleted_vms(
         &self,

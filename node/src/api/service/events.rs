@@ -1,9 +1,8 @@
 //! Events, and watches that resume on any node.
 
-use std::{collections::BTreeSet, pin::Pin, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
 use domain::Revision;
-use futures_util::Stream;
 use proto::{v1, v1::events_server::Events};
 use raft_store::Consistency;
 use tokio::time::Instant;
@@ -17,7 +16,6 @@ use crate::{
 /// Interval between bookmarks on an idle watch. A bookmark has no event, only the revision to resume from.
 const BOOKMARK_INTERVAL: Duration = Duration::from_secs(5);
 
-#[tonic::async_trait]
 impl Events for Api {
     async fn list_events(
         &self,
@@ -29,9 +27,10 @@ impl Events for Api {
         Ok(Response::new(v1::ListEventsResponse { events, revision, kept_since }))
     }
 
-    type WatchStream = Pin<Box<dyn Stream<Item = Result<v1::WatchResponse, Status>> + Send>>;
-
-    async fn watch(&self, request: Request<v1::WatchRequest>) -> Reply<Self::WatchStream> {
+    async fn watch(
+        &self,
+        request: Request<v1::WatchRequest>,
+    ) -> Reply<proto::Messages<v1::WatchResponse>> {
         let message = request.into_inner();
         let permit = self.watch_permits.acquire(&auth::caller()?)?;
         let view = match message.since_revision {

@@ -124,7 +124,6 @@ struct Scheduling {
     schedule: String,
 }
 
-#[tonic::async_trait]
 impl Hosts for Api {
     async fn get_host(&self, request: Request<v1::GetHostRequest>) -> Reply<v1::Host> {
         let message = request.into_inner();
@@ -173,7 +172,7 @@ impl Hosts for Api {
                     });
                 Ok(Response::new(v1::ListForeignVmsResponse { vms: vms.collect() }))
             }
-            HostLocation::Remote(node) => forward!(node, HostsClient<_>, list_foreign_vms, request),
+            HostLocation::Remote(node) => forward!(node, HostsClient, list_foreign_vms, request),
         }
     }
 
@@ -188,7 +187,7 @@ impl Hosts for Api {
             HostLocation::Local(host) => {
                 orphans::list(view.full_state()?, &host).await.map(Response::new)
             }
-            HostLocation::Remote(node) => forward!(node, HostsClient<_>, list_orphans, request),
+            HostLocation::Remote(node) => forward!(node, HostsClient, list_orphans, request),
         }
     }
 
@@ -203,7 +202,7 @@ impl Hosts for Api {
             HostLocation::Local(host) => {
                 orphans::delete(view.full_state()?, &host, message).await.map(Response::new)
             }
-            HostLocation::Remote(node) => forward!(node, HostsClient<_>, delete_orphan, request),
+            HostLocation::Remote(node) => forward!(node, HostsClient, delete_orphan, request),
         }
     }
 

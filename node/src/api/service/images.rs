@@ -105,7 +105,6 @@ fn key(project: Option<&Name>, name: &Name) -> String {
     }
 }
 
-#[tonic::async_trait]
 impl Images for Api {
     async fn create_image(&self, request: Request<v1::CreateImageRequest>) -> Reply {
         let message = request.get_ref();

@@ -33,7 +33,6 @@ fn secret_digest(sealer: &Sealer, secret: &str) -> String {
     URL_SAFE_NO_PAD.encode(sealer.keyed_hash(secret.as_bytes()))
 }
 
-#[tonic::async_trait]
 impl Issuers for Api {
     async fn create_issuer(&self, mut request: Request<v1::CreateIssuerRequest>) -> Reply {
         let message = request.get_mut();

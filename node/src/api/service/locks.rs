@@ -48,7 +48,6 @@ fn ticket_state(view: &CallerView, lock_key: &LockKey, ticket: TicketId) -> Tick
     }
 }
 
-#[tonic::async_trait]
 impl Locks for Api {
     async fn acquire_lock(
         &self,

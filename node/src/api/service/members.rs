@@ -25,7 +25,6 @@ fn member_key(
     Ok((view.scope(project)?, convert::name("issuer", issuer)?, identity))
 }
 
-#[tonic::async_trait]
 impl Members for Api {
     async fn add_member(&self, request: Request<v1::AddMemberRequest>) -> Reply {
         self.change(request, |message, view, _| {

@@ -11,7 +11,6 @@ use crate::api::{
     list::{LazyRow, page},
 };
 
-#[tonic::async_trait]
 impl MigrationPolicies for Api {
     async fn set_migration_policy(&self, request: Request<v1::SetMigrationPolicyRequest>) -> Reply {
         let message = request.get_ref();

@@ -31,7 +31,7 @@ const FROM_SLACK_S: u64 = 60;
 /// Sends a request to the other nodes concurrently. Returns their responses and the names of those that failed.
 macro_rules! query {
     ($others:expr, $method:ident, $message:expr) => {
-        query!($others, v1::monitoring_client::MonitoringClient<_> => $method, $message)
+        query!($others, v1::monitoring_client::MonitoringClient => $method, $message)
     };
     ($others:expr, $client:path => $method:ident, $message:expr) => {{
         let forwarded = $others.into_iter().map(|(name, node)| {
@@ -69,7 +69,6 @@ fn parted<A>(results: Vec<(String, Result<A, client::Error>)>) -> (Vec<A>, Vec<S
     (responses, unreachable)
 }
 
-#[tonic::async_trait]
 impl Monitoring for Api {
     async fn get_vm_metrics(&self, request: Request<v1::GetVmMetricsRequest>) -> Reply<v1::Series> {
         let (metadata, _, mut message) = request.into_parts();

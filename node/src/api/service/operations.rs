@@ -50,7 +50,6 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
 impl Operations for Api {
     async fn get_operation(
         &self,

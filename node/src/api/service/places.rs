@@ -12,7 +12,6 @@ use tonic::{Request, Response};
 
 use crate::api::{Api, Reply};
 
-#[tonic::async_trait]
 impl Places for Api {
     async fn list_territories(
         &self,

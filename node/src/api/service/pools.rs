@@ -28,7 +28,6 @@ fn find_pool(all: Vec<Pool>, text: &str) -> Result<Pool, Status> {
     Err(errors::rejected(convert::invalid("pool", message)))
 }
 
-#[tonic::async_trait]
 impl Pools for Api {
     async fn get_pool(&self, request: Request<v1::GetPoolRequest>) -> Reply<v1::Pool> {
         let message = request.into_inner();

@@ -15,7 +15,6 @@ use crate::api::{
     list::{LazyRow, page},
 };
 
-#[tonic::async_trait]
 impl Projects for Api {
     async fn create_project(&self, request: Request<v1::CreateProjectRequest>) -> Reply {
         let name = convert::name("name", &request.get_ref().name).map_err(errors::rejected)?;

@@ -58,7 +58,6 @@ fn regions_of(state: &State, provider: ProviderId) -> BTreeSet<String> {
     zones.map(|zone| zone.region.clone()).collect()
 }
 
-#[tonic::async_trait]
 impl Providers for Api {
     async fn create_provider(&self, mut request: Request<v1::CreateProviderRequest>) -> Reply {
         let message = request.get_mut();

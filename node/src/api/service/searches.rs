@@ -10,7 +10,6 @@ const LIMIT_MAX: u32 = 50;
 /// The longest name.
 const BYTES_MAX: usize = 63;
 
-#[tonic::async_trait]
 impl Searches for Api {
     async fn search(&self, request: Request<v1::SearchRequest>) -> Reply<v1::SearchResponse> {
         let v1::SearchRequest { q, limit, anywhere } = request.into_inner();

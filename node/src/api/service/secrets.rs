@@ -9,7 +9,6 @@ use crate::{
     sealing::Sealer,
 };
 
-#[tonic::async_trait]
 impl Secrets for Api {
     async fn get_data_key(&self, request: Request<v1::GetDataKeyRequest>) -> Reply<v1::DataKey> {
         let view = self.view(request.into_inner().freshness.as_ref()).await?;

@@ -22,7 +22,6 @@ fn with_cookie<T>(message: T, cookie: String) -> Reply<T> {
     Ok(response)
 }
 
-#[tonic::async_trait]
 impl Sessions for Api {
     async fn create_session(
         &self,

@@ -9,7 +9,6 @@ use tonic::{Request, Response};
 
 use crate::api::{Api, Reply, change::not_found};
 
-#[tonic::async_trait]
 impl Settings for Api {
     async fn list_settings(
         &self,

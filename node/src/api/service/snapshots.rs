@@ -30,7 +30,6 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
 impl Snapshots for Api {
     async fn create_snapshot(&self, request: Request<v1::CreateSnapshotRequest>) -> Reply {
         let name = convert::name("name", &request.get_ref().name).map_err(errors::rejected)?;

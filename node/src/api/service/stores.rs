@@ -53,7 +53,6 @@ fn updated_labels(
     Ok(Some(labels))
 }
 
-#[tonic::async_trait]
 impl Stores for Api {
     async fn create_store(&self, mut request: Request<v1::CreateStoreRequest>) -> Reply {
         let sealer = Sealer::new(&self.files.authority);

@@ -23,7 +23,6 @@ use crate::{
 const TOKEN_TTL_DEFAULT_S: u32 = 15 * 60;
 const TOKEN_TTL_MAX_S: u32 = 24 * 3600;
 
-#[tonic::async_trait]
 impl Tokens for Api {
     async fn create_token(
         &self,

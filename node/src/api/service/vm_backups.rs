@@ -21,7 +21,6 @@ use crate::api::{
     visible::{CallerView, redact_store_failure},
 };
 
-#[tonic::async_trait]
 impl VmBackups for Api {
     async fn create_backup(&self, request: Request<v1::CreateBackupRequest>) -> Reply {
         self.change(request, |message, view, operation| {

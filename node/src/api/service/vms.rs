@@ -40,7 +40,6 @@ use crate::api::{
 
 const MESSAGE: &str = "novacron.v1.Vm";
 
-#[tonic::async_trait]
 impl Vms for Api {
     async fn create_vm(&self, request: Request<v1::CreateVmRequest>) -> Reply {
         let id: VmId = new_id();
@@ -179,7 +178,7 @@ impl Vms for Api {
                     network_sent_bytes: usage.network_sent_bytes,
                 }))
             }
-            HostLocation::Remote(node) => forward!(node, VmsClient<_>, get_vm_usage, request),
+            HostLocation::Remote(node) => forward!(node, VmsClient, get_vm_usage, request),
         }
     }
 

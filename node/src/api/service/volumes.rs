@@ -12,7 +12,6 @@ use crate::api::{
     list::{LazyRow, page},
 };
 
-#[tonic::async_trait]
 impl Volumes for Api {
     async fn create_volume(&self, request: Request<v1::CreateVolumeRequest>) -> Reply {
         let message = request.get_ref();

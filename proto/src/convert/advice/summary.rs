@@ -120,28 +120,9 @@ fn month_costs(state: &State, project: Option<&Name>, month: Month) -> v1::Savin
 }
 
 /// Divides the cost of the finished days, because nodes report CPU time only for those.
-fn cost_of_cpu_hour(mut spent: Days, elapsed_ms: u64, cpu_seconds: u64) -> Option<u64> {
+pub fn cost_of_cpu_hour(mut spent: Days, elapsed_ms: u64, cpu_seconds: u64) -> Option<u64> {
     spent.0.truncate(usize::try_from(elapsed_ms / DAY_MS).ok()?);
     let micros =
         (u128::from(spent.total()) * u128::from(HOUR_S)).checked_div(cpu_seconds.into())?;
     u64::try_from(micros).ok().filter(|micros| *micros > 0)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn cost_of_a_cpu_hour_leaves_today_out() {
-        // The time since the month began, the used CPU seconds, and the cost of an hour.
-        for (elapsed_ms, seconds, expected) in [
-            (2 * DAY_MS + 1, 10 * HOUR_S, Some(30)),
-            (40 * DAY_MS, 10 * HOUR_S, Some(70)),
-            (DAY_MS, HOUR_S / 2, Some(200)),
-            (DAY_MS - 1, HOUR_S, None),
-            (2 * DAY_MS, 0, None),
-        ] {
-            assert_eq!(cost_of_cpu_hour(Days(vec![100, 200, 400]), elapsed_ms, seconds), expected);
-        }
-    }
 }

@@ -114,7 +114,7 @@ pub(super) async fn rehearse(session: &Session, project: String) -> Result<()> {
         mutation: session.mutation(false).await?,
         project: project.clone(),
     };
-    let outcome = call!(session, StandbysClient<_>, rehearse_standby, request).await?;
+    let outcome = call!(session, StandbysClient, rehearse_standby, request).await?;
     finish(session, &project, outcome, |run| run.result == "passed").await
 }
 
@@ -130,7 +130,7 @@ pub(super) async fn fail_over(
         force,
     };
     let check = request(session.mutation(true).await?);
-    call!(session, StandbysClient<_>, fail_over_standby, check).await?;
+    call!(session, StandbysClient, fail_over_standby, check).await?;
     let inbound = get(session, &project).await?.inbound.unwrap_or_default();
     let oldest = inbound.copies.iter().filter_map(|copy| copy.age_seconds).max().unwrap_or(0);
     let (cluster, age) = (plain(&inbound.cluster), duration(oldest.try_into().unwrap_or(u32::MAX)));
@@ -140,7 +140,7 @@ pub(super) async fn fail_over(
         ))
         .await?;
     let request = request(session.mutation(false).await?);
-    let outcome = call!(session, StandbysClient<_>, fail_over_standby, request).await?;
+    let outcome = call!(session, StandbysClient, fail_over_standby, request).await?;
     // Old data and a long time are no reason to fail here: the project runs.
     finish(session, &project, outcome, |run| {
         run.program != "failed" && run.vms.iter().all(|vm| vm.state != "failed")
@@ -154,14 +154,14 @@ pub(super) async fn switch_over(
 ) -> Result<()> {
     let request = |mutation| v1::SwitchOverStandbyRequest { mutation, project: project.clone() };
     let check = request(session.mutation(true).await?);
-    call!(session, StandbysClient<_>, switch_over_standby, check).await?;
+    call!(session, StandbysClient, switch_over_standby, check).await?;
     let outbound = get(session, &project).await?.outbound.unwrap_or_default();
     let (cluster, vms) = (plain(&outbound.cluster), count(outbound.copies.len(), "VM"));
     confirm
         .ask(&format!("Shut down {vms} of project {project}, and start them in cluster {cluster}?"))
         .await?;
     let request = request(session.mutation(false).await?);
-    let outcome = call!(session, StandbysClient<_>, switch_over_standby, request).await?;
+    let outcome = call!(session, StandbysClient, switch_over_standby, request).await?;
     if session.no_wait {
         return session.report(&format!("switchover of project {project} begun"), outcome);
     }

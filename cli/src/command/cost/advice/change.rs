@@ -38,15 +38,15 @@ impl Action<'_> {
             Action::Apply(when) => {
                 let when = when.to_owned();
                 let request = v1::ApplyAdviceRequest { mutation, advice, when, lose_disks };
-                call!(session, AdvisorClient<_>, apply_advice, request).await?
+                call!(session, AdvisorClient, apply_advice, request).await?
             }
             Action::Undo => {
                 let request = v1::UndoAdviceRequest { mutation, advice, lose_disks };
-                call!(session, AdvisorClient<_>, undo_advice, request).await?
+                call!(session, AdvisorClient, undo_advice, request).await?
             }
             Action::Dismiss => {
                 let request = v1::DismissAdviceRequest { mutation, advice };
-                call!(session, AdvisorClient<_>, dismiss_advice, request).await?
+                call!(session, AdvisorClient, dismiss_advice, request).await?
             }
         };
         Ok(())

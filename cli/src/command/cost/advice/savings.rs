@@ -61,7 +61,7 @@ pub(super) async fn list(session: &Session, project: String) -> Result<()> {
     let ledger = loop {
         let (project, page) = (project.clone(), Some(page(PAGE_SIZE, token)));
         let request = v1::ListSavingsRequest { project, page, freshness: session.freshness() };
-        let mut response = call!(session, AdvisorClient<_>, list_savings, request).await?;
+        let mut response = call!(session, AdvisorClient, list_savings, request).await?;
         savings.append(&mut response.savings);
         if response.next_page_token.is_empty() {
             break v1::ListSavingsResponse { savings, ..response };

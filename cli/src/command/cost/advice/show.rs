@@ -62,7 +62,7 @@ pub(super) async fn list(session: &Session, project: String, all: bool) -> Resul
     let plan = loop {
         let (project, page) = (project.clone(), Some(page(PAGE_SIZE, token)));
         let request = v1::ListAdviceRequest { project, all, page, freshness: session.freshness() };
-        let mut response = call!(session, AdvisorClient<_>, list_advice, request).await?;
+        let mut response = call!(session, AdvisorClient, list_advice, request).await?;
         rows.append(&mut response.advice);
         if response.next_page_token.is_empty() {
             break response;

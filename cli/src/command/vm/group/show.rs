@@ -88,7 +88,7 @@ pub(super) async fn groups(session: &Session, options: &network::List) -> Result
     let (project, page) = options.scope(session);
     let columns = showing(COLUMNS, "PROJECT", project == "-");
     let request = v1::ListVmGroupsRequest { project, page, freshness: None };
-    let (groups, _) = all_pages!(session, VmGroupsClient<_>, list_vm_groups, request, vm_groups);
+    let (groups, _) = all_pages!(session, VmGroupsClient, list_vm_groups, request, vm_groups);
     show_manifest(session, &groups).unwrap_or_else(|| session.output.rows(&groups, &columns))
 }
 
@@ -138,7 +138,7 @@ pub(super) fn problem(session: &Session, group: &v1::VmGroup) -> Option<String> 
 pub(super) async fn why(session: &Session, Target { name, project }: Target) -> Result<()> {
     let (project, freshness) = (project.resolve(session), session.freshness());
     let request = v1::GetVmGroupRequest { project, vm_group: name, freshness };
-    let explanation = call!(session, VmGroupsClient<_>, explain_vm_group, request).await?;
+    let explanation = call!(session, VmGroupsClient, explain_vm_group, request).await?;
     if session.output.is_structured() {
         return session.output.row(&explanation, &[]);
     }
@@ -159,7 +159,7 @@ pub(super) async fn history(
     let (project, freshness) = (project.resolve(session), session.freshness());
     let request =
         v1::GetVmGroupHistoryRequest { project, vm_group: name, since_seconds, freshness };
-    let history = call!(session, VmGroupsClient<_>, get_vm_group_history, request).await?;
+    let history = call!(session, VmGroupsClient, get_vm_group_history, request).await?;
     let samples = if forecast { history.forecast } else { history.samples };
     if forecast && samples.is_empty() && session.output.is_table() {
         session.hint("there is no forecast: the group has no target, or too little history");

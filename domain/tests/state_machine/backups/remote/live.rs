@@ -186,8 +186,13 @@ fn guest_is_resumed_at_the_target_and_not_started() {
 fn random_walks_lose_or_double_the_guest_only_with_a_planted_error() {
     let (start, events) =
         (Walk::new(), proptest::collection::vec((0..25_u8, 0..2_usize, any::<usize>()), 120));
-    let search =
-        |bug| first_violation(64, &events, |events| Walk { bug, ..start.clone() }.run(events));
+    let search = |bug: Option<Bug>| {
+        first_violation(
+            if bug.is_some() { 64 } else { crate::cases::cases(64) },
+            &events,
+            |events| Walk { bug, ..start.clone() }.run(events),
+        )
+    };
     assert_eq!(search(None), None);
     for bug in [
         Bug::TargetResumesWithoutAnOrder,

@@ -11,7 +11,6 @@ use crate::api::{
     list::{LazyRow, page},
 };
 
-#[tonic::async_trait]
 impl Replicas for Api {
     async fn get_replica(&self, request: Request<v1::GetReplicaRequest>) -> Reply<v1::Replica> {
         let message = request.into_inner();

@@ -33,10 +33,7 @@ impl Drop for ScratchDirectory {
 
 type Chunks = Pin<Box<dyn Stream<Item = Result<v1::BackUpResponse, Status>> + Send>>;
 
-#[tonic::async_trait]
 impl Backups for Api {
-    type BackUpStream = Chunks;
-
     async fn back_up(&self, _: Request<v1::BackUpRequest>) -> Reply<Chunks> {
         let busy = |_| {
             Status::resource_exhausted(

@@ -11,7 +11,6 @@ use tonic::{Request, Response};
 use super::run_blocking;
 use crate::api::{Api, Reply, visible::CallerView};
 
-#[tonic::async_trait]
 impl Advisor for Api {
     async fn list_advice(
         &self,

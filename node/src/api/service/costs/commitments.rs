@@ -16,7 +16,6 @@ use crate::api::{
     visible::CallerView,
 };
 
-#[tonic::async_trait]
 impl Commitments for Api {
     async fn set_commitment(&self, request: Request<v1::SetCommitmentRequest>) -> Reply {
         self.change(request, |message, view, _| {

@@ -36,7 +36,6 @@ const RATE_MIN: u64 = 32 << 10;
 /// Largest file, bytes (1 TiB).
 const FILE_BYTES_MAX: u64 = 1 << 40;
 
-#[tonic::async_trait]
 impl Uploads for Api {
     async fn upload_image_file(
         &self,
@@ -121,7 +120,7 @@ impl Api {
             let holder =
                 holder.ok_or_else(|| errors::rejected(invalid("holder", "is not a node")))?;
             let node = self.peer_client(holder, request.metadata(), NODE_TIMEOUT)?;
-            return forward!(node, ImagesClient<_>, upload_image_piece, request);
+            return forward!(node, ImagesClient, upload_image_piece, request);
         }
         let v1::UploadImagePieceRequest { upload, size_bytes, offset, data, .. } =
             request.into_inner();

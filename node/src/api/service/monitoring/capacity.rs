@@ -35,7 +35,7 @@ impl Api {
         let unchanged = v1::GetCapacityForecastRequest::default();
         let ((uses, silent), (others, _)) = tokio::join!(
             async { query!(peers(), list_host_use, v1::ListUseRequest::default()) },
-            async { query!(peers(), ForecastsClient<_> => get_capacity_forecast, unchanged) },
+            async { query!(peers(), ForecastsClient => get_capacity_forecast, unchanged) },
         );
         let uses = uses.into_iter().flat_map(|it| it.uses).chain(self.local_host_usage(state));
         let uses = uses.filter_map(|row| Some((row.name, row.sample?))).collect();

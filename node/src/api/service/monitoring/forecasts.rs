@@ -24,7 +24,6 @@ use crate::{
 /// Timeout for the node that measures, which may itself wait for another node.
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(PEER_TIMEOUT.as_secs() + 2);
 
-#[tonic::async_trait]
 impl Forecasts for Api {
     async fn get_vm_forecast(
         &self,
@@ -35,7 +34,7 @@ impl Forecasts for Api {
         let vm = view.vm(&message.project, &message.vm)?;
         if let Some((_, node)) = view.host(vm)
             && let Some(peer) = self.measuring_peer(&view, node, &metadata)
-            && let Ok(response) = forward!(peer, ForecastsClient<_>, get_vm_forecast, request)
+            && let Ok(response) = forward!(peer, ForecastsClient, get_vm_forecast, request)
         {
             return Ok(response);
         }
@@ -64,7 +63,7 @@ impl Forecasts for Api {
         let host = host(view.full_state()?, &message.host);
         let host = host.ok_or_else(|| errors::rejected(not_found("host", &message.host)))?;
         if let Some(peer) = self.measuring_peer(&view, host.node, &metadata)
-            && let Ok(response) = forward!(peer, ForecastsClient<_>, get_host_forecast, request)
+            && let Ok(response) = forward!(peer, ForecastsClient, get_host_forecast, request)
         {
             return Ok(response);
         }

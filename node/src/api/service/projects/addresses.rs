@@ -21,7 +21,6 @@ fn optional_vm(view: &CallerView, project: &str, text: &str) -> Result<Option<Vm
     (!text.is_empty()).then(|| view.vm(project, text).map(|vm| vm.id)).transpose()
 }
 
-#[tonic::async_trait]
 impl Addresses for Api {
     async fn create_address(&self, request: Request<v1::CreateAddressRequest>) -> Reply {
         self.change(request, |message, view, _| {

@@ -10,7 +10,6 @@ use crate::api::{
     list::{LazyRow, page},
 };
 
-#[tonic::async_trait]
 impl Firewalls for Api {
     async fn create_firewall(&self, request: Request<v1::CreateFirewallRequest>) -> Reply {
         self.change(request, |message, view, _| {

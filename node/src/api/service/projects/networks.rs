@@ -69,7 +69,6 @@ impl CallerView {
     }
 }
 
-#[tonic::async_trait]
 impl Networks for Api {
     async fn create_network(&self, request: Request<v1::CreateNetworkRequest>) -> Reply {
         self.change(request, |message, view, _| view.create_network(message)).await

@@ -46,7 +46,7 @@ impl Api {
                     adoptable,
                 ))))
             }
-            HostLocation::Remote(node) => forward!(node, VmsClient<_>, get_adoptable_vm, request),
+            HostLocation::Remote(node) => forward!(node, VmsClient, get_adoptable_vm, request),
         }
     }
 
@@ -55,7 +55,7 @@ impl Api {
         let row = find_host(&view, &request.get_ref().host)?;
         match self.locate_host(&view, row.id, request.metadata())? {
             HostLocation::Local(local) => self.adopt_on_local_host(&local, request).await,
-            HostLocation::Remote(node) => forward!(node, VmsClient<_>, adopt_vm, request),
+            HostLocation::Remote(node) => forward!(node, VmsClient, adopt_vm, request),
         }
     }
 

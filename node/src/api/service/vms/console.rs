@@ -34,7 +34,7 @@ impl Api {
         let host = match self.locate_host(&view, instance.host, request.metadata())? {
             HostLocation::Local(host) => host,
             HostLocation::Remote(node) => {
-                return forward!(node, VmsClient<_>, get_console_log, request);
+                return forward!(node, VmsClient, get_console_log, request);
             }
         };
         let bytes_max = match message.bytes_max {
@@ -60,7 +60,7 @@ impl Api {
                 let screenshot = async { host.driver.screen()?.screenshot(instance.vm).await };
                 Ok(Response::new(v1::Picture { png: call_driver(screenshot).await? }))
             }
-            HostLocation::Remote(node) => forward!(node, VmsClient<_>, get_picture, request),
+            HostLocation::Remote(node) => forward!(node, VmsClient, get_picture, request),
         }
     }
 
@@ -80,13 +80,7 @@ impl Api {
 
 type GuestInput = Streaming<v1::AttachConsoleRequest>;
 
-#[tonic::async_trait]
 impl Consoles for Api {
-    type AttachConsoleStream = GuestOutput;
-    type AttachScreenStream = GuestOutput;
-    type AttachSshStream = GuestOutput;
-    type AttachMigrationStream = GuestOutput;
-
     async fn attach_console(&self, request: Request<GuestInput>) -> Reply<GuestOutput> {
         self.attach(GuestPort::Console, request).await
     }

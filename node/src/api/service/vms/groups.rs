@@ -24,7 +24,6 @@ use crate::{
 /// The time for which a manual count without an end holds.
 const MANUAL_COUNT_DEFAULT_MS: u64 = 3_600_000;
 
-#[tonic::async_trait]
 impl VmGroups for Api {
     async fn create_vm_group(&self, request: Request<v1::CreateVmGroupRequest>) -> Reply {
         self.change(request, |message, view, _| {

@@ -154,7 +154,6 @@ fn clip(bytes: &[u8], bytes_max: usize) -> Vec<u8> {
     bytes[..bytes.len().min(bytes_max)].to_vec()
 }
 
-#[tonic::async_trait]
 impl Guests for Api {
     async fn check_guest_access(
         &self,

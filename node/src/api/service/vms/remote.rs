@@ -143,7 +143,6 @@ async fn check_target(
     Ok(check.await)
 }
 
-#[tonic::async_trait]
 impl RemoteMigrations for Api {
     async fn estimate_migration(
         &self,
@@ -207,7 +206,7 @@ impl RemoteMigrations for Api {
         let host = match self.locate_host(&view, host, request.metadata())? {
             HostLocation::Local(host) => host,
             HostLocation::Remote(node) => {
-                return forward!(node, RemoteMigrationsClient<_>, write_blocks, request);
+                return forward!(node, RemoteMigrationsClient, write_blocks, request);
             }
         };
         let v1::WriteBlocksRequest { extents, data, last, .. } = request.into_inner();

@@ -48,7 +48,6 @@ fn read_witness(
     Ok(Some(Witness { provider: provider.id, project, ttl_s }))
 }
 
-#[tonic::async_trait]
 impl Standbys for Api {
     async fn set_standby(&self, request: Request<v1::SetStandbyRequest>) -> Reply {
         let message = request.get_ref();

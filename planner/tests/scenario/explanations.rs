@@ -1,16 +1,18 @@
 //! Scenarios for a group of 2 to 20 VMs with 2 vCPUs. A row has the minute after a Monday's midnight, what happens, and
 //! the expected explanation: its summary, the decisive source in brackets, and a part of each note after `|`.
 
+use std::sync::Arc;
+
 use domain::{
-    Revision,
+    Revision, State,
     id::VmGroupId,
     name::Name,
     schedule::Schedule,
     vm::VmSpec,
-    vm_group::{ManualCount, Rules, Template},
+    vm_group::{ManualCount, Rules, Template, VmGroup},
 };
 
-use super::{explain::explain_with_budget, *};
+use novacron_planner::vm_group::{Measurement, Tracker, explain_with_budget};
 
 const MONDAY_S: u64 = 1_799_020_800;
 

@@ -1,0 +1,56 @@
+//! The attempts of one call. This code is not generic, so that it is not compiled again for each call.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use tokio::time::{Instant, Sleep, sleep_until};
+use tonic::{Request, Status, transport::Channel};
+
+use crate::{Client, Error, error, retry_delays};
+
+pub(crate) struct Attempts<'a> {
+    client: &'a Client,
+    pub(crate) deadline: Instant,
+    /// The index of the node that the current attempt uses.
+    node: usize,
+    delays: Box<dyn Iterator<Item = Duration> + Send>,
+    /// The last error of each address.
+    errors: BTreeMap<String, Status>,
+}
+
+impl Attempts<'_> {
+    pub(crate) fn new(client: &Client) -> Attempts<'_> {
+        let (deadline, delays) = (Instant::now() + client.deadline, Box::new(retry_delays()));
+        Attempts { client, deadline, node: 0, delays, errors: BTreeMap::new() }
+    }
+
+    /// Returns the channel and the headers for the next attempt.
+    pub(crate) fn begin(&mut self) -> (Channel, Request<()>) {
+        self.node = self.client.nodes.current();
+        let left = self.deadline.saturating_duration_since(Instant::now());
+        (self.client.nodes.get(self.node).channel, self.client.request((), left))
+    }
+
+    /// Returns the delay before the next attempt, or the error that ends the call.
+    pub(crate) fn failed(&mut self, status: Status) -> Result<Sleep, Error> {
+        match error::is_retryable(&status) {
+            true => self.switch_node(status),
+            false => Err(Error::Refused(Box::new(status))),
+        }
+    }
+
+    /// Like [`Attempts::failed`], for a node that has not responded.
+    pub(crate) fn timed_out(&mut self) -> Result<Sleep, Error> {
+        self.switch_node(Status::deadline_exceeded("the request timed out"))
+    }
+
+    fn switch_node(&mut self, status: Status) -> Result<Sleep, Error> {
+        let nodes = &self.client.nodes;
+        self.errors.insert(nodes.get(self.node).address.to_string(), status);
+        nodes.switch_to_next(self.node);
+        let next = Instant::now() + self.delays.next().unwrap_or_default();
+        if next >= self.deadline {
+            return Err(error::all_unreachable(std::mem::take(&mut self.errors)));
+        }
+        Ok(sleep_until(next))
+    }
+}
