@@ -72,7 +72,8 @@ const VOLUME: &str = "/dev/$(grep -l 0 /sys/block/vd[c-z]/ro | cut -d/ -f4)";
 
 /// Continues the numbers on the disk and on the volume, and prints each once both have it.
 fn start_writer(cluster: &Cluster) {
-    let next = "$(($(strings -n 1 /dev/vdb | wc -l) + 1))";
+    // The volume is written last, so it can lack the disk's last number.
+    let next = "$(($(strings -n 1 $v | wc -l) + 1))";
     let write = "echo $n | dd of=$d bs=4k seek=$((2*n)) conv=sync,fsync 2>/dev/null";
     let each = format!("for d in /dev/vdb $v; do {write}; done");
     let repeat = format!("while {each}; do echo wrote=$n.; n=$((n+1)); sleep 0.25; done");
@@ -247,6 +248,7 @@ async fn project_survives_a_lost_site_as_rehearsed_and_returns() {
     assert!(ber.guest_pids(0).is_empty());
     link.send_replace(true);
     start_writer(&muc);
+    await_written(&muc, survived + 5);
     await_update(&ber);
     await_output(&muc, "standby switchover default", "");
     await_output(&ber, "standby report default", "passed");
