@@ -23,9 +23,9 @@ struct Call {
     output: String,
     /// The function in `src/grpc.rs` for its kind of call.
     kind: &'static str,
-    /// What the handler receives.
+    /// The type of the handler's argument.
     request: String,
-    /// What the handler returns.
+    /// The type of the handler's result.
     response: String,
 }
 
