@@ -16,8 +16,11 @@ use raft_store::until_next_interval;
 use tokio::time::Instant;
 
 use super::{
-    HostState, instance::with_timeout, machine_record, rented::operation_if_preempted,
-    zone::is_deleting,
+    HostState,
+    instance::with_timeout,
+    machine_record,
+    rented::operation_if_preempted,
+    zone::{is_deleting, is_failed_launch},
 };
 use crate::context::wall_ms;
 
@@ -64,10 +67,10 @@ impl HostState {
             if is_busy || inspect_errors.contains_key(&instance.vm) {
                 continue;
             }
-            if is_zone && is_deleting(state, instance) {
+            let (driver, seen) = (&*self.context.host.driver, observed.get(&instance.vm));
+            if is_zone && (is_deleting(state, instance) || is_failed_launch(instance, seen)) {
                 continue;
             }
-            let (driver, seen) = (&*self.context.host.driver, observed.get(&instance.vm));
             let is_outdated =
                 seen.is_some() && machine_record::is_outdated(driver, state, instance);
             let machine_report = || is_outdated.then(|| report_of(instance, seen));

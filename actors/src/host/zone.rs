@@ -7,7 +7,11 @@ use std::{
     time::Duration,
 };
 
-use domain::{Fence, State, id::VmId, instance::Instance};
+use domain::{
+    Fence, State,
+    id::VmId,
+    instance::{EndReason, Instance, ObservedState, Phase},
+};
 use drivers::{DriverError, ErrorKind, Observation, Orphan};
 use futures_util::{StreamExt, stream};
 use raft_store::Consistency;
@@ -60,6 +64,13 @@ fn key(id: &str) -> Option<(VmId, Fence)> {
 /// Whether an instance's VM is being deleted. Then only the release reports on its machine.
 pub(super) fn is_deleting(state: &State, instance: &Instance) -> bool {
     state.vms.get(&instance.vm).is_some_and(|vm| vm.deleting)
+}
+
+/// Whether a new machine has crashed before its first report. `Prepare` deletes it, and the VM is placed again. A report
+/// would make it count as rented, and its deletion as a loss.
+pub(super) fn is_failed_launch(instance: &Instance, seen: Option<&Observation>) -> bool {
+    instance.phase == Phase::Reserved
+        && seen.is_some_and(|seen| seen.observed == ObservedState::Stopped(EndReason::Crashed))
 }
 
 impl HostState {

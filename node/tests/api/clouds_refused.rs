@@ -65,6 +65,25 @@ async fn one_refusal_does_not_close_a_provider() {
     lab.cluster.stop().await;
 }
 
+/// The zone is swept while the failed machine waits for its deletion, whose response is then lost.
+#[tokio::test(flavor = "multi_thread")]
+async fn failed_launch_is_replaced_even_if_its_deletion_is_refused_at_first() {
+    let endpoint = "cloud-that-keeps-a-failed-machine";
+    let (lab, cloud) = (with_rented_vm(endpoint).await, Simulated::shared(endpoint, REGION));
+    let client = lab.client();
+    cloud.inject(Fault::FailLaunch);
+    let created = create_vm(&client, "db", spec_at(PROVIDER)).await.unwrap();
+    while cloud.pending_faults() == [Fault::FailLaunch] {
+        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+    }
+    (0..3).for_each(|_| cloud.inject(Fault::Refuse(ErrorKind::Throttled)));
+    cloud.inject(Fault::LoseResponse);
+    let operation = wait_done(&client, &created).await;
+    assert_eq!(operation.status, "done", "{}", operation.message);
+    assert_eq!(cloud.billed_machines().len(), 2);
+    lab.cluster.stop().await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn closed_provider_reopens_when_the_cloud_accepts_the_credentials() {
     let endpoint = "cloud-that-recovers";
