@@ -17,6 +17,8 @@ mod forecasts;
 mod optimisers;
 #[path = "scenario/replicas.rs"]
 mod replicas;
+#[path = "scenario/scores.rs"]
+mod scores;
 #[path = "scenario/vm_groups.rs"]
 mod vm_groups;
 #[path = "scenario/wake.rs"]

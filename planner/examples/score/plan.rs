@@ -8,10 +8,15 @@ use novacron_planner::{
 };
 use serde::Deserialize;
 
-use crate::{Result, micros};
+use super::{above, micros};
+
+pub(super) const HEADER: &str =
+    "machines and regions | saved | above NovaCron's bound | above the given bound";
 
 #[derive(Deserialize)]
-struct Case {
+pub(super) struct Case {
+    name: String,
+    bound: Option<f64>,
     hours: f64,
     disturb_usd: f64,
     regions: Vec<Region>,
@@ -47,8 +52,10 @@ struct Vm {
     offer: usize,
 }
 
-pub fn respond(line: &str) -> Result<String> {
-    let case: Case = serde_json::from_str(line)?;
+pub(super) fn row(case: &Case) -> Result<String, String> {
+    if !case.has_valid_indices() {
+        return Err("it names a region, an offer or an app that does not exist".to_owned());
+    }
     let mut catalogues = vec![Vec::new(); case.regions.len()];
     case.offers.iter().enumerate().for_each(|(index, offer)| catalogues[offer.0].push(index));
     let mut limits: Vec<_> = case.regions.iter().map(|region| region.cpus_max).collect();
@@ -63,14 +70,27 @@ pub fn respond(line: &str) -> Result<String> {
     }
     let variants: Vec<_> = case.apps.iter().map(|it| case.variants(it, &catalogues)).collect();
     let items = case.apps.iter().zip(&variants).zip(&pairs).map(|((service, variants), pairs)| {
-        variants.iter().map(|offers| case.choice(service, offers, pairs)).collect()
+        variants.iter().map(|offers| case.choice(service, offers, pairs)).collect::<Vec<_>>()
     });
-    let solution = solve(Problem { items: items.collect(), limits }, STEPS);
-    let apps: Vec<_> = variants.iter().zip(solution.chosen).map(|(all, it)| &all[it]).collect();
-    Ok(format!(r#"{{"apps":{apps:?},"bound":{}}}"#, solution.bound as f64 / 1e6))
+    let items: Vec<_> = items.collect();
+    let solution = solve(Problem { items: items.clone(), limits }, STEPS);
+    let present: u64 = items.iter().map(|choices| choices[0].cost).sum();
+    let cost = items.iter().zip(solution.chosen).map(|(choices, it)| choices[it].cost).sum();
+    let saved = 100.0 * (1.0 - cost as f64 / present as f64);
+    let [own, given] = [Some(solution.bound), case.bound.map(micros)].map(|it| above(cost, it));
+    Ok(format!("{} | {saved:.1} % | {own} | {given}", case.name))
 }
 
 impl Case {
+    fn has_valid_indices(&self) -> bool {
+        self.offers.iter().all(|offer| offer.0 < self.regions.len())
+            && self.apps.iter().all(|service| {
+                service.on < self.regions.len()
+                    && usize::try_from(service.apart).ok().is_none_or(|it| it < self.apps.len())
+                    && service.vms.iter().all(|vm| vm.offer < self.offers.len())
+            })
+    }
+
     fn cost(&self, vm: &Vm, offer: usize) -> u64 {
         let change = if offer == vm.offer { 0.0 } else { self.disturb_usd };
         micros(self.offers[offer].4 * self.hours + change)

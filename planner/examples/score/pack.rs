@@ -1,6 +1,6 @@
 //! Translates a case of hosts and VMs for the packing optimiser.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use novacron_planner::{
     improve::STEPS,
@@ -8,10 +8,15 @@ use novacron_planner::{
 };
 use serde::Deserialize;
 
-use crate::{Result, micros};
+use super::{above, micros};
+
+pub(super) const HEADER: &str =
+    "hosts in use | VMs | above NovaCron's bound | above the given bound";
 
 #[derive(Deserialize)]
-struct Case {
+pub(super) struct Case {
+    name: String,
+    bound: Option<f64>,
     /// CPUs, memory and cost.
     hosts: Vec<(f64, f64, f64)>,
     /// CPUs, memory and anti-affinity group; -1 for none.
@@ -31,8 +36,10 @@ impl Rules for Case {
     }
 }
 
-pub fn respond(line: &str) -> Result<String> {
-    let mut case: Case = serde_json::from_str(line)?;
+pub(super) fn row(mut case: Case) -> Result<String, String> {
+    if case.on.iter().any(|host| *host >= case.hosts.len()) {
+        return Err("`on` names a host that does not exist".to_owned());
+    }
     let size = |cpus, memory| [micros(cpus), micros(memory), 0, 0];
     let mut problem = Problem { moves_max: case.moves_max, ..Problem::default() };
     for &(cpus, memory, cost) in &case.hosts {
@@ -45,6 +52,8 @@ pub fn respond(line: &str) -> Result<String> {
         }
     }
     let packing = solve(&problem, &case, STEPS).ok_or("the VMs do not fit")?;
-    let on: Vec<_> = packing.bins.into_iter().flatten().collect();
-    Ok(format!(r#"{{"on":{on:?},"bound":{}}}"#, problem.bound() as f64 / 1e6))
+    let used: BTreeSet<_> = packing.bins.into_iter().flatten().collect();
+    let cost = used.into_iter().map(|bin| problem.bins[bin].cost).sum();
+    let [own, given] = [Some(problem.bound()), case.bound.map(micros)].map(|it| above(cost, it));
+    Ok(format!("{} | {} | {own} | {given}", case.name, case.vms.len()))
 }

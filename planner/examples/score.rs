@@ -1,0 +1,26 @@
+//! `make score FILES=…` scores the planner's forecasts, sizes, VM groups and plans. docs/scores.md has the formats.
+#![allow(clippy::print_stdout, clippy::print_stderr, reason = "the scores go to the terminal")]
+
+#[path = "score/report.rs"]
+mod report;
+
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    let files: Vec<String> = std::env::args().skip(1).collect();
+    if files.is_empty() {
+        eprintln!("usage: score FILE…; docs/scores.md has the formats");
+        return ExitCode::from(2);
+    }
+    for file in files {
+        let text = std::fs::read_to_string(&file).map_err(|error| error.to_string());
+        match text.and_then(|text| report::of(&text)) {
+            Ok(report) => println!("{report}"),
+            Err(error) => {
+                eprintln!("{file}: {error}");
+                return ExitCode::FAILURE;
+            }
+        }
+    }
+    ExitCode::SUCCESS
+}
