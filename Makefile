@@ -55,8 +55,13 @@ demo-down: ## Clean up after demos and tests that crashed.
 	target/debug/novacron-demo --down
 
 .PHONY: dev
-dev: ## Run a three-node cluster with simulated hosts in one process. Ctrl-C stops it.
-	cargo run --quiet -- dev
+dev: ## Build novacron, and run a sample cluster with simulated hosts and its dashboard. Ctrl-C stops it.
+	cargo run -- dev --sample
+
+.PHONY: score
+score: ## Score forecasts and advice on your traces; see docs/scores.md. FILES=…
+	@scripts/cargo-all build --quiet --example score
+	@target/debug/examples/score $(FILES)
 
 .PHONY: test
 test: ## Run the tests that need only a compiler, and list the skipped ones. SEEDS=5 CASES_PERCENT=25
@@ -208,7 +213,7 @@ bench: ## Compare the package's programs with etcd, Incus, virsh and the disk; w
 	scripts/packages
 	scripts/peers
 	scripts/release-build
-	cargo build --profile quick -p novacron-benchmarks -p novacron-lab
+	cargo build --profile quick --config profile.quick.opt-level=3 -p novacron-benchmarks -p novacron-lab
 	cp target/quick/{benchmarks,novacron-driver-simulator,novacron-lab-{power,reaper,rpc-proxy,watchdog}} target/optimised/
 	PATH="$(CURDIR)/target/peers/usr/bin:$$PATH" target/optimised/benchmarks $(if $(ROWS),--row $(ROWS)) --page docs/benchmarks.md --json docs/benchmarks.json
 
@@ -239,6 +244,11 @@ web-check: ## Type-check the dashboard, and check that web/dist is up to date.
 .PHONY: web-test
 web-test: ## Test the dashboard in a browser against a cluster with simulated hosts; needs `scripts/cargo-all build` and Chromium. CHROMIUM=…
 	scripts/web test
+
+.PHONY: pictures
+pictures: ## Take the README's pictures from the sample cluster; needs `scripts/cargo-all build`, Chromium and pngquant.
+	scripts/web install
+	scripts/offline node web/dev/pictures.mjs
 
 .PHONY: web-guests
 web-guests: ## Test a real VM in the dashboard: keyboard, screen, migration and rollback; needs root, Node 18, npm and Chromium. CHROMIUM=…

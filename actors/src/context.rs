@@ -5,17 +5,14 @@ mod local_host;
 mod local_network;
 mod zones;
 
-use std::{
-    path::PathBuf,
-    sync::Arc,
-    time::{Duration, SystemTime, UNIX_EPOCH},
-};
+use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use domain::{
     advice::AdviceCommand, alert::Severity, envelope::Command, id::OperationId, name::Name,
 };
 use newtype_uuid::GenericUuid;
 use raft_store::Store;
+pub(crate) use raft_store::wall_clock::wall_ms;
 
 use crate::{
     backup_program::{BackupProgram, Secrets},
@@ -158,10 +155,4 @@ pub enum ReceiverKind {
 /// Returns a new id, from which the state machine derives those of a change's operations.
 pub(crate) fn new_seed() -> OperationId {
     OperationId::from_untyped_uuid(uuid::Uuid::now_v7())
-}
-
-/// Returns the wall clock, Unix milliseconds.
-pub(crate) fn wall_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }

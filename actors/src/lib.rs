@@ -55,7 +55,7 @@ pub use files::{ImageFiles, IncomingFile};
 pub use group_loads::{GroupForecast, GroupLoads};
 pub use host::local_launch_spec;
 pub use leader::membership;
-pub use monitor::{Allocated, GroupSample, Monitor, SeriesSubject};
+pub use monitor::{Allocated, GroupSample, Monitor, SeriesSubject, allocations};
 pub use periodic::{PeriodicTask, RunsOn, TaskEntry};
 pub use root::ActorSystem;
 pub use series::{Sample, Statistic, Step};

@@ -1,11 +1,13 @@
 //! The usage history of VMs and hosts, stored on their own node. Every node also stores the history of VM groups and
 //! of the cluster's allocation.
 
+mod allocation;
 mod group;
 mod host_loads;
 mod peaks;
 mod shortage;
 
+pub use allocation::{Allocated, allocations};
 pub use group::GroupSample;
 pub(crate) use host_loads::HostLoads;
 pub(crate) use peaks::{PeaksByVm, summary_day};
@@ -20,7 +22,6 @@ use std::{
         Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
-    time::UNIX_EPOCH,
 };
 
 use domain::{
@@ -28,7 +29,10 @@ use domain::{
     id::{HostId, PoolId, VmGroupId, VmId},
 };
 
-use crate::series::{Sample, Series, Statistic, Step};
+use crate::{
+    context::wall_ms,
+    series::{Sample, Series, Statistic, Step},
+};
 
 /// The subject of a time series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,35 +58,6 @@ impl SeriesSubject {
             SeriesSubject::Cluster => "cluster".to_owned(),
             SeriesSubject::Pool(id) => format!("pool-{id}"),
         }
-    }
-}
-
-/// Allocated capacity, as a series stores it.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Allocated {
-    /// The number of vCPUs.
-    pub cpus: f32,
-    /// Memory, bytes.
-    pub memory_bytes: f32,
-    /// Disk space, bytes.
-    pub disk_bytes: f32,
-}
-
-impl From<Capacity> for Allocated {
-    fn from(capacity: Capacity) -> Allocated {
-        const MIB: f32 = 1_048_576.0;
-        Allocated {
-            cpus: capacity.cpu_millicores as f32 / 1_000.0,
-            memory_bytes: capacity.memory_mib as f32 * MIB,
-            disk_bytes: capacity.disk_mib as f32 * MIB,
-        }
-    }
-}
-
-impl From<Sample> for Allocated {
-    fn from(sample: Sample) -> Allocated {
-        let [cpus, memory_bytes, disk_bytes, ..] = sample.values();
-        Allocated { cpus, memory_bytes, disk_bytes }
     }
 }
 
@@ -164,7 +139,7 @@ impl Monitor {
     #[must_use]
     pub fn newest(&self) -> BTreeMap<SeriesSubject, (u64, Sample)> {
         const MAX_AGE_S: u64 = 30;
-        let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        let now_s = wall_ms() / 1_000;
         let buffers = self.buffers();
         let fresh = buffers.newest.iter().filter(|(_, (at_s, _))| at_s + MAX_AGE_S >= now_s);
         fresh.map(|(subject, newest)| (*subject, *newest)).collect()
@@ -218,6 +193,25 @@ impl Monitor {
     /// If the file cannot be written.
     pub fn import(&self, vm: VmId, samples: &[(u64, Sample)]) -> io::Result<()> {
         self.series(SeriesSubject::Vm(vm)).write_coarse(samples)
+    }
+
+    /// Stores consecutive, made-up means of one step, for the sample cluster. Blocks on file I/O.
+    ///
+    /// # Errors
+    /// If the file cannot be written.
+    pub fn backfill(
+        &self,
+        subject: SeriesSubject,
+        step: Step,
+        first_s: u64,
+        samples: &[Sample],
+    ) -> io::Result<()> {
+        let is_measured = matches!(subject, SeriesSubject::Vm(_) | SeriesSubject::Host(_));
+        if let Some(last) = samples.last().filter(|_| is_measured && step == Step::Seconds10) {
+            let end_s = first_s + samples.len() as u64 * step.seconds();
+            self.buffers().newest.insert(subject, (end_s, *last));
+        }
+        self.series(subject).write_means(step, first_s, samples)
     }
 
     /// Writes all buffered samples. Blocks on file I/O.
@@ -279,12 +273,6 @@ impl Monitor {
             tracing::warn!(%error, "cannot write the usage history to disk");
         }
         written
-    }
-
-    pub(crate) fn record_allocated(&self, subject: SeriesSubject, at_s: u64, capacity: Capacity) {
-        let Allocated { cpus, memory_bytes, disk_bytes } = capacity.into();
-        let sample = Sample::from_values([cpus, memory_bytes, disk_bytes, 0.0, 0.0, 0.0, 0.0]);
-        self.buffers().push(subject, at_s, sample);
     }
 
     /// Records the samples of all VMs and hosts, and closes the files of subjects that are no longer measured.

@@ -54,6 +54,11 @@ impl ActorSystem {
         ractor::call_t!(self.root, Message::Kill, 5_000, name.to_owned()).unwrap_or(false)
     }
 
+    /// Replaces an actor with a new one, so that a periodic task runs ahead of its time. For the sample cluster.
+    pub async fn restart(&self, name: &str) {
+        _ = ractor::call_t!(self.root, Message::Restart, 5_000, name.to_owned());
+    }
+
     /// Starts a task that is not in [`TASKS`]. For tests.
     pub fn add(&self, task: TaskEntry) {
         let _ = self.root.cast(Message::Add(task));
@@ -184,6 +189,7 @@ enum Message {
     Add(TaskEntry),
     Names(RpcReplyPort<Vec<String>>),
     Kill(String, RpcReplyPort<bool>),
+    Restart(String, RpcReplyPort<()>),
 }
 
 struct Root;
@@ -241,6 +247,16 @@ impl Actor for Root {
             Message::Names(reply) => {
                 let running = children.iter().filter(|child| child.actor.is_some());
                 let _ = reply.send(running.map(|child| child.name.clone()).collect());
+            }
+            Message::Restart(name, reply) => {
+                let index = children.iter().position(|child| child.name == name);
+                // The exit of an actor that is no longer listed does not count as a failure.
+                let running = index.and_then(|index| Some((index, children[index].actor.take()?)));
+                if let Some((index, actor)) = running {
+                    _ = actor.kill_and_wait(Some(Duration::from_secs(1))).await;
+                    me.cast(Message::Start(index))?;
+                }
+                _ = reply.send(());
             }
             Message::Kill(name, reply) => {
                 let child = children.iter().find(|child| child.name == name);

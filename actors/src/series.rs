@@ -171,6 +171,20 @@ impl Series {
         Ok(())
     }
 
+    /// Writes consecutive means of one step, the first of which begins at `first_s`.
+    ///
+    /// # Errors
+    /// If the file cannot be opened or written.
+    pub fn write_means(&self, step: Step, first_s: u64, samples: &[Sample]) -> io::Result<()> {
+        let file = self.open()?.file;
+        let slots: Vec<_> = (first_s / step.seconds()..).zip(samples).collect();
+        // The ring wraps before each multiple of its length.
+        slots.chunk_by(|_, (next, _)| next % step.slots() != 0).try_for_each(|run| {
+            let bytes: Vec<_> = run.iter().map(|(number, it)| encode(*number, **it)).collect();
+            file.write_all_at(bytes.as_flattened(), step.offset(Statistic::Mean, run[0].0))
+        })
+    }
+
     /// Writes the incomplete steps, when no sample will follow `last_s`.
     ///
     /// # Errors
@@ -294,6 +308,10 @@ fn write_slot(
     number: u64,
     sample: Sample,
 ) -> io::Result<()> {
+    file.write_all_at(&encode(number, sample), step.offset(statistic, number))
+}
+
+fn encode(number: u64, sample: Sample) -> [u8; SLOT_LEN] {
     let mut slot = [0; SLOT_LEN];
     slot[..4].copy_from_slice(&number.to_le_bytes()[..4]);
     let mut values = sample.values();
@@ -301,7 +319,7 @@ fn write_slot(
     for (at, value) in slot[4..].chunks_exact_mut(4).zip(values) {
         at.copy_from_slice(&value.to_le_bytes());
     }
-    file.write_all_at(&slot, step.offset(statistic, number))
+    slot
 }
 
 /// Reads `count` slots from number `first`, leaving out gaps. They are contiguous except where the ring wraps.

@@ -108,6 +108,10 @@ const CONTACT_TIMEOUT: Duration = Duration::from_secs(5);
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 impl AccessOptions {
+    pub(crate) fn of_file(file: &Path) -> AccessOptions {
+        AccessOptions { access: Some(file.to_owned()), context: None }
+    }
+
     /// Returns each context's name with the options that select it, sorted by name. Fails if there is none.
     pub(crate) fn contexts() -> Result<Vec<(String, AccessOptions)>> {
         let names = context_names(&contexts_dir()?)?;

@@ -38,17 +38,6 @@ use clap::Subcommand;
 
 use crate::{Session, output::Output, source::catalogue};
 
-/// The commands by topic, for `novacron --help`.
-pub const TOPICS: &str =
-    "  VMs           vm, vm-group, volume, snapshot, image, project, apply, plan
-  Networks      network, firewall, address
-  Backups       backup, backup-policy, store, replica, standby
-  Hosts         host, pool, migration-policy, provider, territory, location
-  Costs         cost, price, advice, commitment
-  Cluster       cluster, setting, token, secret, lock
-  Access        login, logout, issuer, member, credential
-  Monitoring    dashboard, top, event, operation, alert, alert-rule, silence";
-
 /// The operator commands.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Command {

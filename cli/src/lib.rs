@@ -13,6 +13,7 @@ mod confirm;
 mod everywhere;
 mod exit;
 mod finding;
+mod help;
 mod manifest;
 mod metrics;
 mod output;
@@ -31,10 +32,11 @@ mod usage;
 mod when;
 
 pub use access::{Access, AccessOptions, NewAccessFile};
-pub use command::{Command, TOPICS};
+pub use command::Command;
 pub use complete::name_completion;
 pub use exit::{Exit, exit_code, is_reported};
 pub use finding::{CheckStatus, Finding, report};
+pub use help::TOPICS;
 pub use report::reason_in_brackets;
 pub use text::read_text;
 pub use usage::parse;
@@ -87,6 +89,12 @@ impl GlobalOptions {
     /// If no cluster is selected, or its access file cannot be read.
     pub fn client(&self) -> Result<Client> {
         self.access.client()
+    }
+
+    /// Returns these options with another access file.
+    #[must_use]
+    pub fn with_access(&self, file: &std::path::Path) -> GlobalOptions {
+        GlobalOptions { access: AccessOptions::of_file(file), ..self.clone() }
     }
 
     /// Returns each context's name with the options that select it, sorted by name.

@@ -1,5 +1,7 @@
 //! Prints results. Each resource has one list of columns, which serves every format.
 
+mod wrap;
+
 use std::{io::IsTerminal, sync::LazyLock};
 
 use anyhow::Result;
@@ -264,7 +266,9 @@ impl Output {
             | Format::Yaml
             | Format::Manifest
             | Format::Focus => {
-                println!("{}", self.table(rows, &self.shown(columns)?));
+                let width = IS_TERMINAL.then(crossterm::terminal::size).and_then(Result::ok);
+                let width = width.map(|(width, _)| width).filter(|width| *width > 0);
+                println!("{}", self.table(rows, &self.shown(columns)?, width));
             }
         }
         Ok(())
@@ -287,7 +291,8 @@ impl Output {
         Ok(self.columns.iter().map(named).collect::<Result<_, _>>()?)
     }
 
-    fn table(&self, rows: &[Value], columns: &[&Column]) -> String {
+    /// Renders a table. `width` is that of the terminal; scripts get each row on one line.
+    fn table(&self, rows: &[Value], columns: &[&Column], width: Option<u16>) -> String {
         let mut table = Table::new();
         table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
         if !self.no_headers {
@@ -298,6 +303,9 @@ impl Output {
         }
         for column in table.column_iter_mut() {
             column.set_padding((0, 2));
+        }
+        if let Some(width) = width {
+            wrap::prose(&mut table, width);
         }
         table.trim_fmt()
     }

@@ -21,79 +21,79 @@ use crate::{exit::Exit, price, when};
 #[derive(Clone, Debug, Default, Args)]
 pub struct SpecFlags {
     /// The number of virtual CPUs.
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help_heading = "Hardware")]
     vcpus: Option<u32>,
     /// The memory in MiB, or with a unit as in 2G.
-    #[arg(long, value_name = "MIB", value_parser = parse_mib)]
+    #[arg(long, value_name = "MIB", value_parser = parse_mib, help_heading = "Hardware")]
     memory: Option<u32>,
     /// The image to boot from.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Disks")]
     image: Option<String>,
     /// The size of the first disk, which is made from the image: MiB, or with a unit as in 20G.
-    #[arg(long, value_name = "MIB", value_parser = parse_mib)]
+    #[arg(long, value_name = "MIB", value_parser = parse_mib, help_heading = "Disks")]
     root_disk: Option<u32>,
     /// Add an empty disk of this size; repeat for more.
-    #[arg(long = "disk", value_name = "MIB", value_parser = parse_mib)]
+    #[arg(long = "disk", value_name = "MIB", value_parser = parse_mib, help_heading = "Disks")]
     disks: Vec<u32>,
     /// The shared storage pool for the disks. `host list -o wide` shows pools.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Disks")]
     pool: Option<String>,
     /// A NIC on a network of the project, on `nat` or on `bridge:NAME`; repeat for more. `none` for no NIC. Options
     /// follow the name: `lab,address=IP,mac=MAC,allow=PREFIX,bandwidth=100mbit`. It replaces all NICs.
-    #[arg(long = "nic", value_name = "NETWORK", value_parser = nic::parse)]
+    #[arg(long = "nic", value_name = "NETWORK", value_parser = nic::parse, help_heading = "Networks")]
     nics: Vec<v1::Nic>,
     /// Lead a port of every host to the VM: `443`, `53/udp`, or `8443:443` with the hosts' port first; repeat for more.
     /// `none` for no port. It replaces all published ports.
-    #[arg(long, value_name = "PORT", value_delimiter = ',', value_parser = nic::parse_publish)]
+    #[arg(long, value_name = "PORT", value_delimiter = ',', value_parser = nic::parse_publish, help_heading = "Networks")]
     publish: Vec<nic::PublishFlag>,
     /// Text to append to the kernel command line, for images with a kernel.
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help_heading = "Guest")]
     cmdline: Option<String>,
     /// The CPU model that the guest sees. `x86-64-v2` allows migration between hosts of any vendor; `x86-64-v3` has
     /// more features; `host` has all features of the host; `host get -o json` shows further models. Takes effect at the
     /// next start.
-    #[arg(long, value_name = "MODEL")]
+    #[arg(long, value_name = "MODEL", help_heading = "Hardware")]
     cpu: Option<String>,
     /// The firmware: `bios`, `uefi`, or `uefi-secure` for UEFI with Secure Boot. Takes effect at the next start.
-    #[arg(long, value_name = "KIND", value_parser = ["bios", "uefi", "uefi-secure"])]
+    #[arg(long, value_name = "KIND", value_parser = ["bios", "uefi", "uefi-secure"], help_heading = "Hardware")]
     firmware: Option<String>,
     /// Whether the VM has a TPM 2.0. Takes effect at the next start.
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = "Hardware")]
     tpm: Option<bool>,
     /// How the guest sees its disks: `virtio`, or `sata` until a guest such as Windows has virtio drivers. Takes effect
     /// at the next start.
-    #[arg(long, value_name = "BUS", value_parser = ["virtio", "sata"])]
+    #[arg(long, value_name = "BUS", value_parser = ["virtio", "sata"], help_heading = "Disks")]
     disk_bus: Option<String>,
     /// A file with the cloud-init network configuration. Default: DHCP on each NIC.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = "Guest")]
     network_config: Option<std::path::PathBuf>,
     /// A file with cloud-init user data, plain or packed with gzip. Its first line names the format, such as
     /// `#cloud-config`.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = "Guest")]
     user_data: Option<std::path::PathBuf>,
     /// When to start the guest again after it ended by itself: `always`, `on_failure` or `manual`.
-    #[arg(long, value_name = "POLICY")]
+    #[arg(long, value_name = "POLICY", help_heading = "Lifetime and failover")]
     run_policy: Option<String>,
     /// What to do when the host is lost: `stay` waits for the host; `rebuild` starts the VM on another host, with new
     /// disks from the image; `restart` starts it on another host with its disks, which need a pool or a replica.
     /// Takes effect at the next start. The default for a VM group is `rebuild`, or `restart` with a pool.
-    #[arg(long, value_name = "POLICY", value_parser = ["stay", "rebuild", "restart"])]
+    #[arg(long, value_name = "POLICY", value_parser = ["stay", "rebuild", "restart"], help_heading = "Lifetime and failover")]
     failover: Option<String>,
     /// VMs with a higher priority fail over first.
-    #[arg(long, value_name = "0-100", value_parser = clap::value_parser!(u32).range(0..=100))]
+    #[arg(long, value_name = "0-100", value_parser = clap::value_parser!(u32).range(0..=100), help_heading = "Lifetime and failover")]
     failover_priority: Option<u32>,
     /// Fail over only after this VM; repeat for more. Empty for none.
-    #[arg(long, value_name = "VM")]
+    #[arg(long, value_name = "VM", help_heading = "Lifetime and failover")]
     failover_after: Vec<String>,
     /// Whether to refuse to delete the VM.
-    #[arg(long, value_name = "BOOL")]
+    #[arg(long, value_name = "BOOL", help_heading = "Lifetime and failover")]
     deletion_protection: Option<bool>,
     /// Delete the VM at this time: `8h` from now, `2026-12-31T18:00:00Z`, or `none`; at most 28d ahead. Volumes are
     /// kept. Budgets count a rented machine only until then.
-    #[arg(long, value_name = "TIME", value_parser = when::until)]
+    #[arg(long, value_name = "TIME", value_parser = when::until, help_heading = "Lifetime and failover")]
     until: Option<String>,
     /// Run the VM only on this host.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Placement")]
     host: Option<String>,
     /// Free text, which `vm get` shows. Empty for none.
     #[arg(long, value_name = "TEXT")]
@@ -103,23 +103,23 @@ pub struct SpecFlags {
     labels: Vec<String>,
     /// Host label rule: run the VM only on hosts with this label; repeat for more. `KEY-` removes a rule; this works
     /// for --near, --apart-from and --prefer-apart-from, too.
-    #[arg(long = "host-label", value_name = "KEY=VALUE")]
+    #[arg(long = "host-label", value_name = "KEY=VALUE", help_heading = "Placement")]
     host_labels: Vec<String>,
     /// Affinity: run the VM where VMs with this label run; repeat to ask for several labels.
-    #[arg(long, value_name = "KEY=VALUE")]
+    #[arg(long, value_name = "KEY=VALUE", help_heading = "Placement")]
     near: Vec<String>,
     /// Anti-affinity: run the VM where no VMs with this label run; repeat to ask for several labels.
-    #[arg(long, value_name = "KEY=VALUE")]
+    #[arg(long, value_name = "KEY=VALUE", help_heading = "Placement")]
     apart_from: Vec<String>,
     /// Soft anti-affinity: prefer the hosts with the fewest VMs that have this label, but exclude none.
-    #[arg(long, value_name = "KEY=VALUE")]
+    #[arg(long, value_name = "KEY=VALUE", help_heading = "Placement")]
     prefer_apart_from: Vec<String>,
     /// The failure domain for --near, --apart-from and --prefer-apart-from: a label of hosts that fail together, such
     /// as `rack`. Default: each host by itself.
-    #[arg(long, value_name = "LABEL")]
+    #[arg(long, value_name = "LABEL", help_heading = "Placement")]
     domain: Option<String>,
     /// Which suitable host to prefer: `spread` takes the emptiest, `pack` the fullest.
-    #[arg(long, value_name = "WAY", value_parser = ["spread", "pack"])]
+    #[arg(long, value_name = "WAY", value_parser = ["spread", "pack"], help_heading = "Placement")]
     scoring: Option<String>,
     #[command(flatten)]
     place: place::PlaceFlags,
@@ -132,25 +132,25 @@ pub struct SpecFlags {
 struct RentFlags {
     /// Rent a machine if the cluster's own hosts are full, for at most this price: `0.10/h` or `72/month`; `none` for
     /// own hosts only.
-    #[arg(long, value_name = "PRICE", value_parser = price::parse_or_none)]
+    #[arg(long, value_name = "PRICE", value_parser = price::parse_or_none, help_heading = "Rented machines")]
     rent: Option<u64>,
     /// Rent only from this provider. This and the options below need --rent.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Rented machines")]
     provider: Option<String>,
     /// Rent only in this region, as the provider names it.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Rented machines")]
     region: Option<String>,
     /// Rent only in this zone, as the provider names it.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Rented machines")]
     zone: Option<String>,
     /// Rent only this type of machine; `provider offers` lists them. Default: the cheapest that is large enough.
-    #[arg(long, value_name = "TYPE")]
+    #[arg(long, value_name = "TYPE", help_heading = "Rented machines")]
     machine: Option<String>,
     /// Whether the machine may share its CPUs with other customers: cheaper, and slow under steady load.
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = "Rented machines")]
     shared_cpus: Option<bool>,
     /// Whether to rent a spot machine: cheaper, but the provider can preempt it at any time, which loses its disks.
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = "Rented machines")]
     spot: Option<bool>,
 }
 

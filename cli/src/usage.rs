@@ -8,6 +8,8 @@ use clap::{
     error::{ContextKind, ContextValue, ErrorKind},
 };
 
+use crate::help;
+
 /// Verbs that other tools have for VMs, and the commands to use instead.
 const VM_VERBS: &[(&[&str], &str)] = &[
     (&["edit", "set", "resize"], "vm update NAME"),
@@ -24,13 +26,19 @@ const VM_VERBS: &[(&[&str], &str)] = &[
 #[must_use]
 pub fn parse<P: Parser>() -> P {
     let arguments: Vec<OsString> = std::env::args_os().collect();
+    if arguments.get(1..).is_some_and(|typed| typed == ["help", "options"]) {
+        let page = help::global_options(&P::command());
+        _ = page.try_get_matches_from(["novacron", "--help"]).map_err(|help| help.exit());
+    }
     P::try_parse_from(&arguments)
         .unwrap_or_else(|error| improve(error, P::command(), &arguments).exit())
 }
 
 fn improve(error: Error, command: Command, arguments: &[OsString]) -> Error {
+    // The layout takes time, so it is not part of the first attempt.
+    let command = help::lay_out(command);
     if !error.use_stderr() {
-        return error;
+        return command.try_get_matches_from(arguments).err().unwrap_or(error);
     }
     // clap counts an option from the environment as typed: it lists it in the usage, and prints no help for a command
     // without arguments.

@@ -18,11 +18,13 @@ mod record;
 mod replicas;
 mod storage;
 mod stream;
+mod workload;
 mod world;
 
 pub use faults::{Call, Faults};
 pub use link::{ByteStream, PeerConnector, receive_guest};
 pub use record::{Execution, Record, StateDirectories, lose_power, records};
+pub use workload::{Rates, Workload};
 
 use std::{
     collections::BTreeMap,
@@ -79,6 +81,8 @@ pub struct Options {
     pub has_foreign_guest: bool,
     /// Whether the driver has the capability `networks`.
     pub has_networks: bool,
+    /// The workload of guests whose user data set no load. Without one they keep one CPU busy.
+    pub default_workload: Option<Workload>,
 }
 
 /// Latency range of a slow call, milliseconds.
@@ -100,6 +104,7 @@ impl Default for Options {
             guard_socket: None,
             has_foreign_guest: false,
             has_networks: false,
+            default_workload: None,
         }
     }
 }

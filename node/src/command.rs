@@ -25,23 +25,12 @@ use membership::{Init, Join};
 use node::Node;
 use novacron::config::location;
 
-/// A control plane for virtual machines that needs no database, no broker and no Kubernetes.
+/// One control plane for virtual machines on your own hosts and in clouds.
 #[derive(Parser)]
 #[command(
     version,
-    after_help = format!("\
-First steps:
-  novacron dev         Try a cluster on this machine, with simulated hosts
-  novacron init        Create a cluster, with this machine as its first node
-  novacron join TOKEN  Add this machine to a cluster; `init` prints the token
-
-Commands by topic:
-{}
-  This machine  dev, init, join, run, node, config, doctor, debug
-  This program  context, version, completion, man
-
-Exit codes: 0 done, 1 error, 2 wrong usage, 3 no host can run the VM or its operation is stuck (for \
-`network why`: no; for `run`: the data directory is damaged), 4 not found, 5 conflict, 6 not allowed, 7 timeout, 130 Ctrl-C.", cli::TOPICS)
+    after_help = "Exit codes: 0 done, 1 error, 2 wrong usage, 3 no host can run the VM or its operation is stuck (for \
+`network why`: no; for `run`: the data directory is damaged), 4 not found, 5 conflict, 6 not allowed, 7 timeout, 130 Ctrl-C."
 )]
 pub(crate) struct Cli {
     #[command(subcommand)]
@@ -126,7 +115,7 @@ pub(crate) async fn dispatch(cli: Cli) -> Result<()> {
         Command::Init(options) => membership::init(options).await,
         Command::Join(options) => membership::join(options).await,
         Command::Dashboard(options) => dashboard::run(options, &cli.common).await,
-        Command::Dev(options) => dev::run(options).await,
+        Command::Dev(options) => dev::run(options, &cli.common).await,
         Command::Node(verb) => node::run(verb, cli.common).await,
         Command::Config(ConfigVerb::Check(file)) => diagnose::check(&file),
         Command::Doctor(file) => diagnose::doctor(&file, &cli.common).await,
@@ -137,5 +126,24 @@ pub(crate) async fn dispatch(cli: Cli) -> Result<()> {
         Command::Completion { shell } => program::print_completion(shell),
         Command::Man { directory } => program::write_manual(&directory),
         Command::Operate(command) => cli::run(command, cli.common).await,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+
+    #[test]
+    fn help_lists_each_command_once() {
+        let rows = cli::TOPICS.iter().flat_map(|(_, rows)| *rows);
+        let mut listed: Vec<_> = rows.flat_map(|(commands, _)| commands.split(", ")).collect();
+        let program = Cli::command();
+        let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
+        let mut commands: Vec<_> = visible.map(clap::Command::get_name).collect();
+        listed.sort_unstable();
+        commands.sort_unstable();
+        assert_eq!(listed, commands);
     }
 }

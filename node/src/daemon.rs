@@ -74,7 +74,7 @@ pub struct Daemon {
     pub store: Store,
     actors: ActorSystem,
     pub(crate) hosts: Vec<Arc<LocalHost>>,
-    monitor: Arc<Monitor>,
+    pub(crate) monitor: Arc<Monitor>,
     links: Arc<PeerLinks>,
     stop: watch::Sender<bool>,
     api_task: JoinHandle<()>,

@@ -2,6 +2,7 @@
 //! simulated.
 
 mod power;
+mod sample;
 mod seed;
 
 use std::{
@@ -26,7 +27,7 @@ use drivers::simulator::Options as SimulatorOptions;
 use newtype_uuid::GenericUuid;
 use raft_store::{DataDirError, StoreError, Timing, WalOptions};
 
-pub use self::{power::PowerSwitches, seed::seed};
+pub use self::{power::PowerSwitches, sample::Sample, seed::seed};
 use crate::{
     config::ApiSection,
     daemon::{Daemon, DaemonOptions},
@@ -39,14 +40,16 @@ use crate::{
 /// The size and behaviour of a development cluster.
 #[derive(Clone)]
 pub struct DevOptions {
+    /// The name of a new cluster.
+    pub name: &'static str,
     /// How many nodes, 1 to 9.
     pub nodes: usize,
     /// How many simulated hosts in all, spread over the nodes.
     pub hosts: usize,
     /// The directory for all data. A cluster that exists there is reused.
     pub directory: PathBuf,
-    /// Calls of a simulated driver that fail, out of a thousand.
-    pub failures_per_mille: u64,
+    /// The size and behaviour of each host.
+    pub simulator: SimulatorOptions,
     /// Whether the hosts have networks that span hosts.
     pub has_networks: bool,
     /// Raft's timeouts and snapshot thresholds.
@@ -89,6 +92,19 @@ pub struct Access {
     pub bearer: String,
 }
 
+impl Access {
+    fn client(&self) -> Result<client::Client> {
+        Ok(client::Client::new(client::Options {
+            endpoints: self.endpoints.clone(),
+            ca_pem: self.authority.clone(),
+            server_name: self.server_name.clone(),
+            bearer: self.bearer.clone(),
+            deadline: Duration::from_secs(60),
+            traceparent: None,
+        })?)
+    }
+}
+
 /// A node's directory and addresses.
 #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
 struct DevNode {
@@ -96,6 +112,8 @@ struct DevNode {
     peer: SocketAddr,
     api: SocketAddr,
 }
+
+const SAVED_FILE: &str = "dev.json";
 
 /// The content of `dev.json`, from which the cluster is restarted.
 #[derive(serde::Serialize, serde::Deserialize)]
@@ -105,12 +123,18 @@ struct SavedCluster {
 }
 
 impl DevCluster {
+    /// Whether a directory has a cluster.
+    #[must_use]
+    pub fn exists_in(directory: &Path) -> bool {
+        directory.join(SAVED_FILE).exists()
+    }
+
     /// Starts the cluster in the directory, creating it if needed.
     ///
     /// # Errors
     /// If a node cannot be set up or started.
     pub async fn start(options: DevOptions) -> Result<DevCluster> {
-        let saved_file = options.directory.join("dev.json");
+        let saved_file = options.directory.join(SAVED_FILE);
         if let Ok(text) = std::fs::read_to_string(&saved_file) {
             let SavedCluster { access, members } =
                 serde_json::from_str(&text).with_context(|| format!("{}", saved_file.display()))?;
@@ -144,7 +168,7 @@ impl DevCluster {
             api_address: &addresses.1,
             hosts: Vec::new(),
         };
-        let cluster_name = Name::new("dev")?;
+        let cluster_name = Name::new(options.name)?;
         let created = node_setup::init(&setup, cluster_name, &expected_nodes).await?;
         let access = Access {
             endpoints: members.iter().map(|member| member.api.to_string()).collect(),
@@ -245,11 +269,10 @@ impl DevCluster {
             let options = SimulatorOptions {
                 seed: number as u64,
                 pools: [hosts::simulated_pool(&shared)].into(),
-                failures_per_mille: self.options.failures_per_mille,
                 connector: Some(links.clone()),
                 // The first host has foreign VMs, for trying `host foreign` and `vm adopt`.
                 has_foreign_guest: number == 0,
-                ..SimulatorOptions::default()
+                ..self.options.simulator.clone()
             };
             let link = u16::try_from(number + 1).ok().filter(|_| self.options.has_networks);
             let network = link.map(|number| LocalNetwork::Simulated(hosts::simulated_link(number)));

@@ -1,11 +1,12 @@
 //! The binary `novacron`: configuration, API services, authentication, logs, metrics, and how they are
 //! wired. It is a library too, so that tests run nodes in their own process.
 
+pub use raft_store::wall_clock as clock;
+
 pub mod adoption;
 pub mod api;
 pub mod backup_program;
 pub mod bundle;
-pub mod clock;
 mod clouds;
 pub mod config;
 pub mod daemon;

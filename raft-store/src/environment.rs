@@ -4,7 +4,7 @@ use std::{
     io,
     num::NonZeroU64,
     sync::{Arc, Mutex, PoisonError},
-    time::{Duration, SystemTime, UNIX_EPOCH},
+    time::Duration,
 };
 
 use domain::id::{ClusterId, NodeId};
@@ -16,7 +16,7 @@ use tokio::{
 };
 use tokio_rustls::TlsConnector;
 
-use crate::identity;
+use crate::{identity, wall_clock::wall_ms};
 
 /// The boot clock and the wall clock.
 #[derive(Clone, Copy)]
@@ -30,12 +30,6 @@ pub(crate) struct Clocks {
 impl Clocks {
     /// The real clocks.
     pub(crate) const REAL: Clocks = Clocks { since_boot: guard::since_boot, wall_ms };
-}
-
-/// The machine's wall time, Unix milliseconds.
-pub(crate) fn wall_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Returns the time until the next run of a task with the interval `every`. Runs are aligned to multiples of the

@@ -17,6 +17,7 @@ pub mod listener;
 pub mod offline;
 #[cfg(feature = "simulation")]
 pub mod simulation;
+pub mod wall_clock;
 
 mod ack_tracker;
 mod clock;

@@ -18,7 +18,6 @@ use domain::{
 
 use crate::{
     directory::{Directory, Integrity},
-    environment,
     error::DataDirError,
     recovery,
     snapshot::{self, Header},
@@ -27,6 +26,7 @@ use crate::{
     types::{Ballot, Members, Peer, Position},
     view::View,
     wal::{Journal, Record, Wal, WalOptions},
+    wall_clock::wall_ms,
 };
 
 /// The data directory of a stopped node.
@@ -87,7 +87,7 @@ impl OfflineDirectory {
         let epoch = self.view.state.epoch.saturating_add(1);
         let new_epoch =
             NewEpoch { node: node.clone(), epoch, credentials: Vec::new(), tokens: Vec::new() };
-        let state = self.view.state.with_single_member(new_epoch, environment::wall_ms());
+        let state = self.view.state.with_single_member(new_epoch, wall_ms());
         self.start_epoch(state, &node).await
     }
 
@@ -128,7 +128,7 @@ pub async fn restore(root: &Path, saved: &State, new_epoch: NewEpoch) -> Result<
     if directory.view.last_applied.is_some() {
         return Err(StoreError::Raft(format!("{} already holds a node's data", root.display())));
     }
-    let state = saved.skip(node.id).with_single_member(new_epoch, environment::wall_ms());
+    let state = saved.skip(node.id).with_single_member(new_epoch, wall_ms());
     directory.start_epoch(state, &node).await
 }
 

@@ -15,7 +15,7 @@ export const program = process.env.NOVACRON ?? join(root, "target/debug/novacron
 /** Reads the access file that `novacron dev` and `novacron init` write. */
 export const access = async (file) => JSON.parse(await readFile(file, "utf8"));
 
-/** Starts a cluster with simulated hosts. `end` ends it and removes its data. */
+/** Starts a cluster with simulated hosts. `end` ends it and removes its data. The sample has a `link` to its dashboard. */
 export async function start(...options) {
   const directory = await mkdtemp(join(tmpdir(), "novacron-web-"));
   const child = spawn(program, ["dev", "--directory", directory, ...options], { stdio: ["ignore", "pipe", "inherit"] });
@@ -24,13 +24,13 @@ export async function start(...options) {
     await rm(directory, { recursive: true, force: true });
   };
   // Keep reading: the process would exit if its output were closed.
+  let said = "";
   await new Promise((ready, failed) => {
-    let said = "";
     child.stdout.on("data", (part) => (said += part).includes("Ctrl-C ends it") && ready());
     child.on("error", failed);
     child.on("exit", () => failed(new Error(`${program} dev has ended: ${said}`)));
   });
-  return { file: join(directory, "access.json"), ...(await access(join(directory, "access.json"))), pid: child.pid, end };
+  return { file: join(directory, "access.json"), ...(await access(join(directory, "access.json"))), pid: child.pid, link: /http:\S+/.exec(said)?.[0], end };
 }
 
 /** Sends a request to the first node that responds. The response has `text()`. */

@@ -24,7 +24,7 @@ const VMS = [
   { project: "analytics", name: "gpu-training", count: 1, vcpus: 300, gib: 512, image: "ubuntu-24-04", labels: { role: "training" } },
   { project: "intranet", name: "ad", count: 2, vcpus: 4, gib: 16, image: "windows-2025", more: { firmware: "uefi-secure", tpm: true } },
   { project: "intranet", name: "wiki", count: 1, vcpus: 2, gib: 8, image: "debian-13", more: { placement: { hostLabels: { rack: "d" } } } },
-  { project: "default", name: "try", count: 3, vcpus: 1, gib: 1, image: "debian-13" },
+  { project: "default", name: "try", count: 3, vcpus: 1, gib: 1, image: "debian-13", more: { userData: "#cloud-config\n# simulated-millicores: 1000\n" } },
 ];
 
 /** Fills the cluster, and waits until everything has reached its final state. */

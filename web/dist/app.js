@@ -225,7 +225,7 @@ function Overview() {
         clusterWide && clusterInfo && a(Nodes, { cluster: clusterInfo })
       ] }),
       a("div", { children: [
-        clusterWide && hosts.complete && a(Capacity, { hosts: machines, providers }),
+        clusterWide && hosts.complete && a(Capacity, { hosts: own, providers }),
         operations.complete && a("section", { children: [
           a("h2", { children: a("a", { href: "/operations", children: t2.recent }) }),
           a("ul", { class: "lately", children: [
@@ -384,7 +384,8 @@ function Footer() {
     a("div", { class: "strip", children: [
       a(Connection, {}),
       a("button", { type: "button", class: "quiet small", "aria-expanded": open, onClick: () => setOpen(!open), children: operations.complete ? text.footer.running(running.length) : text.pages.operations }),
-      a("span", { class: "latest", children: latest && a(OperationLine, { operation: latest }) })
+      a("span", { class: "latest", children: latest && a(OperationLine, { operation: latest }) }),
+      a(SampleNote, {})
     ] })
   ] });
 }
@@ -401,6 +402,12 @@ var NoticeLine = ({ notice: { what, state, progress, address, buttons = [] } }) 
   buttons.map(([label, act]) => a("button", { type: "button", class: "small", onClick: act, children: label }, label))
 ] });
 var newestFirst = (a2, b) => (a2.createdAt ?? "") < (b.createdAt ?? "") ? 1 : -1;
+function SampleNote() {
+  const isSample = useCell(cluster)?.name === "sample";
+  const isSimulated = useRows(hosts).every(({ driver }) => driver === "simulator");
+  if (!isSample || !isSimulated || !hosts.complete) return null;
+  return a("span", { class: "sample", title: text.footer.computed, children: text.footer.sample });
+}
 function Connection() {
   const state = useCell(freshness);
   const node = useCell(cluster)?.answeredBy;

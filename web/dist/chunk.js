@@ -28,36 +28,36 @@ function m(r3, i3, f5, u3, o4) {
 function $(n3) {
   return n3.children;
 }
-function x(n3, t6) {
-  this.props = n3, this.context = t6, this.__g = 0;
+function x(n3, t7) {
+  this.props = n3, this.context = t7, this.__g = 0;
 }
-function S(n3, t6) {
-  if (null != t6) {
-    for (var r3; t6 < n3.__k.length; t6++) if ((r3 = n3.__k[t6]) && r3.__e) return r3.__e;
+function S(n3, t7) {
+  if (null != t7) {
+    for (var r3; t7 < n3.__k.length; t7++) if ((r3 = n3.__k[t7]) && r3.__e) return r3.__e;
     if ("function" != typeof n3.type || n3.props.__P) return null;
   }
   return n3.__ && S(n3.__, n3.__i + 1);
 }
-function C(t6) {
-  (8 & t6.__g || (t6.__g |= 8, i.push(t6), u++)) && f == n.debounceRendering || ((f = n.debounceRendering) || queueMicrotask)(j);
+function C(t7) {
+  (8 & t7.__g || (t7.__g |= 8, i.push(t7), u++)) && f == n.debounceRendering || ((f = n.debounceRendering) || queueMicrotask)(j);
 }
 function j() {
   try {
-    for (var t6, r3, e3, l3, c3, a4, s3, p3 = 1; i.length; ) if (n.__k && n.__k(), i.length > p3 && i.sort(o), t6 = i.shift(), p3 = i.length, t6 && 8 & t6.__g && (c3 = t6.__P) && (l3 = (r3 = t6.__v).__e, a4 = [], s3 = [], (e3 = _({ constructor: h }, r3)).__v = r3.__v + 1, n.vnode && n.vnode(e3), N(c3, e3, r3, t6.__n, c3.namespaceURI, 32 & r3.__u ? [l3] : null, a4, l3 || S(r3), 32 & r3.__u, s3), e3.__v = r3.__v, e3.__.__k[e3.__i] = e3, B(a4, e3, s3), r3.__ = r3.__e = null, e3.__e != l3)) for (; (e3 = e3.__) && e3.__c && !e3.props.__P; ) e3.__e = null, e3.__k.some(function(n3) {
+    for (var t7, r3, e3, l3, c3, a4, s3, p3 = 1; i.length; ) if (n.__k && n.__k(), i.length > p3 && i.sort(o), t7 = i.shift(), p3 = i.length, t7 && 8 & t7.__g && (c3 = t7.__P) && (l3 = (r3 = t7.__v).__e, a4 = [], s3 = [], (e3 = _({ constructor: h }, r3)).__v = r3.__v + 1, n.vnode && n.vnode(e3), N(c3, e3, r3, t7.__n, c3.namespaceURI, 32 & r3.__u ? [l3] : null, a4, l3 || S(r3), 32 & r3.__u, s3), e3.__v = r3.__v, e3.__.__k[e3.__i] = e3, B(a4, e3, s3), r3.__ = r3.__e = null, e3.__e != l3)) for (; (e3 = e3.__) && e3.__c && !e3.props.__P; ) e3.__e = null, e3.__k.some(function(n3) {
       return n3 && (e3.__e = n3.__e);
     });
   } finally {
     (u = i.length) && (f || queueMicrotask)(j);
   }
 }
-function L(n3, t6, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
+function L(n3, t7, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
   var s3, h3, v3, d3, _3, g3, k2, b = i3.__k || y;
-  for (w(t6) || (t6 = [t6]), l3 = H(r3, t6, b, l3, g3 = t6.length), s3 = 0; s3 < g3; s3++) null != (v3 = r3.__k[s3]) && (h3 = ~v3.__i && b[v3.__i] || p, v3.__i = s3, k2 = N(n3, v3, h3, f5, u3, o4, e3, l3, c3, a4), d3 = v3.__e, (h3.ref != v3.ref || 8 & h3.__u) && (h3.ref && E(h3.ref, null, v3, h3), v3.ref && a4.push(v3.ref, v3.__c || d3, v3)), _3 = _3 || d3, !(4 & v3.__u) || v3.__v && l3 && l3 == h3.__e && "function" == typeof v3.type ? "function" == typeof v3.type && void 0 !== k2 ? l3 = k2 : d3 && (l3 = d3.nextSibling) : l3 = I(v3, l3, n3, !h3.__v), h3.__ && (h3.__ = h3.__e = null), v3.__u &= -21);
+  for (w(t7) || (t7 = [t7]), l3 = H(r3, t7, b, l3, g3 = t7.length), s3 = 0; s3 < g3; s3++) null != (v3 = r3.__k[s3]) && (h3 = ~v3.__i && b[v3.__i] || p, v3.__i = s3, k2 = N(n3, v3, h3, f5, u3, o4, e3, l3, c3, a4), d3 = v3.__e, (h3.ref != v3.ref || 8 & h3.__u) && (h3.ref && E(h3.ref, null, v3, h3), v3.ref && a4.push(v3.ref, v3.__c || d3, v3)), _3 = _3 || d3, !(4 & v3.__u) || v3.__v && l3 && l3 == h3.__e && "function" == typeof v3.type ? "function" == typeof v3.type && void 0 !== k2 ? l3 = k2 : d3 && (l3 = d3.nextSibling) : l3 = I(v3, l3, n3, !h3.__v), h3.__ && (h3.__ = h3.__e = null), v3.__u &= -21);
   return r3.__e = _3, l3;
 }
-function H(n3, t6, r3, i3, f5) {
+function H(n3, t7, r3, i3, f5) {
   var u3, o4, e3, l3, c3, a4, s3, p3, y3, v3 = r3.length, d3 = v3, _3 = 0, g3 = 0, k2 = n3.__k = Array(f5);
-  for (u3 = 0; u3 < f5; u3++) null != (o4 = t6[u3]) && "boolean" != typeof o4 && "function" != typeof o4 ? ("object" != typeof o4 || o4.constructor === String ? o4 = k2[u3] = m(null, o4) : w(o4) ? o4 = k2[u3] = m($, { children: o4 }) : o4.constructor === h && o4.__b ? o4 = k2[u3] = m(o4.type, o4.props, o4.key, o4.ref, o4.__v) : k2[u3] = o4, l3 = u3 + _3, o4.__ = n3, o4.__b = n3.__b + 1, e3 = null, ~(c3 = o4.__i = A(o4, r3, l3, d3)) && (d3--, (e3 = r3[c3]) && (e3.__u |= 2)), e3 && e3.__v ? (o4.__u |= 16, c3 == l3 - 1 ? _3-- : c3 == l3 + 1 ? _3++ : c3 != l3 && (c3 > l3 ? _3-- : _3++, g3 = 1)) : (~c3 || (f5 > v3 ? _3-- : f5 < v3 && _3++), "function" != typeof o4.type && (o4.__u |= 4))) : k2[u3] = null;
+  for (u3 = 0; u3 < f5; u3++) null != (o4 = t7[u3]) && "boolean" != typeof o4 && "function" != typeof o4 ? ("object" != typeof o4 || o4.constructor === String ? o4 = k2[u3] = m(null, o4) : w(o4) ? o4 = k2[u3] = m($, { children: o4 }) : o4.constructor === h && o4.__b ? o4 = k2[u3] = m(o4.type, o4.props, o4.key, o4.ref, o4.__v) : k2[u3] = o4, l3 = u3 + _3, o4.__ = n3, o4.__b = n3.__b + 1, e3 = null, ~(c3 = o4.__i = A(o4, r3, l3, d3)) && (d3--, (e3 = r3[c3]) && (e3.__u |= 2)), e3 && e3.__v ? (o4.__u |= 16, c3 == l3 - 1 ? _3-- : c3 == l3 + 1 ? _3++ : c3 != l3 && (c3 > l3 ? _3-- : _3++, g3 = 1)) : (~c3 || (f5 > v3 ? _3-- : f5 < v3 && _3++), "function" != typeof o4.type && (o4.__u |= 4))) : k2[u3] = null;
   if (g3) {
     for (a4 = [], s3 = [], u3 = 0; u3 < f5; u3++) if ((o4 = k2[u3]) && 16 & o4.__u) {
       for (_3 = 0, p3 = a4.length; _3 < p3; ) a4[y3 = _3 + p3 >> 1] < o4.__i ? _3 = y3 + 1 : p3 = y3;
@@ -68,58 +68,58 @@ function H(n3, t6, r3, i3, f5) {
   if (d3) for (u3 = 0; u3 < v3; u3++) !(e3 = r3[u3]) || 2 & e3.__u || (e3.__e == i3 && (i3 = S(e3)), F(e3, e3));
   return i3;
 }
-function I(n3, t6, r3, i3) {
+function I(n3, t7, r3, i3) {
   var f5, u3, o4, e3, l3;
   if ("function" == typeof n3.type) {
-    if (n3.props.__P) return t6;
-    if (f5 = n3.__k) for (u3 = 0; u3 < f5.length; u3++) (o4 = f5[u3]) && (o4.__ = n3, t6 = I(o4, t6, r3, false));
-    return t6;
+    if (n3.props.__P) return t7;
+    if (f5 = n3.__k) for (u3 = 0; u3 < f5.length; u3++) (o4 = f5[u3]) && (o4.__ = n3, t7 = I(o4, t7, r3, false));
+    return t7;
   }
-  for (t6 && !t6.parentNode && (t6 = S(n3)) && !t6.parentNode && (t6 = null), e3 = n3.__e, l3 = t6; l3 && 8 == l3.nodeType; ) l3 = l3.nextSibling;
-  for (e3 != l3 && (!i3 && r3.moveBefore && e3.parentNode ? r3.moveBefore(e3, t6) : r3.insertBefore(e3, t6 || null)), t6 = e3; (t6 = t6 && t6.nextSibling) && 8 == t6.nodeType && !t6.data.startsWith("$s"); ) ;
-  return t6;
+  for (t7 && !t7.parentNode && (t7 = S(n3)) && !t7.parentNode && (t7 = null), e3 = n3.__e, l3 = t7; l3 && 8 == l3.nodeType; ) l3 = l3.nextSibling;
+  for (e3 != l3 && (!i3 && r3.moveBefore && e3.parentNode ? r3.moveBefore(e3, t7) : r3.insertBefore(e3, t7 || null)), t7 = e3; (t7 = t7 && t7.nextSibling) && 8 == t7.nodeType && !t7.data.startsWith("$s"); ) ;
+  return t7;
 }
-function A(n3, t6, r3, i3) {
-  var f5, u3 = n3.key, o4 = n3.type, e3 = t6[r3], l3 = e3 && !(2 & e3.__u);
+function A(n3, t7, r3, i3) {
+  var f5, u3 = n3.key, o4 = n3.type, e3 = t7[r3], l3 = e3 && !(2 & e3.__u);
   if (null === e3 && null == u3 || l3 && u3 == e3.key && o4 == e3.type) return r3;
   if (i3 > (l3 ? 1 : 0)) {
-    for (f5 = r3 - 1; f5 >= 0; f5--) if ((e3 = t6[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
-    for (f5 = r3 + 1; f5 < t6.length; f5++) if ((e3 = t6[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
+    for (f5 = r3 - 1; f5 >= 0; f5--) if ((e3 = t7[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
+    for (f5 = r3 + 1; f5 < t7.length; f5++) if ((e3 = t7[f5]) && !(2 & e3.__u) && u3 == e3.key && o4 == e3.type) return f5;
   }
   return -1;
 }
-function O(n3, t6, r3) {
-  null == r3 && (r3 = ""), "-" == t6[0] ? n3.setProperty(t6, r3) : n3[t6] = r3;
+function O(n3, t7, r3) {
+  null == r3 && (r3 = ""), "-" == t7[0] ? n3.setProperty(t7, r3) : n3[t7] = r3;
 }
-function P(n3, t6, r3, i3, f5) {
+function P(n3, t7, r3, i3, f5) {
   var u3, o4;
-  if ("style" == t6) if ("string" == typeof r3) n3.style.cssText = r3;
+  if ("style" == t7) if ("string" == typeof r3) n3.style.cssText = r3;
   else {
-    if ("string" == typeof i3 && (n3.style.cssText = i3 = ""), i3) for (t6 in i3) r3 && t6 in r3 || O(n3.style, t6);
-    if (r3) for (t6 in r3) i3 && r3[t6] === i3[t6] || O(n3.style, t6, r3[t6]);
+    if ("string" == typeof i3 && (n3.style.cssText = i3 = ""), i3) for (t7 in i3) r3 && t7 in r3 || O(n3.style, t7);
+    if (r3) for (t7 in r3) i3 && r3[t7] === i3[t7] || O(n3.style, t7, r3[t7]);
   }
-  else if ("o" == t6[0] && "n" == t6[1]) "function" != typeof r3 && (r3 = null), (n3.__e || (n3.__e = {}))[t6] = r3, r3 && "function" == typeof i3 || (o4 = a[t6] || (a[t6] = T(t6)), (n3.__a || (n3.__a = {}))[t6] = c, u3 = t6 != (t6 = t6.replace(l, "$1")), (t6 = t6.slice(2))[0] < "a" && (t6 = t6.toLowerCase()), r3 ? n3.addEventListener(t6, o4, u3) : n3.removeEventListener(t6, o4, u3));
+  else if ("o" == t7[0] && "n" == t7[1]) "function" != typeof r3 && (r3 = null), (n3.__e || (n3.__e = {}))[t7] = r3, r3 && "function" == typeof i3 || (o4 = a[t7] || (a[t7] = T(t7)), (n3.__a || (n3.__a = {}))[t7] = c, u3 = t7 != (t7 = t7.replace(l, "$1")), (t7 = t7.slice(2))[0] < "a" && (t7 = t7.toLowerCase()), r3 ? n3.addEventListener(t7, o4, u3) : n3.removeEventListener(t7, o4, u3));
   else {
-    if ("http://www.w3.org/2000/svg" == f5) t6 = t6.replace(/xlink(H|:h)/, "h").replace(/sName$/, "s");
-    else if ("width" != t6 && "height" != t6 && "href" != t6 && "list" != t6 && "form" != t6 && "tabIndex" != t6 && "download" != t6 && "rowSpan" != t6 && "colSpan" != t6 && "role" != t6 && "popover" != t6 && t6 in n3) try {
-      return void (n3[t6] = null == r3 ? "" : r3);
+    if ("http://www.w3.org/2000/svg" == f5) t7 = t7.replace(/xlink(H|:h)/, "h").replace(/sName$/, "s");
+    else if ("width" != t7 && "height" != t7 && "href" != t7 && "list" != t7 && "form" != t7 && "tabIndex" != t7 && "download" != t7 && "rowSpan" != t7 && "colSpan" != t7 && "role" != t7 && "popover" != t7 && t7 in n3) try {
+      return void (n3[t7] = null == r3 ? "" : r3);
     } catch (n4) {
     }
     if ("function" == typeof r3) return;
-    null == r3 || false === r3 && "-" != t6[4] ? n3.removeAttribute(t6) : n3.setAttribute(t6, "popover" == t6 && 1 == r3 ? "" : r3);
+    null == r3 || false === r3 && "-" != t7[4] ? n3.removeAttribute(t7) : n3.setAttribute(t7, "popover" == t7 && 1 == r3 ? "" : r3);
   }
 }
-function T(t6) {
+function T(t7) {
   return function(r3) {
     var i3 = this.__e;
     if (i3) {
-      if (i3 = i3[t6], null == r3[e]) r3[e] = c++;
-      else if (r3[e] < this.__a[t6]) return;
+      if (i3 = i3[t7], null == r3[e]) r3[e] = c++;
+      else if (r3[e] < this.__a[t7]) return;
       return i3(n.event ? n.event(r3) : r3);
     }
   };
 }
-function N(t6, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
+function N(t7, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
   var s3, p3, v3, w2, d3, k2, b, m3, M, C3, j3, H2, I2, q, A3, O3, P3, T2, N2 = r3.type;
   if (r3.constructor !== h) return null;
   128 & i3.__u && (c3 = 32 & i3.__u, s3 = i3.__c.__z) && (r3.__u |= c3, p3 = o4 = [], 8 == s3.nodeType ? l3 = V(s3, o4) : o4.push(s3), l3 = o4[0] || l3), (s3 = n.__b) && s3(r3);
@@ -137,15 +137,15 @@ function N(t6, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
           w2.componentDidUpdate(d3, k2, b);
         });
       } else M && !N2.getDerivedStateFromProps && w2.componentWillMount && w2.componentWillMount(), M && w2.componentDidMount && w2.__h.push(w2.componentDidMount);
-      w2.context = j3, w2.props = m3, w2.__P = t6, w2.__g &= -5, H2 = n.__r, I2 = M ? 1 : 25;
+      w2.context = j3, w2.props = m3, w2.__P = t7, w2.__g &= -5, H2 = n.__r, I2 = M ? 1 : 25;
       do {
         w2.__g &= -9, H2 && H2(r3), s3 = w2.render(w2.props, w2.state = w2.__s, w2.context);
       } while (8 & w2.__g && --I2);
-      M && (y.push.apply(w2.__h, w2.__k), w2.__k = []), w2.state = w2.__s, w2.getChildContext && (f5 = _({}, f5, w2.getChildContext())), M && i3.__c && w2.getSnapshotBeforeUpdate && (b = w2.getSnapshotBeforeUpdate(d3, k2)), q = s3 && s3.type === $ && null == s3.key ? s3.props.children : s3, m3.__P && (s3 = l3, u3 = (t6 = m3.__P).namespaceURI, c3 = o4 = null, i3.props && i3.props.__P != t6 && (i3.__k.some(function(n3) {
+      M && (y.push.apply(w2.__h, w2.__k), w2.__k = []), w2.state = w2.__s, w2.getChildContext && (f5 = _({}, f5, w2.getChildContext())), M && i3.__c && w2.getSnapshotBeforeUpdate && (b = w2.getSnapshotBeforeUpdate(d3, k2)), q = s3 && s3.type === $ && null == s3.key ? s3.props.children : s3, m3.__P && (s3 = l3, u3 = (t7 = m3.__P).namespaceURI, c3 = o4 = null, i3.props && i3.props.__P != t7 && (i3.__k.some(function(n3) {
         n3 && F(n3, n3);
-      }), i3.__k = null), l3 = i3.__k && S(i3, 0)), l3 = L(t6, q, r3, i3, f5, u3, o4, e3, l3, c3, a4), m3.__P && (r3.__e = null, l3 = s3), r3.__u &= -161, p3 && p3.some(g), w2.__h.length && e3.push(w2), 1 & w2.__g && (w2.__g &= -4);
-    } catch (t7) {
-      if (e3.length = v3, r3.__v = null, c3 || o4) if (t7 && t7.then) {
+      }), i3.__k = null), l3 = i3.__k && S(i3, 0)), l3 = L(t7, q, r3, i3, f5, u3, o4, e3, l3, c3, a4), m3.__P && (r3.__e = null, l3 = s3), r3.__u &= -161, p3 && p3.some(g), w2.__h.length && e3.push(w2), 1 & w2.__g && (w2.__g &= -4);
+    } catch (t8) {
+      if (e3.length = v3, r3.__v = null, c3 || o4) if (t8 && t8.then) {
         if (r3.__u |= 128 | c3, o4) {
           for (~(P3 = o4.indexOf(l3 || void 0)) || (P3 = o4.length); (T2 = o4[P3 - 1]) && 8 == T2.nodeType; ) P3--;
           for (; P3 < o4.length; P3++) if (T2 = o4[P3]) if (o4[P3] = null, A3) {
@@ -164,101 +164,101 @@ function N(t6, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
       else r3.__e = i3.__e;
       r3.__k || (r3.__k = i3.__k || []), r3.__k.some(function(n3) {
         n3 && (n3.__ = r3);
-      }), t7 && t7.then || z(r3), (s3 = i3.__c) && s3.__v != r3 && ((r3.__c = s3).__v = r3), n.__e(t7, r3, i3);
+      }), t8 && t8.then || z(r3), (s3 = i3.__c) && s3.__v != r3 && ((r3.__c = s3).__v = r3), n.__e(t8, r3, i3);
     }
-  } else l3 = r3.__e = D(i3.__e, r3, i3, f5, u3, o4, e3, c3, a4, t6);
+  } else l3 = r3.__e = D(i3.__e, r3, i3, f5, u3, o4, e3, c3, a4, t7);
   return (s3 = n.diffed) && s3(r3), l3;
 }
-function V(n3, t6) {
+function V(n3, t7) {
   if (n3 && 8 == n3.nodeType && n3.data.startsWith("$s")) for (var r3 = 1; n3 = n3.nextSibling; ) {
     if (8 == n3.nodeType) {
       if (n3.data.startsWith("$s")) r3++;
       else if (n3.data.startsWith("/$s") && !--r3) return n3;
     }
-    t6 && t6.push(n3);
+    t7 && t7.push(n3);
   }
 }
 function z(n3) {
   n3 && (n3.__c && (n3.__c.__g |= 4), n3.__k && n3.__k.some(z));
 }
-function B(t6, r3, i3) {
+function B(t7, r3, i3) {
   for (var f5 = 0; f5 < i3.length; ) E(i3[f5++], i3[f5++], i3[f5++]);
-  n.__c && n.__c(r3, t6), t6.some(function(r4) {
+  n.__c && n.__c(r3, t7), t7.some(function(r4) {
     try {
-      t6 = r4.__h, r4.__h = [], t6.some(function(n3) {
+      t7 = r4.__h, r4.__h = [], t7.some(function(n3) {
         n3.call(r4);
       });
-    } catch (t7) {
-      n.__e(t7, r4.__v);
+    } catch (t8) {
+      n.__e(t8, r4.__v);
     }
   });
 }
-function D(t6, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
+function D(t7, r3, i3, f5, u3, o4, e3, l3, c3, a4) {
   var s3, h3, y3, w2, _3, k2, b, m3, M = i3.props || p, $2 = r3.props, x3 = r3.type;
   if ("svg" == x3 ? u3 = "http://www.w3.org/2000/svg" : "math" == x3 ? u3 = "http://www.w3.org/1998/Math/MathML" : u3 || (u3 = "http://www.w3.org/1999/xhtml"), o4) {
     for (s3 = 0; s3 < o4.length; s3++) if ((_3 = o4[s3]) && (x3 ? _3.localName == x3 : 3 == _3.nodeType)) {
-      t6 = _3, o4[s3] = null;
+      t7 = _3, o4[s3] = null;
       break;
     }
   }
-  if (!t6) {
+  if (!t7) {
     if (m3 = a4.ownerDocument || document, !x3) return m3.createTextNode($2);
-    t6 = m3.createElementNS(u3, x3, $2.is ? $2 : a4), l3 && (n.__m && n.__m(r3, o4), l3 = false), o4 = null;
+    t7 = m3.createElementNS(u3, x3, $2.is ? $2 : a4), l3 && (n.__m && n.__m(r3, o4), l3 = false), o4 = null;
   }
   if (x3) {
-    if (a4 = "template" == x3 && t6.content || t6, o4 = "textarea" == x3 && null != $2.defaultValue ? null : o4 && d.call(a4.childNodes), !l3 && o4) for (M = {}, s3 = 0; s3 < t6.attributes.length; s3++) M[(_3 = t6.attributes[s3]).name] = _3.value;
-    for (s3 in M) _3 = M[s3], "dangerouslySetInnerHTML" == s3 ? y3 = _3 : "children" == s3 || s3 in $2 || "value" == s3 && "defaultValue" in $2 || "checked" == s3 && "defaultChecked" in $2 || P(t6, s3, null, _3, u3);
-    for (s3 in $2) _3 = $2[s3], "children" == s3 ? w2 = _3 : "dangerouslySetInnerHTML" == s3 ? h3 = _3 : "value" == s3 ? k2 = _3 : "checked" == s3 ? b = _3 : l3 && "function" != typeof _3 || M[s3] === _3 || P(t6, s3, _3, M[s3], u3);
-    h3 ? (l3 || y3 && (h3.__html == y3.__html || h3.__html == t6.innerHTML) || (t6.innerHTML = h3.__html), r3.__k = []) : (y3 && (t6.textContent = ""), ("foreignObject" == x3 || "http://www.w3.org/1998/Math/MathML" == u3 && v.test(x3)) && (u3 = "http://www.w3.org/1999/xhtml"), L(a4, w2, r3, i3, f5, u3, o4, e3, o4 ? o4[0] : i3.__k && S(i3, 0), l3, c3), o4 && o4.some(g)), l3 && "textarea" != x3 || (s3 = "value", "progress" == x3 && null == k2 ? t6.removeAttribute(s3) : null == k2 || k2 === t6[s3] && ("progress" != x3 || k2) || P(t6, s3, k2, M[s3], u3), s3 = "checked", null != b && b != t6[s3] && P(t6, s3, b, M[s3], u3));
-  } else M === $2 || l3 && t6.data == $2 || (t6.data = $2);
-  return t6;
+    if (a4 = "template" == x3 && t7.content || t7, o4 = "textarea" == x3 && null != $2.defaultValue ? null : o4 && d.call(a4.childNodes), !l3 && o4) for (M = {}, s3 = 0; s3 < t7.attributes.length; s3++) M[(_3 = t7.attributes[s3]).name] = _3.value;
+    for (s3 in M) _3 = M[s3], "dangerouslySetInnerHTML" == s3 ? y3 = _3 : "children" == s3 || s3 in $2 || "value" == s3 && "defaultValue" in $2 || "checked" == s3 && "defaultChecked" in $2 || P(t7, s3, null, _3, u3);
+    for (s3 in $2) _3 = $2[s3], "children" == s3 ? w2 = _3 : "dangerouslySetInnerHTML" == s3 ? h3 = _3 : "value" == s3 ? k2 = _3 : "checked" == s3 ? b = _3 : l3 && "function" != typeof _3 || M[s3] === _3 || P(t7, s3, _3, M[s3], u3);
+    h3 ? (l3 || y3 && (h3.__html == y3.__html || h3.__html == t7.innerHTML) || (t7.innerHTML = h3.__html), r3.__k = []) : (y3 && (t7.textContent = ""), ("foreignObject" == x3 || "http://www.w3.org/1998/Math/MathML" == u3 && v.test(x3)) && (u3 = "http://www.w3.org/1999/xhtml"), L(a4, w2, r3, i3, f5, u3, o4, e3, o4 ? o4[0] : i3.__k && S(i3, 0), l3, c3), o4 && o4.some(g)), l3 && "textarea" != x3 || (s3 = "value", "progress" == x3 && null == k2 ? t7.removeAttribute(s3) : null == k2 || k2 === t7[s3] && ("progress" != x3 || k2) || P(t7, s3, k2, M[s3], u3), s3 = "checked", null != b && b != t7[s3] && P(t7, s3, b, M[s3], u3));
+  } else M === $2 || l3 && t7.data == $2 || (t7.data = $2);
+  return t7;
 }
-function E(t6, r3, i3, f5) {
+function E(t7, r3, i3, f5) {
   try {
-    "function" == typeof t6 ? r3 ? r3.__x = t6(r3) || 1 : f5 && (f5 = f5.__c || f5.__e) && (r3 = f5.__x) && (f5.__x = null, "function" == typeof r3 ? r3() : t6(null)) : t6.current = r3;
-  } catch (t7) {
-    n.__e(t7, i3);
+    "function" == typeof t7 ? r3 ? r3.__x = t7(r3) || 1 : f5 && (f5 = f5.__c || f5.__e) && (r3 = f5.__x) && (f5.__x = null, "function" == typeof r3 ? r3() : t7(null)) : t7.current = r3;
+  } catch (t8) {
+    n.__e(t8, i3);
   }
 }
-function F(t6, r3, i3) {
+function F(t7, r3, i3) {
   var f5, u3, o4, e3;
-  if (n.unmount && n.unmount(t6), !(f5 = t6.ref) || f5.current && f5.current != t6.__e || E(f5, null, r3, t6), f5 = t6.__c) {
+  if (n.unmount && n.unmount(t7), !(f5 = t7.ref) || f5.current && f5.current != t7.__e || E(f5, null, r3, t7), f5 = t7.__c) {
     if (f5.componentWillUnmount) try {
       f5.componentWillUnmount();
-    } catch (t7) {
-      n.__e(t7, r3);
+    } catch (t8) {
+      n.__e(t8, r3);
     }
     f5.__P = f5.__n = null;
   }
-  if (f5 = t6.__k) for (e3 = 0; e3 < f5.length; e3++) f5[e3] && F(f5[e3], r3, "function" != typeof t6.type || i3 && !t6.props.__P);
-  i3 || ((f5 = t6.__c) && (f5 = f5.__z) && (u3 = V(f5, o4 = [])) && (f5 == t6.__e && o4.some(g), g(u3), g(f5)), g(t6.__e)), t6.__e = t6.__c = t6.__ = null;
+  if (f5 = t7.__k) for (e3 = 0; e3 < f5.length; e3++) f5[e3] && F(f5[e3], r3, "function" != typeof t7.type || i3 && !t7.props.__P);
+  i3 || ((f5 = t7.__c) && (f5 = f5.__z) && (u3 = V(f5, o4 = [])) && (f5 == t7.__e && o4.some(g), g(u3), g(f5)), g(t7.__e)), t7.__e = t7.__c = t7.__ = null;
 }
-function G(n3, t6, r3) {
+function G(n3, t7, r3) {
   return this.constructor(n3, r3);
 }
-function J(t6, r3) {
+function J(t7, r3) {
   var i3, f5, u3, o4;
-  n.__ && n.__(t6, r3), 9 == r3.nodeType && (r3 = r3.documentElement), f5 = (i3 = t6 && 32 & t6.__u) ? null : r3.__k, r3.__k = m($, { children: [t6] }), u3 = [], o4 = [], N(r3, r3.__k, f5 || p, p, r3.namespaceURI, f5 ? null : r3.firstChild ? d.call(r3.childNodes) : null, u3, f5 ? f5.__e : r3.firstChild, i3, o4), B(u3, r3.__k, o4), r3.__k.props.children = null;
+  n.__ && n.__(t7, r3), 9 == r3.nodeType && (r3 = r3.documentElement), f5 = (i3 = t7 && 32 & t7.__u) ? null : r3.__k, r3.__k = m($, { children: [t7] }), u3 = [], o4 = [], N(r3, r3.__k, f5 || p, p, r3.namespaceURI, f5 ? null : r3.firstChild ? d.call(r3.childNodes) : null, u3, f5 ? f5.__e : r3.firstChild, i3, o4), B(u3, r3.__k, o4), r3.__k.props.children = null;
 }
-n = { __e: function(n3, t6, r3, i3) {
-  for (var f5, o4, e3; t6 = t6.__; ) if ((f5 = t6.__c) && (t6 = f5.__v) && !(1 & f5.__g)) {
+n = { __e: function(n3, t7, r3, i3) {
+  for (var f5, o4, e3; t7 = t7.__; ) if ((f5 = t7.__c) && (t7 = f5.__v) && !(1 & f5.__g)) {
     f5.__g |= 4;
     try {
       if ((e3 = (o4 = f5.constructor) && o4.getDerivedStateFromError) && f5.setState(o4.getDerivedStateFromError(n3)), f5.componentDidCatch && (f5.componentDidCatch(n3, i3 || {}), e3 = 1), e3 && 8 & f5.__g) return void (f5.__g |= 2);
-    } catch (t7) {
-      n3 = t7;
+    } catch (t8) {
+      n3 = t8;
     }
   }
   throw u = 0, n3;
 } }, t = 0, r = function(n3) {
   return null != n3 && n3.constructor === h;
-}, x.prototype.setState = function(n3, t6) {
+}, x.prototype.setState = function(n3, t7) {
   var r3 = this.__s;
-  r3 && r3 != this.state || (r3 = this.__s = _({}, this.state)), "function" == typeof n3 && (n3 = n3(_({}, r3), this.props)), n3 && (_(r3, n3), this.__v && (t6 && this.__k.push(t6), C(this)));
+  r3 && r3 != this.state || (r3 = this.__s = _({}, this.state)), "function" == typeof n3 && (n3 = n3(_({}, r3), this.props)), n3 && (_(r3, n3), this.__v && (t7 && this.__k.push(t7), C(this)));
 }, x.prototype.forceUpdate = function(n3) {
   this.__v && (this.__g |= 4, n3 && this.__h.push(n3), C(this));
-}, x.prototype.render = $, i = [], u = 0, o = function(n3, t6) {
-  return n3.__v.__b - t6.__v.__b;
+}, x.prototype.render = $, i = [], u = 0, o = function(n3, t7) {
+  return n3.__v.__b - t7.__v.__b;
 }, e = /* @__PURE__ */ Symbol(), l = /(PointerCapture)$|Capture$/i, c = 0, a = {}, s = 0;
 
 // node_modules/preact/hooks/dist/hooks.mjs
@@ -283,74 +283,74 @@ function m2(n3) {
 function s2(n3) {
   return i2 = 1, p2(D2, n3);
 }
-function p2(n3, t6, u3) {
+function p2(n3, t7, u3) {
   var i3, f5 = m2(2);
-  return f5.t = n3, f5.__c || (f5.__ = [u3 ? u3(t6) : D2(void 0, t6), function(n4) {
-    var t7 = (f5.__N || f5.__)[0], r3 = f5.t(t7, n4);
-    o2(t7, r3) || (f5.__N = [r3, f5.__[1]], f5.__c.setState({}));
-  }], f5.__c = r2, r2.__f || (r2.__f = true, r2.shouldComponentUpdate = (i3 = r2.shouldComponentUpdate, function(n4, t7, r3) {
+  return f5.t = n3, f5.__c || (f5.__ = [u3 ? u3(t7) : D2(void 0, t7), function(n4) {
+    var t8 = (f5.__N || f5.__)[0], r3 = f5.t(t8, n4);
+    o2(t8, r3) || (f5.__N = [r3, f5.__[1]], f5.__c.setState({}));
+  }], f5.__c = r2, r2.__f || (r2.__f = true, r2.shouldComponentUpdate = (i3 = r2.shouldComponentUpdate, function(n4, t8, r3) {
     var u4 = this.__H;
     if (!u4) return true;
     var f6 = false, c3 = this.props != n4;
     if (u4.__.some(function(n5) {
       n5.__N && (f6 = true, o2(n5.__[0], n5.__N[0]) || (c3 = true));
     }), i3) {
-      var e3 = i3.call(this, n4, t7, r3);
+      var e3 = i3.call(this, n4, t8, r3);
       return f6 ? e3 || c3 : e3;
     }
     return !f6 || c3;
   }))), f5.__;
 }
-function y2(n3, t6) {
+function y2(n3, t7) {
   var u3 = m2(3);
-  !e2.__s && C2(u3.__H, t6) && (u3.__P = true, u3.__ = n3, u3.u = t6, r2.__H.__h.push(u3));
+  !e2.__s && C2(u3.__H, t7) && (u3.__P = true, u3.__ = n3, u3.u = t7, r2.__H.__h.push(u3));
 }
-function d2(n3, t6) {
+function d2(n3, t7) {
   var u3 = m2(4);
-  !e2.__s && C2(u3.__H, t6) && (u3.__P = false, u3.__ = n3, u3.u = t6, r2.__h.push(u3));
+  !e2.__s && C2(u3.__H, t7) && (u3.__P = false, u3.__ = n3, u3.u = t7, r2.__h.push(u3));
 }
 function _2(n3) {
   return i2 = 5, A2(function() {
     return { current: n3 };
   }, []);
 }
-function A2(n3, t6) {
+function A2(n3, t7) {
   var r3 = m2(7);
-  return C2(r3.__H, t6) && (r3.__ = n3(), r3.__H = t6), r3.__;
+  return C2(r3.__H, t7) && (r3.__ = n3(), r3.__H = t7), r3.__;
 }
-function F2(n3, t6) {
+function F2(n3, t7) {
   return i2 = 8, A2(function() {
     return n3;
-  }, t6);
+  }, t7);
 }
 function j2() {
-  for (var n3 = m2(11), t6 = r2.__v; !n3.__; ) {
-    var u3 = t6.__c || t6, o4 = u3.__m || !t6.__ && (u3.__m = ["P0", 0]);
-    o4 && (n3.__ = o4[0] + "-" + o4[1]++), t6 = t6.__;
+  for (var n3 = m2(11), t7 = r2.__v; !n3.__; ) {
+    var u3 = t7.__c || t7, o4 = u3.__m || !t7.__ && (u3.__m = ["P0", 0]);
+    o4 && (n3.__ = o4[0] + "-" + o4[1]++), t7 = t7.__;
   }
   return n3.__;
 }
 function x2(n3) {
-  for (var t6, r3 = [], u3 = function() {
+  for (var t7, r3 = [], u3 = function() {
     try {
-      z2(t6);
+      z2(t7);
     } catch (u4) {
-      n3 ? e2.__e(u4, { __: (t6 = t6.__P) && t6.__v }) : (t6.__c = function() {
+      n3 ? e2.__e(u4, { __: (t7 = t7.__P) && t7.__v }) : (t7.__c = function() {
         throw u4;
-      }, r3.push(t6));
+      }, r3.push(t7));
     }
-  }; t6 = c2.shift(); ) u3();
+  }; t7 = c2.shift(); ) u3();
   c2 = r3;
 }
 function O2() {
   var n3;
   do {
     for (x2(1); n3 = f2.shift(); ) {
-      var t6 = n3.__H;
-      if (n3.__P && t6) try {
-        t6.__h.some(z2), t6.__h.some(B2), t6.__h = [];
+      var t7 = n3.__H;
+      if (n3.__P && t7) try {
+        t7.__h.some(z2), t7.__h.some(B2), t7.__h = [];
       } catch (r3) {
-        t6.__h = [], e2.__e(r3, n3.__v);
+        t7.__h = [], e2.__e(r3, n3.__v);
       }
     }
   } while (c2.length);
@@ -363,25 +363,25 @@ e2.__k = x2, e2.__r = function(n3) {
   })), r2 = u3, t2 = 0;
 }, e2.diffed = function(n3) {
   v2 && v2(n3);
-  var t6 = n3.__c;
-  t6 && t6.__H && (t6.__H.__h.length && k(f2.push(t6)), t6.__H.__.some(function(n4) {
+  var t7 = n3.__c;
+  t7 && t7.__H && (t7.__H.__h.length && k(f2.push(t7)), t7.__H.__.some(function(n4) {
     n4.u && (n4.__H = n4.u);
   })), r2 = null;
-}, e2.__c = function(n3, t6) {
-  t6.some(function(n4) {
+}, e2.__c = function(n3, t7) {
+  t7.some(function(n4) {
     try {
       n4.__h.some(z2), n4.__h = n4.__h.filter(function(n5) {
         return !n5.__ || B2(n5);
       });
-    } catch (t7) {
+    } catch (t8) {
       n4.__h = [function() {
-        throw t7;
+        throw t8;
       }];
     }
-  }), l2 && l2(n3, t6);
+  }), l2 && l2(n3, t7);
 }, e2.unmount = function(n3) {
   h2 && h2(n3);
-  var t6, r3, u3 = n3.__c;
+  var t7, r3, u3 = n3.__c;
   u3 && u3.__H && (u3.__H.__.some(function(u4) {
     try {
       if (u4.__P && u4.__c) {
@@ -392,33 +392,33 @@ e2.__k = x2, e2.__r = function(n3) {
         u4.__P = r3, k(c2.push(u4));
       } else z2(u4);
     } catch (n4) {
-      t6 = n4;
+      t7 = n4;
     }
-  }), u3.__H = void 0, t6 && e2.__e(t6, u3.__v));
+  }), u3.__H = void 0, t7 && e2.__e(t7, u3.__v));
 };
 var P2 = "function" == typeof requestAnimationFrame;
 function g2(n3) {
-  var t6 = function() {
+  var t7 = function() {
     clearTimeout(r3), P2 && cancelAnimationFrame(u3), setTimeout(n3);
-  }, r3 = setTimeout(t6, 35), u3 = P2 && requestAnimationFrame(t6);
+  }, r3 = setTimeout(t7, 35), u3 = P2 && requestAnimationFrame(t7);
 }
 function k(n3) {
   1 != n3 && u2 == e2.requestAnimationFrame || ((u2 = e2.requestAnimationFrame) || g2)(O2);
 }
 function z2(n3) {
-  var t6 = n3.__c;
-  "function" == typeof t6 && (n3.__c = void 0, t6());
+  var t7 = n3.__c;
+  "function" == typeof t7 && (n3.__c = void 0, t7());
 }
 function B2(n3) {
   n3.__c = n3.__();
 }
-function C2(n3, t6) {
-  return !n3 || n3.length != t6.length || t6.some(function(t7, r3) {
-    return !o2(t7, n3[r3]);
+function C2(n3, t7) {
+  return !n3 || n3.length != t7.length || t7.some(function(t8, r3) {
+    return !o2(t8, n3[r3]);
   });
 }
-function D2(n3, t6) {
-  return "function" == typeof t6 ? t6(n3) : t6;
+function D2(n3, t7) {
+  return "function" == typeof t7 ? t7(n3) : t7;
 }
 
 // src/live/cell.ts
@@ -693,11 +693,11 @@ function followLinks() {
 // node_modules/preact/jsx-runtime/dist/jsxRuntime.mjs
 var f3 = /* @__PURE__ */ Symbol.for("pv");
 var o3 = 0;
-function a3(t6, e3, n3, u3, a4, i3) {
+function a3(t7, e3, n3, u3, a4, i3) {
   e3 || (e3 = {});
   var c3, l3, p3 = e3;
-  if ("ref" in p3 && "function" != typeof t6) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
-  var s3 = { type: t6, props: p3, key: n3, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
+  if ("ref" in p3 && "function" != typeof t7) for (l3 in p3 = {}, e3) "ref" == l3 ? c3 = e3[l3] : p3[l3] = e3[l3];
+  var s3 = { type: t7, props: p3, key: n3, ref: c3, __k: null, __: null, __b: 0, __e: null, __c: null, constructor: f3, __v: --o3, __i: -1, __u: 0 };
   return (a4 || i3) && (s3.__source = a4, s3.__self = i3), n.vnode && n.vnode(s3), s3;
 }
 
@@ -846,7 +846,9 @@ var common = {
     by: (node) => `${node} answers`,
     running: (count2) => count2 ? `${n2(count2)} in progress` : "Nothing in progress",
     nothing: "No operations yet.",
-    all: "All operations"
+    all: "All operations",
+    sample: "Sample: usage and prices are made up",
+    computed: "The hosts and the cloud are simulated. NovaCron has computed all bills, forecasts and advice."
   },
   palette: { title: "Search", label: "A name, address, label or note" },
   keys: { title: "Keys", all: shortcuts },
@@ -953,6 +955,7 @@ var actions = {
     filter: "Filter hosts",
     count: (shown2, all) => shown2 === all ? `${n2(all)} in total` : `${n2(shown2)} of ${n2(all)}`,
     none: "No hosts yet. A host is a [[host]] section in a node's configuration.",
+    zones: "Zones of providers",
     missing: "There is no such host.",
     vms,
     of: (used, all) => `${used} of ${all}`,
@@ -1168,11 +1171,17 @@ var overview = {
     failed: (count2, name) => count2 === 1 ? `${name} has failed` : `${n2(count2)} VMs have failed`,
     unsafe: (count2, name) => count2 === 1 ? `${name} has no recent backup` : `${n2(count2)} VMs have no recent backup`,
     unsafeAdvice: (names, count2) => `A disk failure would lose data of ${names.join(", ")}${count2 > names.length ? ` and ${n2(count2 - names.length)} more` : ""}.`,
+    failedTests: (count2) => `The backup of ${vms(count2)} did not boot`,
+    failedTestsAdvice: "A restore might not work.",
+    full: (resource, pool, days) => `${pool ? `Pool ${pool}` : resource === "cpus" ? "CPU capacity" : resource === "disk" ? "Disk space" : "Memory"} ${days ? `will be fully allocated in about ${days === 1 ? "a day" : `${days} days`}` : "is fully allocated"}`,
+    fullAdvice: "New VMs then wait, or are rented.",
+    standby: (project) => `The standby of project ${project} needs attention`,
+    unproven: "Its recovery was never rehearsed.",
     stuck: (kind, name) => `${kind} ${name} is stuck`,
     provider: (name, state) => `Provider ${name} is ${state}`,
     receiver: (name) => `Alerts do not reach the receiver ${name}`,
     alert: (summary, names) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,
-    alertAdvice: (rule) => `Alert ${rule}`
+    alertAdvice: (rule, details) => details ? `Alert ${rule}, ${details}` : `Alert ${rule}`
   }
 };
 
@@ -2308,6 +2317,35 @@ function alertState(alert) {
   return alert.silence ? "silenced" : alert.acknowledgedBy ? "known" : "firing";
 }
 
+// src/pages/overview/findings.ts
+var t4 = text.problems;
+var SOON_DAYS = 60;
+function backupProblems({ statuses = [], counts } = {}) {
+  const [missing, failed2] = [Number(counts?.missing ?? 0), Number(counts?.failed_test ?? 0)];
+  const names = statuses.slice(0, missing).map(({ vm = "" }) => vm);
+  const link = [t4.show, "/backups"];
+  const found = [];
+  if (missing) found.push({ id: "backups", level: "warning", title: t4.unsafe(missing, names[0] ?? ""), advice: t4.unsafeAdvice(names, missing), link });
+  if (failed2) found.push({ id: "boot tests", level: "critical", title: t4.failedTests(failed2), advice: t4.failedTestsAdvice, link });
+  return found;
+}
+var firstFull = ({ resources = [] }) => resources.filter(({ fullInDays }) => fullInDays !== void 0).sort((a4, b) => (a4.fullInDays ?? 0) - (b.fullInDays ?? 0))[0];
+function capacityProblems(forecast) {
+  const first = forecast?.likeHost ? firstFull(forecast) : void 0;
+  const days = first?.fullInDays ?? Infinity;
+  if (!first || days > SOON_DAYS) return [];
+  return [{ id: "capacity", level: days ? "warning" : "critical", title: t4.full(first.resource, first.pool ?? "", days), advice: t4.fullAdvice, link: [t4.show, "/capacity"] }];
+}
+var lastRehearsal = ({ runs = [] }) => runs.find(({ kind, result }) => kind === "rehearsal" && (result === "passed" || result === "failed"));
+function standbyProblems(standbys = []) {
+  return standbys.flatMap((standby) => {
+    const { project = "", state, message, inbound, outbound } = standby;
+    const isUnproven = state === "ok" && inbound?.copies?.length && !lastRehearsal(standby);
+    const advice = ["overdue", "degraded", "failing"].includes(state) && (message || t4.noReason) || outbound?.problem || outbound?.rolledBack || isUnproven && t4.unproven;
+    return advice ? [{ id: `standby ${project}`, level: "warning", title: t4.standby(project), advice, link: [t4.open, urlPath`/recovery/${project}`] }] : [];
+  });
+}
+
 // src/nav/palette.tsx
 function Palette() {
   const [typed, setTyped] = s2("");
@@ -2317,32 +2355,32 @@ function Palette() {
 }
 
 // src/pages/overview/majority.ts
-var t4 = text.majority;
+var t5 = text.majority;
 var RECOVERY = "https://github.com/novacron/novacron/blob/main/docs/backup.md#recover-from-a-lost-majority";
-var about = ({ node, since }) => t4.about(node.name, node.apiAddress, since ? clockTime(since) : "");
+var about = ({ node, since }) => t5.about(node.name, node.apiAddress, since ? clockTime(since) : "");
 function majorityProblems(cluster2, unreachable2) {
   const voters = (cluster2?.nodes ?? []).filter(({ role }) => role === "leader" || role === "voter");
   const lost = unreachable2.filter(({ node }) => voters.includes(node));
-  if (!lost.length) return [{ id: "majority", level: "critical", title: t4.noQuorum, advice: t4.noQuorumAdvice, link: [text.problems.show, "/settings/nodes"] }];
+  if (!lost.length) return [{ id: "majority", level: "critical", title: t5.noQuorum, advice: t5.noQuorumAdvice, link: [text.problems.show, "/settings/nodes"] }];
   const needed = Math.floor(voters.length / 2) + 1 - (voters.length - lost.length);
   const names = lost.map(({ node }) => node.name);
   return [
     {
       id: "start",
       level: "critical",
-      title: t4.start(names),
-      advice: [t4.enough(needed, names.length), ...lost.map(about), t4.then].join(" "),
+      title: t5.start(names),
+      advice: [t5.enough(needed, names.length), ...lost.map(about), t5.then].join(" "),
       copy: lost.map(({ node }) => `${node.name} ${node.apiAddress}`).join("\n")
     },
-    { id: "recover", level: "warning", title: t4.never(names.length), advice: t4.alone(cluster2?.answeredBy ?? ""), link: [t4.how, RECOVERY] }
+    { id: "recover", level: "warning", title: t5.never(names.length), advice: t5.alone(cluster2?.answeredBy ?? ""), link: [t5.how, RECOVERY] }
   ];
 }
 
 // src/pages/overview/problems.ts
 var UNREACHABLE_MS = 1e4;
 var PENDING_MS = 1e4;
-var t5 = text.problems;
-var list2 = (address) => [t5.show, address];
+var t6 = text.problems;
+var list2 = (address) => [t6.show, address];
 function unreachableNodes(cluster2) {
   if (!cluster2?.fromLeader) return unreachableSince(cluster2?.nodes).map(({ node }) => node);
   const follows = ({ role, asleep }) => !asleep && (role === "voter" || role === "learner");
@@ -2354,9 +2392,10 @@ function problems(state) {
   const guests = vmProblems(state.vms, stuck);
   const covered = new Set(guests.flatMap((problem) => problem.stuck ?? []));
   const others = operationProblems(stuck.filter((operation) => !covered.has(operation)));
-  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...backupProblems(state.backups), ...receiverProblems(state.cluster)];
+  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...receiverProblems(state.cluster)];
+  found.push(...backupProblems(state.backups), ...capacityProblems(state.capacity), ...standbyProblems(state.standbys));
   const broken = new Set(state.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
-  const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken));
+  const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken) && !isSurpassed(alert, state.alerts));
   return [...found, ...alertProblems(rest)].sort((a4, b) => rank(a4) - rank(b));
 }
 var nameOf = (project = "", vm = "") => `${project}/${vm}`;
@@ -2370,14 +2409,14 @@ function nodeProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
     return {
       id: `node ${node.name}`,
       level: "critical",
-      title: t5.node(node.name ?? ""),
-      advice: t5.nodeAdvice(own.length, countVmsOn(vms3, own), Boolean(noTolerance)),
+      title: t6.node(node.name ?? ""),
+      advice: t6.nodeAdvice(own.length, countVmsOn(vms3, own), Boolean(noTolerance)),
       link: own.length ? list2(`/hosts?q=${encodeURIComponent(`node:${node.name}`)}`) : list2("/settings/nodes"),
       confirm: only && isUnfenced(only) ? only : void 0
     };
   });
-  if (cluster2 && !cluster2.leader) found.push({ id: "leader", level: "critical", title: t5.leaderless, advice: t5.leaderlessAdvice, link: list2("/settings/nodes") });
-  else if (noTolerance && !unreachable2.length) found.push({ id: "quorum", level: "critical", title: t5.quorum, advice: t5.quorumAdvice, link: list2("/settings/nodes") });
+  if (cluster2 && !cluster2.leader) found.push({ id: "leader", level: "critical", title: t6.leaderless, advice: t6.leaderlessAdvice, link: list2("/settings/nodes") });
+  else if (noTolerance && !unreachable2.length) found.push({ id: "quorum", level: "critical", title: t6.quorum, advice: t6.quorumAdvice, link: list2("/settings/nodes") });
   return found;
 }
 var countVmsOn = (vms3, hosts2) => {
@@ -2390,9 +2429,9 @@ function hostProblems({ cluster: cluster2, hosts: hosts2, vms: vms3 }) {
   return lost.map((host) => ({
     id: `host ${host.id}`,
     level: "critical",
-    title: t5.host(host.name ?? ""),
-    advice: isUnfenced(host) ? t5.hostAdvice(countVmsOn(vms3, [host])) : t5.hostEnded(countVmsOn(vms3, [host])),
-    link: [t5.open, urlPath`/hosts/${host.name}`],
+    title: t6.host(host.name ?? ""),
+    advice: isUnfenced(host) ? t6.hostAdvice(countVmsOn(vms3, [host])) : t6.hostEnded(countVmsOn(vms3, [host])),
+    link: [t6.open, urlPath`/hosts/${host.name}`],
     confirm: isUnfenced(host) ? host : void 0
   }));
 }
@@ -2408,9 +2447,9 @@ function grouped(vms3, phase, stuck) {
   return [...groupBy(vms3, ({ message = "" }) => message)].map(([reason, same]) => ({
     id: `${phase} ${reason}`,
     level: phase === "failed" ? "critical" : "warning",
-    title: t5[phase](same.length, same[0]?.name ?? ""),
-    advice: reason || t5.noReason,
-    link: same.length === 1 ? [t5.why, urlPath`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list2(`/vms?q=state:${phase}`),
+    title: t6[phase](same.length, same[0]?.name ?? ""),
+    advice: reason || t6.noReason,
+    link: same.length === 1 ? [t6.why, urlPath`/vms/${same[0]?.project}/${same[0]?.name}/placement`] : list2(`/vms?q=state:${phase}`),
     stuck: same.flatMap(({ project, name }) => operations2.get(nameOf(project, name)) ?? [])
   }));
 }
@@ -2418,9 +2457,9 @@ function operationProblems(stuck) {
   return stuck.map((operation) => ({
     id: `operation ${operation.id}`,
     level: "critical",
-    title: t5.stuck(kindName(operation), operation.vm || operation.host || operation.store || ""),
-    advice: operation.message || t5.noReason,
-    link: [t5.open, urlPath`/operations/${operation.id}`],
+    title: t6.stuck(kindName(operation), operation.vm || operation.host || operation.store || ""),
+    advice: operation.message || t6.noReason,
+    link: [t6.open, urlPath`/operations/${operation.id}`],
     stuck: [operation].filter(canRetry)
   }));
 }
@@ -2428,25 +2467,23 @@ function providerProblems(providers) {
   return providers.filter(({ status }) => status === "refused" || status === "on_hold").map((provider) => ({
     id: `provider ${provider.id}`,
     level: "warning",
-    title: t5.provider(provider.name ?? "", text.states[provider.status ?? ""] ?? ""),
+    title: t6.provider(provider.name ?? "", text.states[provider.status ?? ""] ?? ""),
     advice: provider.message ?? "",
-    link: [t5.open, urlPath`/providers/${provider.name}`]
+    link: [t6.open, urlPath`/providers/${provider.name}`]
   }));
 }
-function backupProblems({ statuses = [], counts } = {}) {
-  const count2 = Number(counts?.missing ?? 0);
-  const names = statuses.slice(0, count2).map(({ vm = "" }) => vm);
-  return count2 ? [{ id: "backups", level: "warning", title: t5.unsafe(count2, names[0] ?? ""), advice: t5.unsafeAdvice(names, count2), link: list2("/backups") }] : [];
-}
-var receiverProblems = (cluster2) => Object.entries(cluster2?.receiverFailures ?? {}).map(([name, advice]) => ({ id: `receiver ${name}`, level: "warning", title: t5.receiver(name), advice, link: list2("/alerts") }));
+var receiverProblems = (cluster2) => Object.entries(cluster2?.receiverFailures ?? {}).map(([name, advice]) => ({ id: `receiver ${name}`, level: "warning", title: t6.receiver(name), advice, link: list2("/alerts") }));
 var CLUSTER_RULES = ["quorum-at-risk", "node-silent", "operation-stuck"];
+var STANDBY_RULES = ["standby-overdue", "rehearsal-failed"];
+var BACKUP_STATES = { "backup-overdue": "missing", "boot-test-failed": "failed_test" };
 var BROKEN = ["pending", "failed", "unknown"];
-function isCovered({ of, name, project, rule = "" }, { hosts: hosts2, cluster: cluster2, providers, backups }, broken) {
+function isCovered({ of, name, project, rule = "" }, { hosts: hosts2, cluster: cluster2, providers, backups, standbys }, broken) {
+  if (STANDBY_RULES.includes(rule)) return standbyProblems(standbys?.filter((standby) => standby.project === project)).length > 0;
   switch (of) {
     case "host":
       return hosts2.some((host) => host.name === name && host.status === "lost");
     case "vm":
-      return broken.has(nameOf(project, name)) || rule === "backup-overdue" && Number(backups?.counts?.missing) > 0;
+      return broken.has(nameOf(project, name)) || Number(backups?.counts?.[BACKUP_STATES[rule] ?? ""]) > 0;
     case "node":
       return unreachableNodes(cluster2).some((node) => node.name === name);
     case "provider":
@@ -2455,23 +2492,35 @@ function isCovered({ of, name, project, rule = "" }, { hosts: hosts2, cluster: c
       return CLUSTER_RULES.includes(rule);
   }
 }
+var BUDGET_RULES = ["budget-50", "budget-80", "budget-100"];
+function isSurpassed({ rule = "", of, name }, all) {
+  const higher = BUDGET_RULES.includes(rule) ? BUDGET_RULES.slice(BUDGET_RULES.indexOf(rule) + 1) : [];
+  return all.some((other) => other.state === "firing" && other.of === of && other.name === name && higher.includes(other.rule ?? ""));
+}
 function alertProblems(alerts2) {
-  return [...groupBy(alerts2, ({ rule = "" }) => rule)].map(([rule, same]) => ({
-    id: `alert ${rule}`,
-    level: same.some(({ severity }) => severity === "critical") ? "critical" : "warning",
-    title: t5.alert(same[0]?.summary || rule, same.map(({ name }) => name ?? "")),
-    advice: t5.alertAdvice(rule),
-    link: [t5.open, `/alerts?q=${encodeURIComponent(rule)}`],
-    alert: same.length === 1 ? same[0] : void 0
-  }));
+  return [...groupBy(alerts2, ({ rule = "" }) => rule)].map(([rule, same]) => {
+    const [, summary = "", details] = /^(.*?)(?: \((.*)\))?$/s.exec(same[0]?.summary || rule) ?? [];
+    return {
+      id: `alert ${rule}`,
+      level: same.some(({ severity }) => severity === "critical") ? "critical" : "warning",
+      title: t6.alert(summary, same.map(({ name }) => name ?? "")),
+      advice: t6.alertAdvice(rule, details),
+      link: [t6.open, `/alerts?q=${encodeURIComponent(rule)}`],
+      alert: same.length === 1 ? same[0] : void 0
+    };
+  });
 }
 
 // src/pages/overview/use-problems.ts
-var BACKUPS_MIN_INTERVAL_MS = 1e4;
-function useBackupStatuses(clusterWide) {
-  const hasStore = useFetch(clusterWide ? "/v1/stores?page.pageSize=1" : void 0, { kinds: ["store"] }).value?.stores?.length;
+var MIN_INTERVAL_MS3 = 1e4;
+var POLL_MS = 6e4;
+function useFindings(clusterWide) {
   const kinds2 = ["backup", "backup policy", "vm", "alert"];
-  return useFetch(hasStore ? "/v1/projects/-/backup-statuses?page.pageSize=3" : void 0, { kinds: kinds2, minIntervalMs: BACKUPS_MIN_INTERVAL_MS }).value;
+  const backups = useFetch("/v1/projects/-/backup-statuses?page.pageSize=3", { kinds: kinds2, minIntervalMs: MIN_INTERVAL_MS3 });
+  const capacity = useFetch(clusterWide ? "/v1/capacity" : void 0, { pollMs: POLL_MS });
+  const standbys = useFetch("/v1/standbys", { kinds: ["standby", "alert"], minIntervalMs: MIN_INTERVAL_MS3, pollMs: POLL_MS });
+  const isLoaded = [backups, standbys, ...clusterWide ? [capacity] : []].every(({ value, error }) => value || error);
+  return { isLoaded, backups: backups.value, capacity: capacity.value, standbys: standbys.value?.standbys };
 }
 function useProblems() {
   const clusterWide = !useCell(session)?.project;
@@ -2479,10 +2528,10 @@ function useProblems() {
   const state = useCell(freshness);
   const rows = { hosts: useRows(hosts), vms: useRows(vms2), operations: useRows(operations), alerts: useRows(alerts) };
   const fetched = useFetch(clusterWide ? "/v1/providers" : void 0, { kinds: ["provider"] });
-  const backups = useBackupStatuses(clusterWide);
+  const { isLoaded, ...findings } = useFindings(clusterWide);
   if (state === "frozen") return { ready: true, problems: majorityProblems(clusterInfo, unreachableSince(clusterInfo?.nodes)) };
-  const ready = state === "current" && vms2.complete && alerts.complete && operations.complete && hosts.complete;
-  return { ready, problems: ready ? problems({ ...rows, backups, cluster: clusterWide ? clusterInfo : void 0, providers: fetched.value?.providers ?? [] }) : [] };
+  const ready = state === "current" && isLoaded && vms2.complete && alerts.complete && operations.complete && hosts.complete;
+  return { ready, problems: ready ? problems({ ...rows, ...findings, cluster: clusterWide ? clusterInfo : void 0, providers: fetched.value?.providers ?? [] }) : [] };
 }
 
 // src/shell/nav.tsx
@@ -2674,6 +2723,9 @@ export {
   Meter,
   Bar,
   alertState,
+  SOON_DAYS,
+  firstFull,
+  lastRehearsal,
   Palette,
   unreachableNodes,
   nodeState,

@@ -18,6 +18,7 @@ import {
   OperationState,
   Progress,
   REFRESH,
+  SOON_DAYS,
   State,
   StateIcon,
   Subject,
@@ -47,6 +48,7 @@ import {
   errorMessage,
   exactTime,
   fieldError,
+  firstFull,
   firstLine,
   formatDuration,
   formatMessage,
@@ -62,6 +64,7 @@ import {
   isZone,
   j,
   kindName,
+  lastRehearsal,
   listed,
   mib,
   money,
@@ -1165,7 +1168,8 @@ var networkTexts = {
 var recovery = {
   none: "No project has a standby.",
   what: "A standby keeps copies of a project's VMs in another cluster, and starts them there if this one is lost.",
-  needsProvider: "Add the other cluster as a provider first.",
+  needsProvider: "To add a site, set up a second cluster there, and add it here as a provider of the kind novacron.",
+  openProviders: "Open Providers",
   label: "What needs attention",
   promise: (site, up, all, time2) => `If ${site} is lost, ${up === all ? vms2(all) : `${up} of ${vms2(all)}`} ${up === 1 && all === 1 ? "is" : "are"} back in ${time2}.`,
   unproven: (project) => `The recovery of ${project} was never rehearsed.`,
@@ -3135,6 +3139,18 @@ function useRowGuard(ids2, view) {
   };
 }
 
+// src/ui/whole-names.ts
+var PROSE_LENGTH_MIN = 24;
+var isProse = (cell, content = cell.textContent ?? "") => cell.querySelector(".labels") !== null || content.length >= PROSE_LENGTH_MIN && content.includes(" ");
+function useWholeNames(table) {
+  d(() => {
+    for (const cell of table.current?.querySelectorAll("td:not(.deeds)") ?? []) {
+      const hasProse = cell.toggleAttribute("data-prose", isProse(cell));
+      hasProse && !cell.querySelector(".labels") ? cell.setAttribute("title", cell.textContent ?? "") : cell.removeAttribute("title");
+    }
+  });
+}
+
 // src/ui/window.ts
 var ROW_PX = 34;
 var STEP = 6;
@@ -3189,6 +3205,7 @@ function Table({ name, columns: columns5, rows, id: id2, selection, order = "", 
   const [first, end, poolSize, rowPx] = useWindow(table, ordered.length);
   const shown2 = ordered.slice(first, end);
   const guard = useRowGuard(shown2.map(id2), `${first} ${current} ${location.search}`);
+  useWholeNames(table);
   const onFocusIn = useFocusedRow(table);
   const last = _(void 0);
   const toggle2 = (index, event) => {
@@ -3931,7 +3948,7 @@ var isOpen2 = (row) => canDismiss(row) || isRunning(row);
 var button = (label3, style, act) => a("button", { type: "button", class: style, onClick: act, children: label3 }, label3);
 var amount2 = (id2, name) => ({ id: id2, name, number: true, descending: true, sortKey: (row) => Number(row[id2] ?? 0) });
 var COLUMNS4 = [
-  { id: "change", name: t25.change, share: 3.5, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.message || row.reason, row.runnerUp && `${t25.runnerUp}: ${row.runnerUp}`] }) },
+  { id: "change", name: t25.change, share: 5, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.message || row.reason, row.runnerUp && `${t25.runnerUp}: ${row.runnerUp}`] }) },
   { ...amount2("savesMicrosPerMonth", t25.saves), share: 1.3, cell: (row) => a("b", { children: row.savesMicrosPerMonth ? money(row.savesMicrosPerMonth) : "–" }) },
   { ...amount2("oneTimeMicros", t25.once), share: 0.9, wide: true, cell: ({ oneTimeMicros }) => oneTimeMicros ? money(oneTimeMicros) : "–" },
   { id: "notice", name: t25.notice, share: 1.6, wide: true, sortKey: ({ disruption }) => disruption, cell: (row) => a(Disruption, { of: row }) },
@@ -4141,8 +4158,8 @@ function AlertSubject({ alert }) {
 var SEVERITY_ORDER = { critical: 0, warning: 1, info: 2 };
 var urgency = (alert) => `${alertState(alert)} ${SEVERITY_ORDER[alert.severity]}`;
 var ALERTS = [
-  { id: "about", name: t28.about, share: 2.2, sortKey: ({ name = "" }) => name, cell: (row) => a(AlertSubject, { alert: row }) },
-  { id: "summary", name: t28.summary, share: 3, cell: (row) => a("span", { class: "reason", title: row.summary, children: row.summary || row.rule }) },
+  { id: "about", name: t28.about, share: 1.2, sortKey: ({ name = "" }) => name, cell: (row) => a(AlertSubject, { alert: row }) },
+  { id: "summary", name: t28.summary, share: 4.5, cell: (row) => a("span", { class: "reason", title: row.summary, children: row.summary || row.rule }) },
   { id: "state", name: c.state, share: 1.2, wide: true, sortKey: urgency, cell: (row) => a(State, { state: alertState(row) }) },
   { id: "since", name: t28.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) },
   {
@@ -5635,7 +5652,7 @@ function allColumns({ uses, backups } = {}) {
     numberColumn("disk", f2.disks, (vm) => diskMib(vm) || void 0, mib),
     numberColumn("cost", t48.month, ({ costMicrosPerHour }) => costMicrosPerHour ? Number(costMicrosPerHour) : void 0, monthly, 1.1),
     textColumn("image", t48.image, ({ spec }) => spec.image, 1.7),
-    textColumn("address", t48.address, ({ addresses }) => addresses?.join(", "), 1.4),
+    { ...textColumn("address", t48.address, ({ addresses }) => addresses?.join(", "), 1.4), cell: ({ addresses = [] }) => a("span", { title: addresses.join(", "), children: addresses[0] }) },
     textColumn("network", text2.create.fields.network, ({ spec }) => spec.nics?.map(({ network }) => network).join(" "), 1.2),
     timeColumn("created", t48.created, ({ createdAt }) => createdAt),
     timeColumn("backup", f2.backup, (vm) => backups?.get(keyOf(vm))),
@@ -5774,7 +5791,6 @@ function openTrial(preset) {
 // src/pages/capacity/page.tsx
 var t51 = text2.capacity;
 var DAY_S3 = 86400;
-var SOON_DAYS = 60;
 var ONE_MORE_HOST = { addHosts: "1" };
 var idOf = ({ resource, pool }) => pool ? `pool-${pool}` : resource;
 var nameOf = ({ resource, pool = "" }) => `${t51.resources[resource]} ${pool}`.trim();
@@ -5782,7 +5798,6 @@ var amount3 = ({ resource }, value = 0) => resource === "cpus" ? decimal(value) 
 var severity = (days) => days === 0 ? "critical" : days <= SOON_DAYS ? "warning" : "done";
 var day = (ms) => new Date(ms).toLocaleDateString(void 0, { month: "short", day: "numeric" });
 var useCapacity = (trial) => useFetch(capacityPath(trial), { kinds: ["host", "setting"], minIntervalMs: 1e4, pollMs: 6e4, showsError: true });
-var firstFull = ({ resources = [] }) => resources.filter(({ fullInDays }) => fullInDays !== void 0).sort((a5, b) => (a5.fullInDays ?? 0) - (b.fullInDays ?? 0))[0];
 function headline3(forecast) {
   const first = firstFull(forecast);
   if (!forecast.likeHost) return [t51.noHosts];
@@ -6763,6 +6778,7 @@ var PAGES = {
 };
 function ObjectLink({ change: change2 }) {
   const name = change2.name || (change2.kind === "host link" ? hosts.get(change2.object)?.name : void 0);
+  if (change2.kind === "advice plan") return null;
   const address2 = change2.deleted || !name ? void 0 : PAGES[change2.kind]?.({ ...change2, name });
   return address2 ? a("a", { href: address2, children: name }) : a("span", { children: name || change2.object });
 }
@@ -6875,8 +6891,9 @@ var HOST_COLUMNS = [
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`host:${name}`)}`, children: vms3 }) },
   { id: "node", name: t67.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
   { id: "fencing", name: t67.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t67.fencings[fencing ?? ""] ?? fencing },
-  { id: "labels", name: c4.labels, share: 1.6, wide: true, cell: ({ labels: labels2 }) => a(Labels, { labels: labels2 }) }
+  { id: "labels", name: c4.labels, share: 2.4, wide: true, cell: ({ labels: labels2 }) => a(Labels, { labels: labels2 }) }
 ];
+var ZONE_COLUMNS = HOST_COLUMNS.filter(({ id: id2 }) => !["cpu", "memory", "disk", "fencing"].includes(id2));
 var STATES2 = (state3) => ["lost", "unattended", "asleep"].includes(state3) ? `status=${state3}` : `status=ready AND schedule=${state3 === "ready" ? "open" : state3}`;
 var NAMES4 = { state: STATES2, node: "node", driver: "driver" };
 var hostSearchData = (host) => ({
@@ -6885,10 +6902,11 @@ var hostSearchData = (host) => ({
   fields: { state: hostState(host), node: host.node, driver: host.driver }
 });
 function Hosts() {
-  const all = useHostsWithAllocation();
+  const listed2 = useHostsWithAllocation();
   const parts = parse(useQuery("q"));
-  const rows = all.filter((host) => matchesFilter(parts, hostSearchData(host)));
-  const selected = selector(parts, NAMES4, all, rows);
+  const found = listed2.filter((host) => matchesFilter(parts, hostSearchData(host)));
+  const [all, rows, zones] = [listed2.filter((host) => !isZone(host)), found.filter((host) => !isZone(host)), found.filter(isZone)];
+  const selected = selector(parts, NAMES4, listed2, found);
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = rows.filter(({ id: id2 }) => chosen.has(id2));
   return a($, { children: [
@@ -6910,7 +6928,11 @@ function Hosts() {
         menu: hasHostMenu() ? openHostMenu : void 0,
         empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t67.none : text2.vms.loading })
       }
-    )
+    ),
+    zones.length > 0 && a("section", { children: [
+      a("h2", { children: t67.zones }),
+      a(Table, { name: t67.zones, columns: ZONE_COLUMNS, rows: zones, id: ({ id: id2 = "" }) => id2, order: "name", secondary: true, menu: hasHostMenu() ? openHostMenu : void 0 })
+    ] })
   ] });
 }
 var Selected2 = ({ hosts: hosts3, clear }) => a(ActionGroup, { class: "selected", label: text2.vms.selected(hosts3.length), children: [
@@ -7359,7 +7381,7 @@ var COLUMNS13 = [
   { id: "vms", name: t74.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size3 },
   { id: "follows", name: t74.follows, share: 1.4, wide: true, cell: (row) => titled3(follows(row)) },
   { id: "now", name: t74.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
-  { id: "template", name: t74.parts.template, share: 1.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
+  { id: "template", name: t74.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
   { id: "cost", name: c6.month, share: 0.9, wide: true, number: true, descending: true, sortKey: (row) => Number(row.costMicrosPerHour ?? -1), cell: (row) => row.costMicrosPerHour && perMonth(row.costMicrosPerHour) },
   { id: "state", name: c6.state, share: 1.6, sortKey: ({ state: state3 }) => state3, cell: ({ state: state3, summary: summary3 }) => a(State, { state: ICONS3[state3], word: summary3 }) }
 ];
@@ -9708,7 +9730,6 @@ var POLL_MS9 = 5e3;
 var SILENT_MS = 45e3;
 var copiesOf = (side) => side?.copies ?? [];
 var oldest = (side) => seconds3(Math.max(0, ...copiesOf(side).map(({ ageSeconds = 0 }) => Number(ageSeconds))));
-var lastRehearsal = ({ runs: runs2 = [] }) => runs2.find(({ kind, result }) => kind === "rehearsal" && (result === "passed" || result === "failed"));
 function Recovery({ names: [project] }) {
   const all = useList("/v1/standbys?page.pageSize=1000", "standbys", ["standby"], POLL_MS9);
   const standby = all?.find((row) => row.project === project) ?? all?.[0];
@@ -9718,7 +9739,9 @@ function Recovery({ names: [project] }) {
       a(Heading, { title: all ? t110.none : TITLE11, actions: all && add2, children: all ? a("p", { children: [
         t110.what,
         " ",
-        t110.needsProvider
+        t110.needsProvider,
+        " ",
+        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t110.openProviders })
       ] }) : text2.footer.connecting }),
       a(Command, { line: novacron("standby list") })
     ] });

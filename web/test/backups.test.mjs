@@ -73,7 +73,7 @@ const dryRun = (dialog) => run(dialog.locator(".command code"), "--dry-run");
 
 test("without a store, the page leads to one, and asks twice for its password", async () => {
   const page = await browser.visit("/");
-  await heading(page, "All is well.");
+  await page.getByRole("heading", { name: "3 VMs have no recent backup", level: 2 }).waitFor();
   await page.getByRole("link", { name: "Backups" }).click();
   await heading(page, "3 VMs have no recent backup.");
   await page.getByRole("link", { name: "Open Secrets" }).waitFor();
@@ -208,7 +208,7 @@ test("a project's member sees its VMs and backups, but neither stores nor polici
   await button(page, "Sign in").click();
   await button(task(page, "web-restored"), "Needs no backup").waitFor();
   assert.equal(await button(task(page, "web-restored"), "Back up now").count(), 0);
-  assert.deepEqual(await page.locator(".tabs a").allInnerTexts(), ["VMs", "Deleted VMs", "Restores"]);
+  assert.deepEqual(await page.locator(".tabs a").allInnerTexts(), ["VMs", "Deleted VMs", "Replicas", "Restores"]);
   await act(button(row(page, "VMs", /^webshop/), "Restore"));
   await idle();
   assert.equal((await api("GET", `${SHOP}/vms/web-restored-2`)).phase, "running");

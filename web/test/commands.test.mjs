@@ -62,7 +62,8 @@ for (const path of PAGES) {
     await table.waitFor();
     const line = await page.locator("main .command code").first().innerText();
     const printed = await run(line);
-    const shown = await table.locator("tr[data-row]").evaluateAll((rows) => rows.map((row) => row.dataset.row));
+    // `host list` has the zones too, which the page shows in a second table.
+    const shown = await table.or(page.getByRole("table", { name: "Zones of providers" })).locator("tr[data-row]").evaluateAll((rows) => rows.map((row) => row.dataset.row));
     const ids = printed.map((row) => [row.id, row.name, row.alertRule].find((id) => shown.includes(id)) ?? JSON.stringify(row));
     assert.deepEqual(ids.sort(), shown.sort(), line);
     assert.ok(shown.length, path);

@@ -94,7 +94,7 @@ test("the filter compares numbers, and knows what a VM has", async () => {
     ["disk>100G", 2],
     ["age<1d project:intranet", 3],
     ["age>1d", 0],
-    ["cpu>80%", 3],
+    ["cpu>95%", 3],
     ["has:snapshot", 1],
     ["no:snapshot tier=db project:", 1],
     ["no:backup failover:restart", 2],

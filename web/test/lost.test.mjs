@@ -16,7 +16,7 @@ after(() => browser.end());
 
 test("a killed node is one problem, and its VMs are unknown without a reload", async () => {
   await call(cluster, "POST", "/v1/images", { name: "tiny" });
-  for (const name of ["a", "b", "c"]) await call(cluster, "POST", "/v1/projects/default/vms", { name, spec: { vcpus: 1, memoryMib: 64, image: "tiny" } });
+  for (const name of ["a", "b", "c"]) await call(cluster, "POST", "/v1/projects/default/vms", { name, spec: { vcpus: 1, memoryMib: 64, image: "tiny", labels: { "no-backup": "test" } } });
   const page = await browser.visit("/");
   await page.getByRole("heading", { name: "All is well.", level: 1 }).waitFor();
   await page.getByRole("link", { name: /3 running/ }).waitFor();

@@ -19,7 +19,7 @@ before(async () => {
   browser = await open(cluster);
   await call(cluster, "POST", "/v1/images", { name: "tiny" });
   await call(cluster, "POST", "/v1/projects/default/volumes", { name: "data", sizeMib: 10 });
-  const { operation } = await call(cluster, "POST", "/v1/projects/default/vms", { name: "a", spec: { vcpus: 1, memoryMib: 64, image: "tiny" } });
+  const { operation } = await call(cluster, "POST", "/v1/projects/default/vms", { name: "a", spec: { vcpus: 1, memoryMib: 64, image: "tiny", labels: { "no-backup": "test" } } });
   await call(cluster, "POST", `/v1/operations/${operation}:wait`, {});
   for (const [name, path] of Object.entries(PAGES)) pages[name] = await browser.visit(path, { permissions: ["clipboard-read", "clipboard-write"] });
 });

@@ -19,12 +19,14 @@ pub struct GroupSample {
     pub vms: f32,
 }
 
-impl GroupSample {
-    fn encode(self) -> Sample {
-        let [load, peak] = [self.load, self.peak].map(|value| value.unwrap_or(f32::NAN));
-        Sample::from_values([load, peak, self.vms, 0.0, 0.0, 0.0, 0.0])
+impl From<GroupSample> for Sample {
+    fn from(group: GroupSample) -> Sample {
+        let [load, peak] = [group.load, group.peak].map(|value| value.unwrap_or(f32::NAN));
+        Sample::from_values([load, peak, group.vms, 0.0, 0.0, 0.0, 0.0])
     }
+}
 
+impl GroupSample {
     fn decode(sample: Sample) -> GroupSample {
         let [load, peak, vms, ..] = sample.values();
         let known = |value: f32| value.is_finite().then_some(value);
@@ -35,7 +37,7 @@ impl GroupSample {
 impl Monitor {
     /// Buffers a group's sample, at Unix seconds. It is written with those of VMs.
     pub fn record_group(&self, id: VmGroupId, at_s: u64, sample: GroupSample) {
-        self.buffers().push(SeriesSubject::Group(id), at_s, sample.encode());
+        self.buffers().push(SeriesSubject::Group(id), at_s, sample.into());
     }
 
     /// Returns a group's samples like [`Monitor::read`].

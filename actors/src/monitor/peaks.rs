@@ -1,7 +1,11 @@
 //! The peaks of VMs in the last 30 days. A VM's history is on every node that has driven it, so the leader merges
 //! the peaks of all nodes.
 
-use std::{collections::BTreeMap, io, ops::Bound};
+use std::{
+    collections::BTreeMap,
+    io,
+    ops::{Bound, Range},
+};
 
 use domain::{advice::Needs, id::VmId, limit, vm::Vm};
 use serde::{Deserialize, Serialize};
@@ -102,11 +106,12 @@ impl Monitor {
         Ok((!peaks.is_empty()).then(|| VmPeaks::of(&peaks)))
     }
 
-    /// Returns the CPU time that a VM used on one day, seconds. Blocks on file I/O.
-    pub(crate) fn read_cpu_seconds(&self, vm: VmId, day: u64) -> io::Result<u64> {
-        let (step, from_s) = (Step::Minutes10, day * DAY_S);
-        let means = self.read(SeriesSubject::Vm(vm), step, from_s, from_s + DAY_S - 1)?;
-        let sum = means.into_iter().fold(Sample::default(), |sum, (_, mean)| sum.plus(mean));
+    /// Returns the CPU time that a VM used on these days, seconds. Blocks on file I/O.
+    pub(crate) fn read_cpu_seconds(&self, vm: VmId, days: &Range<u64>) -> io::Result<u64> {
+        let (step, from_s) = (Step::Minutes10, days.start * DAY_S);
+        let means = self.read(SeriesSubject::Vm(vm), step, from_s, days.end * DAY_S - 1)?;
+        let sum =
+            Sample { cpus: means.iter().map(|(_, mean)| mean.cpus).sum(), ..Sample::default() };
         Ok(to_capacity(sum).cpu_millicores.saturating_mul(step.seconds()) / 1_000)
     }
 

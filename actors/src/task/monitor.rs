@@ -8,7 +8,6 @@ use std::{
 
 use domain::{
     Feature, State,
-    host::Capacity,
     id::{HostId, VmGroupId, VmId},
     instance::Phase,
 };
@@ -72,7 +71,7 @@ impl PeriodicTask for Monitor {
         let allocation_step = at_s / Step::Minutes10.seconds();
         if self.runs > 1 && allocation_step != self.last_allocation_step {
             self.last_allocation_step = allocation_step;
-            record_allocation(context, state, at_s);
+            monitor.record_allocations(state, at_s);
         }
         for host in context.hosts.iter().filter_map(|local| state.hosts.get(&local.id)) {
             monitor.record_load(state, host, at_s, &samples);
@@ -84,15 +83,6 @@ impl PeriodicTask for Monitor {
         {
             tracing::warn!(%error, "cannot remove the usage history of deleted VMs; retrying in an hour");
         }
-    }
-}
-
-fn record_allocation(context: &NodeContext, state: &State, at_s: u64) {
-    let monitor = &context.monitor;
-    monitor.record_allocated(SeriesSubject::Cluster, at_s, planner::capacity::allocated(state));
-    for pool in state.pools() {
-        let allocated = Capacity { disk_mib: pool.allocated_mib, ..Capacity::default() };
-        monitor.record_allocated(SeriesSubject::Pool(pool.id), at_s, allocated);
     }
 }
 

@@ -209,6 +209,9 @@ fn print_health(cluster: &v1::Cluster) {
     };
     println!("hosts      {} of {} ready{asleep}", cluster.hosts_ready, cluster.hosts);
     undriven_hosts(cluster).iter().for_each(|host| println!("           {host}"));
+    if cluster.zones > 0 {
+        println!("zones      {} of {} ready", cluster.zones_ready, cluster.zones);
+    }
     println!("vms        {}", cluster.vms);
     println!("operations {} unfinished", cluster.open_operations);
     for (name, reason) in &cluster.receiver_failures {

@@ -82,42 +82,42 @@ pub enum Verb {
 #[derive(Args, Clone, Debug, Default, PartialEq)]
 pub struct UpdateFlags {
     /// The most VMs, running or not; `unlimited` for no limit, here and below.
-    #[arg(long, value_name = "N", value_parser = count)]
+    #[arg(long, value_name = "N", value_parser = count, help_heading = "Quotas")]
     vms: Option<Limit>,
     /// The most virtual CPUs of all its VMs.
-    #[arg(long, value_name = "N", value_parser = count)]
+    #[arg(long, value_name = "N", value_parser = count, help_heading = "Quotas")]
     vcpus: Option<Limit>,
     /// The most memory of all its VMs: MiB, or with a unit as in 128G.
-    #[arg(long, value_name = "MIB", value_parser = size)]
+    #[arg(long, value_name = "MIB", value_parser = size, help_heading = "Quotas")]
     memory: Option<Limit>,
     /// The most disk space of all its VMs: MiB, or with a unit as in 2T.
-    #[arg(long, value_name = "MIB", value_parser = size)]
+    #[arg(long, value_name = "MIB", value_parser = size, help_heading = "Quotas")]
     disk: Option<Limit>,
     /// The most unfinished operations.
-    #[arg(long, value_name = "N", value_parser = count)]
+    #[arg(long, value_name = "N", value_parser = count, help_heading = "Quotas")]
     operations: Option<Limit>,
     /// A bridge that the project's own credentials may connect VMs to; repeat for more. `none` for no bridge.
-    #[arg(long = "bridge", value_name = "NAME")]
+    #[arg(long = "bridge", value_name = "NAME", help_heading = "Permissions")]
     bridges: Vec<String>,
     /// A storage pool that they may use; repeat for more. `none` for no pool.
-    #[arg(long = "pool", value_name = "NAME")]
+    #[arg(long = "pool", value_name = "NAME", help_heading = "Permissions")]
     pools: Vec<String>,
     /// A host label that they may use in placement rules, with any value; repeat for more. `none` for no label.
-    #[arg(long = "host-label", value_name = "KEY")]
+    #[arg(long = "host-label", value_name = "KEY", help_heading = "Permissions")]
     host_labels: Vec<String>,
     /// Offer a provider to the project, with the most that the machine of one VM may cost, and all of them together:
     /// `aws=0.10/h,1.00/h`; repeat for more. `none` for no provider.
-    #[arg(long = "rent", value_name = "PROVIDER=VM,ALL", value_parser = rent_offer)]
+    #[arg(long = "rent", value_name = "PROVIDER=VM,ALL", value_parser = rent_offer, help_heading = "Costs")]
     rents: Vec<RentOfferFlag>,
     /// The most that its rented machines may cost in a calendar month (UTC), with their disks and addresses; `none` for
     /// no limit. A machine is rented only if it can be paid for until its VM ends.
-    #[arg(long, value_name = "AMOUNT", value_parser = budget::parse_for_project)]
+    #[arg(long, value_name = "AMOUNT", value_parser = budget::parse_for_project, help_heading = "Costs")]
     budget: Option<v1::BudgetChange>,
     /// Split its bills by this label of its VMs from now on, for `cost list --by label`; `none` to stop.
-    #[arg(long, value_name = "KEY")]
+    #[arg(long, value_name = "KEY", help_heading = "Costs")]
     cost_label: Option<String>,
     /// Whether to isolate its VMs on `nat` from those of other projects on the same host. New projects are isolated.
-    #[arg(long, value_name = "BOOL")]
+    #[arg(long, value_name = "BOOL", help_heading = "Permissions")]
     isolated: Option<bool>,
     /// Free text, which `project get` shows. Empty for none.
     #[arg(long, value_name = "TEXT")]

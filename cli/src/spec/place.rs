@@ -10,15 +10,20 @@ use crate::{exit::Exit, when};
 pub(crate) struct PlaceFlags {
     /// Only in these countries, such as DE, or territories, such as eu; `none` for anywhere. The host's label `country`
     /// must be one of them. `territory list` shows the territories.
-    #[arg(long = "where", value_name = "COUNTRY,…", value_delimiter = ',')]
+    #[arg(
+        long = "where",
+        value_name = "COUNTRY,…",
+        value_delimiter = ',',
+        help_heading = "Placement"
+    )]
     countries: Vec<String>,
     /// Only on hosts under these agreements, such as hipaa or soc2; `none` for any host. The host's label of each name
     /// must be a date that has not passed.
-    #[arg(long, value_name = "NAME,…", value_delimiter = ',')]
+    #[arg(long, value_name = "NAME,…", value_delimiter = ',', help_heading = "Placement")]
     attested: Vec<String>,
     /// Only on hosts with at most this round trip to a location, in milliseconds; repeat for more. `LOCATION-` removes
     /// a rule. `location list` shows the locations.
-    #[arg(long, value_name = "LOCATION=MS", value_parser = RoundTrip::parse)]
+    #[arg(long, value_name = "LOCATION=MS", value_parser = RoundTrip::parse, help_heading = "Placement")]
     latency: Vec<RoundTrip>,
 }
 

@@ -11,41 +11,41 @@ use super::{SpecFlags, nic, parse_mib, place::PlaceFlags};
 pub(crate) struct RestoreFlags {
     /// Give it the NICs of the original, with their addresses if these are free. It gets published ports and fixed
     /// addresses only if the original no longer exists.
-    #[arg(long)]
+    #[arg(long, help_heading = "Networks")]
     pub(crate) network: bool,
     /// Give it this NIC instead, as in `vm create`; repeat for more. Add --network to keep the original's network
     /// configuration.
-    #[arg(long = "nic", value_name = "NETWORK", value_parser = nic::parse)]
+    #[arg(long = "nic", value_name = "NETWORK", value_parser = nic::parse, help_heading = "Networks")]
     nics: Vec<v1::Nic>,
     /// Publish this port, as in `vm create`; repeat for more. `none` for no port.
-    #[arg(long, value_name = "PORT", value_delimiter = ',', value_parser = nic::parse_publish)]
+    #[arg(long, value_name = "PORT", value_delimiter = ',', value_parser = nic::parse_publish, help_heading = "Networks")]
     publish: Vec<nic::PublishFlag>,
     /// The number of virtual CPUs.
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help_heading = "Hardware")]
     vcpus: Option<u32>,
     /// The memory in MiB, or with a unit as in 2G.
-    #[arg(long, value_name = "MIB", value_parser = parse_mib)]
+    #[arg(long, value_name = "MIB", value_parser = parse_mib, help_heading = "Hardware")]
     memory: Option<u32>,
     /// The CPU model that the guest sees.
-    #[arg(long, value_name = "MODEL")]
+    #[arg(long, value_name = "MODEL", help_heading = "Hardware")]
     cpu: Option<String>,
     /// The shared storage pool for the disks.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Disks")]
     pool: Option<String>,
     /// Put the disks on its host instead of the original's pool. Its failover policy becomes `stay`.
-    #[arg(long, conflicts_with = "pool")]
+    #[arg(long, conflicts_with = "pool", help_heading = "Disks")]
     no_pool: bool,
     /// Run the VM only on this host.
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = "Placement")]
     host: Option<String>,
     /// Set a label with `KEY=VALUE`, or remove it with `KEY-`; repeat for more.
     #[arg(long = "label", value_name = "KEY=VALUE")]
     labels: Vec<String>,
     /// Set a host label rule with `KEY=VALUE`, or remove it with `KEY-`; repeat for more.
-    #[arg(long = "host-label", value_name = "KEY=VALUE")]
+    #[arg(long = "host-label", value_name = "KEY=VALUE", help_heading = "Placement")]
     host_labels: Vec<String>,
     /// Drop the rules for affinity and anti-affinity, and the order of failover.
-    #[arg(long)]
+    #[arg(long, help_heading = "Placement")]
     no_affinity: bool,
     #[command(flatten)]
     place: PlaceFlags,

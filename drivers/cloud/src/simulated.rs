@@ -87,6 +87,11 @@ impl Simulated {
         lock(&self.world).not_idempotent = !idempotent;
     }
 
+    /// Removes the delay with which machines start, stop and change their size.
+    pub fn skip_transitions(&self) {
+        lock(&self.world).is_instant = true;
+    }
+
     /// Delays the appearance of new machines in listings.
     pub fn delay_listing(&self, by: Duration) {
         lock(&self.world).listing_delay = by;

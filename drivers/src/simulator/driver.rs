@@ -270,7 +270,8 @@ impl Driver for Simulator {
         if domain.state != ObservedState::Running {
             return Ok(Usage::default());
         }
-        Ok(Usage { memory_mib: domain.memory_mib, ..domain.load.read(self.booted_at.elapsed()) })
+        let (default, uptime) = (self.options.default_workload, self.booted_at.elapsed());
+        Ok(domain.load.read((vm, domain.memory_mib), default, uptime))
     }
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {

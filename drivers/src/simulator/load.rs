@@ -1,18 +1,20 @@
 //! The load of a simulated guest, from comments in its user data:
 //!
 //! ```text
+//! # simulated-workload: shop
 //! # simulated-millicores: 200 1500 300
 //! # simulated-needed-mib: 700
 //! ```
 //!
-//! Each value lasts ten minutes of the wall clock. A list begins at the Unix epoch, and repeats. Without these lines a
-//! guest keeps one CPU busy, and does not report its memory.
+//! The lists override the [`Workload`]. Each value lasts ten minutes of the wall clock. A list begins at the Unix epoch,
+//! and repeats. Without any of them a guest keeps one CPU busy, and does not report its memory.
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use domain::vm::VmSpec;
+use domain::{id::VmId, vm::VmSpec};
 use serde::{Deserialize, Serialize};
 
+use super::Workload;
 use crate::Usage;
 
 const STEP_S: u64 = 600;
@@ -21,9 +23,13 @@ const STEP_S: u64 = 600;
 pub(super) struct Load {
     millicores: Vec<u32>,
     needed_mib: Vec<u32>,
-    /// The host's uptime at the last reading, and the guest's CPU time then.
+    #[serde(default)]
+    workload: Option<Workload>,
+    #[serde(default)]
+    vcpus: u32,
+    /// The host's uptime at the last reading, and the guest's counters then.
     #[serde(skip)]
-    last: Option<(Duration, Duration)>,
+    last: Option<(Duration, Usage)>,
 }
 
 impl Load {
@@ -38,27 +44,53 @@ impl Load {
         Load {
             millicores: values("# simulated-millicores:", spec.vcpus.saturating_mul(1_000)),
             needed_mib: values("# simulated-needed-mib:", spec.memory_mib),
+            workload: Workload::in_user_data(spec.user_data.as_bytes()),
+            vcpus: spec.vcpus,
             last: None,
         }
     }
 
-    /// Returns the CPU time and the needed memory. The current load counts for all the time since the last reading.
-    pub(super) fn read(&mut self, uptime: Duration) -> Usage {
-        let step = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs() / STEP_S;
+    /// Returns the guest's counters. The current load counts for all the time since the last reading. `default` is for
+    /// a guest whose user data set no load.
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "the casts saturate"
+    )]
+    pub(super) fn read(
+        &mut self,
+        (vm, memory_mib): (VmId, u64),
+        default: Option<Workload>,
+        uptime: Duration,
+    ) -> Usage {
+        let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
         let current = |values: &[u32]| {
-            values.get(usize::try_from(step).ok()?.checked_rem(values.len())?).copied()
+            values.get(usize::try_from(now_s / STEP_S).ok()?.checked_rem(values.len())?).copied()
         };
-        let cpu = match (current(&self.millicores), self.last) {
-            (Some(busy), Some((then, cpu))) => cpu + uptime.saturating_sub(then) * busy / 1_000,
-            (Some(_), None) => Duration::ZERO,
+        let has_lists = !(self.millicores.is_empty() && self.needed_mib.is_empty());
+        let workload = self.workload.or(default.filter(|_| !has_lists));
+        let rates = workload.map(|it| it.rates(vm, (self.vcpus, memory_mib as u32), now_s));
+        let (then, last) = self.last.unwrap_or((uptime, Usage::default()));
+        let elapsed = uptime.saturating_sub(then);
+        let busy = current(&self.millicores).or(rates.map(|it| (it.cpus * 1_000.0).ceil() as u32));
+        let cpu = match busy {
+            Some(busy) => Duration::from_nanos(last.cpu_ns) + elapsed * busy / 1_000,
             // The default guest's CPU time advances in steps of 100 ms.
-            (None, _) => uptime - Duration::new(0, uptime.subsec_nanos() % 100_000_000),
+            None => uptime - Duration::new(0, uptime.subsec_nanos() % 100_000_000),
         };
-        self.last = Some((uptime, cpu));
-        Usage {
+        let [read, written, received, sent] =
+            rates.unwrap_or_default().transfers.map(|rate| (rate * elapsed.as_secs_f32()) as u64);
+        let needed_mib = rates.map_or(0, |it| it.memory_needed_bytes as u64 >> 20);
+        let usage = Usage {
             cpu_ns: u64::try_from(cpu.as_nanos()).unwrap_or(u64::MAX),
-            memory_needed_mib: current(&self.needed_mib).map_or(0, u64::from),
-            ..Usage::default()
-        }
+            memory_mib: rates.map_or(memory_mib, |it| it.memory_bytes as u64 >> 20),
+            memory_needed_mib: current(&self.needed_mib).map_or(needed_mib, u64::from),
+            disk_read_bytes: last.disk_read_bytes + read,
+            disk_written_bytes: last.disk_written_bytes + written,
+            network_received_bytes: last.network_received_bytes + received,
+            network_sent_bytes: last.network_sent_bytes + sent,
+        };
+        self.last = Some((uptime, usage));
+        usage
     }
 }

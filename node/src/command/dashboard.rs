@@ -13,7 +13,8 @@ use axum::{
     Router,
     body::{Body, Bytes},
     extract::{Request, State},
-    response::{IntoResponse, Response},
+    response::{IntoResponse, Redirect, Response},
+    routing::get,
 };
 use client::{Client, v1, v1::sessions_client::SessionsClient};
 use http::{
@@ -89,15 +90,39 @@ pub(super) async fn run(options: Dashboard, common: &cli::GlobalOptions) -> Resu
     if options.everywhere {
         return everywhere::run(&options, common).await;
     }
+    let (listener, proxy) = open(options.port, common).await?;
+    let code = create_code(&proxy.client).await?;
+    options.announce(&format!("http://{}/#code={code}", proxy.allowed_hosts[0]));
+    serve(listener, Router::new(), proxy).await
+}
+
+/// Returns a link that signs in any browser for as long as the returned server runs. A code would have expired when
+/// the user comes back from a long build.
+pub(super) async fn with_lasting_link(
+    common: &cli::GlobalOptions,
+) -> Result<(String, impl Future<Output = Result<()>> + use<>)> {
+    let (listener, proxy) = open(0, common).await?;
+    let path = format!("/open/{}", uuid::Uuid::new_v4().simple());
+    let link = format!("http://{}{path}", proxy.allowed_hosts[0]);
+    let sign_in = async |State(proxy): State<Arc<Proxy>>| match create_code(&proxy.client).await {
+        Ok(code) => Redirect::to(&format!("/#code={code}")).into_response(),
+        Err(error) => error_response(StatusCode::BAD_GATEWAY, &error.to_string()),
+    };
+    Ok((link, serve(listener, Router::new().route(&path, get(sign_in)), proxy)))
+}
+
+async fn open(port: u16, common: &cli::GlobalOptions) -> Result<(TcpListener, Arc<Proxy>)> {
     let client = common.client()?;
     client.discover(CONNECT_TIMEOUT).await?;
-    let code = create_code(&client).await?;
-    let listener = listen(options.port).await?;
+    let listener = listen(port).await?;
     let port = listener.local_addr()?.port();
     let allowed_hosts = ["127.0.0.1", "localhost"].map(|name| format!("{name}:{port}"));
-    options.announce(&format!("http://{}/#code={code}", allowed_hosts[0]));
-    let proxy = Proxy::new(client, common, allowed_hosts.into());
-    let router = Router::new().fallback(forward).with_state(proxy);
+    Ok((listener, Proxy::new(client, common, allowed_hosts.into())))
+}
+
+/// Serves `routes`, and forwards all other requests.
+async fn serve(listener: TcpListener, routes: Router<Arc<Proxy>>, proxy: Arc<Proxy>) -> Result<()> {
+    let router = routes.fallback(forward).with_state(proxy);
     axum::serve(listener, router).await.context("the dashboard cannot be served")
 }
 

@@ -3,24 +3,29 @@
 use std::{
     os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
-    time::Duration,
+    time::Instant,
 };
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use domain::name::Name;
+use drivers::simulator::{Options as SimulatorOptions, Workload};
 use novacron::{
-    dev::{DevCluster, DevOptions, PowerSwitches},
+    dev::{DevCluster, DevOptions, PowerSwitches, Sample},
     logs,
 };
 use raft_store::Timing;
 
-use super::{membership::write_secret, run::stop_signal};
+use super::{dashboard, membership::write_secret, run::stop_signal};
 
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(super) struct Dev {
     #[command(subcommand)]
     verb: Option<Verb>,
+    /// Fill the cluster with a month of made-up use: VMs, networks, prices, a cloud and advice. It also serves the
+    /// dashboard.
+    #[arg(long, conflicts_with_all = ["nodes", "hosts", "seed_vms", "failures_per_mille"])]
+    sample: bool,
     /// Number of nodes.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=9))]
     nodes: u8,
@@ -67,9 +72,9 @@ impl Target {
     }
 }
 
-pub(super) async fn run(options: Dev) -> Result<()> {
+pub(super) async fn run(options: Dev, common: &cli::GlobalOptions) -> Result<()> {
     match &options.verb {
-        None => serve(options).await?,
+        None => serve(&options, common).await?,
         Some(Verb::Kill(target)) => {
             target.switch(false)?;
             println!("host {} killed; VMs fail over when its lease has expired", target.host);
@@ -82,25 +87,37 @@ pub(super) async fn run(options: Dev) -> Result<()> {
     Ok(())
 }
 
-async fn serve(options: Dev) -> Result<()> {
+async fn serve(options: &Dev, common: &cli::GlobalOptions) -> Result<()> {
     logs::start(&novacron::config::LogSection { level: "warn".to_owned(), ..Default::default() });
+    if let Some(directory) = &options.directory {
+        ensure!(
+            !(options.sample && DevCluster::exists_in(directory)),
+            "--directory: {} has a cluster already, and --sample needs a new one; choose another directory",
+            directory.display()
+        );
+        return serve_in(directory, options, common).await;
+    }
     let temporary = std::env::temp_dir().join(format!("novacron-dev-{}", uuid::Uuid::now_v7()));
-    let is_persistent = options.directory.is_some();
-    let directory = match options.directory {
-        Some(directory) => directory,
-        None => {
-            // Fails if the directory exists, and keeps other users out.
-            let created = std::fs::DirBuilder::new().mode(0o700).create(&temporary);
-            created.with_context(|| format!("cannot create {}", temporary.display()))?;
-            temporary.clone()
-        }
-    };
-    let started = std::time::Instant::now();
-    let cluster = DevCluster::start(DevOptions {
+    // Fails if the directory exists, and keeps other users out.
+    let created = std::fs::DirBuilder::new().mode(0o700).create(&temporary);
+    created.with_context(|| format!("cannot create {}", temporary.display()))?;
+    let served = serve_in(&temporary, options, common).await;
+    let removed = std::fs::remove_dir_all(&temporary);
+    served.and(removed.with_context(|| format!("cannot remove {}", temporary.display())))
+}
+
+async fn serve_in(directory: &Path, options: &Dev, common: &cli::GlobalOptions) -> Result<()> {
+    let started = Instant::now();
+    let plain = DevOptions {
+        name: "dev",
         nodes: usize::from(options.nodes),
         hosts: usize::from(options.hosts),
-        directory: directory.clone(),
-        failures_per_mille: options.failures_per_mille,
+        directory: directory.to_owned(),
+        simulator: SimulatorOptions {
+            failures_per_mille: options.failures_per_mille,
+            default_workload: Some(Workload::Office),
+            ..SimulatorOptions::default()
+        },
         has_networks: true,
         timing: Timing::relaxed(),
         host_hook: None,
@@ -108,53 +125,96 @@ async fn serve(options: Dev) -> Result<()> {
         fencing_agents: std::sync::Arc::default(),
         power_programs: std::sync::Arc::default(),
         standby_program: None,
-    })
-    .await?;
-    let (switches, hosts) = (PowerSwitches::of(&directory), cluster.hosts());
+    };
+    let cluster = DevCluster::start(if options.sample { Sample::prepare(plain) } else { plain });
+    let cluster = cluster.await?;
+    let (switches, hosts) = (PowerSwitches::of(directory), cluster.hosts());
     switches.install(&hosts)?;
     let access = directory.join("access.json");
-    if !access.exists() {
-        write_secret(&access, &serde_json::to_string_pretty(&cluster.access)?)?;
-    }
-    print_first_steps(&cluster, &access, started.elapsed());
-    if options.seed_vms > 0 {
-        let started = std::time::Instant::now();
-        novacron::dev::seed(&cluster.access, options.seed_vms).await?;
-        println!();
-        println!("{} VMs requested in {:.1} s.", options.seed_vms, started.elapsed().as_secs_f64());
-    }
-    println!();
-    println!("Ctrl-C ends it.");
+    let present = async {
+        match options.sample {
+            true => present_sample(&cluster, &access, started, common).await,
+            false => present_empty(&cluster, &access, started, options.seed_vms).await,
+        }
+    };
     let stopped = tokio::select! {
+        // The signal's handler must be installed before `present` prints anything.
+        biased;
         signal = stop_signal() => signal.map(drop),
         () = switches.follow(&hosts) => Ok(()),
+        Err(error) = present => Err(error),
     };
     switches.remove();
-    stopped?;
     cluster.stop().await;
-    if !is_persistent {
-        std::fs::remove_dir_all(&temporary)
-            .with_context(|| format!("cannot remove {}", temporary.display()))?;
+    stopped
+}
+
+async fn present_empty(
+    cluster: &DevCluster,
+    access: &Path,
+    started: Instant,
+    seed_vms: u32,
+) -> Result<()> {
+    write_access(cluster, access)?;
+    println!("The cluster is up after {:.1} s. Its nodes:", started.elapsed().as_secs_f64());
+    for endpoint in &cluster.access.endpoints {
+        println!("  https://{endpoint}");
+    }
+    print_commands(
+        access,
+        &[
+            "cluster status",
+            "image create tiny",
+            "vm create web --image tiny --pool shared --failover restart",
+            "vm list",
+            "dev kill host-0001",
+        ],
+    );
+    if seed_vms > 0 {
+        let started = Instant::now();
+        novacron::dev::seed(&cluster.access, seed_vms).await?;
+        println!("\n{seed_vms} VMs requested in {:.1} s.", started.elapsed().as_secs_f64());
+    }
+    println!("\nCtrl-C ends it.");
+    Ok(())
+}
+
+async fn present_sample(
+    cluster: &DevCluster,
+    access: &Path,
+    started: Instant,
+    common: &cli::GlobalOptions,
+) -> Result<()> {
+    println!("Simulating a month of use…");
+    let sample = Sample::fill(cluster).await?;
+    write_access(cluster, access)?;
+    let (link, dashboard) = dashboard::with_lasting_link(&common.with_access(access)).await?;
+    println!("The sample is ready after {:.1} s.", started.elapsed().as_secs_f64());
+    println!("Its hosts and its cloud are simulated, and its usage and prices are made up.");
+    println!("NovaCron has computed the bills, forecasts and advice from them.");
+    print_commands(access, &["advice list", "cost list --by vm", "cluster capacity"]);
+    println!("\nThe dashboard, signed in:\n  {link}\n\nCtrl-C ends it.");
+    tokio::select! {
+        served = dashboard => served,
+        () = sample.follow() => Ok(()),
+    }
+}
+
+/// Scripts wait for this file, so the cluster must be ready.
+fn write_access(cluster: &DevCluster, access: &Path) -> Result<()> {
+    if !access.exists() {
+        write_secret(access, &serde_json::to_string_pretty(&cluster.access)?)?;
     }
     Ok(())
 }
 
-fn print_first_steps(cluster: &DevCluster, access: &Path, startup: Duration) {
-    println!("The cluster is up after {:.1} s. Its nodes:", startup.as_secs_f64());
-    for endpoint in &cluster.access.endpoints {
-        println!("  https://{endpoint}");
-    }
-    println!();
-    println!("In another terminal:");
+fn print_commands(access: &Path, commands: &[&str]) {
+    println!("\nIn another terminal:");
     if let Some(directory) = directory_not_in_path() {
         println!("  export PATH={}:$PATH", directory.display());
     }
     println!("  export NOVACRON_ACCESS={}", access.display());
-    println!("  novacron cluster status");
-    println!("  novacron image create tiny");
-    println!("  novacron vm create web --image tiny --pool shared --failover restart");
-    println!("  novacron vm list");
-    println!("  novacron dev kill host-0001");
+    commands.iter().for_each(|command| println!("  novacron {command}"));
 }
 
 /// Returns this program's directory if `novacron` is not in `PATH`.

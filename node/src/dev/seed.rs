@@ -1,7 +1,5 @@
 //! Fills a development cluster with VMs.
 
-use std::time::Duration;
-
 use anyhow::Result;
 use proto::v1::{self, images_client::ImagesClient, vms_client::VmsClient};
 
@@ -14,14 +12,7 @@ use super::Access;
 pub async fn seed(access: &Access, count: u32) -> Result<()> {
     /// Concurrent requests.
     const PARALLEL: u32 = 64;
-    let client = client::Client::new(client::Options {
-        endpoints: access.endpoints.clone(),
-        ca_pem: access.authority.clone(),
-        server_name: access.server_name.clone(),
-        bearer: access.bearer.clone(),
-        deadline: Duration::from_secs(60),
-        traceparent: None,
-    })?;
+    let client = access.client()?;
     let image = v1::CreateImageRequest {
         mutation: client.new_mutation().await?,
         name: "seed".to_owned(),

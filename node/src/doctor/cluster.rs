@@ -93,7 +93,12 @@ fn check_hosts(cluster: &v1::Cluster) -> Finding {
         0 => found,
         asleep => format!("{found}, {asleep} asleep"),
     };
-    if cluster.hosts_ready + cluster.hosts_asleep < cluster.hosts {
+    let found = match cluster.zones {
+        0 => found,
+        zones => format!("{found}, and {} of {zones} zones", cluster.zones_ready),
+    };
+    let are_zones_ready = cluster.zones_ready == cluster.zones;
+    if cluster.hosts_ready + cluster.hosts_asleep < cluster.hosts || !are_zones_ready {
         return Finding::bad(
             "cluster.hosts",
             found,

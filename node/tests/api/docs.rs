@@ -2,12 +2,11 @@
 //!
 //! The `sh` blocks of each page in docs/ run in order, in one shell, against a fresh cluster. Commands that need root,
 //! several machines or a long time are in `console` blocks, after `$ ` or `# `. For these the test only checks that
-//! `novacron` parses them. The README's first steps run as they would right after a build.
+//! `novacron` parses them. sample.rs runs the README's tour.
 
 use std::{
     path::{Path, PathBuf},
-    process::{Command, Output, Stdio},
-    time::{Duration, Instant},
+    process::{Command, Output},
 };
 
 use crate::harness::Lab;
@@ -16,7 +15,7 @@ use crate::harness::Lab;
 const BASH: &str = "/bin/bash";
 
 /// The code blocks of a page that have this language.
-fn blocks(page: &str, language: &str) -> Vec<String> {
+pub fn blocks(page: &str, language: &str) -> Vec<String> {
     let begin = format!("```{language}");
     let mut blocks = Vec::new();
     let mut block: Option<String> = None;
@@ -42,7 +41,7 @@ fn commands_in<'a>(block: &'a str, prompt: &str) -> Vec<&'a str> {
     block.lines().filter_map(|line| line.strip_prefix(prompt)).collect()
 }
 
-fn root() -> &'static Path {
+pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
 }
 
@@ -129,40 +128,4 @@ fn console_examples_use_existing_commands() {
         }
     }
     assert!(checked >= 30, "only {checked} commands were found");
-}
-
-/// Runs in a directory that has only the built binaries, with an empty environment.
-#[tokio::test(flavor = "multi_thread")]
-async fn the_readme_works_in_a_fresh_shell() {
-    const TIMEOUT: Duration = Duration::from_secs(120);
-    let page = std::fs::read_to_string(root().join("README.md")).unwrap();
-    let blocks = blocks(&page, "console");
-    let [first, second, ..] = blocks.as_slice() else { panic!("README has no first steps") };
-    let first = commands_in(first, "$ ");
-    let ["cargo build", start] = first.as_slice() else { panic!("README starts with {first:?}") };
-
-    let directory = tempfile::tempdir().unwrap();
-    std::fs::create_dir(directory.path().join("target")).unwrap();
-    std::os::unix::fs::symlink(binary_dir(), directory.path().join("target/debug")).unwrap();
-    let shell = |text: &str| {
-        let mut shell = tokio::process::Command::new(BASH);
-        shell
-            .args(["-euo", "pipefail", "-c", text])
-            .current_dir(directory.path())
-            .kill_on_drop(true);
-        shell.env_clear().env("HOME", directory.path()).env("PATH", "/usr/bin:/bin");
-        shell
-    };
-    let mut cluster = shell(&format!("exec {start}")).stdout(Stdio::null()).spawn().unwrap();
-    // This file is written last, just before the cluster is announced as ready.
-    let access = directory.path().join("target/dev/access.json");
-    let started = Instant::now();
-    while !std::fs::metadata(&access).is_ok_and(|file| file.len() > 0) {
-        assert!(cluster.try_wait().unwrap().is_none(), "`{start}` has ended");
-        assert!(started.elapsed() < TIMEOUT, "`{start}` is not ready after {TIMEOUT:?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    let output = shell(&commands_in(second, "$ ").join("\n")).output().await.unwrap();
-    assert_success("README.md", &output);
-    cluster.kill().await.unwrap();
 }

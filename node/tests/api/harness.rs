@@ -27,7 +27,10 @@ pub struct Lab {
 impl Lab {
     /// Starts a cluster. Of 1,000 driver calls, `failures_per_mille` fail at random.
     pub async fn start(nodes: usize, hosts: usize, failures_per_mille: u64) -> Lab {
-        Lab::launch(nodes, hosts, |options| options.failures_per_mille = failures_per_mille).await
+        Lab::launch(nodes, hosts, |options| {
+            options.simulator.failures_per_mille = failures_per_mille
+        })
+        .await
     }
 
     /// Like `start`, with fencing agents.
@@ -58,10 +61,11 @@ impl Lab {
     pub async fn launch(nodes: usize, hosts: usize, change: impl FnOnce(&mut DevOptions)) -> Lab {
         let directory = tempfile::tempdir().unwrap();
         let mut options = DevOptions {
+            name: "dev",
             nodes,
             hosts,
             directory: directory.path().to_owned(),
-            failures_per_mille: 0,
+            simulator: Default::default(),
             has_networks: false,
             timing: Timing::relaxed(),
             host_hook: None,

@@ -74,6 +74,7 @@ mod relay;
 mod remote;
 mod restart;
 mod roles;
+mod sample;
 mod scripted;
 mod secrets;
 mod setup;

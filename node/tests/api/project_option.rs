@@ -57,7 +57,7 @@ fn every_project_option_reads_the_variable() {
         let command = section.lines().next().unwrap();
         let Some((_, rest)) = section.split_once("-p, --project <") else { continue };
         let mut option = rest.lines().take_while(|line| !line.trim_start().starts_with('-'));
-        let reads = option.any(|line| line.contains("[env: NOVACRON_PROJECT="));
+        let reads = option.any(|line| line.contains("NOVACRON_PROJECT=]"));
         if reads { with.push(command) } else { without.push(command) }
     }
     assert_eq!(without, EXCEPTIONS);

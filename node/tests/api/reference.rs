@@ -6,21 +6,40 @@ mod errors;
 mod limits;
 mod lists;
 
-use std::{collections::HashSet, fmt::Write, path::Path, process::Command};
+use std::{fmt::Write, path::Path, process::Command};
 
 use domain::alert::Signal;
 
-const CLI_HEADER: &str = "# The commands\n\nWhat `novacron … --help` prints. Options that every command has are listed once, at the top.\n";
+const CLI_HEADER: &str = "# The commands\n\nWhat `novacron … --help` prints. Options that every command has are listed once, under [help options](#novacron-help-options).\n";
 
 #[test]
 fn the_commands_are_documented() {
-    let top_level = help(&[]);
-    let common: HashSet<&str> = paragraphs(&top_level).collect();
-    let mut page = format!("{CLI_HEADER}\n## novacron\n\n```text\n{}\n```\n", top_level.trim_end());
-    for subcommand in subcommands(&top_level) {
-        render_command(&[&subcommand], &common, &mut page);
+    let mut page = format!("{CLI_HEADER}\n## novacron\n\n```text\n{}\n```\n", help(&[]));
+    write!(page, "\n## novacron help options\n\n```text\n{}\n```\n", printed(&["help", "options"]))
+        .unwrap();
+    for (commands, _) in cli::TOPICS.iter().flat_map(|(_, rows)| *rows) {
+        commands.split(", ").for_each(|command| render_command(&[command], &mut page));
     }
     check("cli.md", &page);
+}
+
+#[test]
+fn help_fits_a_screen() {
+    for (command, lines_max) in [(&[][..], 50), (&["vm", "stop"], 25)] {
+        let text = help(command);
+        assert!(text.lines().count() <= lines_max, "{text}");
+    }
+    // `the_commands_are_documented` keeps the page equal to `--help`.
+    let page = std::fs::read_to_string(path("cli.md")).unwrap();
+    for command in page.split("# novacron ").skip(1) {
+        let mut options = 0;
+        for line in command.lines() {
+            let is_heading = line.ends_with(':') && !line.starts_with(' ');
+            let is_option = line.starts_with("  -") || line.starts_with("      --");
+            options = if is_heading { 0 } else { options + usize::from(is_option) };
+            assert!(options <= 12, "give the options headings: {command}");
+        }
+    }
 }
 
 fn path(page: &str) -> std::path::PathBuf {
@@ -121,24 +140,23 @@ fn the_configuration_is_documented() {
     check("configuration.md", &page);
 }
 
-fn render_command(command: &[&str], common: &HashSet<&str>, page: &mut String) {
+fn render_command(command: &[&str], page: &mut String) {
     let text = help(command);
-    let own: Vec<&str> = paragraphs(&text).filter(|part| !common.contains(part)).collect();
+    let (own, _footer) = text.rsplit_once("\n\nGlobal options").unwrap();
     let (level, name) = ("#".repeat(command.len() + 1), command.join(" "));
-    let own = own.join("\n\n");
     write!(page, "\n{level} novacron {name}\n\n```text\n{}\n```\n", own.trim_end()).unwrap();
     for verb in subcommands(&text) {
-        render_command(&[command, &[&verb]].concat(), common, page);
+        render_command(&[command, &[&verb]].concat(), page);
     }
 }
 
 fn help(command: &[&str]) -> String {
-    let output = Command::new(env!("CARGO_BIN_EXE_novacron"))
-        .args(command)
-        .arg("--help")
-        .env_clear()
-        .output()
-        .unwrap();
+    printed(&[command, &["--help"]].concat())
+}
+
+fn printed(command: &[&str]) -> String {
+    let output =
+        Command::new(env!("CARGO_BIN_EXE_novacron")).args(command).env_clear().output().unwrap();
     assert!(output.status.success(), "{command:?}");
     let text = String::from_utf8(output.stdout).unwrap();
     let lines: Vec<&str> = text.lines().map(str::trim_end).collect();
@@ -155,10 +173,6 @@ fn closed_stdout_is_not_an_error() {
         let stderr = String::from_utf8_lossy(&output.stderr);
         assert_eq!((output.status.code(), &*stderr), (Some(0), ""), "{command:?}");
     }
-}
-
-fn paragraphs(help: &str) -> impl Iterator<Item = &str> {
-    help.split("\n\n").map(|part| part.strip_prefix("Options:\n").unwrap_or(part))
 }
 
 fn subcommands(help: &str) -> Vec<String> {

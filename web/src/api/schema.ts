@@ -749,7 +749,7 @@ export interface components {
             guardedHosts?: components["schemas"]["GuardedHost"][];
             /**
              * Format: uint32
-             * @description All hosts.
+             * @description The cluster's own hosts, without the zones of providers.
              */
             hosts?: number;
             /**
@@ -789,6 +789,16 @@ export interface components {
             term?: string;
             /** Format: uint32 */
             vms?: number;
+            /**
+             * Format: uint32
+             * @description The zones of providers, in which machines are rented.
+             */
+            zones?: number;
+            /**
+             * Format: uint32
+             * @description Zones that are ready.
+             */
+            zonesReady?: number;
         };
         /** @description CPUs of a machine family that are paid for whether or not they are used, such as reserved instances. */
         Commitment: {

@@ -1,8 +1,9 @@
 // The footer: connection status, current operations and notices.
 import { useState } from "preact/hooks";
 import { useCell, useSources } from "../live/cell";
-import { operations } from "../live/cluster";
+import { hosts, operations } from "../live/cluster";
 import { cluster, freshness } from "../live/freshness";
+import { useRows } from "../live/rows";
 import { OperationLine } from "../pages/operations/line";
 import { text } from "../text";
 import { StateIcon } from "../ui/state";
@@ -39,6 +40,7 @@ export function Footer() {
           {operations.complete ? text.footer.running(running.length) : text.pages.operations}
         </button>
         <span class="latest">{latest && <OperationLine operation={latest} />}</span>
+        <SampleNote />
       </div>
     </footer>
   );
@@ -61,6 +63,18 @@ const NoticeLine = ({ notice: { what, state, progress, address, buttons = [] } }
 );
 
 const newestFirst = (a: { createdAt?: string }, b: { createdAt?: string }) => ((a.createdAt ?? "") < (b.createdAt ?? "") ? 1 : -1);
+
+/** The note that `novacron dev --sample` has made up the inputs. A real cluster may have the same name. */
+function SampleNote() {
+  const isSample = useCell(cluster)?.name === "sample";
+  const isSimulated = useRows(hosts).every(({ driver }) => driver === "simulator");
+  if (!isSample || !isSimulated || !hosts.complete) return null;
+  return (
+    <span class="sample" title={text.footer.computed}>
+      {text.footer.sample}
+    </span>
+  );
+}
 
 function Connection() {
   const state = useCell(freshness);

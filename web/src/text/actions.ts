@@ -44,6 +44,7 @@ export const actions = {
     filter: "Filter hosts",
     count: (shown: number, all: number) => (shown === all ? `${n(all)} in total` : `${n(shown)} of ${n(all)}`),
     none: "No hosts yet. A host is a [[host]] section in a node's configuration.",
+    zones: "Zones of providers",
     missing: "There is no such host.",
     vms,
     of: (used: number, all: number) => `${used} of ${all}`,

@@ -147,6 +147,8 @@ export const common = {
     running: (count: number) => (count ? `${n(count)} in progress` : "Nothing in progress"),
     nothing: "No operations yet.",
     all: "All operations",
+    sample: "Sample: usage and prices are made up",
+    computed: "The hosts and the cloud are simulated. NovaCron has computed all bills, forecasts and advice.",
   },
   palette: { title: "Search", label: "A name, address, label or note" },
   keys: { title: "Keys", all: shortcuts },

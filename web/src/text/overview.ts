@@ -75,10 +75,17 @@ export const overview = {
     failed: (count: number, name: string) => (count === 1 ? `${name} has failed` : `${n(count)} VMs have failed`),
     unsafe: (count: number, name: string) => (count === 1 ? `${name} has no recent backup` : `${n(count)} VMs have no recent backup`),
     unsafeAdvice: (names: string[], count: number) => `A disk failure would lose data of ${names.join(", ")}${count > names.length ? ` and ${n(count - names.length)} more` : ""}.`,
+    failedTests: (count: number) => `The backup of ${vms(count)} did not boot`,
+    failedTestsAdvice: "A restore might not work.",
+    full: (resource: string, pool: string, days: number) =>
+      `${pool ? `Pool ${pool}` : resource === "cpus" ? "CPU capacity" : resource === "disk" ? "Disk space" : "Memory"} ${days ? `will be fully allocated in about ${days === 1 ? "a day" : `${days} days`}` : "is fully allocated"}`,
+    fullAdvice: "New VMs then wait, or are rented.",
+    standby: (project: string) => `The standby of project ${project} needs attention`,
+    unproven: "Its recovery was never rehearsed.",
     stuck: (kind: string, name: string) => `${kind} ${name} is stuck`,
     provider: (name: string, state: string) => `Provider ${name} is ${state}`,
     receiver: (name: string) => `Alerts do not reach the receiver ${name}`,
     alert: (summary: string, names: string[]) => `${summary.charAt(0).toUpperCase()}${summary.slice(1)}: ${abbreviate(names)}`,
-    alertAdvice: (rule: string) => `Alert ${rule}`,
+    alertAdvice: (rule: string, details?: string) => (details ? `Alert ${rule}, ${details}` : `Alert ${rule}`),
   },
 };

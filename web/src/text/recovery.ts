@@ -4,7 +4,8 @@ import { vms } from "./count";
 export const recovery = {
   none: "No project has a standby.",
   what: "A standby keeps copies of a project's VMs in another cluster, and starts them there if this one is lost.",
-  needsProvider: "Add the other cluster as a provider first.",
+  needsProvider: "To add a site, set up a second cluster there, and add it here as a provider of the kind novacron.",
+    openProviders: "Open Providers",
   label: "What needs attention",
   promise: (site: string, up: number, all: number, time: string) => `If ${site} is lost, ${up === all ? vms(all) : `${up} of ${vms(all)}`} ${up === 1 && all === 1 ? "is" : "are"} back in ${time}.`,
   unproven: (project: string) => `The recovery of ${project} was never rehearsed.`,

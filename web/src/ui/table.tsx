@@ -8,6 +8,7 @@ import { MenuButton, menuPoint } from "./menu";
 import { ActionGroup } from "./outdated";
 import { useRowGuard } from "./row-guard";
 import { type ControlPosition, controlAt, positionOf, rowId } from "./control-position";
+import { useWholeNames } from "./whole-names";
 import { useWindow } from "./window";
 
 export interface Column<T> {
@@ -79,6 +80,7 @@ export function Table<T>({ name, columns, rows, id, selection, order = "", empty
   const [first, end, poolSize, rowPx] = useWindow(table, ordered.length);
   const shown = ordered.slice(first, end);
   const guard = useRowGuard(shown.map(id), `${first} ${current} ${location.search}`);
+  useWholeNames(table);
   const onFocusIn = useFocusedRow(table);
   /** The id of the anchor row for a Shift selection. It is not an index, because rows move. */
   const last = useRef<string>(undefined);

@@ -72,13 +72,13 @@ pub struct Policy {
     #[arg(long, conflicts_with_all = ["store", "snapshots"])]
     replica: bool,
     /// The interval, such as 1h or 7d.
-    #[arg(long, value_name = "TIME", default_value = "1d", default_value_if("replica", "true", "1m"), value_parser = when::seconds)]
+    #[arg(long, value_name = "TIME", default_value = "1d", default_value_if("replica", "true", "1m"), value_parser = when::seconds, help_heading = "Schedule")]
     every: u32,
     /// The time of day in which backups may begin, such as 22:00-06:00. Default: any time.
-    #[arg(long, value_name = "FROM-UNTIL")]
+    #[arg(long, value_name = "FROM-UNTIL", help_heading = "Schedule")]
     hours: Option<String>,
     /// The time zone of --hours and of the days that are kept, such as Europe/Berlin. Default: UTC.
-    #[arg(long, value_name = "ZONE")]
+    #[arg(long, value_name = "ZONE", help_heading = "Schedule")]
     time_zone: Option<String>,
     #[command(flatten)]
     keep: Keep,
@@ -95,16 +95,16 @@ pub struct Policy {
     #[arg(long)]
     must_freeze: bool,
     /// Raise an alert when a VM's newest backup is older. Default: twice the interval, plus the time outside --hours.
-    #[arg(long, value_name = "TIME", value_parser = when::seconds)]
+    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Schedule")]
     max_age: Option<u32>,
     /// Boot each VM's newest backup as a test at this interval, such as 7d. Default: never.
-    #[arg(long, value_name = "TIME", value_parser = when::seconds)]
+    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Boot tests")]
     test_every: Option<u32>,
     /// The text on the serial console that proves a boot, for guests without an agent. Default: `login:`.
-    #[arg(long, value_name = "TEXT")]
+    #[arg(long, value_name = "TEXT", help_heading = "Boot tests")]
     test_console_text: Option<String>,
     /// The time from its start in which the guest of a test must respond. Default: 10m.
-    #[arg(long, value_name = "TIME", value_parser = when::seconds)]
+    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Boot tests")]
     test_timeout: Option<u32>,
     /// Only check that the cluster would accept the policy.
     #[arg(long)]
@@ -117,22 +117,22 @@ pub struct Policy {
 #[derive(Args, Clone, Copy, Debug)]
 struct Keep {
     /// Keep the newest N.
-    #[arg(long = "keep-last", value_name = "N")]
+    #[arg(long = "keep-last", value_name = "N", help_heading = "Retention")]
     last: Option<u32>,
     /// Keep the newest of each of the last N hours that have one.
-    #[arg(long = "keep-hourly", value_name = "N")]
+    #[arg(long = "keep-hourly", value_name = "N", help_heading = "Retention")]
     hourly: Option<u32>,
     /// Keep the newest of each of the last N days that have one.
-    #[arg(long = "keep-daily", value_name = "N")]
+    #[arg(long = "keep-daily", value_name = "N", help_heading = "Retention")]
     daily: Option<u32>,
     /// Keep the newest of each of the last N weeks that have one.
-    #[arg(long = "keep-weekly", value_name = "N")]
+    #[arg(long = "keep-weekly", value_name = "N", help_heading = "Retention")]
     weekly: Option<u32>,
     /// Keep the newest of each of the last N months that have one.
-    #[arg(long = "keep-monthly", value_name = "N")]
+    #[arg(long = "keep-monthly", value_name = "N", help_heading = "Retention")]
     monthly: Option<u32>,
     /// Keep the newest of each of the last N years that have one.
-    #[arg(long = "keep-yearly", value_name = "N")]
+    #[arg(long = "keep-yearly", value_name = "N", help_heading = "Retention")]
     yearly: Option<u32>,
 }
 

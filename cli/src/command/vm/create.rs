@@ -42,10 +42,15 @@ pub struct Create {
 pub(super) struct SshKeyFlags {
     /// A file with SSH public keys for the guest's default user; repeat for more. Default, unless there is user data:
     /// ~/.ssh/*.pub and the keys of your SSH agent.
-    #[arg(long = "ssh-key", value_name = "FILE", conflicts_with = "user_data")]
+    #[arg(
+        long = "ssh-key",
+        value_name = "FILE",
+        conflicts_with = "user_data",
+        help_heading = "Guest"
+    )]
     ssh_keys: Vec<PathBuf>,
     /// Give the guest no SSH keys.
-    #[arg(long, conflicts_with = "ssh_keys")]
+    #[arg(long, conflicts_with = "ssh_keys", help_heading = "Guest")]
     no_ssh_keys: bool,
 }
 

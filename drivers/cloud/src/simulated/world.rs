@@ -43,6 +43,8 @@ pub(super) struct World {
     pub(super) faults: VecDeque<Fault>,
     pub(super) random_faults: Option<RandomFaults>,
     pub(super) not_idempotent: bool,
+    /// Whether transitions take no time.
+    pub(super) is_instant: bool,
     pub(super) listing_delay: Duration,
     pub(super) leaves_leftovers: bool,
     pub(super) credentials_expired: bool,
@@ -59,9 +61,9 @@ pub(super) struct World {
 }
 
 impl Entry {
-    fn advance(&mut self) {
+    fn advance(&mut self, is_instant: bool) {
         if let Some((state, at)) = self.next
-            && at <= Instant::now()
+            && (is_instant || at <= Instant::now())
         {
             self.next = None;
             self.enter_state(state, at);
@@ -96,7 +98,7 @@ impl World {
     }
 
     fn advance(&mut self) {
-        self.entries.values_mut().for_each(Entry::advance);
+        self.entries.values_mut().for_each(|entry| entry.advance(self.is_instant));
         self.entries.retain(|_, entry| {
             entry.ended_at.is_none_or(|ended_at| ended_at.elapsed() < DELETED_TTL)
         });

@@ -161,7 +161,10 @@ impl Clusters for Api {
                 (node.silent_ms, node.behind) = (reported.silent_ms, reported.behind);
             }
         }
-        let ready = state.hosts.values().filter(|row| row.is_reachable());
+        let (zones, hosts): (Vec<_>, Vec<_>) =
+            state.hosts.values().partition(|host| host.zone().is_some());
+        let [zones_ready, hosts_ready] = [&zones, &hosts]
+            .map(|all| saturating_u32(all.iter().filter(|it| it.is_reachable()).count()));
         let receiver_failures = match &leader_status {
             Some(leader_status) => leader_status.receiver_failures.clone(),
             None => {
@@ -177,11 +180,13 @@ impl Clusters for Api {
                 |leader_status| leader_status.losable,
             ),
             from_leader: group.leader == Some(group.node) || leader_status.is_some(),
-            hosts_ready: saturating_u32(ready.count()),
+            hosts_ready,
+            zones_ready,
             hosts_asleep: saturating_u32(
                 state.hosts_not_awake().filter(|it| it.is_asleep()).count(),
             ),
-            hosts: saturating_u32(state.hosts.len()),
+            hosts: saturating_u32(hosts.len()),
+            zones: saturating_u32(zones.len()),
             vms: saturating_u32(state.vms.len()),
             open_operations: saturating_u32(state.unfinished_operation_count()),
             guarded_hosts: self.hosts.iter().filter_map(|host| guarded_host(host)).collect(),

@@ -40,7 +40,7 @@ const button = (label: string, style: string, act: () => void) => (
 const amount = (id: "savesMicrosPerMonth" | "oneTimeMicros", name: string) => ({ id, name, number: true, descending: true, sortKey: (row: Advice) => Number(row[id] ?? 0) });
 
 const COLUMNS: Column<Advice>[] = [
-  { id: "change", name: t.change, share: 3.5, sortKey: subjectOf, cell: (row) => <Change of={row} details={[row.message || row.reason, row.runnerUp && `${t.runnerUp}: ${row.runnerUp}`]} /> },
+  { id: "change", name: t.change, share: 5, sortKey: subjectOf, cell: (row) => <Change of={row} details={[row.message || row.reason, row.runnerUp && `${t.runnerUp}: ${row.runnerUp}`]} /> },
   { ...amount("savesMicrosPerMonth", t.saves), share: 1.3, cell: (row) => <b>{row.savesMicrosPerMonth ? money(row.savesMicrosPerMonth) : "–"}</b> },
   { ...amount("oneTimeMicros", t.once), share: 0.9, wide: true, cell: ({ oneTimeMicros }) => (oneTimeMicros ? money(oneTimeMicros) : "–") },
   { id: "notice", name: t.notice, share: 1.6, wide: true, sortKey: ({ disruption }) => disruption, cell: (row) => <Disruption of={row} /> },

@@ -42,8 +42,8 @@ const SEVERITY_ORDER: Record<Alert["severity"], number> = { critical: 0, warning
 const urgency = (alert: Alert) => `${alertState(alert)} ${SEVERITY_ORDER[alert.severity]}`;
 
 const ALERTS: Column<Alert>[] = [
-  { id: "about", name: t.about, share: 2.2, sortKey: ({ name = "" }) => name, cell: (row) => <AlertSubject alert={row} /> },
-  { id: "summary", name: t.summary, share: 3, cell: (row) => <span class="reason" title={row.summary}>{row.summary || row.rule}</span> },
+  { id: "about", name: t.about, share: 1.2, sortKey: ({ name = "" }) => name, cell: (row) => <AlertSubject alert={row} /> },
+  { id: "summary", name: t.summary, share: 4.5, cell: (row) => <span class="reason" title={row.summary}>{row.summary || row.rule}</span> },
   { id: "state", name: c.state, share: 1.2, wide: true, sortKey: urgency, cell: (row) => <State state={alertState(row)} /> },
   { id: "since", name: t.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => <Time at={beganAt} /> },
   {

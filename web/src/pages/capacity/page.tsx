@@ -15,13 +15,12 @@ import { State, StateIcon } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { bytes, decimal, percent } from "../../ui/units";
 import { Tasks, button, link } from "../backups/tasks";
+import { SOON_DAYS, firstFull } from "../overview/findings";
 import { CpuUse } from "../vms/columns";
 import { capacityCommand, capacityPath, openTrial, useTrial } from "./trial";
 
 const t = text.capacity;
 const DAY_S = 86_400;
-/** A resource that is full within this many days gets a warning. */
-const SOON_DAYS = 60;
 const ONE_MORE_HOST = { addHosts: "1" };
 
 const idOf = ({ resource, pool }: ResourceCapacity) => (pool ? `pool-${pool}` : resource);
@@ -30,8 +29,6 @@ const amount = ({ resource }: ResourceCapacity, value = 0) => (resource === "cpu
 const severity = (days: number) => (days === 0 ? "critical" : days <= SOON_DAYS ? "warning" : "done");
 const day = (ms: number) => new Date(ms).toLocaleDateString(undefined, { month: "short", day: "numeric" });
 const useCapacity = (trial: Values) => useFetch<CapacityForecast>(capacityPath(trial), { kinds: ["host", "setting"], minIntervalMs: 10_000, pollMs: 60_000, showsError: true });
-
-const firstFull = ({ resources = [] }: CapacityForecast) => resources.filter(({ fullInDays }) => fullInDays !== undefined).sort((a, b) => (a.fullInDays ?? 0) - (b.fullInDays ?? 0))[0];
 
 function headline(forecast: CapacityForecast): [title: string, sign?: string] {
   const first = firstFull(forecast);

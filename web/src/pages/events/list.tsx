@@ -92,6 +92,7 @@ const PAGES: Record<string, (change: Change) => string> = {
 function ObjectLink({ change }: { change: Change }) {
   // A host's link has no name of its own.
   const name = change.name || (change.kind === "host link" ? hosts.get(change.object)?.name : undefined);
+  if (change.kind === "advice plan") return null;
   const address = change.deleted || !name ? undefined : PAGES[change.kind]?.({ ...change, name });
   return address ? <a href={address}>{name}</a> : <span>{name || change.object}</span>;
 }

@@ -51,7 +51,7 @@ const COLUMNS: Column<VmGroup>[] = [
   { id: "vms", name: t.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size },
   { id: "follows", name: t.follows, share: 1.4, wide: true, cell: (row) => titled(follows(row)) },
   { id: "now", name: t.now, wide: true, cell: ({ load, spec }) => load !== undefined && (spec.target?.startsWith("cpu") ? <CpuUse share={load / 100} /> : decimal(load)) },
-  { id: "template", name: t.parts.template, share: 1.6, wide: true, sortKey: template, cell: (row) => titled(template(row)) },
+  { id: "template", name: t.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled(template(row)) },
   { id: "cost", name: c.month, share: 0.9, wide: true, number: true, descending: true, sortKey: (row) => Number(row.costMicrosPerHour ?? -1), cell: (row) => row.costMicrosPerHour && perMonth(row.costMicrosPerHour) },
   { id: "state", name: c.state, share: 1.6, sortKey: ({ state }) => state, cell: ({ state, summary }) => <State state={ICONS[state]} word={summary} /> },
 ];

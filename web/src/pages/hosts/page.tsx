@@ -50,8 +50,10 @@ export const HOST_COLUMNS: Column<Host>[] = [
   { id: "vms", name: text.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms = 0 }) => vms, cell: ({ vms = 0, name }) => <a href={`/vms?q=${encodeURIComponent(`host:${name}`)}`}>{vms}</a> },
   { id: "node", name: t.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
   { id: "fencing", name: t.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t.fencings[fencing ?? ""] ?? fencing },
-  { id: "labels", name: c.labels, share: 1.6, wide: true, cell: ({ labels }) => <Labels labels={labels} /> },
+  { id: "labels", name: c.labels, share: 2.4, wide: true, cell: ({ labels }) => <Labels labels={labels} /> },
 ];
+
+const ZONE_COLUMNS = HOST_COLUMNS.filter(({ id }) => !["cpu", "memory", "disk", "fencing"].includes(id));
 
 /** Translates a displayed state to the API's `status` and `schedule` fields. */
 const STATES = (state: string) => (["lost", "unattended", "asleep"].includes(state) ? `status=${state}` : `status=ready AND schedule=${state === "ready" ? "open" : state}`);
@@ -64,10 +66,11 @@ export const hostSearchData = (host: Host): SearchData => ({
 });
 
 export function Hosts() {
-  const all = useHostsWithAllocation();
+  const listed = useHostsWithAllocation();
   const parts = parse(useQuery("q"));
-  const rows = all.filter((host) => matchesFilter(parts, hostSearchData(host)));
-  const selected = selector(parts, NAMES, all, rows);
+  const found = listed.filter((host) => matchesFilter(parts, hostSearchData(host)));
+  const [all, rows, zones] = [listed.filter((host) => !isZone(host)), found.filter((host) => !isZone(host)), found.filter(isZone)];
+  const selected = selector(parts, NAMES, listed, found);
   const [chosen, choose] = useState<Set<string>>(new Set());
   const picked = rows.filter(({ id }) => chosen.has(id));
   return (
@@ -88,6 +91,12 @@ export function Hosts() {
         menu={hasHostMenu() ? openHostMenu : undefined}
         empty={<p>{all.length ? text.vms.none : hosts.complete ? t.none : text.vms.loading}</p>}
       />
+      {zones.length > 0 && (
+        <section>
+          <h2>{t.zones}</h2>
+          <Table name={t.zones} columns={ZONE_COLUMNS} rows={zones} id={({ id = "" }) => id} order="name" secondary menu={hasHostMenu() ? openHostMenu : undefined} />
+        </section>
+      )}
     </>
   );
 }

@@ -86,7 +86,7 @@ export function Overview() {
           {clusterWide && clusterInfo && <Nodes cluster={clusterInfo} />}
         </div>
         <div>
-          {clusterWide && hosts.complete && <Capacity hosts={machines} providers={providers} />}
+          {clusterWide && hosts.complete && <Capacity hosts={own} providers={providers} />}
           {operations.complete && (
             <section>
               <h2>

@@ -1,5 +1,5 @@
 // Finds problems and groups them by cause: a dead node is one problem, however many alerts it raised.
-import type { Alert, Cluster, Host, ListBackupStatusesResponse, Node, Operation, Provider, Vm } from "../../api/schema";
+import type { Alert, CapacityForecast, Cluster, Host, ListBackupStatusesResponse, Node, Operation, Provider, Standby, Vm } from "../../api/schema";
 import { groupBy } from "../../live/group";
 import { unreachableSince } from "../../live/freshness";
 import { urlPath } from "../../nav/route";
@@ -7,6 +7,7 @@ import { text } from "../../text";
 import { needsAttention } from "../alerts/state";
 import { isUnfenced } from "../hosts/load";
 import { canRetry, kindName } from "../operations/line";
+import { backupProblems, capacityProblems, standbyProblems } from "./findings";
 
 export interface Problem {
   id: string;
@@ -33,8 +34,11 @@ export interface ClusterState {
   operations: Operation[];
   alerts: Alert[];
   providers: Provider[];
-  /** The first VMs by their need of a backup. Absent without a store, and for a project's members. */
+  /** The first VMs by their need of a backup. */
   backups?: ListBackupStatusesResponse;
+  /** Absent for a project's members. */
+  capacity?: CapacityForecast;
+  standbys?: Standby[];
 }
 
 const UNREACHABLE_MS = 10_000;
@@ -62,9 +66,10 @@ export function problems(state: ClusterState): Problem[] {
   const guests = vmProblems(state.vms, stuck);
   const covered = new Set(guests.flatMap((problem) => problem.stuck ?? []));
   const others = operationProblems(stuck.filter((operation) => !covered.has(operation)));
-  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...backupProblems(state.backups), ...receiverProblems(state.cluster)];
+  const found = [...nodeProblems(state), ...hostProblems(state), ...guests, ...others, ...providerProblems(state.providers), ...receiverProblems(state.cluster)];
+  found.push(...backupProblems(state.backups), ...capacityProblems(state.capacity), ...standbyProblems(state.standbys));
   const broken = new Set(state.vms.filter(({ phase = "" }) => BROKEN.includes(phase)).map((vm) => nameOf(vm.project, vm.name)));
-  const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken));
+  const rest = state.alerts.filter((alert) => needsAttention(alert) && !isCovered(alert, state, broken) && !isSurpassed(alert, state.alerts));
   return [...found, ...alertProblems(rest)].sort((a, b) => rank(a) - rank(b));
 }
 
@@ -155,25 +160,22 @@ function providerProblems(providers: Provider[]): Problem[] {
     }));
 }
 
-function backupProblems({ statuses = [], counts }: ListBackupStatusesResponse = {}): Problem[] {
-  const count = Number(counts?.missing ?? 0);
-  const names = statuses.slice(0, count).map(({ vm = "" }) => vm);
-  return count ? [{ id: "backups", level: "warning", title: t.unsafe(count, names[0] ?? ""), advice: t.unsafeAdvice(names, count), link: list("/backups") }] : [];
-}
-
 const receiverProblems = (cluster?: Cluster): Problem[] =>
   Object.entries(cluster?.receiverFailures ?? {}).map(([name, advice]) => ({ id: `receiver ${name}`, level: "warning", title: t.receiver(name), advice, link: list("/alerts") }));
 
 const CLUSTER_RULES = ["quorum-at-risk", "node-silent", "operation-stuck"];
+const STANDBY_RULES = ["standby-overdue", "rehearsal-failed"];
+const BACKUP_STATES: Record<string, string> = { "backup-overdue": "missing", "boot-test-failed": "failed_test" };
 const BROKEN = ["pending", "failed", "unknown"];
 
 /** Whether another problem already covers an alert. */
-function isCovered({ of, name, project, rule = "" }: Alert, { hosts, cluster, providers, backups }: ClusterState, broken: Set<string>): boolean {
+function isCovered({ of, name, project, rule = "" }: Alert, { hosts, cluster, providers, backups, standbys }: ClusterState, broken: Set<string>): boolean {
+  if (STANDBY_RULES.includes(rule)) return standbyProblems(standbys?.filter((standby) => standby.project === project)).length > 0;
   switch (of) {
     case "host":
       return hosts.some((host) => host.name === name && host.status === "lost");
     case "vm":
-      return broken.has(nameOf(project, name)) || (rule === "backup-overdue" && Number(backups?.counts?.missing) > 0);
+      return broken.has(nameOf(project, name)) || Number(backups?.counts?.[BACKUP_STATES[rule] ?? ""]) > 0;
     case "node":
       return unreachableNodes(cluster).some((node) => node.name === name);
     case "provider":
@@ -183,14 +185,26 @@ function isCovered({ of, name, project, rule = "" }: Alert, { hosts, cluster, pr
   }
 }
 
-/** The alerts of a rule are one problem. */
+/** The rules for budgets, by rising share. */
+const BUDGET_RULES = ["budget-50", "budget-80", "budget-100"];
+
+/** Whether a higher share of the same budget has an alert too. */
+function isSurpassed({ rule = "", of, name }: Alert, all: Alert[]): boolean {
+  const higher = BUDGET_RULES.includes(rule) ? BUDGET_RULES.slice(BUDGET_RULES.indexOf(rule) + 1) : [];
+  return all.some((other) => other.state === "firing" && other.of === of && other.name === name && higher.includes(other.rule ?? ""));
+}
+
+/** The alerts of a rule are one problem. A summary's details, which follow it in brackets, go below the title. */
 function alertProblems(alerts: Alert[]): Problem[] {
-  return [...groupBy(alerts, ({ rule = "" }) => rule)].map(([rule, same]) => ({
-    id: `alert ${rule}`,
-    level: same.some(({ severity }) => severity === "critical") ? "critical" : "warning",
-    title: t.alert(same[0]?.summary || rule, same.map(({ name }) => name ?? "")),
-    advice: t.alertAdvice(rule),
-    link: [t.open, `/alerts?q=${encodeURIComponent(rule)}`],
-    alert: same.length === 1 ? same[0] : undefined,
-  }));
+  return [...groupBy(alerts, ({ rule = "" }) => rule)].map(([rule, same]) => {
+    const [, summary = "", details] = /^(.*?)(?: \((.*)\))?$/s.exec(same[0]?.summary || rule) ?? [];
+    return {
+      id: `alert ${rule}`,
+      level: same.some(({ severity }) => severity === "critical") ? "critical" : "warning",
+      title: t.alert(summary, same.map(({ name }) => name ?? "")),
+      advice: t.alertAdvice(rule, details),
+      link: [t.open, `/alerts?q=${encodeURIComponent(rule)}`],
+      alert: same.length === 1 ? same[0] : undefined,
+    };
+  });
 }

@@ -1,5 +1,5 @@
 // Collects the cluster's problems, for the overview and its badge in the navigation.
-import type { ListBackupStatusesResponse, ListProvidersResponse, ListStoresResponse } from "../../api/schema";
+import type { CapacityForecast, ListBackupStatusesResponse, ListProvidersResponse, ListStandbysResponse } from "../../api/schema";
 import { session } from "../../api/session";
 import { useCell } from "../../live/cell";
 import { alerts, hosts, operations, vms } from "../../live/cluster";
@@ -16,13 +16,19 @@ interface ProblemList {
 }
 
 /** A node reads all its VMs for the statuses, and every open page asks. */
-const BACKUPS_MIN_INTERVAL_MS = 10_000;
+const MIN_INTERVAL_MS = 10_000;
+/** Capacity and the age of copies change without events. */
+const POLL_MS = 60_000;
 
-function useBackupStatuses(clusterWide: boolean): ListBackupStatusesResponse | undefined {
-  const hasStore = useFetch<ListStoresResponse>(clusterWide ? "/v1/stores?page.pageSize=1" : undefined, { kinds: ["store"] }).value?.stores?.length;
+/** Fetches what the pages Backups, Capacity and Recovery judge. */
+function useFindings(clusterWide: boolean) {
   // A backup gets old without an event, but then an alert fires.
   const kinds = ["backup", "backup policy", "vm", "alert"];
-  return useFetch<ListBackupStatusesResponse>(hasStore ? "/v1/projects/-/backup-statuses?page.pageSize=3" : undefined, { kinds, minIntervalMs: BACKUPS_MIN_INTERVAL_MS }).value;
+  const backups = useFetch<ListBackupStatusesResponse>("/v1/projects/-/backup-statuses?page.pageSize=3", { kinds, minIntervalMs: MIN_INTERVAL_MS });
+  const capacity = useFetch<CapacityForecast>(clusterWide ? "/v1/capacity" : undefined, { pollMs: POLL_MS });
+  const standbys = useFetch<ListStandbysResponse>("/v1/standbys", { kinds: ["standby", "alert"], minIntervalMs: MIN_INTERVAL_MS, pollMs: POLL_MS });
+  const isLoaded = [backups, standbys, ...(clusterWide ? [capacity] : [])].every(({ value, error }) => value || error);
+  return { isLoaded, backups: backups.value, capacity: capacity.value, standbys: standbys.value?.standbys };
 }
 
 export function useProblems(): ProblemList {
@@ -31,8 +37,8 @@ export function useProblems(): ProblemList {
   const state = useCell(freshness);
   const rows = { hosts: useRows(hosts), vms: useRows(vms), operations: useRows(operations), alerts: useRows(alerts) };
   const fetched = useFetch<ListProvidersResponse>(clusterWide ? "/v1/providers" : undefined, { kinds: ["provider"] });
-  const backups = useBackupStatuses(clusterWide);
+  const { isLoaded, ...findings } = useFindings(clusterWide);
   if (state === "frozen") return { ready: true, problems: majorityProblems(clusterInfo, unreachableSince(clusterInfo?.nodes)) };
-  const ready = state === "current" && vms.complete && alerts.complete && operations.complete && hosts.complete;
-  return { ready, problems: ready ? problems({ ...rows, backups, cluster: clusterWide ? clusterInfo : undefined, providers: fetched.value?.providers ?? [] }) : [] };
+  const ready = state === "current" && isLoaded && vms.complete && alerts.complete && operations.complete && hosts.complete;
+  return { ready, problems: ready ? problems({ ...rows, ...findings, cluster: clusterWide ? clusterInfo : undefined, providers: fetched.value?.providers ?? [] }) : [] };
 }

@@ -12,6 +12,7 @@ import { Tabs } from "../../ui/tabs";
 import { ago, formatDuration } from "../../ui/time";
 import { reason, useList } from "../backups/data";
 import { Tasks } from "../backups/tasks";
+import { lastRehearsal } from "../overview/findings";
 import { Copies, Runs, countUp, seconds } from "./tables";
 
 const t = text.recovery;
@@ -23,7 +24,6 @@ const SILENT_MS = 45_000;
 
 const copiesOf = (side?: StandbySide) => side?.copies ?? [];
 const oldest = (side?: StandbySide) => seconds(Math.max(0, ...copiesOf(side).map(({ ageSeconds = 0 }) => Number(ageSeconds))));
-const lastRehearsal = ({ runs = [] }: Standby) => runs.find(({ kind, result }) => kind === "rehearsal" && (result === "passed" || result === "failed"));
 
 export function Recovery({ names: [project] }: PageProps) {
   const all = useList<Standby>("/v1/standbys?page.pageSize=1000", "standbys", ["standby"], POLL_MS);
@@ -32,7 +32,7 @@ export function Recovery({ names: [project] }: PageProps) {
   if (!all || !standby) {
     return (
       <>
-        <Heading title={all ? t.none : TITLE} actions={all && add}>{all ? <p>{t.what} {t.needsProvider}</p> : text.footer.connecting}</Heading>
+        <Heading title={all ? t.none : TITLE} actions={all && add}>{all ? <p>{t.what} {t.needsProvider} {hasRole("admin", "cluster") && <a href="/providers">{t.openProviders}</a>}</p> : text.footer.connecting}</Heading>
         <Command line={novacron("standby list")} />
       </>
     );

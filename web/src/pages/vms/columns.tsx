@@ -82,7 +82,7 @@ export function allColumns({ uses, backups }: Extras = {}): Column<Vm>[] {
     numberColumn("disk", f.disks, (vm) => diskMib(vm) || undefined, mib),
     numberColumn("cost", t.month, ({ costMicrosPerHour }) => (costMicrosPerHour ? Number(costMicrosPerHour) : undefined), monthly, 1.1),
     textColumn("image", t.image, ({ spec }) => spec.image, 1.7),
-    textColumn("address", t.address, ({ addresses }) => addresses?.join(", "), 1.4),
+    { ...textColumn("address", t.address, ({ addresses }) => addresses?.join(", "), 1.4), cell: ({ addresses = [] }) => <span title={addresses.join(", ")}>{addresses[0]}</span> },
     textColumn("network", text.create.fields.network, ({ spec }) => spec.nics?.map(({ network }) => network).join(" "), 1.2),
     timeColumn("created", t.created, ({ createdAt }) => createdAt),
     timeColumn("backup", f.backup, (vm) => backups?.get(keyOf(vm))),

@@ -19,21 +19,21 @@ pub(crate) const COLUMN: Column = wide("ADVICE", |row| match row["advice"]["paus
 pub(crate) struct PolicyFlags {
     /// Whether its VMs get advice, as in a new project, and whether the cluster applies it automatically. `apply` restarts
     /// VMs, and can give new disks to those with `--failover rebuild`.
-    #[arg(long, value_name = "MODE", value_parser = ["off", "advise", "apply"])]
+    #[arg(long, value_name = "MODE", value_parser = ["off", "advise", "apply"], help_heading = "Advice")]
     advice: Option<String>,
     /// The times at which advice may be applied automatically, such as "sat 02:00-05:00"; `none` for each VM's quiet
     /// hour.
-    #[arg(long, value_name = "TIMES", value_parser = parse_window)]
+    #[arg(long, value_name = "TIMES", value_parser = parse_window, help_heading = "Advice")]
     window: Option<String>,
     /// The time zone of the window, such as Europe/Berlin. Default: that of the present window, or UTC.
-    #[arg(long, value_name = "ZONE")]
+    #[arg(long, value_name = "ZONE", help_heading = "Advice")]
     time_zone: Option<String>,
     /// The most VMs that are changed automatically in a day, in percent; 5 in a new project. One is always allowed.
-    #[arg(long, value_name = "PERCENT", value_parser = parse_share)]
+    #[arg(long, value_name = "PERCENT", value_parser = parse_share, help_heading = "Advice")]
     advice_share: Option<u32>,
     /// Whether to read the CPU use of its rented VMs from the clouds' monitoring, for advice on their sizes. A provider
     /// may charge for that. `--advice apply` always reads it.
-    #[arg(long, value_name = "BOOL")]
+    #[arg(long, value_name = "BOOL", help_heading = "Advice")]
     metered: Option<bool>,
 }
 

@@ -1,0 +1,124 @@
+//! The layout of `--help`: one list of the commands by topic, and the global options on a page of their own.
+
+use std::fmt::Write;
+
+use clap::{Arg, ArgAction, Command};
+
+/// All commands of `novacron`, by topic. A row has related commands and their purpose.
+pub const TOPICS: &[(&str, &[(&str, &str)])] = &[
+    (
+        "First steps",
+        &[
+            ("dev", "Try a cluster on this machine, with simulated hosts"),
+            ("init, join", "Create a cluster, or add this machine to one"),
+            ("dashboard, top", "Watch the cluster in a browser or a terminal"),
+        ],
+    ),
+    (
+        "VMs",
+        &[
+            ("vm, vm-group", "Run VMs, or as many as a load needs"),
+            ("image, volume, snapshot", "Manage their disks"),
+            ("network, firewall, address", "Connect them"),
+            ("apply, plan", "Describe them in a manifest"),
+        ],
+    ),
+    (
+        "Backups",
+        &[
+            ("backup, backup-policy, store", "Back up and restore VMs"),
+            ("replica, standby", "Keep copies on another host or at another site"),
+        ],
+    ),
+    (
+        "Hosts and clouds",
+        &[
+            ("host, pool, migration-policy", "Maintain own hosts and their storage"),
+            ("provider", "Rent machines in clouds"),
+            ("territory, location", "Restrict where VMs may run"),
+        ],
+    ),
+    (
+        "Costs",
+        &[
+            ("cost, price, commitment", "Read bills, and enter prices"),
+            ("advice", "Find better sizes and places for VMs"),
+        ],
+    ),
+    (
+        "Monitoring",
+        &[
+            ("event, operation", "See what happened, and what is running"),
+            ("alert, alert-rule, silence", "Raise and mute alerts"),
+            ("doctor, debug", "Find problems, and report them"),
+        ],
+    ),
+    (
+        "Access",
+        &[
+            ("login, logout, context", "Sign in, and choose a cluster"),
+            ("project, member", "Keep teams apart, and give them roles"),
+            ("credential, issuer", "Admit programs and identity providers"),
+        ],
+    ),
+    (
+        "The cluster",
+        &[
+            ("cluster, setting, token", "Manage its nodes and settings"),
+            ("secret, lock", "Manage its key for secrets, and locks"),
+            ("run, node, config", "Run and repair this machine's node"),
+        ],
+    ),
+    ("This program", &[("version, completion, man", "Show its version, and set up your shell")]),
+];
+
+const FOOTER: &str = "Global options, such as -o json: novacron help options";
+
+/// Lays out the help of all commands. Manual pages and completions use the program as it is declared.
+pub(crate) fn lay_out(program: Command) -> Command {
+    let heading = *program.get_styles().get_header();
+    let literal = *program.get_styles().get_literal();
+    let mut list = String::new();
+    for (topic, rows) in TOPICS {
+        _ = writeln!(list, "\n{heading}{topic}:{heading:#}");
+        for (commands, purpose) in *rows {
+            _ = writeln!(list, "  {literal}{commands:<30}{literal:#}{purpose}");
+        }
+    }
+    let hide_global = |option: Arg| {
+        let is_global = option.is_global_set();
+        option.hide(is_global)
+    };
+    program
+        .mut_args(hide_global)
+        .disable_help_flag(true)
+        .arg(help_flag().global(true).hide(true))
+        .mut_subcommands(add_footer)
+        .help_template(format!(
+            "{{about}}\n\n{{usage-heading}} {{usage}}\n{list}\n\
+             The options of a command: novacron vm create --help\n\
+             Global options, such as -o json, and exit codes: novacron help options\n"
+        ))
+}
+
+/// Returns the command whose help is `novacron help options`.
+pub(crate) fn global_options(program: &Command) -> Command {
+    let options = program.get_arguments().filter(|option| option.is_global_set()).cloned();
+    Command::new("novacron")
+        .version(env!("CARGO_PKG_VERSION"))
+        .args(options)
+        .after_help(program.get_after_help().cloned().unwrap_or_default())
+        .help_template("Options of all commands:\n{options}{after-help}")
+}
+
+fn help_flag() -> Arg {
+    Arg::new("help").short('h').long("help").action(ArgAction::Help)
+}
+
+fn add_footer(command: Command) -> Command {
+    let footer = match command.get_after_help() {
+        Some(own) => format!("{own}\n\n{FOOTER}"),
+        None => FOOTER.to_owned(),
+    };
+    command.after_help(footer).mut_subcommands(add_footer)
+}
