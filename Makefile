@@ -213,7 +213,7 @@ bench: ## Compare the package's programs with etcd, Incus, virsh and the disk; w
 	scripts/packages
 	scripts/peers
 	scripts/release-build
-	cargo build --profile quick --config profile.quick.opt-level=3 -p novacron-benchmarks -p novacron-lab
+	cargo build --profile quick --config profile.quick.opt-level=3 --config profile.quick.lto=false -p novacron-benchmarks -p novacron-lab
 	cp target/quick/{benchmarks,novacron-driver-simulator,novacron-lab-{power,reaper,rpc-proxy,watchdog}} target/optimised/
 	PATH="$(CURDIR)/target/peers/usr/bin:$$PATH" target/optimised/benchmarks $(if $(ROWS),--row $(ROWS)) --page docs/benchmarks.md --json docs/benchmarks.json
 

@@ -79,6 +79,10 @@ impl<'a> Sample<'a> {
             sample.pass_days(days_ago, day.days_ago).await?;
             days_ago = day.days_ago;
             sample.spend(day).await.with_context(|| format!("the sample, {days_ago} days ago"))?;
+            // The leader promotes nodes that it has watched for a while, which a restart of its actor would prevent.
+            let has_voters =
+                |it: &State| it.voters.as_ref().is_some_and(|it| it.failure_tolerance > 0);
+            sample.run_until("three voters", &[], has_voters).await?;
         }
         let load = usage::load_now();
         sample.post_load(load).await?;
