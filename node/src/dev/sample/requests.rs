@@ -1,7 +1,10 @@
 //! Sends the sample's requests to the REST API.
 
+use std::time::{Duration, Instant};
+
 use anyhow::{Context, Result, ensure};
 use client::Client;
+use domain::rejected::Reason;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use serde_json::{Value, json};
 
@@ -31,8 +34,23 @@ impl Requests {
         Ok(())
     }
 
-    /// Sends a request such as `POST /v1/projects`, and returns the response.
+    /// Sends a request such as `POST /v1/projects`, and returns the response. It waits for a VM that is busy, as with a
+    /// policy's snapshot.
     pub(super) async fn send(&self, call: &str, body: &Value) -> Result<Value> {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            let (is_success, response) = self.send_once(call, body).await?;
+            let mut details = response["details"].as_array().into_iter().flatten();
+            if !details.any(|it| it["reason"] == Reason::VmBusy.code()) || Instant::now() > deadline
+            {
+                ensure!(is_success, "{call} {body}: {}", response["message"]);
+                return Ok(response);
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
+    async fn send_once(&self, call: &str, body: &Value) -> Result<(bool, Value)> {
         const RESPONSE_BYTES_MAX: usize = 1 << 20;
         let (method, path) = call.split_once(' ').with_context(|| format!("{call} has no path"))?;
         let head = http::Request::builder().method(method).uri(path);
@@ -43,8 +61,6 @@ impl Requests {
         };
         let (parts, response) = self.client.forward(false, request).await?.into_parts();
         let response = axum::body::to_bytes(axum::body::Body::new(response), RESPONSE_BYTES_MAX);
-        let response: Value = serde_json::from_slice(&response.await?)?;
-        ensure!(parts.status.is_success(), "{call} {body}: {}", response["message"]);
-        Ok(response)
+        Ok((parts.status.is_success(), serde_json::from_slice(&response.await?)?))
     }
 }
