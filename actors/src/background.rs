@@ -1,9 +1,19 @@
 //! Long computations that must not slow down requests.
 
-use std::io;
+use std::{
+    io,
+    sync::atomic::{AtomicBool, Ordering},
+};
 
 /// The lowest priority. On a busy machine the thread gets about 1.5 % of a CPU.
 const NICE: i32 = 19;
+
+static IS_URGENT: AtomicBool = AtomicBool::new(false);
+
+/// Gives all further computations of this process the normal priority. For the sample cluster, whose user waits for them.
+pub fn compute_urgently() {
+    IS_URGENT.store(true, Ordering::Relaxed);
+}
 
 /// Runs `work` at the lowest priority. It needs a new thread, because a thread cannot raise its priority again.
 pub(crate) async fn compute<T: Send + 'static>(
@@ -12,7 +22,9 @@ pub(crate) async fn compute<T: Send + 'static>(
 ) -> io::Result<T> {
     let (sender, result) = tokio::sync::oneshot::channel();
     std::thread::Builder::new().name(name.to_owned()).spawn(move || {
-        let _ = rustix::process::setpriority_process(Some(rustix::thread::gettid()), NICE);
+        if !IS_URGENT.load(Ordering::Relaxed) {
+            let _ = rustix::process::setpriority_process(Some(rustix::thread::gettid()), NICE);
+        }
         let _ = sender.send(work());
     })?;
     result.await.map_err(|_| io::Error::other("the thread panicked"))

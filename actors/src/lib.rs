@@ -45,6 +45,7 @@ mod tasks;
 mod zones;
 
 pub use absence::{StopReason, announce_absence};
+pub use background::compute_urgently;
 pub use context::{
     AlertReceiver, Clouds, DiskAgents, FencingAgent, FormerGuard, LeaseRemaining, LocalHost,
     LocalNetwork, NetworkHandle, NetworkProcess, NodeContext, PowerPrograms, ProgramCall,

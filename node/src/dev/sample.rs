@@ -61,6 +61,7 @@ impl<'a> Sample<'a> {
     #[must_use]
     pub fn prepare(options: DevOptions) -> DevOptions {
         set_lag(Duration::from_secs(usage::DAYS * DAY_S));
+        actors::compute_urgently();
         cloud::Simulated::shared("", REGION).skip_transitions();
         let simulator = SimulatorOptions { capacity: HOST, ..options.simulator };
         DevOptions { name: Sample::NAME, simulator, ..options }

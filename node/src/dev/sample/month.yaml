@@ -97,7 +97,6 @@
             placement: {hostLabels: {country: US}}
             rent: {priceMaxMicrosPerHour: 300000}
             userData: "#cloud-config\n# simulated-workload: shop\n"
-        - {name: preview, spec: {<<: *rented, vcpus: 4, userData: &idle "#cloud-config\n# simulated-workload: idle\n"}}
       POST /v1/projects/data/vms:
         - name: spark-1
           spec: &spark
@@ -137,7 +136,10 @@
 
 - days_ago: 24
   steps:
-    - POST /v1/projects/shop/vms: [{name: edge-2, spec: *rented}, {name: mail, spec: {<<: *shop, vcpus: 2, memoryMib: 4096, labels: {app: mail}}}]
+    - POST /v1/projects/shop/vms:
+        - {name: edge-2, spec: *rented}
+        - {name: preview, spec: {<<: *rented, vcpus: 4, userData: &idle "#cloud-config\n# simulated-workload: idle\n"}}
+        - {name: mail, spec: {<<: *shop, vcpus: 2, memoryMib: 4096, labels: {app: mail}}}
       POST /v1/projects/default/vms: [{name: ci-3, spec: *ci}]
 
 - days_ago: 19
@@ -146,15 +148,15 @@
       POST /v1/projects/default/vms: [{name: chat, spec: {<<: *office, vcpus: 2, memoryMib: 4096, labels: {app: chat}}}, {name: vpn, spec: {<<: *office, labels: {app: vpn}}}]
 
 - days_ago: 14
+  apply_advice: preview
+
+# The README shows the numbers of the advice for thumbnails and reports. These VMs get their seventh day of usage only in
+# the last jump, and advice is numbered in the order of the VMs' ids.
+- days_ago: 9
   steps:
     - POST /v1/projects/shop/vms: [{name: thumbnails, spec: {<<: *rented, vcpus: 16, memoryMib: 16384, labels: {app: media, no-backup: keeps-no-data}, userData: *idle}}]
       POST /v1/projects/data/vms: [{name: reports, spec: {<<: *spark, vcpus: 4, memoryMib: 16384, rootDiskMib: 81920, labels: {app: reports}, userData: *idle}}]
-    # Advice is numbered in the order of the VMs' ids, and the README shows these numbers.
     - POST /v1/projects/default/vms: [{name: wiki, spec: {<<: *office, vcpus: 8, memoryMib: 16384, labels: {app: wiki, snapshots: daily}, failover: stay, userData: *idle}}]
-  apply_advice: preview
-
-- days_ago: 9
-  steps:
     - POST /v1/projects/shop/vms: [{name: staging-1, spec: &staging {<<: *shop, vcpus: 2, memoryMib: 4096, labels: {app: staging}}}, {name: staging-2, spec: *staging}]
       POST /v1/projects/default/vms: [{name: ci-4, spec: *ci}]
 
