@@ -67,7 +67,7 @@ impl<'a> Sample<'a> {
         DevOptions { name: Sample::NAME, simulator, ..options }
     }
 
-    /// Lets the month pass in a new cluster with the options of [`Sample::prepare`].
+    /// Simulates the month in a new cluster that has the options of [`Sample::prepare`].
     ///
     /// # Errors
     /// If the cluster refuses a request, or a step takes too long.
@@ -166,7 +166,7 @@ impl<'a> Sample<'a> {
         self.run_until("applying the advice", &[], is_applied).await
     }
 
-    /// Lets the cluster evaluate the usage so far, and plan with the result.
+    /// Runs the tasks that evaluate the usage so far and compute the advice.
     async fn refresh_advice(&self) -> Result<()> {
         let today_ms = wall_ms() - DAY_S * 500;
         self.restart(&["peaks"]).await;
