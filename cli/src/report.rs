@@ -78,7 +78,7 @@ pub(crate) fn error_json(error: &Error) -> Value {
     })
 }
 
-/// The server's stable reason as the end of a message, such as ` (NAME_TAKEN)`: docs/errors.md explains it. Empty when
+/// The server's stable reason as the end of a message, such as ` (NAME_TAKEN)`: docs/reference/errors.md explains it. Empty when
 /// there is none.
 #[must_use]
 pub fn reason_in_brackets(error: &Error) -> String {

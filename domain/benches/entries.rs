@@ -1,6 +1,6 @@
 //! Finds commands whose cost grows with the cluster. While a node applies an entry it renews no lease.
 //!
-//! `make bench-entries` applies one of each command to a small cluster and to one that is eight times as large. It
+//! `make bench NAME=entries` applies one of each command to a small cluster and to one that is eight times as large. It
 //! fails if a command takes more than three times as long there, and exceeds its budget.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the benchmark")]
 #![allow(clippy::print_stdout, reason = "it prints its results")]

@@ -6,7 +6,7 @@
 //! A command's path: [`envelope::Envelope`] → [`Applier`] → check for a repeated request → authorization → the
 //! resource's handler on a [`Draft`] → the next [`State`], an [`event::Event`] and a response.
 //!
-//! Terms that are used throughout (docs/glossary.md has the others):
+//! Terms that are used throughout (docs/start/glossary.md has the others):
 //!
 //! - An *entry* is a Raft log entry, and a *row* is a stored object, such as a VM.
 //! - *Lease time* is the cluster's clock: see [`State::now_ms`]. Fields with `wall_ms` in their name hold Unix time

@@ -1,4 +1,4 @@
-//! Every limit of the cluster in one place. Anything without a limit is a way to take the cluster down. docs/limits.md
+//! Every limit of the cluster in one place. Anything without a limit is a way to take the cluster down. docs/reference/limits.md
 //! shows them to users: a new one needs its row in node/tests/api/reference/limits.rs.
 
 mod advice;

@@ -49,13 +49,13 @@ macro_rules! reasons {
                 match self { $(Reason::$variant => Category::$category,)+ }
             }
 
-            /// Returns the reason's meaning, for docs/errors.md.
+            /// Returns the reason's meaning, for docs/reference/errors.md.
             #[must_use]
             pub const fn meaning(self) -> &'static str {
                 match self { $(Reason::$variant => $meaning.trim_ascii(),)+ }
             }
 
-            /// Returns advice for the user, for docs/errors.md.
+            /// Returns advice for the user, for docs/reference/errors.md.
             #[must_use]
             pub const fn remedy(self) -> &'static str {
                 match self { $(Reason::$variant => $remedy.trim_ascii(),)+ }

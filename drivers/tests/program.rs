@@ -1,5 +1,5 @@
-//! Runs the conformance suite against an external driver in any language: examples/driver.py, or the program that
-//! `DRIVER` names. docs/drivers.md describes how to test your own.
+//! Runs the conformance suite against an external driver in any language: drivers/examples/driver.py, or the program that
+//! `DRIVER` names. docs/reference/drivers.md describes how to test your own.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
 #![allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
 
@@ -20,7 +20,7 @@ use novacron_drivers::{Driver, LaunchSpec, conformance, protocol::RemoteDriver};
 use tempfile::TempDir;
 
 /// Installs its dependencies on the first run.
-const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/driver-example");
+const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/run");
 const START_TIMEOUT: Duration = Duration::from_secs(300);
 /// The example's exit code if it cannot be installed: `EX_UNAVAILABLE` of sysexits.h.
 const UNAVAILABLE: i32 = 69;

@@ -24,7 +24,7 @@ pub struct Guest {
 }
 
 impl Guest {
-    /// Builds the guest beside the directory of the binaries, unless `scripts/packages` has done so.
+    /// Builds the guest beside the directory of the binaries, unless `scripts/install-dependencies` has done so.
     ///
     /// # Errors
     /// If the build fails. It needs Debian's packages.
@@ -33,7 +33,10 @@ impl Guest {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("guest/build");
         let output = Command::new(script).arg(&out).output().context("cannot build the guest")?;
         let stderr = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success(), "cannot build the guest; run scripts/packages: {stderr}");
+        ensure!(
+            output.status.success(),
+            "cannot build the guest; run scripts/install-dependencies: {stderr}"
+        );
         let kernels = [out.join("vmlinux"), out.join("vmlinuz")];
         let kernel = kernels.into_iter().find(|path| path.exists()).context("it has no kernel")?;
         Ok(Guest { kernel, initrd: out.join("initrd.cpio"), disk: out.join("disk.raw") })

@@ -68,7 +68,7 @@ impl Node {
         self.directory.join("data/novacron")
     }
 
-    /// Creates the data directory of a node with a hypervisor as in docs/install.md, so that QEMU's user can traverse
+    /// Creates the data directory of a node with a hypervisor as in docs/start/install.md, so that QEMU's user can traverse
     /// it. Other nodes create their own.
     pub(crate) fn create_data(&self) -> Result<()> {
         if self.hypervisor.is_none() {

@@ -18,6 +18,8 @@ pub(crate) fn find(program: &str) -> Option<PathBuf> {
 pub(crate) fn require(programs: &[&str]) -> Result<(), String> {
     match programs.iter().find(|program| find(program).is_none()) {
         None => Ok(()),
-        Some(missing) => Err(format!("{missing} is not installed; `scripts/packages` installs it")),
+        Some(missing) => {
+            Err(format!("{missing} is not installed; `scripts/install-dependencies` installs it"))
+        }
     }
 }

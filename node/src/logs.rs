@@ -53,7 +53,7 @@ pub fn start(section: &LogSection) {
 }
 
 /// One JSON object per line: `timestamp`, `level`, `node`, `message`, `target`, and the fields of the event and its
-/// spans. docs/logging.md has their names.
+/// spans. docs/operations/logging.md has their names.
 struct JsonLines;
 
 impl<S, N> FormatEvent<S, N> for JsonLines

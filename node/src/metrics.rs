@@ -33,7 +33,7 @@ const PROTOCOL: Label = Label {
 };
 const METHOD: Label = Label {
     name: "method",
-    values: "the methods of docs/api.md, such as `Vms/CreateVm`; other paths, such as `/metrics`; `other`",
+    values: "the methods of docs/reference/api.md, such as `Vms/CreateVm`; other paths, such as `/metrics`; `other`",
 };
 const CLASS: Label = Label {
     name: "class",

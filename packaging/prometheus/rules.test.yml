@@ -32,7 +32,7 @@ tests:
           - exp_labels: {severity: critical, cluster: c}
             exp_annotations:
               summary: 'Cluster c has no leader and accepts no changes'
-              description: Start a majority of the voters and check the network between them. If they are lost for good, see docs/backup.md.
+              description: Start a majority of the voters and check the network between them. If they are lost for good, see docs/protection/cluster-backup.md.
 
   # The leader reports a host as lost; a node that lags behind does not count.
   - interval: 15s

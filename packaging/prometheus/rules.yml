@@ -18,7 +18,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Cluster {{ $labels.cluster }} has no leader and accepts no changes'
-          description: Start a majority of the voters and check the network between them. If they are lost for good, see docs/backup.md.
+          description: Start a majority of the voters and check the network between them. If they are lost for good, see docs/protection/cluster-backup.md.
 
       - alert: NovaCronSilent
         expr: absent(novacron_raft_term)
@@ -129,7 +129,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The data disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free space left
-          description: At 90 % usage on any node, the whole cluster refuses requests that add data; see docs/limits.md.
+          description: At 90 % usage on any node, the whole cluster refuses requests that add data; see docs/reference/limits.md.
 
       - alert: NovaCronCertificateExpires
         expr: novacron_certificate_expiry_timestamp_seconds - time() < 14 * 86400

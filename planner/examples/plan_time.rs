@@ -1,4 +1,4 @@
-//! Measures a plan of advice for drawn fleets: see docs/scores.md. The argument is the number of VMs.
+//! Measures a plan of advice for drawn fleets: see docs/testing/scores.md. The argument is the number of VMs.
 #![allow(
     clippy::unwrap_used,
     clippy::print_stdout,

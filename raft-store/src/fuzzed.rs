@@ -1,4 +1,4 @@
-//! Entry points for `fuzz/`. Each parser is called both with raw input and past its checksums, which a fuzzer cannot
+//! Entry points for `lab/fuzz/`. Each parser is called both with raw input and past its checksums, which a fuzzer cannot
 //! guess.
 
 use std::path::Path;

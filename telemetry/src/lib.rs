@@ -1,7 +1,7 @@
 //! Metrics and traces.
 //!
 //! A metric is a constant in the `metrics.rs` of the crate that measures it, with its name, help text, labels and their
-//! bounds. Each crate lists its metrics in `INVENTORY`. The inventories produce docs/metrics.md, the `# HELP` lines and
+//! bounds. Each crate lists its metrics in `INVENTORY`. The inventories produce docs/reference/metrics.md, the `# HELP` lines and
 //! the buckets of histograms.
 //!
 //! Events are recorded when they happen, in the process's recorder ([`Counter`], [`Histogram`], [`UpDownCounter`]).

@@ -21,7 +21,7 @@ const METADATA: Metadata<'static> = Metadata::new("novacron", metrics::Level::IN
 pub struct Label {
     /// The label's name in Prometheus.
     pub name: &'static str,
-    /// The possible values and their number, for docs/metrics.md.
+    /// The possible values and their number, for docs/reference/metrics.md.
     pub values: &'static str,
 }
 

@@ -217,5 +217,5 @@ for (const row of process.argv[2]?.split(",") ?? Object.keys(ROWS)) {
   for (const { what, unit, ours } of taken[row]) process.stdout.write(`${row}  ${what}, ${unit}: ${ours.map((figure) => figure.toFixed(2)).join(" ")}\n`);
 }
 const texts = Object.fromEntries(Object.entries(ROWS).map(([row, [title, , limits]]) => [row, [title, limits]]));
-await write(join(web, "../docs/dashboard-benchmarks.md"), texts, environment(browser.version()), taken);
+await write(join(web, "../docs/testing/dashboard-benchmarks.md"), texts, environment(browser.version()), taken);
 await browser.close();

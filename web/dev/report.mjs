@@ -1,11 +1,11 @@
-// Writes benchmark results as a page in the format of docs/benchmarks.md.
+// Writes benchmark results as a page in the format of docs/testing/benchmarks.md.
 import { execFileSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { cpus, release, type } from "node:os";
 
 const HEAD = `# Benchmarks of the dashboard
 
-\`make bench-web\` writes this page and \`dashboard-benchmarks.json\`; \`make bench-web ROWS=1,2\` takes these rows anew and leaves the others as they are.
+\`make bench NAME=web\` writes this page and \`dashboard-benchmarks.json\`; \`make bench NAME=web ROWS=1,2\` takes these rows anew and leaves the others as they are.
 The pages are opened in Chromium, without a GPU, on the machine that runs the nodes too. “ms of CPU” is what the page's main thread worked. A figure is the
 median of the rounds, with the lowest and the highest.
 

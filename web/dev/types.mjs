@@ -13,6 +13,6 @@ const document = JSON.parse(text);
 // Only the message types are needed: the pages hard-code their paths.
 const messages = { ...document, paths: {} };
 const ast = await openapi(messages, { rootTypes: true, rootTypesNoSchemaPrefix: true });
-const head = "// The messages of the API. Written by `make web-types`; change the .proto files instead.\n\n";
+const head = "// The messages of the API. Written by `web/dev/run types`; change the .proto files instead.\n\n";
 const web = dirname(dirname(fileURLToPath(import.meta.url)));
 await writeFile(join(web, "src/api/schema.ts"), head + astToString(ast));

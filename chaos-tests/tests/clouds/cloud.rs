@@ -30,7 +30,7 @@ pub struct Cloud {
 }
 
 impl Cloud {
-    /// Puts a proxy in front of the mock; `None` unless `scripts/clouds` has started it.
+    /// Puts a proxy in front of the mock; `None` unless `drivers/cloud/tools/clouds` has started it.
     pub async fn open(vendor: &'static Vendor) -> Option<Cloud> {
         let variable = format!("CLOUDS_{}", vendor.name.to_uppercase());
         let mock_url = env::var(&variable).ok()?;

@@ -1,4 +1,4 @@
-//! Rents 200 VMs from five clouds at once, through their real drivers: `make five-clouds`.
+//! Rents 200 VMs from five clouds at once, through their real drivers: `make long NAME=five-clouds`.
 //!
 //! The cluster consists of real processes. Mocks on this machine replace AWS, Azure, Google, Hetzner and Proxmox VE. A
 //! proxy in front of each injects every kind of cloud fault, and gives the responses in `scenario`.
@@ -35,7 +35,7 @@ async fn five_clouds_bill_exactly_the_desired_machines() {
     let mut clouds = Vec::new();
     for vendor in &VENDORS {
         let Some(cloud) = Cloud::open(vendor).await else {
-            println!("SKIPPED: renting from five clouds at once: run `make five-clouds`");
+            println!("SKIPPED: renting from five clouds at once: run `make long NAME=five-clouds`");
             return;
         };
         clouds.push(cloud);

@@ -35,7 +35,7 @@ use crate::{
 /// The options of `apply` and `plan`.
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "A manifest is a YAML or JSON file with one or more documents:\n  kind: vm\n  name: web\n  spec:\n    image: tiny\n    vcpus: 2\n    memory: 1G\n    labels: {tier: gold}\nFields that it does not set keep their values; null or an empty value removes the old one.\nA VM without `project:` is in the project of --project. The other kinds are vm-group, network, firewall, address and standby.\n`novacron vm get web -o manifest` prints the manifest of a VM; docs/manifests.md lists all fields."
+    after_help = "A manifest is a YAML or JSON file with one or more documents:\n  kind: vm\n  name: web\n  spec:\n    image: tiny\n    vcpus: 2\n    memory: 1G\n    labels: {tier: gold}\nFields that it does not set keep their values; null or an empty value removes the old one.\nA VM without `project:` is in the project of --project. The other kinds are vm-group, network, firewall, address and standby.\n`novacron vm get web -o manifest` prints the manifest of a VM; docs/vms/manifests.md lists all fields."
 )]
 pub struct Apply {
     /// The manifest; `-` for standard input.

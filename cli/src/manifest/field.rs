@@ -1,4 +1,4 @@
-//! The fields of a manifest and their parsers. A test compares them with docs/manifests.md.
+//! The fields of a manifest and their parsers. A test compares them with docs/vms/manifests.md.
 
 mod standby;
 mod vm_group;

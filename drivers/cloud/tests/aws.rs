@@ -1,5 +1,5 @@
-//! Tests the EC2 driver against moto, a mock of AWS: `make clouds`, or
-//! `scripts/clouds --aws scripts/cargo-all test --test aws`.
+//! Tests the EC2 driver against moto, a mock of AWS: `make long NAME=clouds`, or
+//! `drivers/cloud/tools/clouds --aws scripts/cargo-all test --test aws`.
 //!
 //! The script sets `CLOUDS_AWS` to moto's URL and `CLOUDS_PYTHON` to a Python with boto3. The tests use boto3 to read
 //! back what the driver has created.
@@ -99,7 +99,7 @@ fn boto3(program: &str, arguments: &[&str]) -> String {
 /// Opens a region, if moto is running.
 async fn open(region: &str) -> Option<Arc<dyn Cloud>> {
     let Ok(moto) = std::env::var("CLOUDS_AWS") else {
-        println!("SKIPPED: the driver for AWS: run `make clouds`");
+        println!("SKIPPED: the driver for AWS: run `make long NAME=clouds`");
         return None;
     };
     let url = ec2::start_proxy(moto).await;

@@ -1,5 +1,5 @@
-//! Tests the Azure driver against a mock: `make clouds`, or
-//! `scripts/clouds --azure scripts/cargo-all test --test azure`.
+//! Tests the Azure driver against a mock: `make long NAME=clouds`, or
+//! `drivers/cloud/tools/clouds --azure scripts/cargo-all test --test azure`.
 //!
 //! The script sets `CLOUDS_AZURE` to the mock's URL and `CLOUDS_PYTHON` to a Python with Microsoft's clients. These
 //! first validate the mock, then read back what the driver has created.
@@ -89,7 +89,7 @@ fn wanted(machine: &str) -> MachineRequest {
 #[tokio::test]
 async fn the_driver_and_microsofts_clients_agree() {
     let Ok(url) = std::env::var("CLOUDS_AZURE") else {
-        println!("SKIPPED: the driver for Azure: run `make clouds`");
+        println!("SKIPPED: the driver for Azure: run `make long NAME=clouds`");
         return;
     };
     run_clients(&url, None);

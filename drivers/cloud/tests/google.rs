@@ -1,5 +1,5 @@
-//! Tests the Google driver against a mock built from Google's API description: `make clouds`, or
-//! `scripts/clouds --google scripts/cargo-all test --test google`.
+//! Tests the Google driver against a mock built from Google's API description: `make long NAME=clouds`, or
+//! `drivers/cloud/tools/clouds --google scripts/cargo-all test --test google`.
 //!
 //! The script sets `CLOUDS_GOOGLE` to the mock's URL and `CLOUDS_PYTHON` to a Python with Google's client. That client
 //! validates the mock, and reads back what the driver has created.
@@ -57,7 +57,7 @@ fn run_client(arguments: &[&str]) -> String {
 /// Opens a region, if the mock is running.
 fn open(region: &str) -> Option<Arc<dyn Cloud>> {
     let Ok(url) = std::env::var("CLOUDS_GOOGLE") else {
-        println!("SKIPPED: the driver for Google: run `make clouds`");
+        println!("SKIPPED: the driver for Google: run `make long NAME=clouds`");
         return None;
     };
     let key = std::fs::read(std::env::var("CLOUDS_GOOGLE_KEY").unwrap()).unwrap();

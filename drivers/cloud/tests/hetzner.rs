@@ -1,5 +1,5 @@
-//! Tests the Hetzner Cloud driver against cloudalone, an emulator of its API: `make clouds`, or
-//! `scripts/clouds --hetzner scripts/cargo-all test --test hetzner`.
+//! Tests the Hetzner Cloud driver against cloudalone, an emulator of its API: `make long NAME=clouds`, or
+//! `drivers/cloud/tools/clouds --hetzner scripts/cargo-all test --test hetzner`.
 //!
 //! The script sets `CLOUDS_HETZNER` to cloudalone's URL and `CLOUDS_PYTHON` to a Python with hcloud, Hetzner's client.
 //! The tests use it to read back what the driver has created.
@@ -56,7 +56,7 @@ struct Fixture {
 /// Opens the project, if cloudalone is running.
 async fn start() -> Option<Fixture> {
     let Ok(cloudalone) = std::env::var("CLOUDS_HETZNER") else {
-        println!("SKIPPED: the driver for Hetzner Cloud: run `make clouds`");
+        println!("SKIPPED: the driver for Hetzner Cloud: run `make long NAME=clouds`");
         return None;
     };
     let guard = SERIAL.lock().await;

@@ -1,5 +1,5 @@
-//! Tests the driver against released OpenStack services: `make clouds`, or
-//! `scripts/clouds scripts/cargo-all test --test openstack`.
+//! Tests the driver against released OpenStack services: `make long NAME=clouds`, or
+//! `drivers/cloud/tools/clouds scripts/cargo-all test --test openstack`.
 //!
 //! The script sets `CLOUDS` to their directory. OpenStack's own client reads back what the driver has created.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
@@ -101,7 +101,7 @@ static SERIAL: Mutex<()> = Mutex::const_new(());
 /// Opens the account, if the services are running.
 async fn account() -> Option<Fixture> {
     let Some(directory) = std::env::var_os("CLOUDS").map(PathBuf::from) else {
-        println!("SKIPPED: the driver for OpenStack: run `make clouds`");
+        println!("SKIPPED: the driver for OpenStack: run `make long NAME=clouds`");
         return None;
     };
     let cloud = open(&directory, |text| text, "RegionOne");

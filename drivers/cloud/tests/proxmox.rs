@@ -1,5 +1,5 @@
-//! Tests the Proxmox VE driver against fakepve, a mock of its API: `make clouds`, or
-//! `scripts/clouds --proxmox scripts/cargo-all test --test proxmox`.
+//! Tests the Proxmox VE driver against fakepve, a mock of its API: `make long NAME=clouds`, or
+//! `drivers/cloud/tools/clouds --proxmox scripts/cargo-all test --test proxmox`.
 //!
 //! The script sets `CLOUDS_PROXMOX` to fakepve's URL, `CLOUDS_PROXMOX_CERTIFICATE` to its certificate file, and
 //! `CLOUDS_PYTHON` to a Python with proxmoxer. The tests use proxmoxer to read back what the driver has created.
@@ -68,7 +68,7 @@ fn open(url: &str, file: &str) -> Arc<dyn Cloud> {
 fn upstream() -> Option<String> {
     let url = std::env::var("CLOUDS_PROXMOX").ok();
     if url.is_none() {
-        println!("SKIPPED: the driver for Proxmox VE: run `make clouds`");
+        println!("SKIPPED: the driver for Proxmox VE: run `make long NAME=clouds`");
     }
     url
 }

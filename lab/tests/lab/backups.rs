@@ -209,7 +209,7 @@ async fn vm_of_a_lost_host_is_restored_elsewhere_and_in_a_new_cluster() {
     lab.cluster.power_off_host(node).unwrap();
     lab.terminal = (node + 1) % 3;
     await_phase(&lab.client, "db", "unknown", TIMEOUT).await;
-    // The commands of docs/vm-backups.md, "A host is lost".
+    // The commands of docs/protection/vm-backups.md, "A host is lost".
     lab.run(&format!("host confirm-dead {lost}"));
     lab.run("backup test db --console-text GUEST-UP");
     for line in ["vm delete db --now", "volume delete data", "backup restore db --network"] {

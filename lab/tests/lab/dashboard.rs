@@ -32,7 +32,7 @@ async fn a_real_guest_is_used_in_the_dashboard() {
     let cluster = cluster_of(2, Hosts::Real).await;
     let output = Command::new("timeout")
         .args(["--kill-after=10", TIMEOUT_S])
-        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("../scripts/web"))
+        .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/dev/run"))
         .arg("guests")
         .env("NOVACRON", programs().join("novacron"))
         .env("NOVACRON_ACCESS", cluster.access_file())

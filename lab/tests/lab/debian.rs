@@ -17,7 +17,7 @@ use crate::{
 const TIMEOUT: Duration = Duration::from_secs(1_200);
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "it boots for minutes, from an image that `make debian` builds"]
+#[ignore = "it boots for minutes, from an image that `make long NAME=debian` builds"]
 async fn an_ordinary_debian_is_reached_over_ssh() {
     if !can_run("an ordinary Debian") {
         return;

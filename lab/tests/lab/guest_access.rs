@@ -80,7 +80,7 @@ impl User {
     }
 }
 
-/// Creates the image `access`, from files that `scripts/packages` has built.
+/// Creates the image `access`, from files that `scripts/install-dependencies` has built.
 pub fn import_image(cluster: &Cluster) {
     let directory = guest().initrd.parent().unwrap();
     let access = Guest { initrd: directory.join("initrd-access.cpio"), ..guest().clone() };

@@ -1,4 +1,4 @@
-//! Nodes log JSON objects with the fields in docs/logging.md, and no secret at any level.
+//! Nodes log JSON objects with the fields in docs/operations/logging.md, and no secret at any level.
 
 use std::{
     collections::BTreeSet,

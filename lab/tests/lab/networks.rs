@@ -1,4 +1,4 @@
-//! The walk-through of docs/networks.md with real guests on three hosts, while processes and a host fail.
+//! The walk-through of docs/vms/networks.md with real guests on three hosts, while processes and a host fail.
 //!
 //! `web` sends consecutive numbers over one TCP connection to `db`, which echoes them. It prints `echoed N` on its
 //! console while they come back in order, and `connection ended` otherwise. Node index 0 is `n1`, with host `h1`.
@@ -21,7 +21,7 @@ use crate::{
     ticking_guest::{TIMEOUT, can_run},
 };
 
-const MANUAL: &str = include_str!("../../../docs/networks.md");
+const MANUAL: &str = include_str!("../../../docs/vms/networks.md");
 
 /// Each server sends its host name, and then echoes.
 const SERVER: &str = "-e sh -c \"hostname; exec cat\"";
@@ -48,7 +48,7 @@ fn guest_options(vm: &str) -> String {
 fn manual(words: &str) -> &'static str {
     let mut commands = MANUAL.lines().filter_map(|line| line.strip_prefix("$ "));
     let found = commands.find(|command| command.starts_with(&format!("novacron {words}")));
-    found.unwrap_or_else(|| panic!("docs/networks.md has no `novacron {words}`"))
+    found.unwrap_or_else(|| panic!("docs/vms/networks.md has no `novacron {words}`"))
 }
 
 struct Lab {

@@ -1,4 +1,4 @@
-//! The commands in docs/storage.md restore a VM that was broken from inside.
+//! The commands in docs/vms/storage.md restore a VM that was broken from inside.
 //!
 //! The VM `db` is a real guest on a single host, and prints `GUEST-UP` at each boot. Commands are typed at its console.
 //! They end with `$((40 + 2))`, so that 42 in the output proves that they ran and were not just echoed.
@@ -16,7 +16,7 @@ use crate::{
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-const PAGE: &str = include_str!("../../../docs/storage.md");
+const PAGE: &str = include_str!("../../../docs/vms/storage.md");
 
 /// The commands of the first block of a section, without `novacron` and comments.
 fn documented_commands(section: &str) -> Vec<Vec<&'static str>> {

@@ -1,4 +1,4 @@
-//! A real VM is rebuilt, renamed and cloned, as in docs/vms.md.
+//! A real VM is rebuilt, renamed and cloned, as in docs/vms/vms.md.
 //!
 //! The guest boots from its root disk, and commands are typed at its console. It marks a disk by writing a word at
 //! `MARK_AT`, which is free space in the image's file system.

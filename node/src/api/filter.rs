@@ -135,7 +135,7 @@ impl Order {
     }
 }
 
-/// For `fuzz/`: reads a filter and an order of VMs, and applies them to one.
+/// For `lab/fuzz/`: reads a filter and an order of VMs, and applies them to one.
 #[doc(hidden)]
 pub fn fuzz(text: &str) {
     const ROWS: &str = "novacron.v1.Vm";

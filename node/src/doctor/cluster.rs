@@ -129,7 +129,7 @@ fn check_node_health(node: &v1::Node) -> Vec<Finding> {
         findings.push(Finding::warning(
             &check,
             found,
-            "free space on it: at 90 % the whole cluster refuses requests that add data; see docs/limits.md",
+            "free space on it: at 90 % the whole cluster refuses requests that add data; see docs/reference/limits.md",
         ));
     }
     findings

@@ -97,7 +97,7 @@ fn check_free_space(place: &Path) -> Finding {
     let percent = actors::used_percent(place);
     let free_gib = (disk.f_bavail * disk.f_frsize) >> 30;
     let found = format!("{percent} % used, {free_gib} GiB free");
-    let remedy = "free space, or move the data to a larger disk: at 90 % on any node, the whole cluster refuses requests that add data; see docs/limits.md";
+    let remedy = "free space, or move the data to a larger disk: at 90 % on any node, the whole cluster refuses requests that add data; see docs/reference/limits.md";
     match percent {
         90.. => Finding::bad("disk.room", found, remedy),
         80.. => Finding::warning("disk.room", found, remedy),

@@ -148,7 +148,7 @@ fn check_libvirt(check: &str, host: &HostSection) -> Finding {
     Finding::bad(
         check,
         found,
-        "systemctl start libvirtd (or virtqemud); scripts/packages lists the packages to install",
+        "systemctl start libvirtd (or virtqemud); scripts/install-dependencies lists the packages to install",
     )
 }
 
@@ -192,7 +192,7 @@ fn check_guard(check: &str, host: &str, socket: Option<&Path>) -> Finding {
         return Finding::warning(
             check,
             "no guard is configured: when this host is unreachable, its VMs start elsewhere only once it is confirmed to be off",
-            "run novacron-guard and set host.guard to its socket; see docs/high-availability.md",
+            "run novacron-guard and set host.guard to its socket; see docs/protection/high-availability.md",
         );
     };
     match ::guard::send(socket, &::guard::Request::Ready) {

@@ -13,7 +13,7 @@ use crate::{
 };
 
 const OPT_IN: &str =
-    "set managed_tls = true in the host's section and restart the node; see docs/migration.md";
+    "set managed_tls = true in the host's section and restart the node; see docs/vms/migration.md";
 const CLOSE_TCP: &str = "once all hosts use TLS: systemctl disable --now libvirtd-tcp.socket; systemctl restart libvirtd";
 const RESTART: &str =
     "`systemctl restart novacron` sets it up again; `journalctl -u novacron` says why that fails";
@@ -37,7 +37,7 @@ async fn check_host(check: &str, config: &Config, host: &HostSection) -> Finding
     };
     if uri.starts_with("qemu+tcp:") {
         let found = format!("{uri} asks for no certificate, and is not encrypted");
-        let remedy = "change to TLS as in docs/migration.md, or keep guests and other machines from ports 16509 and \
+        let remedy = "change to TLS as in docs/vms/migration.md, or keep guests and other machines from ports 16509 and \
                       49152 to 49215";
         return Finding::warning(check, found, remedy);
     }

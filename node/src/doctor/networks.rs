@@ -61,7 +61,7 @@ pub(super) async fn check(config: &Config) -> Vec<Finding> {
             None if host.driver.get_ref() == "libvirt" => findings.push(Finding::warning(
                 &check,
                 "host.network_socket is not set, so this host runs no VMs on networks that span hosts",
-                format!("run novacron-net, and set it to \"{NETWORK_SOCKET}\"; see docs/install.md"),
+                format!("run novacron-net, and set it to \"{NETWORK_SOCKET}\"; see docs/start/install.md"),
             )),
             None => {}
         }
@@ -108,7 +108,8 @@ fn no_response(check: &str, error: &Error) -> Finding {
         let found = format!(
             "novacron-net has not been started at {socket}, so no VM on a network starts here"
         );
-        let remedy = "systemctl enable --now novacron-net; see \"Networks\" in docs/install.md";
+        let remedy =
+            "systemctl enable --now novacron-net; see \"Networks\" in docs/start/install.md";
         return Finding::warning(check, found, remedy);
     }
     let found = format!(

@@ -112,7 +112,7 @@ impl Places {
             "it is in {}, and holds the user data of VMs that are restricted to other countries: {vms}",
             Vec::from_iter(countries).join(" and ")
         );
-        let remedy = "keep personal data out of the user data of these VMs, or replace the node with one in these countries; see docs/limits.md";
+        let remedy = "keep personal data out of the user data of these VMs, or replace the node with one in these countries; see docs/reference/limits.md";
         Some(Finding::warning(&check, found, remedy))
     }
 

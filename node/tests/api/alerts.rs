@@ -266,10 +266,13 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
     lab.cluster.stop().await;
 }
 
-/// docs/alerts.md has a row for each rule of a new cluster.
+/// docs/operations/alerts.md has a row for each rule of a new cluster.
 #[tokio::test(flavor = "multi_thread")]
 async fn default_rules_are_documented() {
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/alerts.md"));
+    let page = std::fs::read_to_string(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../docs/operations/alerts.md"
+    ));
     let page = page.unwrap();
     let lab = Lab::start(1, 1, 0).await;
     let request = v1::ListAlertRulesRequest::default();
@@ -282,7 +285,7 @@ async fn default_rules_are_documented() {
     for rule in rules {
         assert!(
             page.contains(&format!("| `{}` |", rule.name)),
-            "docs/alerts.md lacks {}",
+            "docs/operations/alerts.md lacks {}",
             rule.name
         );
     }

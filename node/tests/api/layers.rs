@@ -134,8 +134,8 @@ fn each_kind_of_row_is_deleted_in_one_file() {
 /// A test in a target with `test = false` would never run.
 #[test]
 fn targets_without_unit_tests_have_none() {
-    const SOURCES: &str = "domain/src proto/src planner/src benchmarks/src net/program/src lab/src/bin \
-                           chaos-tests/src/main.rs disk-agent/src/main.rs";
+    const SOURCES: &str = "domain/src proto/src planner/src lab/benchmarks/src lab/src/bin \
+                           chaos-tests/src/main.rs programs/net/program/src programs/disk-agent/src/main.rs";
     let found = Command::new("grep")
         .args(["--recursive", "--extended-regexp", r"#\[((tokio::)?test|cfg\(test)"])
         .args(SOURCES.split(' '))

@@ -5,7 +5,7 @@
 
 use crate::{harness::Lab, shell::Shell};
 
-const PAGE: &str = include_str!("../../../docs/networks.md");
+const PAGE: &str = include_str!("../../../docs/vms/networks.md");
 
 #[tokio::test(flavor = "multi_thread")]
 async fn networks_are_managed_with_commands_and_manifests() {

@@ -51,7 +51,8 @@ fn every_project_option_reads_the_variable() {
     const EXCEPTIONS: [&str; 5] =
         ["backup-policy set", "migration-policy set", "alert-rule set", "silence set", "login"];
     let page =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/cli.md")).unwrap();
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/cli.md"))
+            .unwrap();
     let (mut without, mut with) = (Vec::new(), Vec::new());
     for section in page.split("# novacron ").skip(1) {
         let command = section.lines().next().unwrap();

@@ -20,7 +20,7 @@ fn the_commands_are_documented() {
     for (commands, _) in cli::TOPICS.iter().flat_map(|(_, rows)| *rows) {
         commands.split(", ").for_each(|command| render_command(&[command], &mut page));
     }
-    check("cli.md", &page);
+    check("reference/cli.md", &page);
 }
 
 #[test]
@@ -30,7 +30,7 @@ fn help_fits_a_screen() {
         assert!(text.lines().count() <= lines_max, "{text}");
     }
     // `the_commands_are_documented` keeps the page equal to `--help`.
-    let page = std::fs::read_to_string(path("cli.md")).unwrap();
+    let page = std::fs::read_to_string(path("reference/cli.md")).unwrap();
     for command in page.split("# novacron ").skip(1) {
         let mut options = 0;
         for line in command.lines() {
@@ -76,7 +76,7 @@ fn metrics_are_documented() {
         };
         writeln!(part, "| `{}` | {on} | {} s |", task.name, task.every.as_secs_f64()).unwrap();
     }
-    check_part("metrics.md", &part);
+    check_part("reference/metrics.md", &part);
 }
 
 #[test]
@@ -86,7 +86,7 @@ fn signals_of_alerts_are_documented() {
         writeln!(rows, "| `{}` | {} | {} |", signal.name, signal.subject_kind, signal.description)
             .unwrap();
     }
-    check_part("alerts.md", &rows);
+    check_part("operations/alerts.md", &rows);
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn the_configuration_is_documented() {
         ("[traces]", "TracesSection"),
         ("[api]", "ApiSection"),
     ];
-    let mut page = "# Configuration\n\nEach node reads `cluster.toml` when it starts; [the example](../cluster.toml) has every section. \
+    let mut page = "# Configuration\n\nEach node reads `cluster.toml` when it starts; [the example](../../cluster.toml) has every section. \
         `novacron config check` reports all problems of a file\nat once, with their lines. Unknown options are refused. The file is UTF-8, or UTF-16 as Windows editors save it.\n\n\
          `novacron` reads the file that `--config` or `NOVACRON_CONFIG` names, else `cluster.toml` in the working directory, else\n\
          `/etc/novacron/cluster.toml`. On a machine that has none, `novacron init` and `novacron join` write the last one, with the machine's own\n\
@@ -137,7 +137,7 @@ fn the_configuration_is_documented() {
             (row.name, row.default, row.min, row.max, row.meaning);
         writeln!(page, "| `{name}` | {default} | {min} to {max} | {meaning} |").unwrap();
     }
-    check("configuration.md", &page);
+    check("reference/configuration.md", &page);
 }
 
 fn render_command(command: &[&str], page: &mut String) {

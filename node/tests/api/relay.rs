@@ -150,7 +150,8 @@ async fn serve_guest(listener: UnixListener, name: String, alive: watch::Receive
     while let Ok((mut guest, _)) = listener.accept().await {
         let (name, mut alive) = (name.clone(), alive.clone());
         tokio::spawn(async move {
-            guest.write_all(name.as_bytes()).await.unwrap();
+            // The node may have closed the connection already.
+            _ = guest.write_all(name.as_bytes()).await;
             let (mut from, mut to) = guest.split();
             tokio::select! {
                 _ = tokio::io::copy(&mut from, &mut to) => {}

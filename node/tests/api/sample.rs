@@ -112,7 +112,7 @@ async fn readme_tour_prints_what_it_shows() {
     for step in tour.split("\n$ ").skip(1) {
         let (line, shown) = step.split_once('\n').unwrap_or((step, ""));
         let output = sample.ok(line).await;
-        assert!(is_as_shown(&output, shown), "README.md: `{line}` prints\n{output}");
+        assert!(is_as_shown(&output, shown), "README.md: `{line}` prints {output:?}");
     }
     let after = price().await;
     assert!((before - after - saving).abs() < 0.011, "from {before} to {after}, not by {saving}");

@@ -1,4 +1,4 @@
-// The messages of the API. Written by `make web-types`; change the .proto files instead.
+// The messages of the API. Written by `web/dev/run types`; change the .proto files instead.
 
 export type paths = Record<string, never>;
 export type webhooks = Record<string, never>;
@@ -346,7 +346,7 @@ export interface components {
              * @enum {string}
              */
             severity?: "info" | "warning" | "critical";
-            /** @description The signal that it watches, such as vm-down. docs/alerts.md lists all signals. */
+            /** @description The signal that it watches, such as vm-down. docs/operations/alerts.md lists all signals. */
             signal?: string;
             /** @description A sentence to include in notifications. */
             summary?: string;
@@ -2716,7 +2716,7 @@ export interface components {
              * @enum {string}
              */
             status: "queued" | "running" | "unwinding" | "done" | "rolled_back" | "stuck";
-            /** @description The current step. docs/concepts.md lists the steps of each kind. */
+            /** @description The current step. docs/start/concepts.md lists the steps of each kind. */
             step?: string;
             /** @description The steps it has started, oldest first. */
             steps?: components["schemas"]["OperationStep"][];

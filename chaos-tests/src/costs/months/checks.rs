@@ -20,7 +20,7 @@ use super::{
 /// Two amounts are equal if they differ by less than this, millionths of a dollar.
 const CENT: f64 = 10_000.0;
 const GROUPINGS: [&str; 5] = ["account", "project", "provider", "region", "label"];
-const FOCUS_CHECK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/focus-check");
+const FOCUS_CHECK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/focus-check");
 
 /// An amount, with everything by which it can be grouped.
 struct Item {

@@ -170,7 +170,7 @@ mod tests {
         assert_eq!(write(&serde_json::from_value(bill).unwrap()).unwrap(), expected);
     }
 
-    /// `scripts/focus-check` accepts this file.
+    /// `chaos-tests/focus-check` accepts this file.
     const SAMPLE: &str = include_str!("focus-sample.csv");
 
     #[test]

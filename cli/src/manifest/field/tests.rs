@@ -10,7 +10,7 @@ use super::{
 };
 use crate::manifest::tree;
 
-const PAGE: &str = include_str!("../../../../docs/manifests.md");
+const PAGE: &str = include_str!("../../../../docs/vms/manifests.md");
 
 impl FieldType {
     fn word(&self) -> String {
@@ -48,7 +48,10 @@ fn every_field_is_documented_with_an_example_that_works() {
             let names: Vec<_> = field.names().map(|name| format!("`{name}`")).collect();
             let (names, kind) = (names.join(", "), field.kind.word());
             let row = format!("| {names} | {kind} | `{}` | ", field.example);
-            assert!(PAGE.contains(&row), "docs/manifests.md has no row that begins with\n{row}");
+            assert!(
+                PAGE.contains(&row),
+                "docs/vms/manifests.md has no row that begins with\n{row}"
+            );
             let mut problems = Problems::default();
             let example = tree::documents(field.example).unwrap();
             read(fields, &example[0], "", &mut problems);

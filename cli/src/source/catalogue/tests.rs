@@ -198,7 +198,7 @@ async fn mirror_without_tls_is_refused() {
 
 #[test]
 fn catalogue_entries_are_valid_and_documented() {
-    let written = include_str!("../../../../docs/images.md");
+    let written = include_str!("../../../../docs/vms/images.md");
     let images = all_images(&Mirrors::default()).unwrap();
     let mut page = "| name | SSH user | URL |\n|---|---|---|\n".to_owned();
     for image in &images {
@@ -207,9 +207,9 @@ fn catalogue_entries_are_valid_and_documented() {
         assert!(domain::name::Name::new(&image.default_name()).is_ok(), "{image:?}");
         assert!(image.url().starts_with("https://"), "{image:?}");
         let server = format!("| `{}` | {} |\n", image.distribution(), image.base);
-        assert!(written.contains(&server), "docs/images.md needs this line: {server}");
+        assert!(written.contains(&server), "docs/vms/images.md needs this line: {server}");
         assert!(!image.sums_url()[8..].contains("//"), "{image:?}");
         assert_eq!(images.iter().filter(|other| other.name == image.name).count(), 1, "{image:?}");
     }
-    assert!(written.contains(&page), "docs/images.md needs this table:\n{page}");
+    assert!(written.contains(&page), "docs/vms/images.md needs this table:\n{page}");
 }

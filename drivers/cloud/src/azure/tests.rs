@@ -1,4 +1,4 @@
-//! Validates every Azure request against Azure's specifications: see `scripts/azure-model`.
+//! Validates every Azure request against Azure's specifications: see `drivers/cloud/tools/azure-model`.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},

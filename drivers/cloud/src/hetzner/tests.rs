@@ -1,4 +1,4 @@
-//! Validates every Hetzner request against Hetzner's API description (see `scripts/hetzner-model`), and tests the
+//! Validates every Hetzner request against Hetzner's API description (see `drivers/cloud/tools/hetzner-model`), and tests the
 //! handling of responses.
 
 use std::{

@@ -1,4 +1,4 @@
-//! Validates every OpenStack request against OpenStack's schemas: see `scripts/openstack-model`.
+//! Validates every OpenStack request against OpenStack's schemas: see `drivers/cloud/tools/openstack-model`.
 
 use std::{
     collections::BTreeMap,

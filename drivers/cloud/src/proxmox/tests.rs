@@ -1,4 +1,4 @@
-//! Validates every Proxmox VE request against its schema (see `scripts/proxmox-model`), and tests unusual responses.
+//! Validates every Proxmox VE request against its schema (see `drivers/cloud/tools/proxmox-model`), and tests unusual responses.
 
 mod abandoned;
 mod managed;

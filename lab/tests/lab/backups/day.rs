@@ -1,4 +1,4 @@
-//! More than a day of hourly backups on a moved clock, with a fault in each hour: `make backup-faults`.
+//! More than a day of hourly backups on a moved clock, with a fault in each hour: `make long NAME=backup-faults`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -118,7 +118,7 @@ impl Lab {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes a quarter of an hour: make backup-faults"]
+#[ignore = "takes a quarter of an hour: make long NAME=backup-faults"]
 async fn restic_accepts_what_a_day_of_faults_leaves() {
     if !novacron_lab::isolate_test() {
         return;

@@ -1,5 +1,5 @@
-//! The web server of docs/vm-groups.md on three hosts, under a load that doubles from minute 30 to 38 of every hour:
-//! `make group-traffic`.
+//! The web server of docs/vms/vm-groups.md on three hosts, under a load that doubles from minute 30 to 38 of every hour:
+//! `make long NAME=group-traffic`.
 //!
 //! The nodes' clocks jump by up to five minutes at a time, and run normally before the last peak. A client outside
 //! sends a twentieth of the posted load, which emulated guests can serve. It never retries a request.
@@ -25,7 +25,7 @@ use crate::{
     ticking_guest::TIMEOUT,
 };
 
-const MANUAL: &str = include_str!("../../../../docs/vm-groups.md");
+const MANUAL: &str = include_str!("../../../../docs/vms/vm-groups.md");
 const LEARNING_HOURS: i64 = 5;
 /// The posted loads. At the manual's target they need 2 and 4 VMs.
 const LOW: u32 = 95;
@@ -35,7 +35,7 @@ const HIGH: u32 = 190;
 fn manual(words: &str) -> &'static str {
     let mut commands = MANUAL.lines().filter_map(|line| line.strip_prefix("$ "));
     let found = commands.find(|command| command.starts_with(&format!("novacron {words}")));
-    found.unwrap_or_else(|| panic!("docs/vm-groups.md has no `novacron {words}`"))
+    found.unwrap_or_else(|| panic!("docs/vms/vm-groups.md has no `novacron {words}`"))
 }
 
 fn real_time_s() -> i64 {
@@ -182,7 +182,7 @@ impl Lab {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "takes a quarter of an hour: make group-traffic"]
+#[ignore = "takes a quarter of an hour: make long NAME=group-traffic"]
 async fn web_server_doubles_before_an_hourly_load_and_loses_no_request() {
     if !novacron_lab::isolate_test() {
         return;

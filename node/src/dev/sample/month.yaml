@@ -150,8 +150,8 @@
 - days_ago: 14
   apply_advice: preview
 
-# The README shows the numbers of the advice for thumbnails and reports. These VMs get their seventh day of usage only in
-# the last jump, and advice is numbered in the order of the VMs' ids.
+# The README shows the number of the advice for thumbnails. These VMs get their seventh day of usage only in the last
+# jump, and advice is numbered in the order of the VMs' ids.
 - days_ago: 9
   steps:
     - POST /v1/projects/shop/vms: [{name: thumbnails, spec: {<<: *rented, vcpus: 16, memoryMib: 16384, labels: {app: media, no-backup: keeps-no-data}, userData: *idle}}]

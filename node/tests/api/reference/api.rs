@@ -1,4 +1,4 @@
-//! docs/api.md has every method and message, as the OpenAPI document describes them.
+//! docs/reference/api.md has every method and message, as the OpenAPI document describes them.
 
 use std::{collections::BTreeMap, fmt::Write};
 
@@ -40,7 +40,7 @@ fn the_api_is_documented() {
         }
     }
     let lines: Vec<&str> = page.lines().map(str::trim_end).collect();
-    check_part("api.md", &(lines.join("\n") + "\n"));
+    check_part("reference/api.md", &(lines.join("\n") + "\n"));
 }
 
 /// The minimum role for a call and its scope, as the .proto files declare them.

@@ -1,4 +1,4 @@
-//! docs/errors.md lists every stable reason, with its codes, its meaning and its remedy.
+//! docs/reference/errors.md lists every stable reason, with its codes, its meaning and its remedy.
 
 use std::{collections::BTreeMap, fmt::Write, path::Path};
 
@@ -88,13 +88,13 @@ const NODE_REASONS: [(&str, Code, &str, &str); 20] = [
         "NO_GUEST_AGENT",
         Code::FailedPrecondition,
         "The guest's agent is missing, does not respond, or cannot run commands.",
-        "Install and start `qemu-guest-agent` in the guest, or [use SSH](guest-access.md).",
+        "Install and start `qemu-guest-agent` in the guest, or [use SSH](../vms/guest-access.md).",
     ),
     (
         "NO_GUEST_SSH",
         Code::FailedPrecondition,
         "The guest has not accepted a connection to port 22, or is only on private networks.",
-        "Wait until it has booted, or install `openssh-server` in it. [Guest access](guest-access.md#ssh) has more.",
+        "Wait until it has booted, or install `openssh-server` in it. [Guest access](../vms/guest-access.md#ssh) has more.",
     ),
     (
         "ORPHAN_RUNS",
@@ -179,7 +179,7 @@ fn every_reason_is_documented() {
     for (reason, row) in rows {
         writeln!(table, "| `{reason}` | {row} |").unwrap();
     }
-    check_part("errors.md", &table);
+    check_part("reference/errors.md", &table);
 }
 
 /// A table row: the REST status, gRPC code and CLI exit code, then the texts.

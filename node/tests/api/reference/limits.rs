@@ -1,4 +1,4 @@
-//! The numbers in docs/limits.md are rendered from constants and settings. The text around them is written by hand.
+//! The numbers in docs/reference/limits.md are rendered from constants and settings. The text around them is written by hand.
 
 use std::collections::BTreeSet;
 
@@ -318,14 +318,14 @@ fn rows() -> Vec<(&'static str, String)> {
 
 #[test]
 fn limits_are_documented() {
-    let mut page = std::fs::read_to_string(path("limits.md")).unwrap();
+    let mut page = std::fs::read_to_string(path("reference/limits.md")).unwrap();
     for (what, bound) in rows() {
         let row = format!("\n| {what} | ");
         let (before, rest) = page.split_once(&row).unwrap_or_else(|| panic!("no row: {what}"));
         let (_, after) = rest.split_once(" |").unwrap();
         page = format!("{before}{row}{bound} |{after}");
     }
-    check("limits.md", &page);
+    check("reference/limits.md", &page);
 
     // Every constant of limit.rs must be named somewhere in this file's source.
     let is_separator = |letter: char| !letter.is_alphanumeric() && letter != '_';

@@ -8,7 +8,7 @@ use crate::{
     cost_cli::add_provider, failover::await_host, fault_env::host_name, harness::Lab, shell::Shell,
 };
 
-const PAGE: &str = include_str!("../../../../docs/vm-groups.md");
+const PAGE: &str = include_str!("../../../../docs/vms/vm-groups.md");
 
 fn json(shell: &Shell, line: &str) -> Value {
     serde_json::from_str(&shell.ok(&format!("{line} -o json")).out).unwrap()

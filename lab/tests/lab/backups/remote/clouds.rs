@@ -67,7 +67,7 @@ fn run_script(cluster: &Cluster, key: &Path, port: u16) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "it takes ten minutes or more, with an image that `make cloud-migration` builds"]
+#[ignore = "it takes ten minutes or more, with an image that `make long NAME=cloud-migration` builds"]
 async fn guest_migrates_to_two_clouds_and_home_with_all_its_numbers() {
     if !can_run("a migration to clouds") {
         return;

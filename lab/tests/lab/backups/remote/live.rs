@@ -171,7 +171,7 @@ fn await_moment([source, target]: [&Cluster; 2], vm: &str, moment: Moment) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "it takes ten minutes; `make sites` runs it"]
+#[ignore = "it takes ten minutes; `make long NAME=site-faults` runs it"]
 async fn fault_at_any_moment_leaves_one_guest() {
     if !can_run("live migrations between clusters under faults") {
         return;
@@ -221,7 +221,7 @@ async fn fault_at_any_moment_leaves_one_guest() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "it is a measurement; `make sites` runs it"]
+#[ignore = "it is a measurement; `make long NAME=site-faults` runs it"]
 async fn pause_beside_a_migration_inside_one_cluster() {
     if !can_run("the pause of a live migration") {
         return;

@@ -44,7 +44,7 @@ const ROUNDS: &[(&[Fault], Runs)] = &[
 ];
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "it takes six minutes; `make sites` runs it"]
+#[ignore = "it takes six minutes; `make long NAME=site-faults` runs it"]
 async fn standby_starts_by_itself_and_never_beside_its_owner() {
     if !can_run("a standby with a witness") {
         return;

@@ -1,0 +1,290 @@
+//! Writes the results as a Markdown page and a JSON file.
+
+use std::{
+    fmt::Write,
+    hash::{DefaultHasher, Hasher},
+    io::ErrorKind,
+    path::Path,
+    process::Command,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context, Result};
+use serde::{Deserialize, Serialize};
+
+use crate::results::{Measurement, Results, format_values};
+
+/// The fixed parts of a results page.
+pub(crate) struct Layout {
+    /// The text before the tables.
+    pub(crate) head: &'static str,
+    /// The number and title of each row. A row is one benchmark, with its own section and table.
+    pub(crate) rows: &'static [(u8, &'static str)],
+    /// By row: the bottlenecks that profiles showed where a target is missed.
+    pub(crate) bottlenecks: &'static [(u8, &'static str)],
+    /// Whether the tables have columns for baselines.
+    pub(crate) has_baselines: bool,
+}
+
+/// The page that compares NovaCron with baselines.
+pub(crate) const COMPARISON: Layout = Layout {
+    head: "\
+# Benchmarks
+
+`make bench` writes this page and `benchmarks.json`. `make bench ROWS=1,2` measures only those rows and keeps the
+others.
+
+A three-node NovaCron cluster, a three-member etcd cluster and the load generators share one machine. The clusters are
+measured alternately, and the processes of the idle one are paused. The ratio between them is the result that matters.
+
+Both use TLS between nodes and with clients, sync before they respond, and run with their default timing. Clients send
+requests to the leader, over the same number of connections. etcd's clients present certificates; NovaCron's send a
+credential and a request id. In rows 1 and 2, an etcd put has as many bytes as NovaCron logs for the same change and all
+its effects. Elsewhere it has 256 bytes.
+
+“µs of processors” is the CPU time per response on both processors, for the clients and all nodes together. Each figure
+is the median of the rounds, with the lowest and the highest value. Higher is better for “per s”, and lower is better
+for times.
+
+Absolute times and rates depend on the machine, and a shared machine is slower on some days. Each run therefore records
+the hash rate of one processor. On 2026-11-30, at commit 9bf4e588b715, a plain file took 2.2 million entries a second
+(row 12). In that run, the cluster sustained 10,000 requests a second with a p95 of 4.7 ms and a p99 of 13 ms (row 4). A
+node responded 0.73 s after its start (row 8). At 100 changes a second, watchers received events within 45 ms (row 9).
+An idle node used 1.23 % of a core (row 13).
+
+",
+    rows: &[
+    (1, "Acknowledged writes, synced to a majority's disks before the response"),
+    (2, "Writes over eight streams, compared with calls to etcd"),
+    (3, "Reads"),
+    (4, "Reads and writes at a fixed rate"),
+    (5, "Lists"),
+    (6, "Many VMs requested at once, on 102 simulated hosts"),
+    (7, "Placement decisions of the planner alone"),
+    (8, "Memory, a restart, and snapshots"),
+    (9, "Watches on everything: latency from the request for a change to its event"),
+    (10, "Leader failover: time from the kill to the next acknowledged write"),
+    (11, "Creating and migrating a real guest, compared with `virsh` for the same guest and hosts"),
+    (12, "The log alone"),
+    (13, "An idle cluster"),
+    (14, "Exporting traces to a collector, compared with no tracing"),
+    (15, "The control plane alone, over REST and without guests, compared with Incus"),
+    (16, "Rented machines: one failing provider compared with a healthy one, and checking all machines of a zone"),
+    (17, "Disks of a real guest, compared with `virsh` and a plain qcow2 file"),
+    (18, "Costs: creating VMs with budgets and host prices, compared with neither, and listing the costs"),
+    (19, "Backups of a 10 GiB disk with 2 GiB of random data to a local directory, compared with restic on the same qcow2 content"),
+    (20, "Advice: the time for a plan, and creating VMs while the leader computes plans"),
+],
+    bottlenecks: &[
+    (
+        1,
+        "The clients and the three nodes saturate both processors. With 64 clients creating VMs, the leader used 41 \
+         % of the CPU time, each follower 20 % and the clients 12 %; 5 % was idle (perf). Applying entries took 28 % \
+         on the three nodes together. HTTP/2, TLS, and request admission and metrics took 29 %, actors 13 %, the log \
+         5 % and Raft 5 %. No single large cost remains. A create takes several log entries (request, placement and \
+         report), and each is applied three times. [ADR \
+         0016](../adr/0016-optimisations-found-by-profiling-must-stay.md) lists the optimisations that were tried and \
+         their results.",
+    ),
+    (
+        2,
+        "CPU is the limit here too. With 256 concurrent locks over streams, the leader used 47 % of the CPU time, \
+         each follower 18 % and the clients 9 %; 7 % was idle (perf). Applying entries took 20 %, the copies in sled \
+         9 %, the log and Raft 5 % each, and snapshots 4 %. VMs need more data than locks: a label change logs \
+         nearly twice as many bytes, and a create takes several entries. [ADR \
+         0016](../adr/0016-optimisations-found-by-profiling-must-stay.md) lists the optimisations that were tried and \
+         their results.",
+    ),
+    (
+        4,
+        "Both processors are busy: the leader has 46 % of them, the 256 clients 31 %, each follower 7 % (perf). The leader spends 15 % of its time on building responses and \
+         4 % on applying changes; the rest is HTTP/2, TLS, the network and the log.",
+    ),
+    (
+        5,
+        "The whole list has ten pages, and the client requests each after it has read the previous one. So building, \
+         encrypting and reading them uses one processor at a time. See [Growth](growth.md) for 100,000 VMs.",
+    ),
+    (
+        8,
+        "Memory holds the log (up to 62,500 entries), 262,144 remembered requests, 100,000 events, and free space \
+         that the allocator retains. See [Growth](growth.md) for 100,000 VMs. In this benchmark all three nodes \
+         write snapshots at the same time, back to back. A cluster under load writes one every 50,000 entries.",
+    ),
+    (
+        9,
+        "At 100 changes a second the node sends 100,000 events a second, and at 1,000 it sends a million. It shares \
+         two processors with the watchers, which take 59 % of the CPU time used; the nodes take 41 % (perf). An \
+         event is encoded once for all watchers with the same view of it. The remaining cost is HTTP/2, TLS and the \
+         network.",
+    ),
+    (
+        11,
+        "All three nodes and hypervisors run on one machine. QEMU uses emulation, so the nodes run with the timing \
+         of the tests. NovaCron's time from copy to switch comes from the migration's steps in the log; virsh's \
+         covers the whole command.",
+    ),
+    (
+        12,
+        "A single entry wakes two threads: the writer and the caller. Large batches cost CPU time for checksums and \
+         copies.",
+    ),
+    (
+        15,
+        "Incus creates empty containers with one directory each; NovaCron creates stopped VMs on simulated hosts. So \
+         this row measures how fast requests are decided, stored and answered, and says nothing about guests. \
+         Clients send requests to the leader of each cluster; Incus forwards them to the member that has the \
+         instance. Incus is not paused while NovaCron is under load.",
+    ),
+],
+    has_baselines: true,
+};
+
+/// The date, commit and environment of a run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Environment {
+    pub(crate) date: String,
+    pub(crate) commit: String,
+    pub(crate) machine: String,
+    pub(crate) disk: String,
+    pub(crate) etcd: String,
+}
+
+impl Environment {
+    pub(crate) fn detect() -> Result<Environment> {
+        let output_of = |program: &str, arguments: &[&str]| -> Result<String> {
+            let output = Command::new(program).args(arguments).output();
+            let output = output.with_context(|| format!("cannot run {program}"))?;
+            Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+        };
+        let cpus = std::fs::read_to_string("/proc/cpuinfo")?;
+        let model = cpus.lines().find_map(|line| line.strip_prefix("model name"));
+        let model = model.map_or("unknown", |model| model.trim_start_matches([':', '\t', ' ']));
+        let cores = std::thread::available_parallelism()?;
+        let kernel = output_of("uname", &["-sr"])?;
+        let etcd = output_of("etcd", &["--version"]).unwrap_or_default();
+        let commit = output_of("git", &["describe", "--always", "--dirty", "--abbrev=12"])?;
+        let disk = output_of("stat", &["--file-system", "--format", "%T", "/tmp"])?;
+        Ok(Environment {
+            date: jiff::Timestamp::now().strftime("%Y-%m-%d").to_string(),
+            commit,
+            machine: format!(
+                "{cores} processors ({model}; one hashed {:.0} MiB/s by SipHash), {kernel}",
+                hashed_mib_per_s()
+            ),
+            disk,
+            etcd: etcd.lines().next().unwrap_or_default().replace(": ", " "),
+        })
+    }
+}
+
+/// Measures the current speed of one CPU. On a shared machine, absolute times mean little without it.
+fn hashed_mib_per_s() -> f64 {
+    const DURATION: Duration = Duration::from_millis(300);
+    let block = vec![0x5a; 1 << 20];
+    let (begun, mut hasher, mut blocks) = (Instant::now(), DefaultHasher::new(), 0_u32);
+    while begun.elapsed() < DURATION {
+        hasher.write(std::hint::black_box(&block));
+        blocks += 1;
+    }
+    std::hint::black_box(hasher.finish());
+    f64::from(blocks) / begun.elapsed().as_secs_f64()
+}
+
+/// The results of one run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Run {
+    circumstances: Environment,
+    figures: Vec<Measurement>,
+}
+
+/// Reads the earlier runs from a JSON file. Empty if the file does not exist.
+fn earlier_runs(json: &Path) -> Result<Vec<Run>> {
+    let bytes = match std::fs::read(json) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        read => read.with_context(|| format!("cannot read {}", json.display()))?,
+    };
+    serde_json::from_slice(&bytes).with_context(|| {
+        format!(
+            "{} has no figures of an earlier run; remove it, or name another file",
+            json.display()
+        )
+    })
+}
+
+/// Writes the page and the JSON file. Rows that this run did not measure keep their earlier results.
+pub(crate) fn write(
+    layout: &Layout,
+    results: &Results,
+    environment: &Environment,
+    page: &Path,
+    json: &Path,
+) -> Result<()> {
+    let mut runs = earlier_runs(json)?;
+    for run in &mut runs {
+        run.figures.retain(|old| results.figures.iter().all(|new| new.row != old.row));
+    }
+    runs.insert(0, Run { circumstances: environment.clone(), figures: results.figures.clone() });
+    runs.retain(|run| !run.figures.is_empty());
+    std::fs::write(json, serde_json::to_string_pretty(&runs)? + "\n")?;
+    Ok(std::fs::write(page, text(layout, &runs)?)?)
+}
+
+fn text(layout: &Layout, runs: &[Run]) -> Result<String> {
+    let mut text = layout.head.to_owned();
+    for Run { circumstances, figures } in runs {
+        let mut rows: Vec<u8> = figures.iter().map(|figure| figure.row).collect();
+        rows.sort_unstable();
+        rows.dedup();
+        let rows: Vec<String> = rows.iter().map(u8::to_string).collect();
+        let Environment { date, commit, machine, disk, etcd } = circumstances;
+        let (s, rows) = (if rows.len() == 1 { "" } else { "s" }, rows.join(", "));
+        write!(text, "- Row{s} {rows}: taken on {date} of {commit}, on {machine}, {disk}")?;
+        let baseline =
+            if layout.has_baselines { format!(", beside {etcd}") } else { String::new() };
+        writeln!(text, "{baseline}.")?;
+    }
+    for (row, title) in layout.rows {
+        let figures = runs.iter().flat_map(|run| &run.figures);
+        let figures: Vec<&Measurement> = figures.filter(|figure| figure.row == *row).collect();
+        if figures.is_empty() {
+            continue;
+        }
+        writeln!(text, "\n## {row}. {title}\n")?;
+        text.push_str(if layout.has_baselines { BASELINE_HEADER } else { HEADER });
+        for figure in figures {
+            let Measurement { case, unit, ours, .. } = figure;
+            write!(text, "| {case} | {unit} | {} |", format_values(ours))?;
+            if layout.has_baselines {
+                write_baseline(&mut text, figure)?;
+            }
+            text.push('\n');
+        }
+        if let Some((_, bottlenecks)) = layout.bottlenecks.iter().find(|(of, _)| of == row) {
+            writeln!(text, "\n{bottlenecks}")?;
+        }
+    }
+    Ok(text)
+}
+
+/// Table headers, without and with a baseline.
+const HEADER: &str = "| what | unit | |\n|---|---|---:|\n";
+const BASELINE_HEADER: &str =
+    "| what | unit | ours | beside | ratio | to reach | |\n|---|---|---:|---:|---:|---:|---|\n";
+
+/// Appends the cells for baseline, ratio and target.
+fn write_baseline(text: &mut String, figure: &Measurement) -> Result<()> {
+    let baseline = match figure.baseline_name.as_str() {
+        "" => "–".to_owned(),
+        peer => format!("{peer} {}", format_values(&figure.baseline)),
+    };
+    let ratio = figure.ratio().map_or("–".to_owned(), |ratio| format!("{ratio:.2}"));
+    let reached = match figure.is_met() {
+        Some(true) => "reached",
+        Some(false) => "**not reached**",
+        None => "",
+    };
+    Ok(write!(text, " {baseline} | {ratio} | {} | {reached} |", figure.target)?)
+}
