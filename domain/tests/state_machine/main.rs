@@ -58,6 +58,7 @@ mod pruning;
 mod quota;
 mod random_cluster;
 mod rebuild;
+mod recorded;
 mod removal;
 mod rename;
 mod rental;

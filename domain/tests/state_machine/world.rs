@@ -4,10 +4,13 @@
 //! depending on the expected type. A host is reachable while its lease lasts. Nothing here renews leases, so a long
 //! `tick` makes all hosts unreachable. Prices are in micros (millionths of the currency) per hour: 10,000 is 0.01/h.
 
+use std::{cell::RefCell, io::Write, path::Path};
+
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_domain::{
     Applied, Applier, Revision, State,
     cluster::{Cluster, ClusterCommand, ClusterInit, HistoryHash, PROTOCOL_VERSION},
+    codec::encode,
     credential::CredentialCommand,
     envelope::{Command, Envelope, Outcome, Request},
     event::Change,
@@ -212,7 +215,10 @@ impl World {
         let wall_ms = FIRST_WALL_MS + self.now_ms;
         let envelope =
             Envelope { at_ms: self.now_ms, wall_ms, principal, request, trace: None, command };
-        let applied = self.state.apply(self.state.index + 1, envelope);
+        let applied = self.state.apply(self.state.index + 1, envelope.clone());
+        if let Some(directory) = std::env::var_os("RECORD") {
+            log_entry(directory.as_ref(), &self.state, &envelope, &applied.state);
+        }
         invariant::check(&applied.state).unwrap();
         check_refusal(&self.state, &applied);
         self.state = applied.state.clone();
@@ -310,6 +316,27 @@ impl World {
         };
         self.apply_as_node(Command::Cluster(ClusterCommand::Tick(hash))).unwrap();
     }
+}
+
+/// Appends an entry to a log for `recorded::record`. A log is a state and its entries, each with its length before it.
+fn log_entry(directory: &Path, before: &State, envelope: &Envelope, after: &State) {
+    // The last state of each log of this test.
+    thread_local!(static ENDS: RefCell<Vec<State>> = RefCell::default());
+    ENDS.with_borrow_mut(|ends| {
+        let mut values = vec![encode(envelope)];
+        let number = ends.iter().rposition(|end| end.chain == before.chain && end == before);
+        let number = number.unwrap_or_else(|| {
+            values.insert(0, encode(&before.records().collect::<Vec<_>>()));
+            ends.push(State::default());
+            ends.len() - 1
+        });
+        ends[number] = after.clone();
+        let path = directory.join(format!("{} {number}", std::thread::current().name().unwrap()));
+        let mut log = std::fs::File::options().create(true).append(true).open(path).unwrap();
+        for value in values {
+            log.write_all(&[&value.len().to_le_bytes(), &value[..]].concat()).unwrap();
+        }
+    });
 }
 
 fn admin_id() -> novacron_domain::id::CredentialId {

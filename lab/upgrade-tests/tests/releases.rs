@@ -7,6 +7,8 @@
 #![allow(clippy::wildcard_enum_match_arm, reason = "tests match only some variants")]
 #![allow(dead_code, reason = "other test programs use the rest of the shared modules")]
 
+#[path = "../../../domain/tests/state_machine/recorded/history.rs"]
+mod history;
 #[path = "../../../domain/tests/state_machine/random_cluster.rs"]
 mod random_cluster;
 #[path = "../../../domain/tests/state_machine/sample.rs"]
@@ -71,6 +73,12 @@ fn the_next_release_agrees_at_every_protocol() {
 #[cfg(has_previous)]
 fn the_previous_release_agrees_at_its_protocols() {
     check!(previous, (PROTOCOL_OLDEST..=previous::cluster::PROTOCOL_VERSION));
+}
+
+#[test]
+#[cfg(has_previous)]
+fn the_previous_release_has_the_recorded_hashes() {
+    history::replay!(previous, history::PROTOCOL_6);
 }
 
 #[test]
