@@ -13,99 +13,34 @@
 //!   instead.
 //! - A *tick* is the leader's periodic command that lets leases and deadlines expire.
 //! - A provider's zone is stored as a [`host::Host`], like the cluster's own machines.
+//!
+//! The modules lie in ten areas. Each area may use `engine` and those before it in this order: `values`, `compute`,
+//! `identity`, `networking`, `money`, `protection`, `sites`, `automation`, `monitoring`. Paths do not name the area.
 
-// These resources make up the cluster, and say who may use it.
-pub mod cloud_migration;
-pub mod cluster;
-pub mod credential;
-pub mod data_key;
-pub mod issuer;
-pub mod member;
-pub mod node;
-pub mod project;
-pub mod session;
-pub mod setting;
-pub mod token;
-
-// These resources run VMs and store their disks.
-pub mod disk;
-pub mod host;
-pub mod image;
-pub mod instance;
-mod migration;
-pub mod migration_policy;
-pub mod pool;
-pub mod provider;
-pub mod region;
-pub mod rental;
-pub mod schedule;
-pub mod snapshot;
-pub mod vm;
-pub mod vm_group;
-pub mod volume;
-
-// These resources connect VMs.
-pub mod network;
-
-// These resources keep copies of disks, and bring them back.
-pub mod backup;
-pub mod backup_policy;
-pub mod backup_store;
-pub mod deleted_vm;
-pub mod remote;
-pub mod replica;
-pub mod restore;
-pub mod standby;
-
-// These resources say what VMs cost, and where they may run.
-pub mod advice;
-pub mod cost;
-pub mod location;
-pub mod territory;
-
-// These resources track work, watch the cluster and coordinate clients.
-pub mod alert;
-pub mod canary;
-pub mod lock;
-pub mod operation;
-
-// A command passes through these modules.
-mod access;
-mod admission;
-mod apply;
-mod draft;
-pub mod envelope;
-pub mod event;
-mod reconcile;
-pub mod rejected;
-pub mod request;
-
-// These modules hold the state, encode it and check it.
-pub mod codec;
-#[doc(hidden)]
-pub mod fingerprint;
-pub mod invariant;
-mod protocol;
-mod resource;
-pub mod state;
-pub mod table;
-
-// All other modules use these values.
-pub mod id;
-pub mod label;
-pub mod limit;
-pub mod name;
-pub mod patch;
-pub mod principal;
-mod revision;
-pub mod scope;
-pub mod sealed;
-pub mod trace;
-mod variants;
+mod automation;
+mod compute;
+mod engine;
+mod identity;
+mod money;
+mod monitoring;
+mod networking;
+mod protection;
+mod sites;
+mod values;
 
 pub use apply::{Applied, Applier};
+pub use automation::*;
+pub use compute::*;
 pub use draft::Draft;
+pub use engine::*;
+pub use identity::*;
+pub use money::*;
+pub use monitoring::*;
+pub use networking::*;
+pub use protection::*;
 pub use protocol::Feature;
 pub use resource::Tables;
 pub use revision::{Fence, Revision};
+pub use sites::*;
 pub use state::State;
+pub use values::*;

@@ -104,17 +104,17 @@ fn dependencies_respect_layers_and_library_limits() {
 
 /// Code that deletes a row on which others depend, and the only files in `domain/src` that may contain it.
 const DELETIONS: &[(&str, &str)] = &[
-    ("vm.deleting = true", "vm/deletion.rs"),
-    ("delete::<Vm>", "vm/deletion.rs"),
-    ("deleting: true", "volume/deletion.rs"),
+    ("vm.deleting = true", "compute/vm/deletion.rs"),
+    ("delete::<Vm>", "compute/vm/deletion.rs"),
+    ("deleting: true", "compute/volume/deletion.rs"),
     // A deleted VM takes over the rows of the volumes that are deleted with it.
-    ("delete::<Volume>", "deleted_vm/retain.rs volume/deletion.rs"),
-    ("delete::<Snapshot>", "snapshot/decide.rs"),
+    ("delete::<Volume>", "compute/deleted_vm/retain.rs compute/volume/deletion.rs"),
+    ("delete::<Snapshot>", "compute/snapshot/decide.rs"),
     // A failed move puts the row back at once, with another role.
-    ("delete::<Instance>", "advice/replace.rs instance/removal.rs"),
-    ("delete::<Image>", "image/decide.rs"),
-    ("delete::<Project>", "project/decide.rs"),
-    ("delete::<Provider>", "provider/decide.rs"),
+    ("delete::<Instance>", "automation/advice/replace.rs compute/instance/removal.rs"),
+    ("delete::<Image>", "compute/image/decide.rs"),
+    ("delete::<Project>", "compute/project/decide.rs"),
+    ("delete::<Provider>", "compute/provider/decide.rs"),
 ];
 
 #[test]

@@ -14,7 +14,6 @@ const FOLDER_FILES_MAX: usize = 30;
 /// Known offenders. A function is named by its crate's folder and its own name, so it may move within the crate.
 /// Each line covers one item, even if several have that name.
 const EXCEPTIONS: &[&str] = &[
-    "folder domain/src",
     "fn actors: ensure_lease",
     "fn chaos-tests: inject",
     "fn chaos-tests: new",

@@ -331,8 +331,8 @@ fn limits_are_documented() {
     let is_separator = |letter: char| !letter.is_alphanumeric() && letter != '_';
     let mentioned: BTreeSet<&str> = include_str!("limits.rs").split(is_separator).collect();
     let source = concat!(
-        include_str!("../../../../domain/src/limit.rs"),
-        include_str!("../../../../domain/src/limit/advice.rs")
+        include_str!("../../../../domain/src/values/limit.rs"),
+        include_str!("../../../../domain/src/values/limit/advice.rs")
     );
     let constants = source.lines().filter_map(|line| line.strip_prefix("pub const "));
     for constant in constants.filter_map(|line| line.split(':').next()) {

@@ -26,7 +26,7 @@ use crate::{
 /// is overlooked when its project is deleted.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not in the list of resources",
-    label = "add it to `resources!` in domain/src/resource.rs"
+    label = "add it to `resources!` in domain/src/engine/resource.rs"
 )]
 pub trait Registered: Resource {
     /// Returns the resource's table.

@@ -1,0 +1,5 @@
+//! Changes of VMs that no user has to ask for.
+
+pub mod advice;
+pub mod schedule;
+pub mod vm_group;

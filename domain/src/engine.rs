@@ -1,0 +1,13 @@
+//! The state, and the path of a command through it. This area knows all others, and all may use it.
+
+pub(crate) mod access;
+pub(crate) mod apply;
+pub mod cluster;
+pub(crate) mod draft;
+pub mod envelope;
+pub mod event;
+pub mod invariant;
+pub(crate) mod reconcile;
+pub mod request;
+pub(crate) mod resource;
+pub mod state;

@@ -1,0 +1,9 @@
+//! Users and programs, their credentials, and their locks.
+
+pub mod credential;
+pub mod data_key;
+pub mod issuer;
+pub mod lock;
+pub mod member;
+pub mod session;
+pub mod token;

@@ -1,0 +1,4 @@
+//! Alerts, and the canaries that test hosts.
+
+pub mod alert;
+pub mod canary;

@@ -1,0 +1,19 @@
+//! Values that all other areas use.
+
+pub mod codec;
+#[doc(hidden)]
+pub mod fingerprint;
+pub mod id;
+pub mod label;
+pub mod limit;
+pub mod name;
+pub mod patch;
+pub mod principal;
+pub(crate) mod protocol;
+pub mod rejected;
+pub(crate) mod revision;
+pub mod scope;
+pub mod sealed;
+pub mod table;
+pub mod trace;
+pub(crate) mod variants;
