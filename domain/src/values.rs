@@ -3,11 +3,14 @@
 pub mod codec;
 #[doc(hidden)]
 pub mod fingerprint;
+pub(crate) mod health_check;
 pub mod id;
 pub mod label;
 pub mod limit;
 pub mod name;
 pub mod patch;
+pub(crate) mod port;
+pub(crate) mod prefix;
 pub mod principal;
 pub(crate) mod protocol;
 pub mod rejected;
@@ -15,5 +18,7 @@ pub(crate) mod revision;
 pub mod scope;
 pub mod sealed;
 pub mod table;
+pub(crate) mod time;
 pub mod trace;
 pub(crate) mod variants;
+pub(crate) mod weekly;

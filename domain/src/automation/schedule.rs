@@ -1,100 +1,138 @@
-//! Weekly schedules, for the counts of VM groups and for VMs that are off at certain times. Since protocol 6.
-//!
-//! Nodes' databases of time zones can differ, so no handler evaluates a schedule: the leader proposes the result.
+//! The schedule of a VM. It acts only at its edges, so a user's start or stop holds until the next one.
 
-mod calendar;
-mod text;
-mod vm;
-
-pub use calendar::Edge;
-pub use vm::{VmSchedule, VmScheduleCommand};
-
-use std::ops::Range;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::limit;
+pub use crate::weekly::{Edge, Schedule, Window};
+use crate::{
+    Draft, State,
+    id::{OperationId, VmId},
+    instance::ensure_stoppable,
+    reconcile::reconcile,
+    rejected::{Reason, Rejected, Violation},
+    resource::{Facts, ResourceCommand},
+    scope::CommandScope,
+    time::DAY_MS,
+    vm::{self, Desired, Vm, VmCommand},
+    vm_group,
+};
 
-const DAY_MINUTES: u16 = 24 * 60;
-const WEEK_MINUTES: u16 = 7 * DAY_MINUTES;
-const EVERY_DAY: u8 = 0x7f;
-
-/// Times of the week, written as `mon-fri 7-20; sat,sun 9:30-14`. For a group each has a count: `mon-fri 7-20=4`.
+/// The times at which a VM runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Schedule {
-    /// Windows may overlap only if they have the same count.
-    pub windows: Vec<Window>,
-    /// The IANA time zone. Empty: UTC.
-    pub time_zone: String,
+pub struct VmSchedule {
+    /// Its windows have no counts.
+    pub schedule: Schedule,
+    /// The last edge that was applied, or the time at which the schedule was set: Unix milliseconds.
+    pub applied_wall_ms: u64,
 }
 
-/// A time of day on some days of the week.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+impl VmSchedule {
+    fn is_due(&self, edge: Edge, wall_ms: u64) -> bool {
+        // A clock that was far ahead must not suspend the schedule until that time has come.
+        edge.wall_ms > self.applied_wall_ms || self.applied_wall_ms > wall_ms.saturating_add(DAY_MS)
+    }
+}
+
+/// A command for the schedules of VMs. Since protocol 6.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Window {
-    /// The days on which it begins, as bits. The lowest is Monday.
-    pub days: u8,
-    /// The start, minutes since midnight.
-    pub from: u16,
-    /// The end, up to 1,440. It is on the next day if it is before `from`.
-    pub until: u16,
-    /// The group's lowest count. `None` in the schedule of a VM.
-    pub count: Option<u32>,
+pub enum VmScheduleCommand {
+    /// Sets a VM's schedule, which acts from its next edge on.
+    Set {
+        /// The VM.
+        vm: VmId,
+        /// `None` removes the schedule.
+        schedule: Option<Schedule>,
+    },
+    /// Starts or stops each VM for an edge of its schedule, unless that edge was applied already.
+    Apply(Vec<(VmId, Edge, OperationId)>),
 }
 
-impl Window {
-    const fn is_valid(self) -> bool {
-        matches!(self.days, 1..=EVERY_DAY)
-            && self.from < DAY_MINUTES
-            && self.until <= DAY_MINUTES
-            && self.from != self.until
+impl ResourceCommand for VmScheduleCommand {
+    fn facts(&self) -> Facts {
+        match self {
+            VmScheduleCommand::Set { .. } => Facts::OPERATOR,
+            VmScheduleCommand::Apply(_) => Facts::NODE,
+        }
     }
 
-    /// Its times in minutes since Monday began. The last one can reach into the next week.
-    fn spans(self) -> impl Iterator<Item = Range<u16>> {
-        let until = if self.until < self.from { self.until + DAY_MINUTES } else { self.until };
-        let days = (0..7_u16).filter(move |day| self.days & (1 << day) != 0);
-        days.map(move |day| day * DAY_MINUTES + self.from..day * DAY_MINUTES + until)
+    fn scope(&self, state: &State) -> CommandScope {
+        match self {
+            VmScheduleCommand::Set { vm, .. } => {
+                CommandScope::object("VM", vm, state.vms.get(vm).map(|row| &row.project))
+            }
+            VmScheduleCommand::Apply(_) => CommandScope::Cluster,
+        }
     }
 
-    /// Whether it has this minute of the week.
-    fn contains(self, minute: u16) -> bool {
-        self.spans().any(|span| span.contains(&minute) || span.contains(&(minute + WEEK_MINUTES)))
+    fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
+        match self {
+            VmScheduleCommand::Set { vm, schedule } => set(draft, vm, schedule),
+            VmScheduleCommand::Apply(edges) => {
+                Rejected::check_batch("VMs", edges.len())?;
+                for (vm, edge, operation) in edges {
+                    apply(draft, vm, edge, operation);
+                    reconcile(draft);
+                }
+                Ok(())
+            }
+        }
     }
 }
 
-impl Schedule {
-    fn window_at(&self, minute: u16) -> Option<&Window> {
-        self.windows.iter().find(|window| window.contains(minute))
+impl State {
+    /// Whether any VM has a schedule.
+    #[must_use]
+    pub fn has_scheduled_vms(&self) -> bool {
+        !self.indexes.scheduled_vms.is_empty()
     }
 
-    /// The minutes of the week at which a window begins or ends, unless another one with its count continues it.
-    fn changes(&self) -> impl Iterator<Item = u16> {
-        let spans = self.windows.iter().flat_map(|window| window.spans());
-        let count = move |minute: u16| self.window_at(minute % WEEK_MINUTES).map(|it| it.count);
-        let ends = spans.flat_map(|span| [span.start, span.end % WEEK_MINUTES]);
-        ends.filter(move |minute| count(*minute) != count(minute + WEEK_MINUTES - 1))
+    /// The VMs whose latest edge has not been applied. A busy VM is due once its operation has ended.
+    pub fn due_schedules(&self, wall_ms: u64) -> impl Iterator<Item = (VmId, Edge)> {
+        let vms = self.indexes.scheduled_vms.iter().filter_map(|id| self.vms.get(id));
+        vms.filter(|vm| vm::ensure_idle(vm).is_ok()).filter_map(move |vm| {
+            let stored = vm.schedule.as_ref()?;
+            let edge = stored.schedule.last_edge(wall_ms)?;
+            stored.is_due(edge, wall_ms).then_some((vm.id, edge))
+        })
     }
+}
 
-    /// Returns what is wrong regardless of the time zone. `has_counts` is true for a group.
-    pub(crate) fn problem(&self, has_counts: bool) -> Option<String> {
-        let (windows, max) = (&self.windows, limit::SCHEDULE_WINDOWS_MAX);
-        if !(1..=max).contains(&windows.len()) || !windows.iter().all(|it| it.is_valid()) {
-            return Some(format!("must have 1 to {max} entries such as \"mon-fri 7-20\""));
-        }
-        if self.time_zone.len() > limit::LABEL_VALUE_BYTES_MAX {
-            return Some("needs a time zone such as Europe/Berlin".to_owned());
-        }
-        if let Some(window) = windows.iter().find(|it| it.count.is_some() != has_counts) {
-            return Some(match has_counts {
-                true => format!("\"{window}\" has no number of VMs; write \"{window}=4\""),
-                false => format!("\"{window}\" has a number of VMs; leave it out for a single VM"),
-            });
-        }
-        let mut pairs = windows.iter().flat_map(|a| windows.iter().map(move |b| (a, b)));
-        let (a, b) =
-            pairs.find(|(a, b)| a.count != b.count && b.spans().any(|it| a.contains(it.start)))?;
-        Some(format!("\"{a}\" contradicts \"{b}\"; change the times so that they do not overlap"))
+fn set(draft: &mut Draft, id: VmId, schedule: Option<Schedule>) -> Result<(), Rejected> {
+    let vm = vm::find_vm(draft, id, None)?;
+    if let Some(schedule) = &schedule {
+        let problem = schedule.problem(false).map(|message| Violation::new("schedule", message));
+        Rejected::check_violations(problem.into_iter().collect())?;
+        vm_group::ensure_not_member(draft.state(), &vm, "give the group a schedule instead")?;
+        ensure_stoppable(draft.state(), &vm)?;
+    }
+    draft.reply_object("vm", id);
+    if schedule.as_ref() != vm.schedule.as_ref().map(|old| &old.schedule) {
+        let applied_wall_ms = draft.wall_ms();
+        let schedule = schedule.map(|schedule| Arc::new(VmSchedule { schedule, applied_wall_ms }));
+        draft.put(Vm { schedule, ..vm });
+    }
+    Ok(())
+}
+
+fn apply(draft: &mut Draft, vm: VmId, edge: Edge, operation: OperationId) {
+    let Ok(Vm { schedule: Some(old), desired, .. }) = vm::find_vm(draft, vm, None) else { return };
+    if !old.is_due(edge, draft.wall_ms()) {
+        return;
+    }
+    let result = match (edge.on, matches!(desired, Desired::Running | Desired::Paused)) {
+        (true, false) => VmCommand::Start { vm, operation }.decide(draft),
+        (false, true) => VmCommand::Stop { vm, force: false, operation }.decide(draft),
+        (true, true) | (false, false) => Ok(()),
+    };
+    // A full queue or quota passes, so the edge stays due. A machine that cannot start or stop skips it.
+    if result.is_err_and(|it| !matches!(it.reason, Reason::HostUnfit | Reason::VmState)) {
+        return;
+    }
+    if let Ok(row) = vm::find_vm(draft, vm, None) {
+        let new = VmSchedule { applied_wall_ms: edge.wall_ms, schedule: old.schedule.clone() };
+        draft.put(Vm { schedule: Some(Arc::new(new)), ..row });
     }
 }

@@ -23,7 +23,9 @@ pub use health::{Health, HealthReport};
 pub(crate) use health::{host_changed, reconcile_member};
 pub use member::Membership;
 pub(crate) use member::{MemberIndex, ensure_not_member, ensure_not_replaceable};
-pub use rules::{HealthCheck, Rules, Target};
+pub use rules::{Rules, Target};
+
+pub use crate::health_check::HealthCheck;
 pub(crate) use scale::{hold_all, tick};
 pub use status::GroupStatus;
 pub use step::Step;

@@ -67,7 +67,7 @@ use crate::{
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
     name::Name,
-    network::Prefix,
+    prefix::Prefix,
     project,
     reconcile::{Recheck, RecheckQueue},
     rental::{MachineRecord, Rental},

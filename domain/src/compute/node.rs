@@ -145,3 +145,12 @@ impl State {
         self.nodes.values().find(is_full).map(|node| &**node)
     }
 }
+
+impl State {
+    /// The newest protocol version that every member said it understands.
+    #[must_use]
+    pub fn newest_common_protocol(&self) -> u32 {
+        let all = self.nodes.values().map(|node| node.protocol_max);
+        all.min().unwrap_or(self.protocol_version)
+    }
+}

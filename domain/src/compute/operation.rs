@@ -24,6 +24,7 @@ mod open;
 mod parent;
 mod probe;
 mod queue;
+mod span;
 mod step;
 mod stuck;
 mod subject;

@@ -29,6 +29,7 @@ use crate::{
     limit,
     name::Name,
     rejected::{Rejected, Violation},
+    scope::CommandScope,
     table::Resource,
 };
 
@@ -147,4 +148,17 @@ pub(crate) fn may_have_credentials(state: &State, name: &Name) -> Result<(), Rej
         "{name} shares a network with other projects; isolate it first with `novacron project update {name} --isolated true`"
     );
     Rejected::check_violations(vec![Violation::new("project", message)])
+}
+
+/// The name of the canaries' project, and of their image.
+#[must_use]
+pub fn canary_name() -> Name {
+    Name::new("canary").expect("the literal is a name")
+}
+
+impl CommandScope {
+    /// A project, or an object to be created in it.
+    pub(crate) fn project(name: &Name) -> CommandScope {
+        CommandScope::object(Project::KIND, name, Some(name))
+    }
 }

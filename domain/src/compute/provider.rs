@@ -8,10 +8,13 @@ mod currency;
 mod decide;
 mod offers;
 mod prices;
+mod tariff;
 
 pub use command::{NewZone, ProviderCommand};
-pub use currency::Currency;
+pub(crate) use currency::check_plausible;
+pub use currency::{Currency, format_cents};
 pub use prices::Prices;
+pub use tariff::{Extra, ExtraPrices, StoppedBilling, Tariff};
 
 use std::{collections::BTreeMap, sync::Arc};
 

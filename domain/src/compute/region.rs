@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Revision, cost::Tariff, id::ProviderId, name::Name, table::Resource};
+use crate::{Revision, id::ProviderId, name::Name, provider::Tariff, table::Resource};
 
 /// A region of a provider's account, with the machine types that it has.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -19,7 +19,6 @@ mod month;
 mod reprice;
 mod room;
 mod statement;
-mod tariff;
 
 pub use bill::{Account, Bill, BillKey, Days, OTHER_LABEL_VALUE, Owner, Source};
 pub(crate) use bill::{convert_bills, forget_project};
@@ -35,18 +34,15 @@ pub(crate) use reprice::{price_of_existing, reprice};
 #[doc(hidden)]
 pub use room::describe as describe_budget_use;
 pub use room::without_amounts;
-pub(crate) use room::{OVER_PROJECT_BUDGET, Room, check_extension};
+pub(crate) use room::{Room, check_extension};
 pub use statement::Line;
-pub use tariff::{Extra, ExtraPrices, StoppedBilling, Tariff};
 
-use crate::{Draft, Feature, rejected::Violation};
+pub use crate::{
+    provider::{Extra, ExtraPrices, StoppedBilling, Tariff, format_cents},
+    time::{DAY_MS, HOUR_MS, HOURS_PER_MONTH},
+};
 
-/// Milliseconds in an hour.
-pub const HOUR_MS: u64 = 3_600_000;
-/// Milliseconds in a day.
-pub const DAY_MS: u64 = 24 * HOUR_MS;
-/// Hours in the average month, for which monthly prices are quoted.
-pub const HOURS_PER_MONTH: u64 = 730;
+use crate::{Draft, Feature};
 
 /// Bills own hosts when an hour has ended, and deletes old bills.
 pub(crate) fn tick(draft: &mut Draft) {
@@ -55,28 +51,6 @@ pub(crate) fn tick(draft: &mut Draft) {
         host_share::bill_hosts(draft, now - now % HOUR_MS);
         bill::prune(draft);
     }
-}
-
-/// Formats an amount to the nearest cent: `3990.12`.
-#[must_use]
-pub fn format_cents(micros: u64) -> String {
-    let cents = micros.saturating_add(5_000) / 10_000;
-    format!("{}.{:02}", cents / 100, cents % 100)
-}
-
-/// Refuses a price above `dollars_max` US dollars. Such a price is a typing error, and would distort bills for good.
-pub(crate) fn check_plausible(
-    draft: &Draft,
-    field: &str,
-    micros: u64,
-    dollars_max: u64,
-) -> Option<Violation> {
-    let currency = draft.state().currency();
-    let max = currency.convert_dollars(dollars_max * 1_000_000);
-    let (price, limit, code) = (format_cents(micros), format_cents(max), &currency.code);
-    (micros > max).then(|| {
-        Violation::new(field, format!("is {price} {code}; it must be at most {limit} {code}"))
-    })
 }
 
 /// Narrows an amount that was computed in 128 bits. It saturates at both ends.

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use std::{collections::BTreeMap, sync::Arc};
 
+pub use crate::project::canary_name;
 use crate::{
     Draft, State,
     host::{Host, Schedule},
@@ -81,12 +82,6 @@ enum CanaryStep {
     RecordFailure(String),
     /// Its VM no longer exists: record the result.
     Finish,
-}
-
-/// The name of the canaries' project, and of their image.
-#[must_use]
-pub fn canary_name() -> Name {
-    Name::new("canary").expect("the literal is a name")
 }
 
 /// The canary schedule of the hosts that use one driver. Hosts whose last canary failed are scheduled separately, so a

@@ -22,8 +22,6 @@ mod link;
 mod nat;
 mod plan;
 mod pool;
-mod port;
-mod prefix;
 mod publish;
 mod rented;
 mod vm_group;
@@ -47,14 +45,16 @@ pub use link::{HostLink, LinkCommand, LinkReport};
 pub use nat::{Conversion, NAT, VmConversion, conversion};
 pub use plan::plan;
 pub use pool::{AddressPool, AddressPoolCommand};
-pub use port::{InvalidPorts, Ports, Protocol};
-pub use prefix::{InvalidPrefix, Prefix};
-pub use publish::{InvalidPublish, Publish};
 pub use rented::ROUTED_OPTION;
 pub(crate) use rented::{port_obstacle, reconcile_member_address};
 pub(crate) use vm_group::{group_violations, reach_violations};
 pub use vm_group::{has_name, why_group};
 pub use why::{Answer, Check, Explanation, Question, Source, why};
+
+pub use crate::{
+    port::{InvalidPorts, InvalidPublish, Ports, Protocol, Publish},
+    prefix::{InvalidPrefix, Prefix},
+};
 
 use std::{
     collections::BTreeSet,

@@ -9,7 +9,6 @@ mod due;
 mod retention;
 mod scheduler;
 
-pub(crate) use calendar::{DAY_MS, DAY_S, FIRST_MONDAY_S, HOUR_MS, local_s};
 pub use command::BackupPolicyCommand;
 pub use scheduler::Scheduler;
 
@@ -20,10 +19,10 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Revision, State,
     backup::{EXEMPT_LABEL, TestOptions},
-    canary::canary_name,
     disk::Layer,
     label::Labels,
     name::Name,
+    project::canary_name,
     table::Resource,
     vm::{Failover, Selector, Vm, VmSpec},
 };

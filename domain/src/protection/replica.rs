@@ -29,7 +29,7 @@ use crate::{
     id::{HostId, VmId},
     name::Name,
     table::Resource,
-    vm::{Failover, VmSpec},
+    vm::VmSpec,
 };
 
 /// The replication of one VM. The row outlives the VM until its files are removed. Since protocol 6.
@@ -204,14 +204,6 @@ impl Replica {
         let copies =
             self.checkpoints().map(|it| &it.copy).chain(&self.promoted).chain(&self.unused);
         copies.map(|copy| copy.host).chain(self.rescue.iter().map(|it| it.host))
-    }
-}
-
-impl VmSpec {
-    /// Whether a failover needs a replica, because it keeps disks that are not in a pool.
-    #[must_use]
-    pub fn restarts_from_replica(&self) -> bool {
-        self.failover == Failover::Restart && self.pool.is_none()
     }
 }
 

@@ -25,13 +25,13 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Revision, State,
     disk::Layer,
+    health_check::HealthCheck,
     host::Host,
     id::{HostId, OperationId, VmId},
     name::Name,
     rental::RentalPolicy,
     table::Resource,
     vm::Vm,
-    vm_group::HealthCheck,
 };
 
 /// A migration to or from a cloud, until the VM that it has left behind is deleted. Since protocol 6.

@@ -38,15 +38,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Revision, State,
+    health_check::HealthCheck,
     id::VmId,
     limit,
     name::Name,
     rejected::{Rejected, Violation},
     remote::Destination,
-    schedule::Schedule,
     table::Resource,
     vm::Network,
-    vm_group::HealthCheck,
+    weekly::Schedule,
 };
 
 /// The label that leaves a VM out of its project's standby. Its value is the reason.

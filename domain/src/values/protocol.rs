@@ -231,11 +231,4 @@ impl State {
         );
         Err(Rejected::new(Reason::UpgradeFirst, message))
     }
-
-    /// The newest protocol version that every member said it understands.
-    #[must_use]
-    pub fn newest_common_protocol(&self) -> u32 {
-        let all = self.nodes.values().map(|node| node.protocol_max);
-        all.min().unwrap_or(self.protocol_version)
-    }
 }

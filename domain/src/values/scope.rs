@@ -6,9 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     name::Name,
     principal::Role,
-    project::Project,
     rejected::{Reason, Rejected},
-    table::Resource,
 };
 
 /// Where a role is held.
@@ -75,11 +73,6 @@ pub(crate) enum CommandScope {
 }
 
 impl CommandScope {
-    /// A project, or an object to be created in it.
-    pub(crate) fn project(name: &Name) -> CommandScope {
-        CommandScope::object(Project::KIND, name, Some(name))
-    }
-
     /// The object `id` of `project`.
     pub(crate) fn object(
         kind: &str,

@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use super::recheck_savings;
 use crate::{
     Draft, Revision, State,
-    cost::DAY_MS,
     host::Zone,
     id::{HostId, ProviderId},
     limit,
@@ -18,6 +17,7 @@ use crate::{
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     table::{Resource, RowId},
+    time::DAY_MS,
     vm::Vm,
 };
 

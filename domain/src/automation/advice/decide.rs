@@ -11,12 +11,12 @@ use super::{
 };
 use crate::{
     Draft, State,
-    cost::HOUR_MS,
     id::OperationId,
     limit,
     principal::Role,
     rejected::{Reason, Rejected, Violation},
     table::Resource,
+    time::HOUR_MS,
 };
 
 /// Returns the rows that a user has named, each once, if the user may change all of them.

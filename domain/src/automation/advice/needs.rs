@@ -7,13 +7,14 @@ use serde::{Deserialize, Serialize};
 use super::{AdviceStatus, AdviceSubject};
 use crate::{
     Draft, Revision, State,
-    cost::{DAY_MS, Month},
+    cost::Month,
     id::{NodeId, VmId},
     limit,
     name::Name,
     principal::Principal,
     rejected::Rejected,
     table::Resource,
+    time::DAY_MS,
 };
 
 /// The quiet hour of a VM without measurements, UTC.

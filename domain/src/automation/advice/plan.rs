@@ -11,7 +11,7 @@ use super::{
     Advice, AdviceChange, AdviceCommand, AdviceId, AdviceStatus, AdviceSubject, Proposal, When,
 };
 use crate::{
-    Draft, Revision, State, cost::DAY_MS, limit, name::Name, rejected::Rejected, table::Resource,
+    Draft, Revision, State, limit, name::Name, rejected::Rejected, table::Resource, time::DAY_MS,
 };
 
 /// Proposals and migrations after which a command is full. Each is checked while other entries wait.

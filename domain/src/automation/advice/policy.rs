@@ -7,16 +7,16 @@ use serde::{Deserialize, Serialize};
 use super::{Advice, AdviceId, AdviceStatus, AdviceSubject, Proposal, When, plan, run};
 use crate::{
     Draft, Feature, State,
-    cost::{DAY_MS, HOUR_MS},
     id::OperationId,
     label::Labels,
     limit,
     name::Name,
     rejected::{Rejected, Violation},
-    schedule::{Schedule, Window},
     setting::Key,
+    time::{DAY_MS, HOUR_MS},
     variants::variants,
     vm::Vm,
+    weekly::{Schedule, Window},
 };
 
 /// A shorter window could pass during a change of leader.

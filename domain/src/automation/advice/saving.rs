@@ -7,10 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::{AdviceId, AdviceSubject, Shape};
 use crate::{
     Revision, State,
-    cost::{HOUR_MS, Month, Source},
+    cost::{Month, Source},
     limit,
     name::Name,
     table::Resource,
+    time::HOUR_MS,
     variants::variants,
 };
 

@@ -9,10 +9,11 @@ use super::{
 };
 use crate::{
     Draft, Revision, State,
-    cost::{self, Source, StoppedBilling},
+    cost::{self, Source},
     id::{HostId, ProviderId, VmId},
     instance::Instance,
     limit,
+    provider::StoppedBilling,
     reconcile::Recheck,
     vm::Vm,
 };

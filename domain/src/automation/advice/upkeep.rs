@@ -5,7 +5,7 @@ use super::{
     saving_rates,
 };
 use crate::{
-    Draft, State, cost::HOUR_MS, id::VmId, limit, name::Name, reconcile::Recheck, table::Resource,
+    Draft, State, id::VmId, limit, name::Name, reconcile::Recheck, table::Resource, time::HOUR_MS,
 };
 
 /// Crashes in a row after which a guest that was just made smaller gets its size back. It reports no usage then.

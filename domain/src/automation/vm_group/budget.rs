@@ -11,10 +11,11 @@ use std::collections::BTreeSet;
 use super::{Membership, VmGroup, member, scale};
 use crate::{
     Draft, State,
-    cost::{self, HOUR_MS, Payer},
+    cost::{self, Payer},
     id::{VmGroupId, VmId},
     reconcile::reconcile,
     rejected::Rejected,
+    time::HOUR_MS,
     vm::Vm,
 };
 

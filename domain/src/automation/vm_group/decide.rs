@@ -5,7 +5,6 @@ use std::sync::Arc;
 use super::{ManualCount, Rules, Template, VmGroup, budget, member, scale, template};
 use crate::{
     Draft, Revision,
-    cost::DAY_MS,
     id::{VmGroupId, VmId},
     limit,
     name::Name,
@@ -13,6 +12,7 @@ use crate::{
     reconcile::Recheck,
     rejected::{Reason, Rejected, Violation},
     table::Resource,
+    time::DAY_MS,
     vm::{self, Vm, VmSpec},
 };
 

@@ -1,6 +1,6 @@
 //! Checks the end of a VM.
 
-use crate::{State, cost::DAY_MS, limit, rejected::Violation, vm::VmSpec};
+use crate::{State, limit, rejected::Violation, time::DAY_MS, vm::VmSpec};
 
 /// Checks a new end. One that `old` has already passes, so that it cannot block an unrelated change.
 pub(super) fn check(state: &State, spec: &VmSpec, old: Option<&VmSpec>) -> Option<Violation> {

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::decide;
+use super::{Extra, Tariff, decide};
 use crate::{
     Draft, Feature, Revision,
-    cost::{Extra, Tariff},
     id::{HostId, ImageId, ProviderId},
     name::Name,
     patch::Patch,

@@ -123,3 +123,25 @@ fn find_priced_object(state: &State) -> Option<String> {
         .or_else(|| host().map(|row| format!("host {}", row.name)))
         .or_else(|| (!state.power_prices.is_empty()).then(|| "`price power`".to_owned()))
 }
+
+/// Formats an amount to the nearest cent: `3990.12`.
+#[must_use]
+pub fn format_cents(micros: u64) -> String {
+    let cents = micros.saturating_add(5_000) / 10_000;
+    format!("{}.{:02}", cents / 100, cents % 100)
+}
+
+/// Refuses a price above `dollars_max` US dollars. Such a price is a typing error, and would distort bills for good.
+pub(crate) fn check_plausible(
+    draft: &Draft,
+    field: &str,
+    micros: u64,
+    dollars_max: u64,
+) -> Option<Violation> {
+    let currency = draft.state().currency();
+    let max = currency.convert_dollars(dollars_max * 1_000_000);
+    let (price, limit, code) = (format_cents(micros), format_cents(max), &currency.code);
+    (micros > max).then(|| {
+        Violation::new(field, format!("is {price} {code}; it must be at most {limit} {code}"))
+    })
+}

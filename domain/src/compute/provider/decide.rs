@@ -2,10 +2,9 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{NewZone, Prices, Provider, ProviderCommand, currency, offers, option_bytes};
+use super::{Extra, NewZone, Prices, Provider, ProviderCommand, currency, offers, option_bytes};
 use crate::{
     Draft, Feature, Revision, State,
-    cost::{self, Extra},
     id::{ImageId, ProviderId},
     image::Image,
     limit,
@@ -250,7 +249,7 @@ fn set_extra_price(
 ) -> Result<(), Rejected> {
     let mut new = Provider::clone(find_provider(draft.state(), id)?);
     let max = limit::UNIT_PRICE_DOLLARS_MAX;
-    let violation = micros.and_then(|micros| cost::check_plausible(draft, "micros", micros, max));
+    let violation = micros.and_then(|micros| super::check_plausible(draft, "micros", micros, max));
     Rejected::check_violations(violation.into_iter().collect())?;
     match micros {
         Some(micros) => new.prices.extras.insert(extra, micros),

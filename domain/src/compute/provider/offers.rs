@@ -1,9 +1,8 @@
 //! Handlers of nodes' readings of a region's machine types and prices.
 
-use super::decide::find_provider;
+use super::{Tariff, decide::find_provider};
 use crate::{
     Draft, Revision,
-    cost::Tariff,
     id::ProviderId,
     limit,
     reconcile::Effect,

@@ -5,11 +5,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::Currency;
-use crate::{
-    cost::{Extra, Tariff},
-    region::Offer,
-};
+use super::{Currency, Extra, Tariff};
+use crate::region::Offer;
 
 /// Overrides of a provider's list prices. Always get a machine's price from [`Prices::on_demand_price`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

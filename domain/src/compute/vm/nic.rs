@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, net::Ipv4Addr};
 use serde::{Deserialize, Serialize};
 
 use super::{BridgeName, Mac};
-use crate::{Feature, name::Name, network::Prefix};
+use crate::{Feature, name::Name, prefix::Prefix};
 
 /// The network that a NIC is connected to.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -13,7 +13,8 @@ use crate::{
     Feature,
     label::{self, LabelKey, Labels},
     name::Name,
-    network::{Prefix, Publish},
+    port::Publish,
+    prefix::Prefix,
     rental::RentalPolicy,
     resource::Facts,
     variants::variants,
@@ -159,6 +160,12 @@ pub struct VmSpec {
 }
 
 impl VmSpec {
+    /// Whether a failover needs a replica, because it keeps disks that are not in a pool.
+    #[must_use]
+    pub fn restarts_from_replica(&self) -> bool {
+        self.failover == Failover::Restart && self.pool.is_none()
+    }
+
     /// Creates a spec with this image and size, and defaults for all other fields.
     #[must_use]
     pub fn new(image: Name, vcpus: u32, memory_mib: u32) -> VmSpec {

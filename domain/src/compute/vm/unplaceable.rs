@@ -1,7 +1,8 @@
 //! Messages for VMs that no host can run. Project members read them too, but must not learn which hosts exist or how
 //! full they are.
 
-use crate::cost::OVER_PROJECT_BUDGET;
+/// The beginning of a refusal that the members of the project may read. It ends with a closing parenthesis.
+pub(crate) const OVER_PROJECT_BUDGET: &str = "over the budget of project";
 
 /// The prefix by which the host details are found and redacted.
 const PREFIX: &str = "no host of ";

@@ -2,14 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{
-    HostPrice, HostPricePatch, PowerPrice, check_plausible, host_share::bill_hosts_until_now,
-};
+use super::{HostPrice, HostPricePatch, PowerPrice, host_share::bill_hosts_until_now};
 use crate::{
     Draft, Revision, advice,
     host::Host,
     id::HostId,
     limit,
+    provider::check_plausible,
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     table::Resource,

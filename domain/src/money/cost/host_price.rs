@@ -2,9 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{HOUR_MS, HOURS_PER_MONTH, check_plausible};
+use super::{HOUR_MS, HOURS_PER_MONTH};
 use crate::{
-    Draft, Revision, State, id::HostId, limit, name::Name, rejected::Violation, table::Resource,
+    Draft, Revision, State, id::HostId, limit, name::Name, provider::check_plausible,
+    rejected::Violation, table::Resource,
 };
 
 const HOURS_PER_YEAR: u64 = 12 * HOURS_PER_MONTH;

@@ -13,11 +13,8 @@ use crate::{
     rejected::{Reason, Rejected},
     rental::{Allowance, Rental, Spend},
     table::Amount,
-    vm::Vm,
+    vm::{OVER_PROJECT_BUDGET, Vm},
 };
-
-/// The beginning of a refusal that the members of the project may read. It ends with a closing parenthesis.
-pub(crate) const OVER_PROJECT_BUDGET: &str = "over the budget of project";
 
 /// The money and vCPUs that are left for one VM in a zone.
 pub(crate) struct Room<'a> {

@@ -8,11 +8,12 @@ use std::{
 
 use newtype_uuid::GenericUuid;
 
-use super::{Network, NetworkNumber, Prefix, ProjectKey, SHARED, prefix::outermost};
+use super::{Network, NetworkNumber, Prefix, ProjectKey, SHARED};
 use crate::{
     State,
     id::Digest,
     limit,
+    prefix::outermost,
     rejected::{Reason, Rejected},
     table::RowId,
 };

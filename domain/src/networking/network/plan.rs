@@ -13,7 +13,7 @@ use std::{
 use super::{
     Allow, ExternalAddress, Firewall, GroupId, HostLink, HostNetwork, HostNumber, LocalNic, Move,
     NameRecord, Namespace, Network, NetworkNumber, NicAddress, Peer, Prefix, PublishedPort, SHARED,
-    Via, prefix::outermost, vm_group,
+    Via, vm_group,
 };
 use crate::{
     Revision, State, codec,
@@ -21,6 +21,7 @@ use crate::{
     instance::{Instance, Phase, Role},
     label::Labels,
     name::Name,
+    prefix::outermost,
     vm::Vm,
 };
 

@@ -2,63 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
-use super::{NicAddress, Ports, Protocol};
+use super::{NicAddress, Publish};
 use crate::{State, limit, rejected::Violation, vm::Vm};
-
-/// A published port, written as `443`, `53/udp`, or `8443:443` with the hosts' port first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Publish {
-    /// TCP or UDP.
-    pub protocol: Protocol,
-    /// The hosts' port.
-    pub port: u16,
-    /// The guest's port.
-    pub to_port: u16,
-}
-
-/// The error for a string that is not a valid [`Publish`].
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a port to publish: write 443, 53/udp, or 8443:443 for another port inside")]
-pub struct InvalidPublish(String);
-
-impl Publish {
-    /// The hosts' port with its protocol.
-    #[must_use]
-    pub const fn outer(self) -> Ports {
-        Ports::one(self.protocol, self.port)
-    }
-
-    fn is_valid(self) -> bool {
-        self.protocol != Protocol::Icmp && self.port > 0 && self.to_port > 0
-    }
-}
-
-impl std::str::FromStr for Publish {
-    type Err = InvalidPublish;
-
-    fn from_str(text: &str) -> Result<Publish, InvalidPublish> {
-        let parse = || {
-            let (ports, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
-            let (port, to_port) = ports.split_once(':').unwrap_or((ports, ports));
-            let (port, to_port) = (port.parse().ok()?, to_port.parse().ok()?);
-            Some(Publish { protocol: protocol.parse().ok()?, port, to_port })
-        };
-        let publish = parse().filter(|publish| publish.is_valid());
-        publish.ok_or_else(|| InvalidPublish(text.chars().take(64).collect()))
-    }
-}
-
-impl std::fmt::Display for Publish {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        if self.port != self.to_port {
-            write!(f, "{}:", self.port)?;
-        }
-        write!(f, "{}", Ports::one(self.protocol, self.to_port))
-    }
-}
 
 impl State {
     /// The NIC to which a VM's published ports and external address lead. It is the first one that is not on a private

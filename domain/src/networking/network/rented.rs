@@ -9,17 +9,10 @@ use std::{
     net::{IpAddr, Ipv4Addr},
 };
 
-use super::{
-    HostLink, Ports, Prefix, Previous, assign, connection::host_refusal, prefix::outermost,
-};
+use super::{HostLink, Ports, Prefix, Previous, assign, connection::host_refusal};
 use crate::{
-    Draft, State,
-    host::Host,
-    id::VmId,
-    instance::Phase,
-    provider::Provider,
-    vm::Vm,
-    vm_group::{HealthCheck, Rules},
+    Draft, State, health_check::HealthCheck, host::Host, id::VmId, instance::Phase,
+    prefix::outermost, provider::Provider, vm::Vm, vm_group::Rules,
 };
 
 /// The provider's option that lists the private prefixes for which hosts have a route to its machines.

@@ -11,9 +11,10 @@ use super::{
 };
 use crate::{
     State,
+    health_check::HealthCheck,
     rejected::{Rejected, Violation},
     vm::{self, Nic, Vm},
-    vm_group::{Health, HealthCheck, VmGroup},
+    vm_group::{Health, VmGroup},
 };
 
 const FIELD: &str = "template.publish";

@@ -7,11 +7,12 @@ use jiff::tz::TimeZone;
 use super::{Backup, EXEMPT_LABEL, TestResult, ensure_can_back_up};
 use crate::{
     State,
-    backup_policy::{BackupPolicy, DAY_MS, DAY_S, HOUR_MS, local_s},
-    canary::canary_name,
+    backup_policy::BackupPolicy,
     id::VmId,
     name::Name,
+    project::canary_name,
     rejected::Reason,
+    time::{DAY_MS, DAY_S, HOUR_MS, local_s},
     variants::variants,
     vm::{Failover, Vm},
 };

@@ -8,24 +8,7 @@ use jiff::{
 };
 
 use super::{Hours, Rules};
-
-pub(crate) const HOUR_MS: u64 = 3_600_000;
-pub(crate) const DAY_MS: u64 = 24 * HOUR_MS;
-pub(super) const HOUR_S: i64 = 3_600;
-pub(crate) const DAY_S: i64 = 24 * HOUR_S;
-/// 5 January 1970. Weeks are counted from it.
-pub(crate) const FIRST_MONDAY_S: i64 = 4 * DAY_S;
-
-pub(super) fn timestamp(wall_ms: u64) -> Timestamp {
-    let time = i64::try_from(wall_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-    time.unwrap_or(Timestamp::MAX)
-}
-
-/// Converts Unix milliseconds to the seconds since 1970 that a clock in `zone` shows. Each of its days has [`DAY_S`].
-pub(crate) fn local_s(zone: &TimeZone, wall_ms: u64) -> i64 {
-    let time = timestamp(wall_ms);
-    time.as_second() + i64::from(zone.to_offset(time).seconds())
-}
+use crate::time::{DAY_S, FIRST_MONDAY_S, HOUR_S, local_s};
 
 /// The inverse of [`local_s`]. For a time that the zone skips or repeats, it returns the earlier candidate.
 fn wall_ms(zone: &TimeZone, local_s: i64) -> u64 {

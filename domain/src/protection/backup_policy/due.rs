@@ -4,16 +4,14 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use jiff::tz::TimeZone;
 
-use super::{
-    BackupPolicy,
-    calendar::{HOUR_MS, Period},
-};
+use super::{BackupPolicy, calendar::Period};
 use crate::{
     State,
     backup::{Backup, TestResult},
     disk::Layer,
     name::Name,
     snapshot::{Purpose, Snapshot},
+    time::HOUR_MS,
     vm::{Desired, Vm},
 };
 

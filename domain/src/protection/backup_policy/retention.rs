@@ -4,16 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::tz::TimeZone;
 
-use super::{
-    BackupPolicy, Retention, Rules,
-    calendar::{DAY_MS, DAY_S, FIRST_MONDAY_S, HOUR_S, local_s, timestamp},
-};
+use super::{BackupPolicy, Retention, Rules};
 use crate::{
     State,
     backup::{Backup, CopyState, DAYS_SHOWN, TestResult},
     id::{BackupId, VmId},
     name::Name,
     snapshot::{Purpose, Snapshot, SnapshotKey},
+    time::{DAY_MS, DAY_S, FIRST_MONDAY_S, HOUR_S, local_s, timestamp},
 };
 
 /// How many backups of a VM stay only because their second copy is pending, and for how long.

@@ -5,10 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use uuid::Uuid;
 
-use super::{
-    calendar::DAY_MS,
-    due::{Due, due_tests, due_vms},
-};
+use super::due::{Due, due_tests, due_vms};
 use crate::{
     Revision, State,
     backup::{self, BackupCommand, CopyState},
@@ -20,6 +17,7 @@ use crate::{
     operation::Kind,
     restore::{RestoreCommand, RestoreRequest, RestoreTarget},
     snapshot::{self, SnapshotCommand},
+    time::DAY_MS,
 };
 
 /// The most backups and snapshots that one run begins.

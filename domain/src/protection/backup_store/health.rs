@@ -4,8 +4,8 @@ use super::{BackupStore, Job, StoreUsage};
 use crate::{
     State,
     backup::CopyState,
-    backup_policy::{DAY_MS, HOUR_MS},
     name::Name,
+    time::{DAY_MS, HOUR_MS},
 };
 
 impl Job {

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::{BootDisk, CloudMigration, Options, Place, Role, Rounds, Step};
 use crate::{
     Draft, Revision, State, admission,
-    cost::{Extra, Tariff},
+    health_check::HealthCheck,
     host::Host,
     id::{HostId, OperationId, VmId},
     image::{FileKind, Image},
@@ -14,6 +14,7 @@ use crate::{
     name::Name,
     operation::{self, Kind},
     project,
+    provider::{Extra, Tariff},
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     remote::{self, CLUSTER_KIND, Content},
@@ -21,7 +22,7 @@ use crate::{
     snapshot,
     standby::EXEMPT_LABEL,
     vm::{self, Desired, Failover, Firmware, Network, Nic, Vm, VmSpec},
-    vm_group::{self, HealthCheck},
+    vm_group,
 };
 
 /// The expected result of a cloud migration.

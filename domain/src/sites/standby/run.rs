@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{Rules, Standby, find, isolation};
 use crate::{
     Draft, State,
+    health_check::HealthCheck,
     id::VmId,
     instance::Phase,
     limit,
@@ -15,7 +16,6 @@ use crate::{
     rejected::Rejected,
     variants::variants,
     vm::{self, Desired, Vm},
-    vm_group::HealthCheck,
 };
 
 /// A rehearsal, failover or switchover at the standby site, and its report.

@@ -1,6 +1,6 @@
 //! The limits of advice and savings. Durations are wall time in milliseconds, unless they say otherwise.
 
-use crate::cost::{DAY_MS, HOUR_MS};
+use crate::time::{DAY_MS, HOUR_MS};
 
 /// Changes in one plan.
 pub const ADVICE_PROPOSED_MAX: usize = 10_000;

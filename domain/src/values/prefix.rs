@@ -77,7 +77,7 @@ impl Prefix {
     }
 
     /// Its IPv4 addresses as numbers. Only 0 for an IPv6 prefix.
-    pub(super) fn ipv4_bits(self) -> RangeInclusive<u32> {
+    pub(crate) fn ipv4_bits(self) -> RangeInclusive<u32> {
         match self.0 {
             IpNet::V4(net) => net.addr().to_bits()..=net.broadcast().to_bits(),
             IpNet::V6(_) => 0..=0,
@@ -85,19 +85,19 @@ impl Prefix {
     }
 
     /// The addresses of a network's IPv4 prefix that NICs can have: all but the first, the gateway's and the last.
-    pub(super) fn nic_bits(self) -> RangeInclusive<u32> {
+    pub(crate) fn nic_bits(self) -> RangeInclusive<u32> {
         let (first, last) = self.ipv4_bits().into_inner();
         first.saturating_add(2)..=last.saturating_sub(1)
     }
 
     /// The number of its IPv4 addresses.
-    pub(super) fn ipv4_count(self) -> u64 {
+    pub(crate) fn ipv4_count(self) -> u64 {
         if self.is_ipv4() { 1 << (32 - self.length()) } else { 0 }
     }
 }
 
 /// Drops the prefixes that another one contains.
-pub(super) fn outermost(mut prefixes: BTreeSet<Prefix>) -> BTreeSet<Prefix> {
+pub(crate) fn outermost(mut prefixes: BTreeSet<Prefix>) -> BTreeSet<Prefix> {
     let mut kept: Option<Prefix> = None;
     prefixes.retain(|prefix| {
         let is_outermost = kept.is_none_or(|kept| !kept.contains(*prefix));

@@ -7,7 +7,7 @@ use jiff::{
 use serde::{Deserialize, Serialize};
 
 use super::{DAY_MINUTES, Schedule};
-use crate::backup_policy::{DAY_S, FIRST_MONDAY_S, local_s};
+use crate::time::{DAY_S, FIRST_MONDAY_S, local_s};
 
 const WEEK_S: i64 = 7 * DAY_S;
 

@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::HOURS_PER_MONTH;
+use super::{Currency, Prices};
 use crate::{
     State,
     host::Zone,
-    provider::{Currency, Prices},
     state::is_zero,
+    time::HOURS_PER_MONTH,
     variants::variants,
     vm::{Vm, VmSpec},
 };
