@@ -3,9 +3,11 @@
 pub(crate) mod access;
 pub(crate) mod apply;
 pub mod cluster;
+pub mod conflicts;
 pub(crate) mod draft;
 pub mod envelope;
 pub mod event;
+pub(crate) mod hooks;
 pub mod invariant;
 pub(crate) mod reconcile;
 pub mod request;

@@ -136,7 +136,7 @@ pub struct HostSection {
     /// libvirt only: `kvm`, or `qemu` for emulation without hardware acceleration. It is not detected.
     #[serde(default)]
     pub virt_type: VirtType,
-    /// libvirt only: whether the node prepares the machine for [migration](migration.md#prepare-libvirt-hosts). It
+    /// libvirt only: whether the node prepares the machine for [migration](../vms/migration.md#prepare-libvirt-hosts). It
     /// then keeps certificates for libvirt and QEMU in `/etc/pki`, and opens libvirt's TLS port. Default: `false`;
     /// `init` and `join` write `true`.
     #[serde(default)]
@@ -150,7 +150,7 @@ pub struct HostSection {
     /// an unreachable host, so its VMs start elsewhere only once it is confirmed to be off.
     #[serde(default)]
     pub guard: Option<PathBuf>,
-    /// The socket of `novacron-net`, which connects the host's guests to [networks](networks.md) that span hosts. One
+    /// The socket of `novacron-net`, which connects the host's guests to [networks](../vms/networks.md) that span hosts. One
     /// process serves one host. Default: `/run/novacron/net.sock` for the first libvirt host whose `guard` is in
     /// `/run/novacron`; other hosts then have only their own NAT and bridges.
     #[serde(default)]

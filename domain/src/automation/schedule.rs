@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::weekly::{Edge, Schedule, Window};
 use crate::{
     Draft, State,
+    conflicts::Act,
     id::{OperationId, VmId},
     instance::ensure_stoppable,
     reconcile::reconcile,
@@ -15,7 +16,6 @@ use crate::{
     scope::CommandScope,
     time::DAY_MS,
     vm::{self, Desired, Vm, VmCommand},
-    vm_group,
 };
 
 /// The times at which a VM runs.
@@ -92,7 +92,7 @@ impl State {
     /// The VMs whose latest edge has not been applied. A busy VM is due once its operation has ended.
     pub fn due_schedules(&self, wall_ms: u64) -> impl Iterator<Item = (VmId, Edge)> {
         let vms = self.indexes.scheduled_vms.iter().filter_map(|id| self.vms.get(id));
-        vms.filter(|vm| vm::ensure_idle(vm).is_ok()).filter_map(move |vm| {
+        vms.filter(|vm| self.ensure_allowed(vm, Act::Power).is_ok()).filter_map(move |vm| {
             let stored = vm.schedule.as_ref()?;
             let edge = stored.schedule.last_edge(wall_ms)?;
             stored.is_due(edge, wall_ms).then_some((vm.id, edge))
@@ -105,7 +105,7 @@ fn set(draft: &mut Draft, id: VmId, schedule: Option<Schedule>) -> Result<(), Re
     if let Some(schedule) = &schedule {
         let problem = schedule.problem(false).map(|message| Violation::new("schedule", message));
         Rejected::check_violations(problem.into_iter().collect())?;
-        vm_group::ensure_not_member(draft.state(), &vm, "give the group a schedule instead")?;
+        draft.state().ensure_allowed(&vm, Act::Schedule)?;
         ensure_stoppable(draft.state(), &vm)?;
     }
     draft.reply_object("vm", id);

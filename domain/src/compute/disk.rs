@@ -24,8 +24,8 @@ pub use placement::{disk_refusal, pool_refusal};
 pub(crate) use placement::{migration_blocker, record_created, vm_placed};
 pub(crate) use reconcile::{reconcile, release_volumes, request_change};
 pub(crate) use relocate::{
-    assume_pivoted, begin_move, copy_progress, host_lost, is_irreversible, move_destination,
-    move_ended,
+    assume_pivoted, begin_move, copy_progress, ensure_no_disk_move, host_lost, is_irreversible,
+    move_destination, move_ended,
 };
 pub(crate) use removal::{copy_removed, files_removed, host_removed};
 pub use work::CopyTask;

@@ -35,13 +35,13 @@ pub use command::OperationCommand;
 pub(crate) use job::{extend_deadline, job_done, job_failed, job_progress, open_job};
 pub use kind::{Kind, KindDefinition};
 pub(crate) use lifecycle::{
-    end, expire, guest_ended, reconcile, record_failure, record_notification, release_subject,
+    end, expire, guest_ended, reconcile, record_failure, record_notification, release_vm,
     vm_deleted,
 };
 pub use migration::{
     CopyOverrides, CopyPolicy, Migration, MigrationOptions, OnNoResponse, Progress, Step,
 };
-pub(crate) use open::{accept, add, occupy_vm, open, open_notification};
+pub(crate) use open::{accept, add, ensure_none, occupy_vm, open, open_notification};
 pub(crate) use parent::{
     cancel_drain, finish_drain_if_empty, finish_parent, open_batch, open_drain, open_restore,
     record_refused_child, return_drained_vms,

@@ -13,7 +13,7 @@ pub(crate) use automatic::{dated_name, release, release_for_backups};
 pub use command::SnapshotCommand;
 pub use decide::ensure_can_take;
 pub(crate) use decide::{
-    check_limits, ensure_modifiable, expire, keep_replaced, put_for_next_change, remove,
+    check_limits, ensure_no_rollback, expire, keep_replaced, put_for_next_change, remove,
     remove_all, take,
 };
 pub use volumes::RollbackCoverage;

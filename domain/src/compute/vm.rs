@@ -9,6 +9,7 @@ mod batch;
 mod bridge;
 mod command;
 mod cpu;
+mod create;
 mod decide;
 mod defaults;
 mod deletion;
@@ -42,10 +43,8 @@ pub(crate) use batch::run_batch;
 pub use bridge::{BridgeName, InvalidBridgeName};
 pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
-pub(crate) use decide::{
-    create, create_from, ensure_idle, ensure_no_disk_move, ensure_no_operation, ensure_no_rollback,
-    find_vm,
-};
+pub(crate) use create::{NewVm, Origin, Predecessor};
+pub(crate) use decide::{ensure_not_cloned, find_vm};
 pub use defaults::VmDefaults;
 pub(crate) use deletion::{continue_deletion, delete, discard};
 pub use demand::{agreement_last_day, demand_refusal, vm_demand_refusal};

@@ -21,7 +21,7 @@ use crate::{
     rejected::{Category, Reason, Rejected},
     resource::{Facts, ResourceCommand},
     setting::Key,
-    vm::{self, Phase, VmSpec},
+    vm::{self, NewVm, Origin, Phase, VmSpec},
 };
 
 /// A host's current canary and its results. It changes with every step, so it is kept in [`State::canaries`] and not in
@@ -295,5 +295,8 @@ fn create_vm(
         host: Some(host.clone()),
         ..VmSpec::new(canary_name(), 1, memory_mib)
     };
-    vm::create(draft, vm, canary_name(), host, Arc::new(spec), true, operation)
+    let (project, spec, origin) = (canary_name(), Arc::new(spec), Origin::Image);
+    NewVm { id: vm, project, name: host, spec, start: true, operation, origin }
+        .create(draft)
+        .map(drop)
 }

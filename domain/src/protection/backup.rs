@@ -24,7 +24,7 @@ pub use manifest::{ImageManifest, Manifest, VolumeManifest};
 pub(crate) use status::DAYS_SHOWN;
 pub use status::{BackupStatus, Coverage, DayMark};
 pub use upload::{Upload, UploadTask, ensure_can_back_up};
-pub(crate) use upload::{fail_uploads, operation_ended, reconcile};
+pub(crate) use upload::{ensure_not_uploaded, fail_uploads, operation_ended, reconcile};
 
 use std::{collections::BTreeMap, sync::Arc};
 

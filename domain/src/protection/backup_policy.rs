@@ -154,7 +154,8 @@ impl Vm {
         let label = labels.find(|(key, _)| key.as_str() == EXEMPT_LABEL);
         let member = self.group.as_ref().filter(|member| !member.protected);
         let member = member.map(|_| "its VM group can replace it at any time, so it keeps no data");
-        let passive = self.passive().map(|_| "it is a passive copy of a VM in another cluster");
+        let passive =
+            self.is_passive().then_some("it is a passive copy of a VM in another cluster");
         label.map(|(_, reason)| reason.as_str()).or(member).or(passive)
     }
 }
@@ -177,8 +178,7 @@ impl State {
     pub fn replica_policy_of(&self, vm: &Vm) -> Option<&Arc<BackupPolicy>> {
         // A VM whose failover needs a replica is never exempt.
         let is_exempt = || vm.backup_exemption().is_some() && !vm.spec.restarts_from_replica();
-        self.replica_policy_for(&vm.project, &vm.spec)
-            .filter(|_| !is_exempt() && vm.passive().is_none())
+        self.replica_policy_for(&vm.project, &vm.spec).filter(|_| !is_exempt() && !vm.is_passive())
     }
 
     /// Whether a replica policy selects a VM with this project and spec.

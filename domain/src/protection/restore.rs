@@ -14,8 +14,7 @@ mod new_vm;
 
 pub(crate) use begin::create_volume;
 pub use command::{RestoreCommand, RestoreRequest, RestoreTarget};
-pub(crate) use lifecycle::{failed, hold_all, host_refusal, reconcile};
-pub(crate) use new_vm::with_addresses;
+pub(crate) use lifecycle::{ensure_not_stuck, failed, hold_all, host_refusal, reconcile};
 
 use std::{collections::BTreeMap, sync::Arc};
 

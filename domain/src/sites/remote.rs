@@ -263,7 +263,7 @@ impl State {
 
 /// Refuses a passive copy.
 pub(crate) fn ensure_active(vm: &Vm) -> Result<(), Rejected> {
-    let Some(Passive { peer, .. }) = vm.passive() else { return standby::ensure_connected(vm) };
+    let Some(Passive { peer, .. }) = vm.passive() else { return Ok(()) };
     let place = if vm.cloud_role().is_some() { "" } else { "in cluster " };
     let message = format!("VM {} is a passive copy; use the active VM {place}{peer}", vm.name);
     Err(Rejected::new(Reason::VmState, message))

@@ -22,7 +22,6 @@ const EXCEPTIONS: &[&str] = &[
     "fn cli: run",
     "fn cli: run",
     "fn domain: apply",
-    "fn domain: create_from",
     "fn domain: defaults",
     "fn domain: definition",
     "fn domain: record",

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{AdviceChange, AdviceMode, AdviceSubject, HostGoal, Shape, replace, resize};
 use crate::{
     State,
+    conflicts::Act,
     host::Capacity,
     id::{HostId, VmId},
     instance::Phase,
@@ -71,7 +72,7 @@ impl State {
             self.is_reachable(instance.ok_or("the VM is not running")?),
             "the VM's host is unreachable",
         )?;
-        let is_idle = vm::ensure_idle(vm).is_ok() && vm::ensure_no_disk_move(self, vm).is_ok();
+        let is_idle = self.ensure_allowed(vm, Act::Advise).is_ok();
         require(is_idle && self.secondary_of(vm.id).is_none(), "the VM is busy")
     }
 

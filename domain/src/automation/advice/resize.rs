@@ -8,7 +8,9 @@ use super::{
     run::{CHANGED_BY_USER, Progress, Runner},
 };
 use crate::{
-    Draft, State, admission,
+    Draft, State,
+    admission::{self, Admitted},
+    conflicts::Act,
     host::{Host, MachineRefusal, migration_refusal},
     id::{HostId, VmId},
     instance::{Instance, Phase, placement_refusal},
@@ -30,7 +32,8 @@ pub(super) fn with_size(vm: &Vm, size: &Shape) -> Vm {
 /// Returns the VM in another size, if admission and the project's quota allow that.
 pub(super) fn resized(state: &State, vm: &Vm, size: &Shape) -> Result<Vm, String> {
     let new = with_size(vm, size);
-    admission::admit(state, &vm.project, None, &new.spec, Some(vm)).map_err(|it| it.message)?;
+    admission::admit(state, &vm.project, None, &new.spec, Admitted::Vm(vm))
+        .map_err(|it| it.message)?;
     project::check_vm_quota(state, &new).map_err(|it| it.message)?;
     Ok(new)
 }
@@ -96,7 +99,7 @@ pub(super) fn begin(runner: &mut Runner, vm: &Vm, to: &Shape) -> Result<Progress
         return Ok(Progress::Continues);
     }
     let state = runner.draft.state();
-    require(vm::ensure_idle(vm).is_ok(), "the VM is busy")?;
+    require(state.ensure_allowed(vm, Act::Power).is_ok(), "the VM is busy")?;
     let new = resized(state, vm, to)?;
     if !fits_on_its_host(state, &new) {
         let may_move =

@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{HealthCheck, Membership, VmGroup};
 use crate::{
-    Draft, State, admission,
+    Draft, State,
+    admission::{self, Admitted},
     id::{Digest, ImageId, OperationId, VmId},
     limit,
     name::Name,
@@ -15,7 +16,7 @@ use crate::{
     principal::Principal,
     project::{self, Project, Quota},
     rejected::{Reason, Rejected, Violation},
-    vm::{self, Vm, VmSpec},
+    vm::{self, NewVm, Origin, Vm, VmSpec},
 };
 
 /// The hexadecimal digits that follow the group's name in a member's name.
@@ -118,17 +119,15 @@ pub(super) fn create_member(
     let (state, project) = (draft.state(), &group.project);
     if template.restricted {
         let offers = state.projects.get(project).map(|project| &project.offers);
-        admission::admit(state, project, offers, &template.spec, None)?;
+        admission::admit(state, project, offers, &template.spec, Admitted::Nothing)?;
         project::check_share::<Vm>(state, project, "VMs", limit::VMS_MAX)?;
     }
     let hash = Digest::fast_hash(&[id.as_untyped_uuid().as_bytes()]).to_string();
     let wanted = format!("{}-{}", group.name, &hash[..SUFFIX_LEN]);
     let name = Name::unused(&wanted, |name| state.vm_named(project, name).is_some());
-    vm::create(draft, id, project.clone(), name, template.spec.clone(), true, operation)?;
-    let member = Membership::new(group.id, template.version);
-    let vm = vm::find_vm(draft, id, None)?;
-    draft.put(Vm { group: Some(Box::new(member)), ..vm });
-    Ok(())
+    let (project, spec) = (project.clone(), template.spec.clone());
+    let origin = Origin::Member(Membership::new(group.id, template.version));
+    NewVm { id, project, name, spec, start: true, operation, origin }.create(draft).map(drop)
 }
 
 /// Checks a group's template and published ports. A full quota is no error: the group then waits.

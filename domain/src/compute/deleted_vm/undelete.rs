@@ -12,13 +12,13 @@ use crate::{
     limit,
     name::Name,
     network,
-    operation::{Kind, Operation},
+    operation::Operation,
     project,
     reconcile::Effect,
     rejected::{Reason, Rejected},
     snapshot::Snapshot,
     state::CHANGE_COUNT_GAP,
-    vm::{self, Desired, Restarts, Vm, VmSpec},
+    vm::{self, Desired, NewVm, Origin, Restarts, Vm, VmSpec},
     volume::{self, Attachment, Volume},
 };
 
@@ -47,9 +47,10 @@ pub(super) fn begin(
         return Err(refuse("unable to undelete VMs"));
     }
     let start = !stopped && matches!(old.desired, Desired::Running | Desired::Paused);
-    let (names, spec) = ((old.project.clone(), name), spec_for_undelete(draft, old));
-    vm::create_from(draft, old.id, names, spec, start, (operation, Kind::Create), Some(old))?;
-    let vm = with_old_disks(vm::find_vm(draft, old.id, None)?, row);
+    let (project, spec, origin) =
+        (old.project.clone(), spec_for_undelete(draft, old), Origin::Undeleted(old));
+    let vm = NewVm { id: old.id, project, name, spec, start, operation, origin }.create(draft)?;
+    let vm = with_old_disks(vm, row);
     // The row stays until here, so that its own disks count as free space.
     restore_volumes(draft, row, &vm, &host)?;
     draft.delete::<DeletedVm>(old.id);

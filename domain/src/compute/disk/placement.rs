@@ -5,11 +5,10 @@
 
 use super::DiskPlace;
 use crate::{
-    Draft, Feature, State,
+    Draft, Feature, State, hooks,
     host::{Capability, Host},
     id::{HostId, VmId},
     instance::Role,
-    remote, replica, restore,
     vm::Vm,
     volume::Volume,
 };
@@ -60,9 +59,7 @@ pub fn disk_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     staying
         .find_map(|volume| volume.host_refusal(host))
         .or_else(|| layer_refusal(state, vm, source?, host))
-        .or_else(|| remote::host_refusal(state, vm, host))
-        .or_else(|| restore::host_refusal(state, vm, host))
-        .or_else(|| replica::host_refusal(state, vm, host))
+        .or_else(|| hooks::host_refusal(state, vm, host))
 }
 
 /// The VM's host, if it can send snapshots and volumes along with the guest. No host can before protocol 6.

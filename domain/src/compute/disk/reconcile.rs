@@ -97,10 +97,7 @@ fn cancel_late_snapshot(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| !vm.deleting) else { return };
     let operation = vm.operation.and_then(|operation| state.operations.get(&operation));
-    if vm.restore.is_some()
-        || vm.incoming().is_some()
-        || operation.is_some_and(|it| it.kind == Kind::Snapshot)
-    {
+    if vm.is_receiving_disks() || operation.is_some_and(|it| it.kind == Kind::Snapshot) {
         return;
     }
     // A rollback's own snapshot is taken with the rollback.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::{Copies, CopyLocation, CopyReport, DiskMove, DiskOwner, DiskPlace, OwnsDisks};
 use crate::{
     Draft, State,
+    conflicts::Act,
     host::Capability,
     id::{HostId, OperationId},
     name::Name,
@@ -23,8 +24,7 @@ pub(crate) fn move_destination(
     pool: Option<Name>,
     copy: u64,
 ) -> Result<(HostId, CopyLocation), Rejected> {
-    vm::ensure_idle(vm)?;
-    vm::ensure_no_disk_move(state, vm)?;
+    state.ensure_allowed(vm, Act::MoveDisks)?;
     let refuse = |reason: &str| {
         let message = format!("the disks of VM {} cannot be moved: {reason}", vm.name);
         Rejected::new(Reason::VmState, message)
@@ -200,4 +200,15 @@ pub(crate) fn host_lost(draft: &mut Draft, host: HostId) {
         let reason = "the host that copied the disks was lost; move them again".to_owned();
         operation::end(draft, operation, Status::RolledBack, reason);
     }
+}
+
+/// Refuses while the VM's disks are being moved. A move can outlast its operation: after `vm stop --force` has ended
+/// the operation, the host finishes the move if it may have pivoted to the copy already.
+pub(crate) fn ensure_no_disk_move(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    let volume_moves = || state.volumes_of(vm.id).any(|volume| volume.copies.moving.is_some());
+    if vm.copies.moving.is_none() && !volume_moves() {
+        return Ok(());
+    }
+    let message = format!("the disks of VM {} are still being moved; try again later", vm.name);
+    Err(Rejected::new(Reason::VmBusy, message))
 }

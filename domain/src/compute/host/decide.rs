@@ -7,8 +7,9 @@ use super::{
     lease, pending_events, power, schedule, space, zone,
 };
 use crate::{
-    Draft, Feature, Fence, State, canary,
+    Draft, Feature, Fence, State,
     disk::DiskPlace,
+    hooks,
     id::{BootId, HostId, NodeId},
     label::LabelKey,
     limit,
@@ -283,7 +284,7 @@ fn remove(draft: &mut Draft, id: HostId) -> Result<(), Rejected> {
     draft.add_effect(Effect::DropHostFiles(id));
     draft.add_effect(Effect::HostRemoved(id, drain));
     draft.revoke_lease(id);
-    canary::host_removed(draft, id);
+    hooks::removing_host(draft, id);
     draft.delete::<Host>(id);
     draft.reply_object(Host::KIND, id);
     Ok(())

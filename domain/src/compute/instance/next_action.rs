@@ -3,10 +3,10 @@
 use super::{Instance, Phase, Role};
 use crate::{
     Feature, State,
+    hooks::{self, Stage, StartHold},
     id::VmId,
     limit,
     operation::{Status, Step},
-    remote,
     setting::Key,
     vm::{Desired, Vm},
 };
@@ -68,9 +68,9 @@ impl State {
             return Action::Idle;
         }
         let Some(vm) = self.vms.get(&instance.vm) else { return Action::Idle };
-        // Poll, because this host gets no event when the other instance changes.
-        if !vm.deleting && self.awaits_replacement(instance) {
-            return Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10);
+        let ask_features = |stage| hooks::next_action(self, vm, instance, stage);
+        if let Some(action) = ask_features(Stage::Release) {
+            return action;
         }
         if instance.keep_disks || (!vm.deleting && was_left_behind(vm, instance)) {
             return Action::ReleaseKeepingDisks;
@@ -91,7 +91,7 @@ impl State {
             Role::Retiring
                 if instance.phase == Phase::Yielded && self.is_active_lost(instance.vm) =>
             {
-                return Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10);
+                return self.poll();
             }
             // The migration may have ended differently in the lost part of the log, with the only disks here.
             Role::Retiring
@@ -102,7 +102,7 @@ impl State {
             Role::Retiring => return Action::Release,
         }
         if let Some(action) =
-            self.next_for_migrating(instance).or_else(|| remote::next_action(vm, instance))
+            self.next_for_migrating(instance).or_else(|| ask_features(Stage::Queue))
         {
             return action;
         }
@@ -112,9 +112,9 @@ impl State {
             return Action::Idle;
         }
         if self.may_run_elsewhere(instance) && instance.phase != Phase::Running {
-            return Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10);
+            return self.poll();
         }
-        if let Some(action) = self.next_for_restoring(instance, vm) {
+        if let Some(action) = ask_features(Stage::Desired) {
             return action;
         }
         self.next_with_changes(instance, vm)
@@ -164,19 +164,7 @@ impl State {
             (Phase::Arrived, _) => Action::Kill,
             (Phase::Reserved, _) => Action::Prepare,
             (Phase::Ready | Phase::Stopped, Desired::Running | Desired::Paused) => {
-                match vm.restarts.not_before_ms {
-                    _ if !vm.may_start() => Action::Idle,
-                    _ if self.awaits_standby(vm) || self.is_cutting_over(vm) => Action::Idle,
-                    not_before if not_before > self.now_ms => Action::Wait(not_before),
-                    // Poll, because this host gets no event when the other instance is removed, or a provider is
-                    // confirmed.
-                    _ if vm.pool.is_some() && self.may_write_elsewhere(vm.id)
-                        || self.possible_owner(vm).is_some() =>
-                    {
-                        Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10)
-                    }
-                    _ => Action::Start,
-                }
+                self.start_action(vm)
             }
             (Phase::Ready | Phase::Stopped, Desired::Stopped | Desired::Killed) => Action::Idle,
             (Phase::Running, Desired::Running) if instance.reboots < vm.reboots => {
@@ -204,6 +192,22 @@ impl State {
             }
             (Phase::Running | Phase::Paused, Desired::Killed) => Action::Kill,
         }
+    }
+
+    fn start_action(&self, vm: &Vm) -> Action {
+        match (hooks::start_hold(self, vm), vm.restarts.not_before_ms) {
+            (Some(StartHold::UntilEvent), _) => Action::Idle,
+            (_, not_before) if not_before > self.now_ms => Action::Wait(not_before),
+            (Some(StartHold::Polled), _) => self.poll(),
+            // This host gets no event when the other instance is removed.
+            (None, _) if vm.pool.is_some() && self.may_write_elsewhere(vm.id) => self.poll(),
+            (None, _) => Action::Start,
+        }
+    }
+
+    /// The action of a host that waits for a change which causes no event for it.
+    pub(crate) const fn poll(&self) -> Action {
+        Action::Wait(self.now_ms + limit::HOST_INSPECTION_MS / 10)
     }
 
     fn shutdown_action(&self, vm: &Vm) -> Action {

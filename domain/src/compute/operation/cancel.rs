@@ -2,11 +2,12 @@
 
 use super::{
     Kind, Operation, Status,
-    lifecycle::{end, is_handed_over, is_past_switch},
+    lifecycle::{end, is_past_switch},
     parent,
 };
 use crate::{
     Draft, disk,
+    hooks::is_handed_over,
     id::{OperationId, VmId},
     instance::Phase as InstancePhase,
     reconcile::Effect,

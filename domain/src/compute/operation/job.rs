@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::{Kind, Operation, Progress, Status, StepName, Subject, lifecycle, open};
-use crate::{Draft, State, id::OperationId, limit, rejected::Rejected, restore};
+use crate::{Draft, id::OperationId, limit, rejected::Rejected, restore};
 
 /// Builds the operation `id` on a backup or a store.
 pub(crate) fn open_job(
@@ -16,18 +16,6 @@ pub(crate) fn open_job(
     let opened = open::open_for_subject(draft, id, kind, kind.definition().class, subject, None)?;
     let opened = opened.at_step(StepName::Copy, draft.wall_ms());
     Ok(Operation { status: Status::Running, ready: true, ..opened })
-}
-
-/// Whether a node is working on the operation, or will. Such an operation has no deadline: the node ends a job that
-/// stalls.
-pub(super) fn is_attended(state: &State, operation: &Operation) -> bool {
-    let vm = operation.vm().and_then(|vm| state.vms.get(&vm));
-    let is_restoring = vm.is_some_and(|vm| vm.restore.is_some()) && operation.ready;
-    let is_leaving = vm.is_some_and(|vm| vm.is_in_transit()) && operation.ready;
-    operation.kind == Kind::StoreJob
-        || operation.kind == Kind::RemoteMigrate && is_leaving
-        || operation.kind == Kind::RestoreBackup && is_restoring
-        || operation.is_upload_in_progress(state)
 }
 
 fn unfinished_job(draft: &Draft, id: OperationId) -> Option<Arc<Operation>> {

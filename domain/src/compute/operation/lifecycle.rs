@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use newtype_uuid::GenericUuid;
 
-use super::{Kind, Operation, Status, Subject, job, kind, parent, step, stuck};
+use super::{Kind, Operation, Status, job, kind, parent, step, stuck};
 use crate::{
-    Draft, Feature, State, alert, backup, backup_store, disk,
+    Draft, Feature, State, disk, hooks,
     id::{OperationId, VmId},
     instance::{EndReason, Phase as InstancePhase},
     limit, migration,
@@ -206,7 +206,7 @@ pub(crate) fn expire(draft: &mut Draft) {
         let has_children =
             state.unfinished_children(id).next().is_some() && operation.kind != Kind::Drain;
         // A disk copy has no time limit; only failures end it.
-        let is_copying = operation.kind == Kind::Move || job::is_attended(state, &operation);
+        let is_copying = operation.kind == Kind::Move || hooks::is_attended(state, &operation);
         if operation.is_waiting() || has_children || is_copying {
             job::extend_deadline(draft, id);
             continue;
@@ -246,12 +246,6 @@ pub(super) fn has_moved(state: &State, operation: &Operation) -> bool {
     })
 }
 
-/// Whether a remote migration is past its switch.
-pub(super) fn is_handed_over(state: &State, operation: &Operation) -> bool {
-    let vm = operation.vm().and_then(|vm| state.vms.get(&vm));
-    vm.is_some_and(|vm| vm.was_handed_over_by(operation.id))
-}
-
 pub(super) fn is_past_switch(operation: &Operation) -> bool {
     operation.migration.as_ref().is_some_and(|migration| migration.step.is_past_switch())
 }
@@ -280,8 +274,8 @@ pub(crate) fn end(draft: &mut Draft, id: OperationId, status: Status, message: S
     }
 }
 
-/// Releases the VM, alerts or disks that an ended operation held.
-pub(crate) fn release_subject(draft: &mut Draft, ended: &Operation) {
+/// Releases the VM that an ended operation held.
+pub(crate) fn release_vm(draft: &mut Draft, ended: &Operation) {
     if let Some(vm) = ended.vm().and_then(|vm| draft.state().vms.get(&vm))
         && vm.operation == Some(ended.id)
     {
@@ -291,21 +285,6 @@ pub(crate) fn release_subject(draft: &mut Draft, ended: &Operation) {
             vm.migration_failed_ms = if is_done { 0 } else { draft.state().now_ms };
         }
         draft.put(vm);
-    }
-    if ended.kind == Kind::Rebuild {
-        vm::rebuild_ended(draft, ended);
-    }
-    if ended.kind == Kind::Notify {
-        alert::notification_ended(draft, ended.id, ended.status);
-    }
-    if ended.kind == Kind::Move {
-        disk::move_ended(draft, ended);
-    }
-    if let Subject::Backup { id, .. } = &ended.subject {
-        backup::operation_ended(draft, *id, &ended.message);
-    }
-    if let Subject::Store { name } = &ended.subject {
-        backup_store::operation_ended(draft, name, ended);
     }
 }
 

@@ -4,14 +4,15 @@ use std::sync::Arc;
 
 use super::{
     Class, Kind, Operation, Status, Subject,
-    lifecycle::{end, has_moved, is_handed_over},
+    lifecycle::{end, has_moved},
     queue, step, stuck,
 };
 use crate::{
     Draft, Feature, Revision, disk,
+    hooks::is_handed_over,
     id::{OperationId, VmId},
     limit, migration, project,
-    rejected::Rejected,
+    rejected::{Reason, Rejected},
     vm::Vm,
 };
 
@@ -166,4 +167,12 @@ fn supersede(draft: &mut Draft, vm: VmId, successor: OperationId) {
         let status = if has_taken_effect { Status::Done } else { Status::RolledBack };
         end(draft, operation, status, format!("overtaken by operation {successor}"));
     }
+}
+
+/// Refuses while the VM has an unfinished operation.
+pub(crate) fn ensure_none(vm: &Vm) -> Result<(), Rejected> {
+    let Some(operation) = vm.operation else { return Ok(()) };
+    let message =
+        format!("VM {} is busy with operation {operation}; wait for it or cancel it", vm.name);
+    Err(Rejected::new(Reason::VmBusy, message))
 }

@@ -2,7 +2,7 @@
 
 use super::{Project, ProjectCommand, create, find_project};
 use crate::{
-    Draft, credential, member,
+    Draft, hooks,
     name::Name,
     provider::Provider,
     reconcile::Effect,
@@ -61,8 +61,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
                 draft.add_effect(Effect::AdvicePolicySet(name.clone()));
             }
             if !new.may_have_credentials() {
-                credential::ensure_none_in_project(draft, &name)?;
-                member::ensure_none_in_project(draft, &name)?;
+                hooks::ensure_no_roles(draft, &name)?;
             }
             draft.reply_object(Project::KIND, &name);
             draft.put(new);

@@ -5,8 +5,9 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::{Purpose, Snapshot, SnapshotCommand, automatic};
 use crate::{
     Draft, Feature, Revision, State,
+    conflicts::Act,
     disk::{Layer, OwnsDisks, Rollback},
-    host::Capability,
+    hooks,
     id::{OperationId, VmId, VolumeId},
     limit,
     name::Name,
@@ -14,7 +15,6 @@ use crate::{
     project,
     reconcile::Effect,
     rejected::{Reason, Rejected},
-    standby,
     table::Resource,
     vm::{self, Failover, Vm},
 };
@@ -87,7 +87,7 @@ pub fn ensure_can_take(state: &State, vm: &Vm, is_automatic: bool) -> Result<(),
             return Err(Rejected::new(Reason::LimitReached, message));
         }
     }
-    ensure_modifiable(state, vm)
+    state.ensure_allowed(vm, Act::Snapshot)
 }
 
 /// Takes a snapshot in a new operation, and returns its layer.
@@ -124,19 +124,10 @@ fn delete(draft: &mut Draft, id: VmId, name: &Name) -> Result<(), Rejected> {
     let vm = vm::find_vm(draft, id, None)?;
     // The source decides about a copy's other snapshots.
     let is_diverged = draft.state().diverged_snapshots(id).any(|row| row.name == *name);
-    if is_diverged { vm::ensure_no_operation(&vm) } else { vm::ensure_idle(&vm) }?;
-    vm::ensure_no_disk_move(draft.state(), &vm)?;
+    let act = if is_diverged { Act::DeleteDivergedSnapshot } else { Act::DeleteSnapshot };
+    draft.state().ensure_allowed(&vm, act)?;
     let snapshot = find_snapshot(draft.state(), &vm, name)?;
-    standby::ensure_not_needed(&vm, &snapshot)?;
-    if let Some(clone) = draft.state().pending_clone_of(id, Some(snapshot.layer)) {
-        let message = format!("VM {} is still being cloned from it; try again later", clone.name);
-        return Err(Rejected::new(Reason::VmBusy, message));
-    }
-    let upload = draft.state().upload_of(id).filter(|row| snapshot.backup() == Some(row.id()));
-    if let Some(backup) = upload {
-        let message = format!("backup {} is being read from it; try again later", backup.id());
-        return Err(Rejected::new(Reason::VmBusy, message));
-    }
+    hooks::ensure_snapshot_unused(draft.state(), &vm, &snapshot)?;
     remove(draft, &snapshot);
     draft.add_effect(Effect::Reconfigure(id, None));
     Ok(())
@@ -204,19 +195,8 @@ impl Snapshot {
 /// The VM, if the layers of its disks can change now.
 fn modifiable_vm(draft: &Draft, id: VmId) -> Result<Vm, Rejected> {
     let vm = vm::find_vm(draft, id, None)?;
-    ensure_modifiable(draft.state(), &vm)?;
+    draft.state().ensure_allowed(&vm, Act::Snapshot)?;
     Ok(vm)
-}
-
-pub(crate) fn ensure_modifiable(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    vm::ensure_idle(vm)?;
-    vm::ensure_no_disk_move(state, vm)?;
-    let Some(host) = state.host_of(vm) else {
-        let message = format!("VM {} has no disks yet; wait until it has a host", vm.name);
-        return Err(Rejected::new(Reason::VmState, message));
-    };
-    host.require(Capability::Disks)?;
-    vm::ensure_no_rollback(vm)
 }
 
 pub(crate) fn check_limits(draft: &Draft, vm: &Vm) -> Result<(), Rejected> {
@@ -290,4 +270,16 @@ pub(crate) fn expire(draft: &mut Draft) {
             draft.put(Snapshot { until_ms, ..Snapshot::clone(&row) });
         }
     }
+}
+
+/// Refuses while a rollback is not finished. It can outlast its operation.
+pub(crate) fn ensure_no_rollback(vm: &Vm) -> Result<(), Rejected> {
+    if vm.rollback.is_none() {
+        return Ok(());
+    }
+    let message = format!(
+        "VM {} is not back at its snapshot yet; retry that operation, or wait for it",
+        vm.name
+    );
+    Err(Rejected::new(Reason::VmBusy, message))
 }

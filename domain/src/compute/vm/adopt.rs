@@ -9,10 +9,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Desired, Failover, Mac, Nic, Vm, VmSpec,
-    decide::{create, find_vm},
-};
+use super::{Desired, Failover, Mac, NewVm, Nic, Origin, Vm, VmSpec};
 use crate::{
     Draft,
     host::{Capability, Host},
@@ -56,11 +53,9 @@ pub(super) fn adopt(draft: &mut Draft, adoption: Adoption) -> Result<(), Rejecte
     let Adoption { vm: id, project, name, spec, macs, desired, host, instance, operation } =
         adoption;
     let (spec, machine_type) = split_machine_type(&spec);
-    create(draft, id, project, name, spec, desired != Desired::Stopped, operation)?;
-    let vm = find_vm(draft, id, None)?;
-    let macs = if machine_type.is_some() { vm.macs.clone() } else { macs };
-    // No seed: cloud-init would set the guest up again. No addresses: the guest stays on its host's NAT.
-    let vm = Vm { macs, addresses: Vec::new(), desired, adopted: true, seeded: false, ..vm };
+    let origin = Origin::Adopted(desired, machine_type.is_none().then_some(macs));
+    let start = desired != Desired::Stopped;
+    let vm = NewVm { id, project, name, spec, start, operation, origin }.create(draft)?;
     let state = draft.state();
     let target = state.hosts.get(&host).ok_or_else(|| Rejected::not_found(Host::KIND, host))?;
     let unfit_error = |reason: String| {
@@ -74,7 +69,6 @@ pub(super) fn adopt(draft: &mut Draft, adoption: Adoption) -> Result<(), Rejecte
         state.rental_for_adoption(&vm, target, &machine_type).map_err(unfit_error)
     });
     let rental = rental.transpose()?.map(Arc::new);
-    draft.put(vm);
     draft.add_effect(Effect::Adopt(PlacementProposal { vm: id, instance, host }, rental));
     Ok(())
 }

@@ -3,34 +3,29 @@
 mod clone;
 mod rename;
 
-use std::sync::Arc;
+pub(crate) use clone::ensure_not_cloned;
 
 use super::{
-    Desired, Restarts, Vm, VmCommand, VmSpec, adopt, awaits_failover, batch, delete, evacuate,
-    expiry, mac, rebuild, relocate, update::update,
+    Desired, NewVm, Origin, Vm, VmCommand, adopt, awaits_failover, batch, delete, evacuate, expiry,
+    rebuild, relocate, update::update,
 };
 use crate::{
-    Draft, Feature, Revision, State, admission,
-    disk::Copies,
-    host::Capability,
+    Draft, Feature, Revision,
+    conflicts::Act,
     id::{OperationId, VmId},
     instance::{Phase as InstancePhase, ensure_machine_exists, ensure_stoppable},
     limit,
-    name::Name,
-    network::{self, Previous},
     operation::{self, Kind},
-    pool::ensure_pool_capacity_for_vm,
-    project,
     reconcile::Effect,
-    rejected::{Reason, Rejected, Violation},
-    remote, vm_group,
+    rejected::{Reason, Rejected},
 };
 
 /// Dispatches a command to its handler.
 pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Rejected> {
     match command {
         VmCommand::Create { vm, project, name, spec, start, operation } => {
-            create(draft, vm, project, name, spec, start, operation)
+            let origin = Origin::Image;
+            NewVm { id: vm, project, name, spec, start, operation, origin }.create(draft).map(drop)
         }
         VmCommand::Clone { vm, snapshot, project, name, spec, start, operation } => {
             clone::begin(draft, vm, snapshot, project, name, spec, start, operation)
@@ -78,121 +73,6 @@ pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Reject
     }
 }
 
-pub(crate) fn create(
-    draft: &mut Draft,
-    id: VmId,
-    project: Name,
-    name: Name,
-    spec: Arc<VmSpec>,
-    start: bool,
-    operation: OperationId,
-) -> Result<(), Rejected> {
-    create_from(draft, id, (project, name), spec, start, (operation, Kind::Create), None)
-}
-
-/// Creates a VM. A clone of `source` uses its image, even if another image has that name by now.
-pub(crate) fn create_from(
-    draft: &mut Draft,
-    id: VmId,
-    (project, name): (Name, Name),
-    spec: Arc<VmSpec>,
-    start: bool,
-    (operation, kind): (OperationId, Kind),
-    source: Option<&Vm>,
-) -> Result<(), Rejected> {
-    let state = draft.state();
-    let offers = project::offers_for_caller(draft, &project)?;
-    if state.vm_named(&project, &name).is_some() {
-        return Err(Rejected::name_taken_in(&project, "VM", &name));
-    }
-    // An adopted guest brings its id along.
-    if state.deleted_vms.contains_key(&id) && source.is_none_or(|source| source.id != id) {
-        let message =
-            format!("a deleted VM has the id {id}; undelete it, or purge it and try again");
-        return Err(Rejected::new(Reason::NameTaken, message));
-    }
-    project::check_row_limit::<Vm>(
-        draft,
-        state.has(Feature::ProjectShares).then_some(&project),
-        "VMs",
-        limit::VMS_MAX,
-    )?;
-    if !start && spec.rent.as_ref().is_some_and(|rent| rent.spot) {
-        let message =
-            "is set, and a spot machine cannot be stopped; start the VM when you create it";
-        return Rejected::check_violations(vec![Violation::new("spec.rent.spot", message)]);
-    }
-    let undeleted = source.filter(|source| source.id == id);
-    // Only the source's image counts as already admitted. Everything else in the spec is checked.
-    let image_only_spec = || Arc::new(VmSpec::new(spec.image.clone(), 0, 0));
-    let source = source.map(|source| Vm { spec: image_only_spec(), ..source.clone() });
-    let image = admission::admit(state, &project, offers, &spec, source.as_ref())?;
-    let seeded = state.has(Feature::StoredMacs);
-    let macs = match undeleted {
-        Some(old) => mac::allocate_again(state, old, &spec.nics),
-        None if seeded => mac::allocate(state, id, None, &spec.nics),
-        None => Vec::new(),
-    };
-    let image_with_disk = state.images.get(&image).filter(|_| spec.uses_image_disk_size());
-    let image_disk_mib = image_with_disk.map_or(0, |image| image.disk_mib);
-    let (now, wall) = (state.now_ms, draft.wall_ms());
-    let desired = if start { Desired::Running } else { Desired::Stopped };
-    let mut vm = Vm {
-        id,
-        project,
-        name,
-        spec,
-        generation: 1,
-        image,
-        image_disk_mib,
-        desired,
-        desired_since_ms: now,
-        reboots: 0,
-        reset: false,
-        deleting: false,
-        retention: None,
-        undeleted_on: None,
-        restarts: Restarts::default(),
-        operation: None,
-        migration_failed_ms: 0,
-        stopping_since_ms: 0,
-        home: None,
-        restart_if_shut_down_until_ms: 0,
-        pool: None,
-        disks_created: false,
-        copies: Copies::default(),
-        macs,
-        addresses: Vec::new(),
-        seeded,
-        changes: 0,
-        rollback: None,
-        restore: None,
-        origin: None,
-        cloned: false,
-        adopted: false,
-        restored: false,
-        expiry_on_hold: false,
-        first_name: None,
-        rebuilt_from: None,
-        pending_rebuild: None,
-        group: None,
-        schedule: None,
-        remote: None,
-        placement_failure: None,
-        created_wall_ms: wall,
-        revision: Revision::ZERO,
-    };
-    project::check_vm_quota(state, &vm)?;
-    ensure_pool_capacity_for_vm(state, &vm)?;
-    network::assign(draft, &mut vm, undeleted.map_or(Previous::None, Previous::Row))?;
-    let opened = operation::open(draft, operation, kind, &vm)?;
-    draft.put(Vm { operation: Some(operation), ..vm });
-    draft.add_effect(Effect::BeginOperation(Box::new(opened)));
-    draft.reply_operation(operation);
-    draft.reply_object("vm", id);
-    Ok(())
-}
-
 /// The VM, unless it is being deleted or has changed since `etag`.
 pub(crate) fn find_vm(draft: &Draft, id: VmId, etag: Option<Revision>) -> Result<Vm, Rejected> {
     let vm = draft.state().vms.get(&id).ok_or_else(|| Rejected::not_found("VM", id))?;
@@ -201,49 +81,6 @@ pub(crate) fn find_vm(draft: &Draft, id: VmId, etag: Option<Revision>) -> Result
         return Err(Rejected::new(Reason::VmDeleting, format!("VM {} is being deleted", vm.name)));
     }
     Ok(Vm::clone(vm))
-}
-
-/// Refuses a VM that is busy, or is a passive copy.
-pub(crate) fn ensure_idle(vm: &Vm) -> Result<(), Rejected> {
-    remote::ensure_active(vm)?;
-    ensure_no_operation(vm)
-}
-
-/// Refuses while the VM has an unfinished operation, or a restore that is stuck.
-pub(crate) fn ensure_no_operation(vm: &Vm) -> Result<(), Rejected> {
-    if let Some(restore) = vm.restore.as_ref().filter(|_| vm.operation.is_none()) {
-        let (name, operation) = (&vm.name, restore.operation);
-        let message =
-            format!("VM {name} is not restored yet; retry or abandon operation {operation}");
-        return Err(Rejected::new(Reason::VmBusy, message));
-    }
-    let Some(operation) = vm.operation else { return Ok(()) };
-    let message =
-        format!("VM {} is busy with operation {operation}; wait for it or cancel it", vm.name);
-    Err(Rejected::new(Reason::VmBusy, message))
-}
-
-/// Refuses while a rollback is not finished. It can outlast its operation.
-pub(crate) fn ensure_no_rollback(vm: &Vm) -> Result<(), Rejected> {
-    if vm.rollback.is_none() {
-        return Ok(());
-    }
-    let message = format!(
-        "VM {} is not back at its snapshot yet; retry that operation, or wait for it",
-        vm.name
-    );
-    Err(Rejected::new(Reason::VmBusy, message))
-}
-
-/// Refuses while the VM's disks are being moved. A move can outlast its operation: after `vm stop --force` has ended
-/// the operation, the host finishes the move if it may have pivoted to the copy already.
-pub(crate) fn ensure_no_disk_move(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    let volume_moves = || state.volumes_of(vm.id).any(|volume| volume.copies.moving.is_some());
-    if vm.copies.moving.is_none() && !volume_moves() {
-        return Ok(());
-    }
-    let message = format!("the disks of VM {} are still being moved; try again later", vm.name);
-    Err(Rejected::new(Reason::VmBusy, message))
 }
 
 fn set_power_state(
@@ -261,13 +98,8 @@ fn set_power_state(
         return Err(Rejected::new(Reason::VmState, message));
     }
     if kind != Kind::Kill {
-        ensure_idle(&vm)?;
-    }
-    if kind == Kind::Pause
-        && let Some(host) = draft.state().host_of(&vm)
-    {
-        host.require(Capability::Pause)?;
-        vm_group::ensure_not_replaceable(draft.state(), &vm)?;
+        let act = if kind == Kind::Pause { Act::Pause } else { Act::Power };
+        draft.state().ensure_allowed(&vm, act)?;
     }
     if matches!(kind, Kind::Stop | Kind::Kill) {
         ensure_stoppable(draft.state(), &vm)?;
@@ -287,7 +119,7 @@ fn reboot(
 ) -> Result<(), Rejected> {
     let mut vm = find_vm(draft, id, None)?;
     if !force {
-        ensure_idle(&vm)?;
+        draft.state().ensure_allowed(&vm, Act::Power)?;
     }
     let instance =
         draft.state().instance_of(id).filter(|instance| instance.phase == InstancePhase::Running);

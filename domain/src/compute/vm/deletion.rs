@@ -13,15 +13,16 @@ use super::{
     decide::{find_vm, set_desired_state},
 };
 use crate::{
-    Draft, Feature, Revision, State, deleted_vm,
+    Draft, Feature, Revision, State,
+    conflicts::Act,
+    deleted_vm,
     disk::{self, CopyLocation, DiskPlace, OwnsDisks},
+    hooks,
     host::Evidence,
     id::{OperationId, VmId},
     instance::{self, Instance, RemovalProof},
-    network,
     operation::{self, Kind, Status},
     rejected::{Reason, Rejected},
-    remote, snapshot, volume,
 };
 
 /// Deletes a VM by a new operation. With `now`, it cannot be undeleted.
@@ -35,15 +36,15 @@ pub(crate) fn delete(
     let vm = find_vm(draft, id, etag)?;
     ensure_deletable(draft.state(), &vm)?;
     // An undelete would make a passive copy a second active VM.
-    let is_retained = !now && vm.passive().is_none();
+    let is_retained = !now && !vm.is_passive();
     let retention = deleted_vm::retention_for(draft.state(), &vm).filter(|_| is_retained);
     set_desired_state(draft, Vm { retention, ..vm }, operation, Kind::Delete, mark_deleting)
 }
 
 /// Refuses if the VM is protected, is being cloned, or is on its way to another cluster.
 pub(super) fn ensure_deletable(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    remote::ensure_deletable(vm)?;
-    if vm.spec.deletion_protection && vm.passive().is_none() {
+    state.ensure_allowed(vm, Act::Delete)?;
+    if vm.spec.deletion_protection && !vm.is_passive() {
         let message = format!(
             "VM {} is protected; update it with `--deletion-protection false` first",
             vm.name
@@ -88,11 +89,7 @@ pub(crate) fn continue_deletion(draft: &mut Draft, id: VmId) {
         return remove_files(draft, &vm);
     }
     draft.delete::<Vm>(id);
-    deleted_vm::record(draft, &vm);
-    snapshot::remove_all(draft, id);
-    volume::vm_deleted(draft, id);
-    network::vm_deleted(draft, id);
-    operation::vm_deleted(draft, id, vm.operation);
+    hooks::vm_deleted(draft, &vm);
 }
 
 /// Deletes the rows of instances on machines that are known to be powered off, because no node can release them.

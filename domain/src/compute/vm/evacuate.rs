@@ -1,12 +1,9 @@
 //! Starts migrations for users and drains, and checks whether a VM can be migrated.
 
-use super::{
-    Desired, Vm,
-    decide::{ensure_no_disk_move, ensure_no_operation, find_vm},
-    vm_demand_refusal,
-};
+use super::{Desired, Vm, decide::find_vm, vm_demand_refusal};
 use crate::{
     Draft, Feature, State,
+    conflicts::Act,
     disk::migration_blocker,
     host::{Capability, Schedule, migration_refusal},
     id::{HostId, OperationId, VmId},
@@ -15,7 +12,6 @@ use crate::{
     operation::{self, CopyOverrides, Kind, Migration, Operation, StepName},
     reconcile::Effect,
     rejected::{Reason, Rejected},
-    remote,
 };
 
 /// Higher than the default priority of migrations that users request.
@@ -69,10 +65,7 @@ pub(super) fn migrate(
 /// If it is busy, pinned, bound to its host by its disks or not in its desired state, or if its host is unreachable or
 /// cannot migrate.
 pub fn ensure_migratable(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    // A passive copy must not block the drain of its host.
-    ensure_no_operation(vm)?;
-    remote::ensure_not_in_transit(vm)?;
-    ensure_no_disk_move(state, vm)?;
+    state.ensure_allowed(vm, Act::Migrate)?;
     if !state.instance_of(vm.id).is_some_and(|instance| can_migrate(instance.phase, vm.desired)) {
         let message = format!(
             "VM {} is {}; only a running, paused or stopped VM can be migrated",

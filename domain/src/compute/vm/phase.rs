@@ -48,7 +48,7 @@ impl State {
         if vm.deleting {
             return Phase::Deleting;
         }
-        if vm.passive().is_some() {
+        if vm.is_passive() {
             return Phase::Passive;
         }
         let Some(instance) = self.instance_of(vm.id) else { return Phase::Pending };

@@ -12,7 +12,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{UserData, Vm, VmSpec, decide::find_vm, update::ensure_fits};
 use crate::{
-    Draft, Revision, State, admission,
+    Draft, Revision, State,
+    admission::{self, Admitted},
+    conflicts::Act,
     disk::{Layer, Rollback},
     host::Capability,
     id::{ImageId, OperationId, VmId},
@@ -24,7 +26,7 @@ use crate::{
     project,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
-    snapshot, vm_group,
+    snapshot,
 };
 
 /// A rebuild that waits until the node of the VM's host has the image. It has not changed the VM yet.
@@ -49,7 +51,7 @@ pub(super) fn begin(
 ) -> Result<(), Rejected> {
     let (state, old) = (draft.state(), find_vm(draft, id, etag)?);
     let name = image.unwrap_or_else(|| old.spec.image.clone());
-    vm_group::ensure_not_member(state, &old, "change the group's template instead")?;
+    state.ensure_allowed(&old, Act::Rebuild)?;
     ensure_rebuildable(state, &old)?;
     let image = state.image_in(&old.project, &name).cloned();
     let image = image.ok_or_else(|| Rejected::not_found("image", &name))?;
@@ -58,7 +60,7 @@ pub(super) fn begin(
     let user_data = user_data.unwrap_or_else(|| old.spec.user_data.clone());
     let vm = rebuilt(&old, &image, user_data.clone());
     let offers = project::offers_for_caller(draft, &old.project)?;
-    admission::admit(state, &old.project, offers, &vm.spec, Some(&old))?;
+    admission::admit(state, &old.project, offers, &vm.spec, Admitted::Vm(&old))?;
     check_capacity(draft, &old, &vm)?;
     let opened = operation::open(draft, operation, Kind::Rebuild, &old)?;
     if host_has_image(state, &old, &image) {
@@ -187,7 +189,7 @@ fn ensure_rebuildable(state: &State, vm: &Vm) -> Result<(), Rejected> {
         return refuse(Reason::VmState, "its disks were adopted; create a new VM");
     }
     state.host_of(vm).map_or(Ok(()), |host| host.require(Capability::Rebuild))?;
-    snapshot::ensure_modifiable(state, vm)?;
+    state.ensure_allowed(vm, Act::Snapshot)?;
     let instance = state.instance_of(vm.id);
     if !instance.is_some_and(|it| state.is_reachable(it) && it.phase.has_disks()) {
         let why =

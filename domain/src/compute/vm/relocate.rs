@@ -2,7 +2,8 @@
 
 use super::{Desired, Firmware, Vm, VmSpec, decide::find_vm, update::ensure_fits};
 use crate::{
-    Draft, State, admission,
+    Draft, State,
+    admission::{self, Admitted},
     disk::{self, DiskMove, OwnsDisks},
     id::{OperationId, VmId},
     name::Name,
@@ -33,7 +34,7 @@ pub(super) fn begin(
     ensure_movable(state, &vm)?;
     let spec = VmSpec { pool, ..VmSpec::clone(&vm.spec) };
     let offers = project::offers_for_caller(draft, &vm.project)?;
-    admission::admit(state, &vm.project, offers, &spec, Some(&vm))?;
+    admission::admit(state, &vm.project, offers, &spec, Admitted::Vm(&vm))?;
     let moving = DiskMove { operation, host, to, may_pivot: false };
     let fits = |state: &State, copies| ensure_fits(state, &Vm { copies, ..vm.clone() });
     let open = |draft: &Draft| operation::open_vm_disk_move(draft, operation, &vm);

@@ -3,15 +3,13 @@
 use std::sync::Arc;
 
 use super::{
-    Failover, SpecPatch, Vm, VmSpec,
-    bridge::bridge_refusal,
-    cpu::model_refusal,
-    decide::{ensure_idle, ensure_no_disk_move, find_vm},
+    Failover, SpecPatch, Vm, VmSpec, bridge::bridge_refusal, cpu::model_refusal, decide::find_vm,
     mac, mutability,
 };
 use crate::{
-    Draft, Feature, Revision, State, admission,
-    advice::AdviceSubject,
+    Draft, Feature, Revision, State,
+    admission::{self, Admitted},
+    conflicts::Act,
     cost,
     host::Capability,
     id::VmId,
@@ -21,7 +19,6 @@ use crate::{
     project,
     reconcile::{Effect, Recheck},
     rejected::{Reason, Rejected},
-    remote, vm_group,
 };
 
 pub(super) fn update(
@@ -31,35 +28,30 @@ pub(super) fn update(
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
     let old = find_vm(draft, id, etag)?;
-    remote::ensure_active(&old)?;
-    remote::ensure_not_in_transit(&old)?;
+    draft.state().ensure_allowed(&old, Act::Update)?;
     let mut vm = old.clone();
     let spec = patch.apply(&vm.spec);
-    check_member(draft.state(), &vm, &spec)?;
+    check_spec_change(draft.state(), &vm, &spec)?;
     let change = mutability::check(&vm.spec, &spec, can_reconfigure(draft.state(), &vm, &spec))?;
     if change.reconfigure {
         mutability::check_disks(&vm, &spec)?;
-        ensure_idle(&vm)?;
-        ensure_no_disk_move(draft.state(), &vm)?;
+        draft.state().ensure_allowed(&vm, Act::Reconfigure)?;
     }
     if spec.placement.has_demands() && !spec.placement.has_same_demands(&vm.spec.placement) {
-        // The target of a move in progress was checked against the old rules.
-        ensure_not_moving(draft.state(), &vm)?;
+        draft.state().ensure_allowed(&vm, Act::ChangePlaces)?;
     }
     if spec.failover != vm.spec.failover {
         check_failover_mode(draft.state(), &vm, &spec)?;
     }
     let offers = project::offers_for_caller(draft, &vm.project)?;
-    admission::admit(draft.state(), &vm.project, offers, &spec, Some(&vm))?;
+    admission::admit(draft.state(), &vm.project, offers, &spec, Admitted::Vm(&vm))?;
     draft.reply_object("vm", id);
     if spec == *vm.spec {
         return Ok(());
     }
     check_hardware(draft.state(), &vm, &spec)?;
     if change.next_start {
-        if draft.state().migration_of(id).is_some() {
-            ensure_idle(&vm)?;
-        }
+        draft.state().ensure_allowed(&vm, Act::Resize)?;
         vm.generation += 1;
     }
     if spec.root_disk_mib > 0 {
@@ -92,26 +84,16 @@ pub(super) fn update(
     Ok(())
 }
 
-/// Refuses while a migration, a move of disks or advice may take the VM elsewhere.
-fn ensure_not_moving(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    let advice = state.running_advice_about(AdviceSubject::Vm(vm.id));
-    if state.migration_of(vm.id).is_some() || advice.is_some() {
-        ensure_idle(vm)?;
-    }
-    ensure_no_disk_move(state, vm)
-}
-
-/// Refuses to change more than the labels and the description of a group's member.
-fn check_member(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
+/// Refuses to change more than the labels and the description, unless that is allowed.
+fn check_spec_change(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
     let rest = |spec: &VmSpec| VmSpec {
         labels: Default::default(),
         description: String::new(),
         ..spec.clone()
     };
-    if vm.group.is_none() || rest(spec) == rest(&vm.spec) {
-        return Ok(());
-    }
-    vm_group::ensure_not_member(state, vm, "change the group's template instead")
+    // Comparing the specs is slower than the check.
+    let allowed = state.ensure_allowed(vm, Act::ChangeSpec);
+    allowed.or_else(|refusal| if rest(spec) == rest(&vm.spec) { Ok(()) } else { Err(refusal) })
 }
 
 /// Gives the NICs of a VM that has its new spec their MAC and IP addresses, and checks that its host can connect them.

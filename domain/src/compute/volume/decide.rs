@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::{Attachment, Volume, VolumeCommand, deletion::delete, relocate};
 use crate::{
     Draft, Feature, Revision, State,
+    conflicts::Act,
     disk::{self, Copies, DiskPlace, Layer},
     host::{Capability, Host},
     id::{OperationId, VmId, VolumeId},
@@ -16,7 +17,6 @@ use crate::{
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     vm::{self, Vm},
-    vm_group,
 };
 
 pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Rejected> {
@@ -164,7 +164,7 @@ fn update(
     }
     let grows = old.attached.filter(|_| size_mib > old.size_mib);
     if let Some(attached) = grows {
-        vm::ensure_idle(&vm::find_vm(draft, attached.vm, None)?)?;
+        state.ensure_allowed(&vm::find_vm(draft, attached.vm, None)?, Act::ChangeVolume)?;
         draft.add_effect(Effect::Reconfigure(attached.vm, None));
     }
     draft.put(new);
@@ -195,17 +195,9 @@ fn attach(
         return Err(in_use_error(state, &old, attached.vm));
     }
     let vm = vm::find_vm(draft, vm, None)?;
-    vm::ensure_idle(&vm)?;
-    vm_group::ensure_not_replaceable(state, &vm)?;
-    let host = state.host_of(&vm).cloned().ok_or_else(|| {
-        let message = format!("VM {} has no host yet; attach the volume once it has one", vm.name);
-        Rejected::new(Reason::VmState, message)
-    })?;
-    host.require(Capability::Disks)?;
-    if state.has(Feature::SnapshotVolumes) {
-        // The rollback would restore the volume too, without a snapshot of its present data.
-        vm::ensure_no_rollback(&vm)?;
-    }
+    state.ensure_allowed(&vm, Act::AttachVolume)?;
+    let host =
+        state.host_of(&vm).cloned().ok_or_else(|| Rejected::not_found("host of VM", &vm.name))?;
     let current = old.attached.filter(|_| state.has(Feature::SnapshotVolumes));
     if current.is_none() && state.volumes_of(vm.id).count() >= limit::VOLUMES_PER_VM_MAX {
         let message = format!(
@@ -312,7 +304,7 @@ fn detach(draft: &mut Draft, id: VolumeId, operation: OperationId) -> Result<(),
         return Err(Rejected::new(Reason::VmState, message));
     };
     let vm = vm::find_vm(draft, attached.vm, None)?;
-    vm::ensure_idle(&vm)?;
+    draft.state().ensure_allowed(&vm, Act::ChangeVolume)?;
     let opened = operation::open(draft, operation, Kind::Detach, &vm)?;
     let attached = Some(Attachment { detach_change: Some(vm.changes + 1), ..attached });
     draft.put(Volume { attached, ..Volume::clone(&volume) });

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use crate::{
     Draft,
-    advice::{self, AdviceSubject},
+    advice::{self},
     alert, backup_store, canary, cluster, cost, credential,
     data_key::Resealed,
     deleted_vm,
     disk::{self, CopyReport, DiskOwner, Rollback},
-    host,
+    hooks, host,
     id::{BackupId, HostId, ImageId, NodeId, OperationId, ProviderId, TokenId, VmId},
     image,
     instance::{self, EndReason, Liveness, ObservedState, PlacementProposal, ReportSummary},
@@ -22,7 +22,7 @@ use crate::{
     project,
     provider::{self, NewZone},
     rental::Rental,
-    replica, setting, snapshot, token, vm, volume,
+    setting, snapshot, token, vm, volume,
 };
 
 /// A change that a handler requests in other rows, with the data needed to apply it.
@@ -275,17 +275,10 @@ impl Effect {
             Effect::CopyRemoved(owner, copy, place) => {
                 disk::copy_removed(draft, owner, |location| location.matches(copy, place));
             }
-            Effect::HostRemoved(id, drain) => {
-                operation::host_removed(draft, id, drain);
-                cost::host_removed(draft, id);
-                advice::subject_changed(draft, AdviceSubject::Host(id));
-                replica::host_removed(draft, id);
-                draft.delete::<network::HostLink>(id);
-                location::forget_removed_origins(draft);
-            }
+            Effect::HostRemoved(id, drain) => hooks::host_removed(draft, id, drain),
             Effect::BeginOperation(operation) => operation::accept(draft, *operation),
             Effect::ResumeOperation(operation) => operation::occupy_vm(draft, operation),
-            Effect::OperationEnded(operation) => operation::release_subject(draft, &operation),
+            Effect::OperationEnded(operation) => hooks::operation_ended(draft, &operation),
             Effect::RestoreDesired(operation) => vm::restore_desired(draft, &operation),
             Effect::RollBackMigration(vm, reason) => {
                 migration::mark_rolling_back(draft, vm, &reason);

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{HostPrice, HostPricePatch, PowerPrice, host_share::bill_hosts_until_now};
 use crate::{
-    Draft, Revision, advice,
+    Draft, Revision, hooks,
     host::Host,
     id::HostId,
     limit,
@@ -38,7 +38,7 @@ impl ResourceCommand for CostCommand {
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
-        advice::recheck_savings(draft);
+        hooks::changing_prices(draft);
         match self {
             CostCommand::SetHostPrices { hosts, patch } => set_host_prices(draft, &hosts, patch),
             CostCommand::SetPowerPrice { micros_per_kwh } => set_power_price(draft, micros_per_kwh),

@@ -323,3 +323,11 @@ impl State {
         parents.max_by_key(|(_, layer)| *layer)
     }
 }
+
+/// Refuses while a backup is being read from the snapshot.
+pub(crate) fn ensure_not_uploaded(state: &State, row: &Snapshot) -> Result<(), Rejected> {
+    let upload = state.upload_of(row.vm).filter(|backup| row.backup() == Some(backup.id()));
+    let Some(backup) = upload else { return Ok(()) };
+    let message = format!("backup {} is being read from it; try again later", backup.id());
+    Err(Rejected::new(Reason::VmBusy, message))
+}

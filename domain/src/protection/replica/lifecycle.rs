@@ -64,8 +64,7 @@ pub(super) fn change(draft: &mut Draft, vm: VmId, edit: impl FnOnce(&State, &mut
 impl State {
     /// Whether a policy replicates the VM, or its failover needs that.
     pub(super) fn wants_replica(&self, vm: &Vm) -> bool {
-        vm.spec.restarts_from_replica() && vm.passive().is_none()
-            || self.replica_policy_of(vm).is_some()
+        vm.spec.restarts_from_replica() && !vm.is_passive() || self.replica_policy_of(vm).is_some()
     }
 
     /// Whether the VM needs [`ApplyPolicies`](super::ReplicaCommand::ApplyPolicies).

@@ -6,6 +6,7 @@ use super::{Mode, Restore, RestoreRequest, RestoreTarget, new_vm};
 use crate::{
     Draft, Revision, State,
     backup::{self, Manifest, VolumeManifest},
+    conflicts::Act,
     disk::{Copies, DiskId, Layer},
     host::{Capability, Host},
     id::VmId,
@@ -16,7 +17,6 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     snapshot,
     vm::{self, Vm},
-    vm_group,
     volume::{self, Attachment, Volume},
 };
 
@@ -73,9 +73,7 @@ fn find_target(draft: &Draft, source: &Source, id: VmId) -> Result<(Vm, Arc<Host
         return Err(Rejected::new(Reason::NotFound, message));
     }
     let vm = vm::find_vm(draft, id, None)?;
-    vm::ensure_idle(&vm)?;
-    vm::ensure_no_disk_move(state, &vm)?;
-    vm::ensure_no_rollback(&vm)?;
+    state.ensure_allowed(&vm, Act::Restore)?;
     let is_usable = state.instance_of(id).is_some_and(|instance| {
         state.is_reachable(instance) && instance.phase.has_disks() && instance.changes >= vm.changes
     });
@@ -94,7 +92,7 @@ fn find_target(draft: &Draft, source: &Source, id: VmId) -> Result<(Vm, Arc<Host
 fn in_place(draft: &mut Draft, source: &Source) -> Result<(), Rejected> {
     let manifest = source.manifest;
     let (vm, _) = find_target(draft, source, manifest.vm)?;
-    vm_group::ensure_not_member(draft.state(), &vm, "restore to a new VM instead")?;
+    draft.state().ensure_allowed(&vm, Act::RestoreInPlace)?;
     let attached = draft.state().disks_of(&vm).volumes;
     let exists = |disk: &DiskId| match disk {
         DiskId::Root | DiskId::Data(_) => true,

@@ -30,7 +30,7 @@ fn pending_volumes(state: &State, vm: VmId) -> Vec<Arc<Volume>> {
 
 /// Returns why a VM cannot be restored or received on a host, as a phrase for a placement summary.
 pub(crate) fn host_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
-    if vm.restore.is_none() && vm.incoming().is_none() {
+    if !vm.is_receiving_disks() {
         return None;
     }
     if !host.supports(Capability::Backup) {
@@ -185,4 +185,14 @@ fn undo(draft: &mut Draft, vm: &Vm, restore: &Restore) {
             disk::request_change(draft, vm.id, Some(rollback));
         }
     }
+}
+
+/// Refuses while the VM has a restore whose operation is stuck.
+pub(crate) fn ensure_not_stuck(vm: &Vm) -> Result<(), Rejected> {
+    let Some(restore) = vm.restore.as_ref().filter(|_| vm.operation.is_none()) else {
+        return Ok(());
+    };
+    let (name, operation) = (&vm.name, restore.operation);
+    let message = format!("VM {name} is not restored yet; retry or abandon operation {operation}");
+    Err(Rejected::new(Reason::VmBusy, message))
 }

@@ -1,6 +1,6 @@
 //! Creates the VM, volumes and image that a backup describes. The VM is admitted like any other.
 
-use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     Mode,
@@ -14,11 +14,9 @@ use crate::{
     label::LabelKey,
     limit,
     name::Name,
-    network::{self, Previous},
-    operation::Kind,
     project,
     rejected::{Rejected, Violation},
-    vm::{self, Failover, Mac, Nic, RunPolicy, Vm, VmSpec},
+    vm::{Failover, NewVm, Origin, Predecessor, RunPolicy, Vm, VmSpec},
     volume,
 };
 
@@ -63,31 +61,14 @@ fn create_vm(
     check_spec(manifest, spec)?;
     let (id, image) = (request.new_vm, image_for(draft, request, manifest, &project)?);
     let spec = Arc::new(VmSpec { image, ..spec.clone() });
-    let operation = (request.operation, Kind::RestoreBackup);
-    vm::create_from(draft, id, (project, name), spec, start, operation, None)?;
-    let (seeded, adopted) = (manifest.seeded, manifest.adopted);
-    let vm = Vm { seeded, adopted, ..vm::find_vm(draft, id, None)? };
-    with_addresses(draft, vm, &manifest.macs, &manifest.addresses)
-}
-
-/// Returns a new VM as the replacement of another, with that one's addresses if they are free. Guests bind their network
-/// configuration to MAC addresses.
-pub(crate) fn with_addresses(
-    draft: &mut Draft,
-    vm: Vm,
-    macs: &[Mac],
-    addresses: &[Ipv4Addr],
-) -> Result<Vm, Rejected> {
-    let state = draft.state();
-    let are_free = || macs.iter().all(|mac| vm.macs.contains(mac) || !state.has_mac(*mac));
-    let is_wanted = |(nic, mac): (&Nic, &Mac)| nic.mac.is_none_or(|fixed| fixed == *mac);
-    let keeps_macs = vm.spec.nics.len() == macs.len()
-        && vm.spec.nics.iter().zip(macs).all(is_wanted)
-        && are_free();
-    let macs = if keeps_macs { macs.to_vec() } else { vm.macs };
-    let mut vm = Vm { macs, restored: true, ..vm };
-    network::assign(draft, &mut vm, Previous::Backup(addresses))?;
-    Ok(vm)
+    let origin = Origin::Backup(Predecessor {
+        first_name: None,
+        seeded: manifest.seeded,
+        adopted: manifest.adopted,
+        macs: &manifest.macs,
+        addresses: &manifest.addresses,
+    });
+    NewVm { id, project, name, spec, start, operation: request.operation, origin }.create(draft)
 }
 
 /// Creates the backup's volumes, changed by `adapt`, and stores the restore in the VM.
@@ -117,8 +98,7 @@ fn add_disks(
         disks.insert(DiskId::Volume(id), DiskId::Volume(old.id));
     }
     draft.reply_object("vm", vm.id);
-    // A count above 0 marks the disks as different from what the spec describes.
-    draft.put(Vm { restore: Some(source.restore(Mode::NewVm, disks)), changes: 1, ..vm });
+    draft.put(Vm { restore: Some(source.restore(Mode::NewVm, disks)), ..vm });
     Ok(())
 }
 

@@ -4,7 +4,9 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{BootDisk, CloudMigration, Options, Place, Role, Rounds, Step};
 use crate::{
-    Draft, Revision, State, admission,
+    Draft, Revision, State,
+    admission::{self, Admitted},
+    conflicts::Act,
     health_check::HealthCheck,
     host::Host,
     id::{HostId, OperationId, VmId},
@@ -21,8 +23,7 @@ use crate::{
     rental::Rental,
     snapshot,
     standby::EXEMPT_LABEL,
-    vm::{self, Desired, Failover, Firmware, Network, Nic, Vm, VmSpec},
-    vm_group,
+    vm::{self, Desired, Failover, Firmware, Network, NewVm, Nic, Origin, Vm, VmSpec},
 };
 
 /// The expected result of a cloud migration.
@@ -155,9 +156,7 @@ impl State {
         to: &Place,
         image: Option<&Name>,
     ) -> Result<Estimate, Rejected> {
-        vm::ensure_idle(vm)?;
-        remote::ensure_not_in_transit(vm)?;
-        vm_group::ensure_not_member(self, vm, "let the group rent its members instead")?;
+        self.ensure_allowed(vm, Act::CloudMigrate)?;
         if let Some(reason) = self.cloud_obstacle(vm, to) {
             return Err(refusal(vm, to, &reason));
         }
@@ -170,7 +169,7 @@ impl State {
         let disk_mib = disk_mib.max(machine.map_or(0, |it| it.disk_mib));
         let disk = BootDisk { size_bytes: u64::from(disk_mib) << 20, is_uefi: false };
         let spec = Arc::new(self.target_spec(vm, to, image, disk));
-        let image = admission::admit(self, &vm.project, None, &spec, None)?;
+        let image = admission::admit(self, &vm.project, None, &spec, Admitted::Nothing)?;
         if to.rent().is_none() && self.images.get(&image).is_none_or(|it| !boots_from_disk(it)) {
             return Err(refusal(
                 vm,
@@ -332,18 +331,16 @@ pub(super) fn create_target(draft: &mut Draft, row: &CloudMigration) -> Result<(
     let (source, state) = (vm::find_vm(draft, row.source, None)?, draft.state());
     let Options { to, image, .. } = &*row.options;
     let spec = Arc::new(state.target_spec(&source, to, image.as_ref(), row.disk));
-    let name = (row.project.clone(), side_name(state, row, "at"));
-    vm::create_from(
-        draft,
-        row.target,
-        name,
+    let new = NewVm {
+        id: row.target,
+        project: row.project.clone(),
+        name: side_name(state, row, "at"),
         spec,
-        to.rent().is_some(),
-        (row.creation, Kind::Create),
-        None,
-    )?;
-    let first_name = Some(source.launch_name().clone());
-    let target = Vm { first_name, restored: true, ..vm::find_vm(draft, row.target, None)? };
+        start: to.rent().is_some(),
+        operation: row.creation,
+        origin: Origin::Cloud(&source),
+    };
+    let target = new.create(draft)?;
     let target = remote::make_passive(draft, &target, row.name.clone(), Content::Image);
     draft.put(target.with_remote(|remote| remote.cloud = Some((row.id, Role::Target))));
     Ok(())

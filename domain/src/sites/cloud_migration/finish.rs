@@ -9,6 +9,7 @@ use super::{
 };
 use crate::{
     Draft, State,
+    conflicts::Act,
     id::VmId,
     instance::Phase,
     limit,
@@ -194,7 +195,7 @@ pub(crate) fn activate(draft: &mut Draft, vm: &Vm) -> Result<(), Rejected> {
         draft.step(|draft| return_to_source(draft, row, &reason));
         return Ok(());
     }
-    remote::ensure_not_in_transit(vm)?;
+    state.ensure_allowed(vm, Act::Activate)?;
     let is_reachable = |it: &Vm| state.instance_of(it.id).is_none_or(|it| state.is_reachable(it));
     if let Some(running) =
         successor(state, &row).filter(|it| !is_off(state, it) && is_reachable(it))

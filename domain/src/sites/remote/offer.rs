@@ -13,13 +13,12 @@ use crate::{
     image::Image,
     limit,
     name::Name,
-    operation::Kind,
     reconcile::Effect,
     rejected::{Reason, Rejected},
     resource::ResourceCommand,
     restore,
     snapshot::{self, Snapshot},
-    vm::{self, SpecPatch, Vm, VmCommand, VmSpec},
+    vm::{self, NewVm, Origin, Predecessor, SpecPatch, Vm, VmCommand, VmSpec},
     volume::VolumeCommand,
 };
 
@@ -31,18 +30,23 @@ impl Receiver {
             return Err(Rejected::new(Reason::NameTaken, message));
         }
         self.check_image(draft, offer)?;
-        let (name, spec) = ((self.project.clone(), offer.name.clone()), offer.spec.clone());
-        let operation = (self.operation, Kind::Create);
-        vm::create_from(draft, self.id, name, Arc::new(spec), false, operation, None)?;
-        let vm = Vm {
-            first_name: offer.first_name.clone(),
+        let predecessor = Predecessor {
+            first_name: offer.first_name.as_ref(),
             seeded: offer.seeded,
             adopted: offer.adopted,
-            // A count above 0 marks the disks as different from what the spec describes.
-            changes: 1,
-            ..vm::find_vm(draft, self.id, None)?
+            macs: &offer.macs,
+            addresses: &offer.addresses,
         };
-        let vm = restore::with_addresses(draft, vm, &offer.macs, &offer.addresses)?;
+        let new = NewVm {
+            id: self.id,
+            project: self.project.clone(),
+            name: offer.name.clone(),
+            spec: Arc::new(offer.spec.clone()),
+            start: false,
+            operation: self.operation,
+            origin: Origin::Cluster(predecessor),
+        };
+        let vm = new.create(draft)?;
         update_volumes(draft, &vm, offer)?;
         self.expect(draft, &vm, offer, Content::Image)
     }

@@ -9,6 +9,7 @@ use super::{
 };
 use crate::{
     Draft, State,
+    conflicts::Act,
     disk::Layer,
     host::Capability,
     id::{OperationId, VmId},
@@ -23,7 +24,6 @@ use crate::{
     snapshot::{self, Purpose},
     standby::EXEMPT_LABEL,
     vm::{self, Desired, Vm},
-    vm_group,
     volume::Volume,
 };
 
@@ -93,7 +93,7 @@ pub(crate) fn check_destination(
 }
 
 fn check_vm(state: &State, vm: &Vm) -> Result<(), Rejected> {
-    vm_group::ensure_not_member(state, vm, "create the group in the other cluster instead")?;
+    state.ensure_allowed(vm, Act::RemoteMigrate)?;
     snapshot::ensure_can_take(state, vm, false)?;
     let instance = state.instance_of(vm.id).filter(|instance| {
         vm::can_migrate(instance.phase, vm.desired) && state.is_reachable(instance)

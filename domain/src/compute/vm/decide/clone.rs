@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use super::{create_from, ensure_no_disk_move, find_vm};
+use super::find_vm;
 use crate::{
-    Draft,
-    disk::{CloneSource, Layer, OwnsDisks},
+    Draft, State,
+    conflicts::Act,
+    disk::OwnsDisks,
     id::{OperationId, VmId},
     name::Name,
-    operation::Kind,
-    rejected::{Rejected, Violation},
+    rejected::{Reason, Rejected, Violation},
     snapshot::{Snapshot, SnapshotKey},
-    vm::{Failover, Vm, VmSpec, ensure_disks_allowed},
+    vm::{Failover, NewVm, Origin, Vm, VmSpec, ensure_disks_allowed},
 };
 
 /// Creates a VM whose disks start from a snapshot.
@@ -31,21 +31,14 @@ pub(super) fn begin(
     let found = found.filter(|row| row.taken && row.project == project).cloned();
     let found = found.ok_or_else(|| Rejected::not_found("snapshot", &snapshot))?;
     let source = find_vm(draft, source, None)?;
-    ensure_no_disk_move(draft.state(), &source)?;
+    draft.state().ensure_allowed(&source, Act::Clone)?;
     let image_mib = draft.state().images.get(&source.image).map_or(0, |image| image.disk_mib);
     check_clone(&source, &found, &spec, image_mib)?;
-    create_from(draft, id, (project, name), spec, start, (operation, Kind::Create), Some(&source))?;
-    let Some(vm) = draft.state().vms.get(&id).cloned() else { return Ok(()) };
+    let origin = Origin::Clone(&source, found.layer);
+    let vm = NewVm { id, project, name, spec, start, operation, origin }.create(draft)?;
     // The clone's disks are created beside the snapshot.
-    if let Some(location) = source.current_location(draft.state()) {
-        ensure_disks_allowed(draft.state(), &vm, location.place)?;
-    }
-    let layer = Layer::for_revision(draft.revision());
-    let copy = source.copies.current;
-    let origin = Some(CloneSource { vm: source.id, to: found.layer, layer, copy });
-    // Use the pool that holds the snapshot; its name may mean another pool on other hosts.
-    draft.put(Vm { origin, pool: source.pool, adopted: source.adopted, ..Vm::clone(&vm) });
-    Ok(())
+    let location = source.current_location(draft.state());
+    location.map_or(Ok(()), |location| ensure_disks_allowed(draft.state(), &vm, location.place))
 }
 
 /// Refuses a spec that does not fit the snapshot's disks.
@@ -95,4 +88,11 @@ fn check_clone(
         "must be absent: the snapshot is on one of the cluster's own hosts".to_owned(),
     );
     Rejected::check_violations(violations)
+}
+
+/// Refuses while a clone's disks are being created from the snapshot.
+pub(crate) fn ensure_not_cloned(state: &State, row: &Snapshot) -> Result<(), Rejected> {
+    let Some(clone) = state.pending_clone_of(row.vm, Some(row.layer)) else { return Ok(()) };
+    let message = format!("VM {} is still being cloned from it; try again later", clone.name);
+    Err(Rejected::new(Reason::VmBusy, message))
 }

@@ -3,9 +3,10 @@
 
 use std::sync::Arc;
 
-use super::{ensure_idle, find_vm};
+use super::find_vm;
 use crate::{
     Draft,
+    conflicts::Act,
     id::VmId,
     name::Name,
     rejected::Rejected,
@@ -19,7 +20,7 @@ pub(super) fn rename(draft: &mut Draft, id: VmId, name: Name) -> Result<(), Reje
         return Ok(());
     }
     // An operation stores the name of its VM.
-    ensure_idle(&vm)?;
+    draft.state().ensure_allowed(&vm, Act::Rename)?;
     if draft.state().vm_named(&vm.project, &name).is_some() {
         return Err(Rejected::name_taken_in(&vm.project, "VM", &name));
     }

@@ -1,0 +1,216 @@
+//! The table of what may happen to a VM at the same time. docs/reference/conflicts.md is rendered from it.
+//!
+//! A handler names its [`Act`], and knows none of the features that may block it. Each [`Condition`] has its check and
+//! its message in its own feature.
+
+use crate::{
+    Feature, State,
+    advice::AdviceSubject,
+    disk,
+    host::Capability,
+    operation,
+    rejected::{Reason, Rejected},
+    remote, restore, snapshot, standby,
+    vm::Vm,
+    vm_group,
+};
+
+/// Something that a user or a policy does to a VM.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
+pub enum Act {
+    /// Start, shut down, reboot or resume the guest.
+    Power,
+    /// Pause the guest.
+    Pause,
+    /// Give it a schedule.
+    Schedule,
+    /// Rename it.
+    Rename,
+    /// Change anything in its spec.
+    Update,
+    /// Change more than its labels and its description.
+    ChangeSpec,
+    /// Change what applies at its next start.
+    Resize,
+    /// Change its disks or NICs at once.
+    Reconfigure,
+    /// Change the rules for its place.
+    ChangePlaces,
+    /// Attach a volume.
+    AttachVolume,
+    /// Grow or detach one of its volumes.
+    ChangeVolume,
+    /// Move its disks, or one of its volumes.
+    MoveDisks,
+    /// Take a snapshot, or roll back to one.
+    Snapshot,
+    /// Delete a snapshot.
+    DeleteSnapshot,
+    /// Delete a snapshot that only this passive copy has.
+    DeleteDivergedSnapshot,
+    /// Create a clone from one of its snapshots.
+    Clone,
+    /// Replace its root disk by an image.
+    Rebuild,
+    /// Write the disks of a backup to its host.
+    Restore,
+    /// Replace its disks by those of a backup.
+    RestoreInPlace,
+    /// Migrate it to another host.
+    Migrate,
+    /// Migrate it to another cluster.
+    RemoteMigrate,
+    /// Migrate it to or from a cloud.
+    CloudMigrate,
+    /// Activate the copy that a cloud migration has left.
+    Activate,
+    /// Give or apply advice about it.
+    Advise,
+    /// Delete it.
+    Delete,
+}
+
+/// A state of a VM that blocks some acts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
+pub enum Condition {
+    /// It is a passive copy.
+    Passive,
+    /// It is leaving a rehearsal.
+    Rehearsal,
+    /// It has an unfinished operation, or a stuck restore.
+    Busy,
+    /// It is migrating to another host.
+    Migration,
+    /// Running advice keeps it busy.
+    Advice,
+    /// A migration between clusters or to a cloud is sending or receiving its disks.
+    InTransit,
+    /// It is on its way to another site, which has not taken over.
+    Handover,
+    /// Its disks are being moved. That can outlast the operation.
+    DiskMove,
+    /// Its disks are not back at a snapshot yet. That can outlast the operation.
+    Rollback,
+    /// It has no host.
+    Unplaced,
+    /// Its host cannot do this.
+    UnableHost,
+    /// It belongs to a VM group.
+    Member,
+    /// It belongs to a VM group that may replace it.
+    Replaceable,
+}
+
+impl Act {
+    /// The conditions that block it, in the order in which they are checked.
+    ///
+    /// The history's hash covers the reason of a refusal. So the order must stay, and a new entry needs a feature in
+    /// `since`.
+    #[must_use]
+    pub const fn blockers(self) -> &'static [Condition] {
+        use Condition::{
+            Advice, Busy, DiskMove, Handover, InTransit, Member, Migration, Passive, Rehearsal,
+            Replaceable, Rollback, UnableHost, Unplaced,
+        };
+        match self {
+            Act::Power | Act::Rename | Act::ChangeVolume => &[Passive, Rehearsal, Busy],
+            Act::Pause => &[Passive, Rehearsal, Busy, UnableHost, Replaceable],
+            Act::Schedule | Act::ChangeSpec | Act::Rebuild | Act::RemoteMigrate => &[Member],
+            Act::Update => &[Passive, Rehearsal, InTransit],
+            // The target of a move in progress was checked against the old spec.
+            Act::Resize => &[Migration],
+            Act::ChangePlaces => &[Migration, Advice, DiskMove],
+            Act::Reconfigure | Act::MoveDisks | Act::DeleteSnapshot | Act::Advise => {
+                &[Passive, Rehearsal, Busy, DiskMove]
+            }
+            // A rollback would restore the volume too, without a snapshot of its present data.
+            Act::AttachVolume => {
+                &[Passive, Rehearsal, Busy, Replaceable, Unplaced, UnableHost, Rollback]
+            }
+            Act::Snapshot => &[Passive, Rehearsal, Busy, DiskMove, Unplaced, UnableHost, Rollback],
+            Act::DeleteDivergedSnapshot => &[Busy, DiskMove],
+            Act::Clone => &[DiskMove],
+            Act::Restore => &[Passive, Rehearsal, Busy, DiskMove, Rollback],
+            Act::RestoreInPlace => &[Member],
+            // A passive copy must not block the drain of its host.
+            Act::Migrate => &[Busy, InTransit, DiskMove],
+            Act::CloudMigrate => &[Passive, Rehearsal, Busy, InTransit, Member],
+            Act::Activate => &[InTransit],
+            Act::Delete => &[Handover],
+        }
+    }
+
+    /// The feature from which on a condition blocks it, if it has not always done so.
+    fn since(self, condition: Condition) -> Option<Feature> {
+        const LATER: &[(Act, Condition, Feature)] =
+            &[(Act::AttachVolume, Condition::Rollback, Feature::SnapshotVolumes)];
+        LATER.iter().find(|it| (it.0, it.1) == (self, condition)).map(|it| it.2)
+    }
+
+    /// The alternative for a member of a VM group.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the template is the usual alternative")]
+    const fn remedy_for_member(self) -> &'static str {
+        match self {
+            Act::Schedule => "give the group a schedule instead",
+            Act::RestoreInPlace => "restore to a new VM instead",
+            Act::RemoteMigrate => "create the group in the other cluster instead",
+            Act::CloudMigrate => "let the group rent its members instead",
+            _ => "change the group's template instead",
+        }
+    }
+}
+
+impl Condition {
+    fn check(self, state: &State, vm: &Vm, act: Act) -> Result<(), Rejected> {
+        let check_if =
+            |applies: bool| if applies { Condition::Busy.check(state, vm, act) } else { Ok(()) };
+        match self {
+            Condition::Passive => remote::ensure_active(vm),
+            Condition::Rehearsal => standby::ensure_connected(vm),
+            Condition::Busy => restore::ensure_not_stuck(vm).and(operation::ensure_none(vm)),
+            Condition::Migration => check_if(state.migration_of(vm.id).is_some()),
+            Condition::Advice => {
+                check_if(state.running_advice_about(AdviceSubject::Vm(vm.id)).is_some())
+            }
+            Condition::InTransit => remote::ensure_not_in_transit(vm),
+            Condition::Handover => remote::ensure_deletable(vm),
+            Condition::DiskMove => disk::ensure_no_disk_move(state, vm),
+            Condition::Rollback => snapshot::ensure_no_rollback(vm),
+            Condition::Unplaced if state.host_of(vm).is_some() => Ok(()),
+            Condition::Unplaced => {
+                let problem = match act == Act::AttachVolume {
+                    true => "has no host yet; attach the volume once it has one",
+                    false => "has no disks yet; wait until it has a host",
+                };
+                Err(Rejected::new(Reason::VmState, format!("VM {} {problem}", vm.name)))
+            }
+            Condition::UnableHost => {
+                let needed = if act == Act::Pause { Capability::Pause } else { Capability::Disks };
+                state.host_of(vm).map_or(Ok(()), |host| host.require(needed))
+            }
+            Condition::Member => vm_group::ensure_not_member(state, vm, act.remedy_for_member()),
+            Condition::Replaceable => vm_group::ensure_not_replaceable(state, vm),
+        }
+    }
+}
+
+impl State {
+    /// Refuses an act with the first condition of the VM that blocks it.
+    pub(crate) fn ensure_allowed(&self, vm: &Vm, act: Act) -> Result<(), Rejected> {
+        let is_in_force = |it: &&Condition| act.since(**it).is_none_or(|feature| self.has(feature));
+        act.blockers().iter().filter(is_in_force).try_for_each(|it| it.check(self, vm, act))
+    }
+}
+
+// The roles of a VM, for rules that do not care which feature has given it the role.
+impl Vm {
+    /// Whether it is a copy of a VM that is active elsewhere.
+    pub(crate) fn is_passive(&self) -> bool {
+        self.passive().is_some()
+    }
+
+    /// Whether its disks are being written from a backup or from another cluster.
+    pub(crate) fn is_receiving_disks(&self) -> bool {
+        self.restore.is_some() || self.incoming().is_some()
+    }
+}

@@ -1,0 +1,156 @@
+//! The features that are asked before a host acts on a VM, and those that are told when something ends.
+//!
+//! Each function is one list. Its order is part of the protocol, so a new feature goes at the end.
+
+use crate::{
+    Draft, State,
+    advice::{self, AdviceSubject},
+    alert, backup, backup_store, canary, cost, credential, deleted_vm, disk,
+    host::Host,
+    id::{HostId, OperationId},
+    instance::{Action, Instance},
+    location, member,
+    name::Name,
+    network,
+    operation::{self, Kind, Operation, Subject},
+    rejected::Rejected,
+    remote, replica, restore,
+    snapshot::{self, Snapshot},
+    standby,
+    vm::{self, Vm},
+    volume,
+};
+
+/// A point in [`State::next_action`] at which a feature may take over.
+#[derive(Clone, Copy)]
+pub(crate) enum Stage {
+    /// Before an instance is released. It is the only stage of an instance that is not active.
+    Release,
+    /// Before the VM's operation has to wait for a worker.
+    Queue,
+    /// Before the instance is brought to the VM's desired state.
+    Desired,
+}
+
+/// Returns the action that a feature needs instead of the usual one.
+pub(crate) fn next_action(
+    state: &State,
+    vm: &Vm,
+    instance: &Instance,
+    stage: Stage,
+) -> Option<Action> {
+    match stage {
+        // This host gets no event when the other instance changes.
+        Stage::Release => {
+            (!vm.deleting && state.awaits_replacement(instance)).then(|| state.poll())
+        }
+        Stage::Queue => remote::next_action(vm, instance),
+        Stage::Desired => state.next_for_restoring(instance, vm),
+    }
+}
+
+/// A reason why a guest must not start yet.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum StartHold {
+    /// It ends with a change that the VM's host sees.
+    UntilEvent,
+    /// Its end causes no event for the VM's host.
+    Polled,
+}
+
+/// Asks whether a guest that should run must wait.
+pub(crate) fn start_hold(state: &State, vm: &Vm) -> Option<StartHold> {
+    if !vm.may_start() || state.awaits_standby(vm) || state.is_cutting_over(vm) {
+        return Some(StartHold::UntilEvent);
+    }
+    state.possible_owner(vm).map(|_| StartHold::Polled)
+}
+
+/// Returns why a host cannot have a VM's disks, as a phrase for a placement summary.
+pub(crate) fn host_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
+    remote::host_refusal(state, vm, host)
+        .or_else(|| restore::host_refusal(state, vm, host))
+        .or_else(|| replica::host_refusal(state, vm, host))
+}
+
+/// Whether a node is working on an operation, or will. Such an operation has no deadline: the node ends a job that
+/// stalls.
+pub(crate) fn is_attended(state: &State, operation: &Operation) -> bool {
+    let vm = operation.vm().and_then(|vm| state.vms.get(&vm)).filter(|_| operation.ready);
+    operation.kind == Kind::StoreJob
+        || operation.kind == Kind::RemoteMigrate && vm.is_some_and(|vm| vm.is_in_transit())
+        || operation.kind == Kind::RestoreBackup && vm.is_some_and(|vm| vm.restore.is_some())
+        || operation.is_upload_in_progress(state)
+}
+
+/// Whether an operation has given its VM to another site, so that it cannot be undone.
+pub(crate) fn is_handed_over(state: &State, operation: &Operation) -> bool {
+    let vm = operation.vm().and_then(|vm| state.vms.get(&vm));
+    vm.is_some_and(|vm| vm.was_handed_over_by(operation.id))
+}
+
+/// Refuses to delete a snapshot that a feature reads.
+pub(crate) fn ensure_snapshot_unused(
+    state: &State,
+    vm: &Vm,
+    row: &Snapshot,
+) -> Result<(), Rejected> {
+    standby::ensure_not_needed(vm, row)?;
+    vm::ensure_not_cloned(state, row)?;
+    backup::ensure_not_uploaded(state, row)
+}
+
+/// Refuses if anybody has a role in a project.
+pub(crate) fn ensure_no_roles(draft: &Draft, project: &Name) -> Result<(), Rejected> {
+    credential::ensure_none_in_project(draft, project)?;
+    member::ensure_none_in_project(draft, project)
+}
+
+/// Releases the VM, alerts or disks that an ended operation held.
+pub(crate) fn operation_ended(draft: &mut Draft, ended: &Operation) {
+    operation::release_vm(draft, ended);
+    if ended.kind == Kind::Rebuild {
+        vm::rebuild_ended(draft, ended);
+    }
+    if ended.kind == Kind::Notify {
+        alert::notification_ended(draft, ended.id, ended.status);
+    }
+    if ended.kind == Kind::Move {
+        disk::move_ended(draft, ended);
+    }
+    if let Subject::Backup { id, .. } = &ended.subject {
+        backup::operation_ended(draft, *id, &ended.message);
+    }
+    if let Subject::Store { name } = &ended.subject {
+        backup_store::operation_ended(draft, name, ended);
+    }
+}
+
+/// Follows the deletion of a VM's row.
+pub(crate) fn vm_deleted(draft: &mut Draft, vm: &Vm) {
+    deleted_vm::record(draft, vm);
+    snapshot::remove_all(draft, vm.id);
+    volume::vm_deleted(draft, vm.id);
+    network::vm_deleted(draft, vm.id);
+    operation::vm_deleted(draft, vm.id, vm.operation);
+}
+
+/// Precedes a change of the prices of own hosts or of power.
+pub(crate) fn changing_prices(draft: &mut Draft) {
+    advice::recheck_savings(draft);
+}
+
+/// Precedes the deletion of a host's row.
+pub(crate) fn removing_host(draft: &mut Draft, host: HostId) {
+    canary::host_removed(draft, host);
+}
+
+/// Follows the deletion of a host's row. `drain` is its last drain.
+pub(crate) fn host_removed(draft: &mut Draft, host: HostId, drain: Option<OperationId>) {
+    operation::host_removed(draft, host, drain);
+    cost::host_removed(draft, host);
+    advice::subject_changed(draft, AdviceSubject::Host(host));
+    replica::host_removed(draft, host);
+    draft.delete::<network::HostLink>(host);
+    location::forget_removed_origins(draft);
+}
