@@ -25,6 +25,7 @@ mod files;
 mod group_loads;
 mod host;
 pub mod injected_panic;
+mod jitter;
 mod leader;
 mod machine_load;
 pub mod metrics;
@@ -42,6 +43,7 @@ mod stepper;
 mod supervision;
 mod task_set;
 mod tasks;
+mod transfer;
 mod zones;
 
 pub use absence::{StopReason, announce_absence};

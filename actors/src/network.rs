@@ -25,7 +25,9 @@ use tokio::time::Instant;
 use crate::{
     context::{LocalHost, NetworkHandle, wall_ms},
     host::host_guard::host_if_leased,
-    injected_panic, metrics,
+    injected_panic,
+    jitter::with_jitter,
+    metrics,
     stepper::Stepper,
     task_set::TaskSet,
 };
@@ -37,10 +39,6 @@ const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 const RESTART_GRACE: Duration = Duration::from_secs(3);
 /// Delay after a failed call, while the process does not count as down yet.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
-
-fn with_jitter(delay: Duration) -> Duration {
-    delay.mul_f64(0.75 + fastrand::f64() / 2.0)
-}
 
 pub(crate) struct NetworkTask {
     store: Store,

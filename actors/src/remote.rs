@@ -1,10 +1,5 @@
 //! Talks to other clusters, for remote migrations and standbys.
 
-mod copy;
-pub(crate) mod own_disk;
-
-pub(crate) use copy::{Copier, CopyState, Cursor, Round};
-
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, PoisonError},

@@ -15,6 +15,7 @@ mod task {
     mod backup_stores;
     mod busy_hosts;
     mod canaries;
+    mod cloud_migrations;
     mod cloud_usage;
     mod expiry;
     mod geography;
@@ -34,6 +35,7 @@ mod task {
     mod replicas;
     mod standby_copies;
     mod standbys;
+    mod transfers;
     mod vm_groups;
     mod vm_schedules;
     mod wake;

@@ -1,6 +1,6 @@
 //! Metrics and traces for driver calls.
 
-mod replicas;
+mod transfer;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -27,7 +27,7 @@ use tokio::sync::broadcast;
 use crate::{
     Adoptable, Backup, Console, Driver, DriverError, ForeignVm, HostObservation, Inventory,
     LaunchSpec, Market, Migration, Observation, Orphan, OutgoingMigration, Owner, Pause,
-    Reconfigure, ReleaseRequest, Replicas, RestoreFiles, Screen, SnapshotFiles, Undelete, Usage,
+    Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Transfers, Undelete, Usage,
     guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
     health::{CheckResult, HealthCheck},
     metrics,
@@ -246,8 +246,8 @@ impl Driver for InstrumentedDriver {
         self.driver.guest_access().map(|_| self as &dyn GuestAccess)
     }
 
-    fn replicas(&self) -> Result<&dyn Replicas, DriverError> {
-        self.driver.replicas().map(|_| self as &dyn Replicas)
+    fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
+        self.driver.transfers().map(|_| self as &dyn Transfers)
     }
 
     fn undelete(&self) -> Result<&dyn Undelete, DriverError> {

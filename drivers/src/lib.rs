@@ -15,7 +15,7 @@ mod instrumented;
 mod launch_spec;
 mod migration;
 mod observation;
-mod replicas;
+mod transfer;
 
 pub mod conformance;
 pub mod guest_access;
@@ -42,7 +42,7 @@ pub use observation::{
     FOREIGN_MAX, ForeignVm, HaltReason, HostObservation, Inventory, Observation, Usage,
 };
 pub use owner::{ORPHANS_MAX, Orphan, Owner, Ownership, ReleaseRequest};
-pub use replicas::{Blocks, Extent, Part, Replicas};
+pub use transfer::{Blocks, Extent, Part, Transfers};
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -210,7 +210,7 @@ pub trait Driver: Send + Sync + 'static {
     }
 
     /// Returns the interface for replicas, or an error if the driver lacks it.
-    fn replicas(&self) -> Result<&dyn Replicas, DriverError> {
+    fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
         Err(unsupported(Capability::Replicas))
     }
 
@@ -243,7 +243,7 @@ pub trait Driver: Send + Sync + 'static {
             Capability::Disks => self.reconfiguring().is_err(),
             Capability::Screen => self.screen().is_err(),
             Capability::Backup => self.backup().is_err(),
-            Capability::Replicas => self.replicas().is_err(),
+            Capability::Replicas => self.transfers().is_err(),
             Capability::Undelete => self.undelete().is_err(),
             Capability::MigrateLayers => !self.migration().is_ok_and(Migration::sends_layers),
             Capability::Rebuild => !self.reconfiguring().is_ok_and(Reconfigure::rebuilds),

@@ -8,9 +8,9 @@ mod guest_access;
 mod host;
 mod listener;
 mod machine;
-mod replicas;
 mod server;
 mod storage;
+mod transfer;
 
 pub use client::RemoteDriver;
 pub use listener::serve;

@@ -15,9 +15,9 @@ mod migration;
 mod random;
 mod reconfigure;
 mod record;
-mod replicas;
 mod storage;
 mod stream;
+mod transfer;
 mod workload;
 mod world;
 

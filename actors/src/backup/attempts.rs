@@ -20,6 +20,7 @@ use tokio::sync::watch;
 use super::JobContext;
 use crate::{
     backup_program::{permanent, transient},
+    jitter::with_jitter,
     metrics,
 };
 
@@ -166,7 +167,7 @@ async fn retry<T, F: Future<Output = Result<T, Setback>>>(
         let (message, delay) = match attempt().await {
             Ok(result) => return Some(Ok(result)),
             Err(Setback::Obsolete) => return None,
-            Err(Setback::Busy(message)) => (message, BUSY_DELAY.mul_f64(1.0 + fastrand::f64())),
+            Err(Setback::Busy(message)) => (message, with_jitter(BUSY_DELAY * 3 / 2)),
             Err(Setback::Failed(failure)) => {
                 let delay = delays.next().filter(|_| failure.kind == FailureKind::Transient);
                 let Some(delay) = delay else { return Some(Err(failure)) };

@@ -13,6 +13,7 @@ use raft_store::{Consistency, ProposeError};
 use tokio::time::Instant;
 
 use super::{HostState, LocalHost, host_guard, instance, regrant::Regrant};
+use crate::jitter::with_jitter;
 
 /// Delay after the first refusal, and the longest delay. Each claim costs a log entry.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
@@ -89,7 +90,7 @@ impl Claim {
 
     fn schedule_retry(&mut self, reason: String, delay: Duration, basis: RowRevisions) -> bool {
         self.basis = Some(basis);
-        self.not_before = Instant::now() + delay.mul_f64(0.75 + fastrand::f64() / 2.0);
+        self.not_before = Instant::now() + with_jitter(delay);
         let is_new = self.logged_reason.as_ref() != Some(&reason);
         self.logged_reason = Some(reason);
         is_new

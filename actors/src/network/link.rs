@@ -11,10 +11,10 @@ use net_protocol::{Error, Link};
 use ractor::ActorProcessingErr;
 use raft_store::ProposeError;
 
-use super::with_jitter;
 use crate::{
     context::{LocalHost, LocalNetwork, NodeContext},
     host::host_guard::host_if_leased,
+    jitter::with_jitter,
     stepper::Stepper,
 };
 

@@ -9,6 +9,7 @@ use tokio::time::Instant;
 use crate::{
     background,
     context::NodeContext,
+    jitter::with_jitter,
     periodic::{PeriodicTask, RunsOn},
 };
 
@@ -43,7 +44,7 @@ impl PeriodicTask for Advice {
             state.plan_commands(plan.proposals, plan.bounds)
         });
         let planned = planned.await;
-        self.retry_at = Some(Instant::now() + RETRY_DELAY.mul_f64(1.0 + fastrand::f64()));
+        self.retry_at = Some(Instant::now() + with_jitter(RETRY_DELAY * 3 / 2));
         let commands = match planned {
             Ok(commands) => commands,
             Err(error) => {

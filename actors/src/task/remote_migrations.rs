@@ -1,7 +1,6 @@
 //! Runs the migrations of VMs to other clusters. The node of the VM's host sends the disks. Without a reachable host,
-//! the leader sends the remaining orders. `clouds` runs the migrations to and from rented machines.
+//! the leader sends the remaining orders.
 
-mod clouds;
 mod job;
 
 use std::time::Duration;
@@ -17,8 +16,8 @@ use crate::{
     context::NodeContext,
     host::host_guard::host_if_leased,
     periodic::PeriodicTask,
-    remote::{Copier, Peers},
-    task_set::TaskSet,
+    remote::Peers,
+    transfer::{Copier, Jobs},
 };
 
 /// The migrations that one node copies at a time. The others wait, and their guests keep running.
@@ -26,9 +25,8 @@ const COPIES_MAX: usize = 4;
 
 #[derive(Default)]
 pub(super) struct RemoteMigrations {
-    jobs: TaskSet<(VmId, OperationId), ()>,
+    jobs: Jobs<(VmId, OperationId)>,
     peers: Peers,
-    clouds: clouds::CloudMigrations,
 }
 
 impl PeriodicTask for RemoteMigrations {
@@ -38,14 +36,12 @@ impl PeriodicTask for RemoteMigrations {
     const OWN_THREAD: bool = false;
 
     async fn run(&mut self, context: &NodeContext) {
-        self.jobs.finished().await;
-        self.clouds.start(context).await;
         let Some(clouds) = &context.clouds else { return };
         let view = context.store.view();
         let state = &view.state;
         let mut due: Vec<_> = state.outgoing_vms().filter(|it| is_due(state, it.0, it.1)).collect();
         due.sort_by_key(|(_, outgoing)| outgoing.operation);
-        let (mut wanted, mut copies) = (Vec::new(), 0);
+        let mut wanted = Vec::new();
         for (vm, outgoing) in due {
             let instance = state.instance_of(vm.id).filter(|it| state.is_reachable(it));
             let host = context.hosts.iter().find(|host| {
@@ -53,25 +49,21 @@ impl PeriodicTask for RemoteMigrations {
                     && host_if_leased(&context.store, state, host).is_some()
             });
             let is_copy = outgoing.step.is_before_switch();
-            copies += usize::from(is_copy && host.is_some());
-            let is_ours = match host {
-                Some(_) => !is_copy || copies <= COPIES_MAX,
-                None => !is_copy && instance.is_none() && context.store.status().is_leader,
-            };
-            if is_ours {
-                let job = job::Job {
-                    store: context.store.clone(),
-                    clouds: clouds.clone(),
-                    peers: self.peers.clone(),
-                    copier: host.map(|host| Copier::new(context, host)),
-                    vm: vm.id,
-                    operation: outgoing.operation,
-                };
-                wanted.push((vm.id, outgoing.operation));
-                self.jobs.spawn((vm.id, outgoing.operation), job.run());
+            if host.is_some() || !is_copy && instance.is_none() && context.store.status().is_leader
+            {
+                wanted.push(((vm.id, outgoing.operation), host, is_copy));
             }
         }
-        self.jobs.retain(|key| wanted.contains(key));
+        self.jobs.retain(job::RETRY_DELAY_MAX, |key| wanted.iter().any(|it| it.0 == *key)).await;
+        let copies = |key: &_| wanted.iter().any(|(other, _, is_copy)| other == key && *is_copy);
+        for (key @ (vm, operation), host, is_copy) in wanted.iter().copied() {
+            let max = if is_copy { COPIES_MAX } else { usize::MAX };
+            self.jobs.start(key, (max, copies), |()| {
+                let (store, peers) = (context.store.clone(), self.peers.clone());
+                let copier = host.map(|host| Copier::new(context, host));
+                job::Job { store, clouds: clouds.clone(), peers, copier, vm, operation }.run()
+            });
+        }
     }
 }
 

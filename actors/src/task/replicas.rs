@@ -1,9 +1,8 @@
 //! Updates the replicas of the VMs on this node's hosts, and stores those that other nodes send.
 
-mod receive;
 mod send;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use domain::{
     State,
@@ -14,13 +13,12 @@ use domain::{
     replica::{ReplicaCommand, ReplicaCopy},
     vm::Vm,
 };
-use tokio::time::Instant;
 
 use crate::{
     context::{LocalHost, NodeContext},
     host::host_guard::host_if_leased,
     periodic::PeriodicTask,
-    task_set::TaskSet,
+    transfer::Jobs,
 };
 
 /// The jobs that one host runs at a time, and the full copies among them, which can take hours.
@@ -30,13 +28,9 @@ const RETRY_DELAY_MAX: Duration = Duration::from_secs(30);
 
 #[derive(Default)]
 pub(super) struct Replicas {
-    receiver: TaskSet<(), ()>,
-    /// Each returns whether it has succeeded.
-    jobs: TaskSet<JobKey, bool>,
+    jobs: Jobs<JobKey>,
     /// The running jobs that send whole disks.
     full_copies: Vec<JobKey>,
-    /// The last delay of each job that keeps failing, and the time of its next attempt.
-    retries: BTreeMap<JobKey, (Duration, Instant)>,
 }
 
 /// The host that runs a job, its VM, and its kind.
@@ -61,19 +55,9 @@ impl PeriodicTask for Replicas {
     const OWN_THREAD: bool = false;
 
     async fn run(&mut self, context: &NodeContext) {
-        self.receiver.finished().await;
-        if self.receiver.is_empty() {
-            let serve = receive::serve(
-                context.store.clone(),
-                context.hosts.clone(),
-                context.images.clone(),
-            );
-            self.receiver.spawn((), serve);
-        }
-        self.collect_results().await;
         let view = context.store.view();
         if view.state.replicas.is_empty() && !view.state.has_replica_policy() {
-            return self.start(context, Vec::new());
+            return self.start(context, Vec::new()).await;
         }
         let is_driven = |host: &&Arc<LocalHost>| {
             !host.is_suspended() && host_if_leased(&context.store, &view.state, host).is_some()
@@ -85,7 +69,7 @@ impl PeriodicTask for Replicas {
                 Ok(planned) => planned,
                 Err(error) => return tracing::error!(%error, "cannot plan replicas; retrying"),
             };
-        self.start(context, jobs);
+        self.start(context, jobs).await;
         if !changed.is_empty() {
             let command = Command::Replica(ReplicaCommand::ApplyPolicies(changed));
             if let Err(error) = context.store.propose_as_node(command).await {
@@ -96,43 +80,31 @@ impl PeriodicTask for Replicas {
 }
 
 impl Replicas {
-    async fn collect_results(&mut self) {
-        for (key, has_succeeded) in self.jobs.finished().await {
-            let last = self.retries.remove(&key);
-            if !has_succeeded {
-                let delay = last.map_or(Self::EVERY, |(delay, _)| RETRY_DELAY_MAX.min(2 * delay));
-                let at = Instant::now() + delay.mul_f64(0.5 + fastrand::f64() / 2.0);
-                self.retries.insert(key, (delay, at));
-            }
-        }
-    }
-
     /// Cancels the jobs that are not wanted, and starts those for which their host has capacity.
-    fn start(&mut self, context: &NodeContext, wanted: Vec<JobKey>) {
-        let mut sorted = wanted.clone();
-        sorted.sort_unstable();
-        self.jobs.retain(|key| sorted.binary_search(key).is_ok());
-        self.retries.retain(|key, _| sorted.binary_search(key).is_ok());
-        self.full_copies.retain(|key| self.jobs.keys().any(|running| running == key));
+    async fn start(&mut self, context: &NodeContext, wanted: Vec<JobKey>) {
+        let sorted: BTreeSet<JobKey> = wanted.iter().copied().collect();
+        self.jobs.retain(RETRY_DELAY_MAX, |key| sorted.contains(key)).await;
+        self.full_copies.retain(|key| self.jobs.count(|running| running == key) > 0);
         let state = &context.store.view().state;
-        for key @ (host, vm, job) in wanted {
+        for key @ (id, vm, job) in wanted {
             let is_full_copy = matches!(job, Job::Update(to)
                 if state.replicas.get(&vm).is_some_and(|row| row.needs_full_copy(state, to)));
-            let on_host = |other: &&JobKey| other.0 == host;
-            if self.jobs.keys().any(|running| *running == key)
-                || self.jobs.keys().filter(on_host).count() >= JOBS_MAX
-                || is_full_copy
-                    && self.full_copies.iter().filter(on_host).count() >= FULL_COPIES_MAX
-                || self.retries.get(&key).is_some_and(|(_, at)| *at > Instant::now())
-            {
-                continue;
-            }
-            let Some(host) = context.hosts.iter().find(|it| it.id == host).cloned() else {
+            let on_host = |other: &JobKey| other.0 == id;
+            let has_room = !is_full_copy
+                || self.full_copies.iter().filter(|it| on_host(it)).count() < FULL_COPIES_MAX;
+            let Some(host) = context.hosts.iter().find(|it| it.id == id && has_room).cloned()
+            else {
                 continue;
             };
-            let (store, images) = (context.store.clone(), context.images.clone());
-            self.full_copies.extend(is_full_copy.then_some(key));
-            self.jobs.spawn(key, send::Sender { store, images, host, vm }.run(job));
+            let sender = send::Sender {
+                store: context.store.clone(),
+                images: context.images.clone(),
+                host,
+                vm,
+            };
+            if self.jobs.start(key, (JOBS_MAX, on_host), |()| sender.run(job)) && is_full_copy {
+                self.full_copies.push(key);
+            }
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Sends the checkpoints of this node's VMs to their standby sites. It also asks there whether a guest may start.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use cloud::PeerError;
 use domain::{
@@ -18,8 +18,8 @@ use crate::{
     context::{Clouds, LocalHost, NodeContext},
     host::host_guard::host_if_leased,
     periodic::PeriodicTask,
-    remote::{self, Copier, CopyState, Cursor, Peers, Round},
-    task_set::TaskSet,
+    remote::{self, Peers},
+    transfer::{Copier, CopyState, Cursor, Jobs, Round},
 };
 
 /// The VMs that one node copies at a time. They take turns, so that a large one does not delay the others.
@@ -32,18 +32,8 @@ const RETRY_DELAY_MAX: Duration = Duration::from_secs(15);
 
 #[derive(Default)]
 pub(super) struct StandbyCopies {
-    jobs: TaskSet<VmId, Turns>,
-    /// The VMs between two turns of a round.
-    paused: BTreeMap<VmId, Turns>,
+    jobs: Jobs<VmId, Cursor>,
     peers: Peers,
-}
-
-/// The state that one turn of a VM leaves to the next.
-#[derive(Default)]
-struct Turns {
-    cursor: Cursor,
-    failures: u32,
-    not_before: Option<Instant>,
 }
 
 impl PeriodicTask for StandbyCopies {
@@ -53,17 +43,15 @@ impl PeriodicTask for StandbyCopies {
     const OWN_THREAD: bool = false;
 
     async fn run(&mut self, context: &NodeContext) {
-        self.paused.extend(self.jobs.finished().await);
         let (Some(clouds), view) = (&context.clouds, context.store.view()) else { return };
         let mut due = due_vms(context, &view.state);
-        self.paused.retain(|id, _| due.iter().any(|(vm, _)| vm.id == *id));
-        due.retain(|(vm, _)| self.jobs.keys().all(|id| *id != vm.id));
-        let not_before = |vm: &Vm| self.paused.get(&vm.id).and_then(|it| it.not_before);
-        due.retain(|(vm, _)| not_before(vm) <= Some(Instant::now()));
-        due.sort_by_key(|(vm, _)| (not_before(vm), vm.replication().map(|it| it.begun_ms)));
+        self.jobs.retain(RETRY_DELAY_MAX, |id| due.iter().any(|(vm, _)| vm.id == *id)).await;
+        due.sort_by_key(|(vm, _)| {
+            (self.jobs.ready_at(&vm.id), vm.replication().map(|it| it.begun_ms))
+        });
         for (vm, host) in due {
             let max = if view.state.awaits_standby(vm) { QUESTIONS_MAX } else { COPIES_MAX };
-            if self.jobs.len() < max {
+            self.jobs.start(vm.id, (max, |_: &VmId| true), |cursor| {
                 let job = Job {
                     store: context.store.clone(),
                     clouds: clouds.clone(),
@@ -72,8 +60,8 @@ impl PeriodicTask for StandbyCopies {
                     host: host.clone(),
                     vm: vm.id,
                 };
-                self.jobs.spawn(vm.id, job.run(self.paused.remove(&vm.id).unwrap_or_default()));
-            }
+                job.run(cursor)
+            });
         }
     }
 }
@@ -120,7 +108,7 @@ enum Step {
 
 impl Job {
     /// Takes steps until the turn is over, nothing is due, or one fails.
-    async fn run(self, mut turns: Turns) -> Turns {
+    async fn run(self, mut cursor: Cursor) -> Result<Cursor, Cursor> {
         let (begun, mut has_failed) = (Instant::now(), false);
         while begun.elapsed() < TURN && !has_failed {
             // The lease must be read before the standby site is asked.
@@ -129,7 +117,7 @@ impl Job {
             let Some(vm) = state.vms.get(&self.vm).filter(|vm| is_due(state, vm)) else { break };
             let host = state.host_of(vm).filter(|host| host.id == self.host.id);
             let (Some(host), Some(outbound)) = (host, state.outbound(&vm.project)) else { break };
-            let step = self.step(state, vm, &outbound.to, &mut turns.cursor).await;
+            let step = self.step(state, vm, &outbound.to, &mut cursor).await;
             let report = match step {
                 Ok(Step::Advanced) => continue,
                 Ok(Step::Waiting) => {
@@ -147,10 +135,7 @@ impl Job {
                 remote::propose(&self.store, Command::Standby(command)).await;
             }
         }
-        turns.failures = if has_failed { turns.failures.saturating_add(1) } else { 0 };
-        let delay = (POLL_INTERVAL * 4 * turns.failures.min(100).pow(2)).min(RETRY_DELAY_MAX);
-        turns.not_before = Some(Instant::now() + delay.mul_f64(0.75 + fastrand::f64() / 2.0));
-        turns
+        if has_failed { Err(cursor) } else { Ok(cursor) }
     }
 
     async fn step(

@@ -17,6 +17,7 @@ use tokio::{task::JoinHandle, time::Instant};
 
 use crate::{
     context::{NodeContext, PowerPrograms},
+    jitter::with_jitter,
     periodic::{PeriodicTask, RunsOn},
     power_program::{self, propose},
 };
@@ -176,7 +177,7 @@ async fn serve(store: Store, host: Host, programs: Option<PowerPrograms>, reques
                 Err(why) => PowerCommand::WakeFailed { requested_ms, failure: describe(why) },
                 // This ends with the request: when the host is back, or after `host-wake-ms`.
                 Ok(()) => loop {
-                    sleep_with_jitter(REPEAT_INTERVAL).await;
+                    tokio::time::sleep(with_jitter(REPEAT_INTERVAL)).await;
                     // The machine may be booting, so an error no longer counts.
                     let _ = run_with_retries(programs.as_ref()).await;
                 },
@@ -194,11 +195,7 @@ async fn run_with_retries(programs: Option<&PowerPrograms>) -> Result<(), String
         if run().await.is_ok() {
             return Ok(());
         }
-        sleep_with_jitter(RETRY_DELAY).await;
+        tokio::time::sleep(with_jitter(RETRY_DELAY)).await;
     }
     run().await
-}
-
-async fn sleep_with_jitter(delay: Duration) {
-    tokio::time::sleep(delay.mul_f64(0.75 + fastrand::f64() / 2.0)).await;
 }

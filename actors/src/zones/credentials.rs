@@ -23,6 +23,7 @@ use tokio::time::Instant;
 use crate::{
     context::{AuthFailures, Clouds},
     host::with_timeout,
+    jitter::with_jitter,
     task_set::TaskSet,
 };
 
@@ -61,7 +62,7 @@ impl CheckSeries {
     fn schedule(&mut self) {
         let interval = (self.started_at.elapsed() / 10).clamp(INTERVAL_RANGE.0, INTERVAL_RANGE.1)
             * self.interval_factor;
-        self.next_at = Instant::now() + interval.mul_f64(0.75 + fastrand::f64() / 2.0);
+        self.next_at = Instant::now() + with_jitter(interval);
     }
 
     /// Starts the next check if it is due. Returns whether its refusal closes the provider.

@@ -20,7 +20,7 @@ use domain::{
 use drivers::{
     Adoptable, Backup, Console, Driver, DriverError, ErrorKind, ForeignVm, HaltReason,
     HostObservation, Inventory, LaunchSpec, Migration, Observation, Orphan, Owner, Pause,
-    Reconfigure, ReleaseRequest, Replicas, Screen, Undelete, Usage,
+    Reconfigure, ReleaseRequest, Screen, Transfers, Undelete, Usage,
     guest_access::GuestAccess,
     health::{CheckResult, HealthCheck},
 };
@@ -47,7 +47,7 @@ use crate::{
     migration::MigrationJob,
     network::{bridges, taps::NetProcess},
     record::{IdleRecords, Records},
-    replica::OpenTransfers,
+    transfer::OpenTransfers,
 };
 
 /// A host's libvirt and the driver's records.
@@ -387,7 +387,7 @@ impl Driver for LibvirtHost {
         Ok(self)
     }
 
-    fn replicas(&self) -> Result<&dyn Replicas, DriverError> {
+    fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
         Ok(self)
     }
 

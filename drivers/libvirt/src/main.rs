@@ -20,7 +20,7 @@ mod network;
 mod overview;
 mod reconfigure;
 mod record;
-mod replica;
+mod transfer;
 
 use std::{path::PathBuf, process::ExitCode, sync::Arc};
 

@@ -32,7 +32,7 @@ use super::{
 use crate::{
     Adoptable, Backup, Console, Driver, DriverError, ErrorKind, FOREIGN_MAX, ForeignVm,
     HostObservation, Inventory, LaunchSpec, Migration, ORPHANS_MAX, Observation, Orphan, Owner,
-    Pause, Reconfigure, ReleaseRequest, Replicas, SCREENSHOT_BYTES_MAX, Screen, Undelete, Usage,
+    Pause, Reconfigure, ReleaseRequest, SCREENSHOT_BYTES_MAX, Screen, Transfers, Undelete, Usage,
     guest_access::GuestAccess,
     health::{CheckResult, HealthCheck},
 };
@@ -311,7 +311,7 @@ impl Driver for RemoteDriver {
         Ok(self)
     }
 
-    fn replicas(&self) -> Result<&dyn Replicas, DriverError> {
+    fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
         Ok(self)
     }
 

@@ -15,8 +15,8 @@ use super::{
     guest_access::write_ssh_socket,
     host::{write_bridges, write_inventory, write_usage},
     parse_vm, path_text, protocol_error, read_launch, read_outgoing,
-    replicas::{read_transfer, serve_read, serve_stream, serve_write},
     storage::{read_copy_task, read_files, read_owner, write_orphan, write_progress, write_space},
+    transfer::{read_transfer, serve_read, serve_stream, serve_write},
     write_observation,
 };
 use crate::{Driver, DriverError, ForeignVm, ReleaseRequest, health::CheckResult};
@@ -324,39 +324,39 @@ impl Service for DriverService {
     }
 
     async fn check_layers(&self, request: Request<pb::Order>) -> Reply<pb::Done> {
-        done(self.0.replicas()?.check_layers(&read_launch(request.get_ref())?).await)
+        done(self.0.transfers()?.check_layers(&read_launch(request.get_ref())?).await)
     }
 
     async fn read_changes(&self, request: Request<pb::Transfer>) -> Reply<pb::TransferData> {
         let (launch, transfer, cursor) = read_transfer(request.into_inner())?;
-        let chunk = self.0.replicas()?.read_changes(&launch, transfer, cursor).await?;
+        let chunk = self.0.transfers()?.read_changes(&launch, transfer, cursor).await?;
         Ok(Response::new(pb::TransferData { data: Some(chunk.into()) }))
     }
 
     async fn write_changes(&self, request: Request<pb::Transfer>) -> Reply<pb::TransferData> {
         let (launch, transfer, chunk) = read_transfer(request.into_inner())?;
-        let cursor = self.0.replicas()?.write_changes(&launch, transfer, chunk).await?;
+        let cursor = self.0.transfers()?.write_changes(&launch, transfer, chunk).await?;
         Ok(Response::new(pb::TransferData { data: cursor.map(Into::into) }))
     }
 
     async fn read_blocks(&self, request: Request<pb::ReadBlocksRequest>) -> Reply<pb::Blocks> {
-        Ok(Response::new(serve_read(self.0.replicas()?, request.into_inner()).await?))
+        Ok(Response::new(serve_read(self.0.transfers()?, request.into_inner()).await?))
     }
 
     async fn write_blocks(&self, request: Request<pb::WriteBlocksRequest>) -> Reply<pb::Done> {
-        done(serve_write(self.0.replicas()?, request.into_inner()).await)
+        done(serve_write(self.0.transfers()?, request.into_inner()).await)
     }
 
     async fn open_stream(
         &self,
         request: Request<pb::OpenStreamRequest>,
     ) -> Reply<pb::StreamSocket> {
-        Ok(Response::new(serve_stream(self.0.replicas()?, request.into_inner()).await?))
+        Ok(Response::new(serve_stream(self.0.transfers()?, request.into_inner()).await?))
     }
 
     async fn remove_replica(&self, request: Request<pb::RemoveReplicaRequest>) -> Reply<pb::Done> {
         let pb::RemoveReplicaRequest { vm, replica } = request.into_inner();
-        done(self.0.replicas()?.remove_replica(parse_vm(&vm)?, replica).await)
+        done(self.0.transfers()?.remove_replica(parse_vm(&vm)?, replica).await)
     }
 
     async fn get_bridges(&self, _: Request<pb::BridgesRequest>) -> Reply<pb::Bridges> {

@@ -22,7 +22,7 @@ use super::{Call, Simulator, conflict, load::Load, lock, world::Domain};
 use crate::{
     Adoptable, Backup, Driver, DriverError, ForeignVm, HaltReason, HostObservation, Inventory,
     LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest,
-    Replicas, Undelete, Usage,
+    Transfers, Undelete, Usage,
     guest_access::GuestAccess,
     health::{CheckResult, HealthCheck},
 };
@@ -328,7 +328,7 @@ impl Driver for Simulator {
         Ok(self)
     }
 
-    fn replicas(&self) -> Result<&dyn Replicas, DriverError> {
+    fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
         Ok(self)
     }
 

@@ -45,9 +45,9 @@ pub enum Call {
     RestoreFiles,
     /// See [`crate::Undelete::release_retaining`].
     ReleaseRetaining,
-    /// See [`crate::Replicas::read_changes`].
+    /// See [`crate::Transfers::read_changes`].
     ReadChanges,
-    /// See [`crate::Replicas::write_changes`].
+    /// See [`crate::Transfers::write_changes`].
     WriteChanges,
 }
 

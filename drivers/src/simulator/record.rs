@@ -18,7 +18,7 @@ use domain::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::{guard::GuardLease, replicas::StoredReplicas, world::Domain};
+use super::{guard::GuardLease, transfer::StoredReplicas, world::Domain};
 use crate::Orphan;
 
 /// The directories of a simulated host.

@@ -158,7 +158,7 @@ pub(super) struct HostState {
     pub(super) domains: BTreeMap<VmId, Domain>,
     /// The last instances of deleted VMs whose disks are kept.
     pub(super) retained: BTreeMap<VmId, Domain>,
-    pub(super) replicas: super::replicas::StoredReplicas,
+    pub(super) replicas: super::transfer::StoredReplicas,
     pub(super) fences: BTreeMap<VmId, Fence>,
     /// The fence of each instance's last removal.
     pub(super) release_fences: BTreeMap<VmId, Fence>,

@@ -82,7 +82,7 @@ impl GuestPort {
         match self {
             GuestPort::Migration => {
                 let launch = view.streamable(vm, &api.images)?;
-                call_driver(async { driver.replicas()?.open_stream(&launch, None).await }).await
+                call_driver(async { driver.transfers()?.open_stream(&launch, None).await }).await
             }
             GuestPort::Console => {
                 call_driver(async { driver.console()?.console_socket(vm).await }).await

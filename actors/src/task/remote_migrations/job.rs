@@ -18,11 +18,13 @@ use tokio::time::Instant;
 use super::is_due;
 use crate::{
     context::Clouds,
-    remote::{self, Copier, CopyState, Cursor, Peers, Round},
+    jitter::with_jitter,
+    remote::{self, Peers},
+    transfer::{Copier, CopyState, Cursor, Round},
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-const RETRY_DELAY_MAX: Duration = Duration::from_secs(10);
+pub(super) const RETRY_DELAY_MAX: Duration = Duration::from_secs(10);
 /// A migration that has stopped its guest is rolled back after this time without progress.
 const STOPPED_TIMEOUT: Duration = Duration::from_secs(60);
 /// A cancellation is sent for this long, milliseconds. Afterwards a user must delete the target's copy.
@@ -65,15 +67,15 @@ impl Input<'_> {
 
 impl Job {
     /// Runs until nothing is due. Cancellation is safe at any point.
-    pub(super) async fn run(self) {
+    pub(super) async fn run(self) -> Result<(), ()> {
         let (mut cursor, mut advanced_at) = (Cursor::default(), Instant::now());
         loop {
             // A node that lags could order an activation that a user has since overruled.
-            let Ok(view) = self.store.read(Consistency::Linearizable).await else { return };
+            let Ok(view) = self.store.read(Consistency::Linearizable).await else { return Err(()) };
             let state = &view.state;
-            let Some(vm) = state.vms.get(&self.vm) else { return };
+            let Some(vm) = state.vms.get(&self.vm) else { return Ok(()) };
             let outgoing = vm.outgoing().filter(|it| it.operation == self.operation);
-            let Some(outgoing) = outgoing.filter(|it| is_due(state, vm, it)) else { return };
+            let Some(outgoing) = outgoing.filter(|it| is_due(state, vm, it)) else { return Ok(()) };
             let result = match self.peers.connect(&*self.clouds, state, &outgoing.to).await {
                 Ok(peer) => {
                     self.attempt(&Input { state, vm, outgoing, peer: &peer }, &mut cursor).await
@@ -105,7 +107,7 @@ impl Job {
                 self.report(report).await;
             }
             let delay = (stalled / 8).clamp(POLL_INTERVAL, RETRY_DELAY_MAX);
-            tokio::time::sleep(delay.mul_f64(0.75 + fastrand::f64() / 2.0)).await;
+            tokio::time::sleep(with_jitter(delay)).await;
         }
     }
 

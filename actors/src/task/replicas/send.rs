@@ -14,11 +14,16 @@ use drivers::{DriverError, ErrorKind, LaunchSpec};
 use raft_store::{Consistency, Store};
 use tokio::time::Instant;
 
-use super::{
-    Job,
-    receive::{Failure, Header, Response, interrupted, launch_with_image},
+use super::Job;
+use crate::{
+    context::LocalHost,
+    files::ImageFiles,
+    host::with_timeout,
+    transfer::{
+        replica::{Failure, Header, Response, interrupted, launch_with_image},
+        time_for,
+    },
 };
-use crate::{context::LocalHost, files::ImageFiles, host::with_timeout};
 
 pub(super) const NO_HOST: &str = "no other host can take the replica; it must be reachable and open, have the same \
                                   driver and enough free space, and meet the VM's placement rules";
@@ -43,8 +48,8 @@ fn driver_failure(error: DriverError) -> Failure {
 }
 
 impl Sender {
-    /// Returns whether the job has succeeded.
-    pub(super) async fn run(self, job: Job) -> bool {
+    /// Reports a failure before it returns it.
+    pub(super) async fn run(self, job: Job) -> Result<(), ()> {
         let mut goal = None;
         let result = match job {
             Job::Update(to) => self.update(to, &mut goal).await,
@@ -52,15 +57,15 @@ impl Sender {
             Job::Rescue => self.rescue(&mut goal).await,
             Job::Remove(number) => self.remove(number).await,
         };
-        let Err((cause, message)) = result else { return true };
+        let Err((cause, message)) = result else { return Ok(()) };
         let (vm, message) = (self.vm, limit::truncate(&message));
-        let Some(row) = self.store.view().state.replicas.get(&vm).cloned() else { return false };
+        let Some(row) = self.store.view().state.replicas.get(&vm).cloned() else { return Err(()) };
         let known = match job {
             Job::Rescue => row.rescue.as_ref().and_then(|it| it.problem.as_ref()),
             Job::Update(_) | Job::ReportNoHost => row.problem.as_ref(),
             Job::Remove(_) => {
                 tracing::warn!(%vm, host = %self.host.name, error = message, "cannot remove an unused replica; retrying");
-                return false;
+                return Err(());
             }
         };
         let is_lasting =
@@ -70,7 +75,7 @@ impl Sender {
             // The next attempt repeats a report that fails.
             let _ = self.propose(ReplicaCommand::Failed { vm, goal, cause, message }).await;
         }
-        false
+        Err(())
     }
 
     /// Proposes a command, and waits until this node has applied it.
@@ -84,8 +89,8 @@ impl Sender {
         launch_with_image(&self.store, &self.images, state, self.vm).await
     }
 
-    fn driver(&self) -> Result<&dyn drivers::Replicas, Failure> {
-        self.host.driver.replicas().map_err(driver_failure)
+    fn driver(&self) -> Result<&dyn drivers::Transfers, Failure> {
+        self.host.driver.transfers().map_err(driver_failure)
     }
 
     /// Sets `goal` once the update has begun.
@@ -178,7 +183,6 @@ impl Sender {
     fn time_for(&self, bytes: u64) -> Duration {
         let state = &self.store.view().state;
         let policy = state.vms.get(&self.vm).and_then(|vm| state.replica_policy_of(vm));
-        let bytes_s = policy.map_or(0, |it| u64::from(it.rules.bandwidth_mib_s) << 20);
-        Duration::from_micros((bytes * 1_000_000).checked_div(bytes_s).unwrap_or(0))
+        time_for(bytes, policy.map_or(0, |it| it.rules.bandwidth_mib_s))
     }
 }

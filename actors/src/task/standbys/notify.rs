@@ -9,7 +9,7 @@ use domain::{
 };
 use serde_json::{Value, json};
 
-use crate::{context::NodeContext, program, remote};
+use crate::{context::NodeContext, jitter::with_jitter, program, remote};
 
 const ATTEMPTS: u32 = 5;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
@@ -34,7 +34,7 @@ pub(super) fn call(
             if result.insert(ran).is_ok() || attempt == ATTEMPTS {
                 break;
             }
-            tokio::time::sleep((RETRY_DELAY * attempt).mul_f64(0.75 + fastrand::f64() / 2.0)).await;
+            tokio::time::sleep(with_jitter(RETRY_DELAY * attempt)).await;
         }
         if let Some(Err(why)) = &result {
             tracing::error!(%project, why, "the program of the section [standby] failed");

@@ -19,6 +19,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::{
     context::{Clouds, LocalHost, NodeContext},
+    jitter::with_jitter,
     remote::{self, Peers},
     task_set::TaskSet,
 };
@@ -74,8 +75,7 @@ impl SiteLeases {
                 let key = (row.project.clone(), grantor);
                 if self.due.get(&key).is_none_or(|due| now >= *due) {
                     let interval = interval.min(Duration::from_secs(10));
-                    self.due
-                        .insert(key.clone(), now + interval.mul_f64(0.5 + fastrand::f64() / 2.0));
+                    self.due.insert(key.clone(), now + with_jitter(interval * 3 / 4));
                     let (clouds, peers, state, row) =
                         (clouds.clone(), peers.clone(), state.clone(), row.clone());
                     let renewal = Renewal { clouds, peers, state, row, grantor, is_leader };

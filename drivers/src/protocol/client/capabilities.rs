@@ -16,15 +16,15 @@ use proto::driver as pb;
 use super::RemoteDriver;
 use crate::{
     Backup, Blocks, Console, DriverError, LaunchSpec, Migration, OutgoingMigration, Part, Pause,
-    Reconfigure, Replicas, RestoreFiles, Screen, SnapshotFiles, Undelete,
+    Reconfigure, RestoreFiles, Screen, SnapshotFiles, Transfers, Undelete,
     guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
     protocol::{
         backup::{read_restore_files, read_snapshot_files},
         from_status,
         guest_access::read_ssh_socket,
         protocol_error,
-        replicas::{self, write_transfer},
         storage::{read_progress, write_copy_task, write_files},
+        transfer::{self, write_transfer},
         write_launch, write_outgoing,
     },
     stream::Source,
@@ -161,7 +161,7 @@ impl GuestAccess for RemoteDriver {
 }
 
 #[async_trait]
-impl Replicas for RemoteDriver {
+impl Transfers for RemoteDriver {
     async fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         call!(self.check_layers(write_launch(launch))).map(drop)
     }
@@ -195,7 +195,7 @@ impl Replicas for RemoteDriver {
         let (order, part) = (Some(write_launch(launch)), part.to_string());
         let [since, until] = [layers.0, layers.1].map(Layer::as_u64);
         let request = pb::ReadBlocksRequest { order, part, since, until, offset };
-        call!(self.read_blocks(request)).map(replicas::read_blocks)
+        call!(self.read_blocks(request)).map(transfer::read_blocks)
     }
 
     async fn write_blocks(
@@ -205,7 +205,7 @@ impl Replicas for RemoteDriver {
         blocks: Blocks,
     ) -> Result<(), DriverError> {
         let (order, part) = (Some(write_launch(launch)), part.to_string());
-        let blocks = Some(replicas::write_blocks(blocks));
+        let blocks = Some(transfer::write_blocks(blocks));
         call!(self.write_blocks(pb::WriteBlocksRequest { order, part, blocks })).map(drop)
     }
 
@@ -214,7 +214,7 @@ impl Replicas for RemoteDriver {
         launch: &LaunchSpec,
         source: Option<Source>,
     ) -> Result<PathBuf, DriverError> {
-        let (order, source) = (Some(write_launch(launch)), source.map(replicas::write_source));
+        let (order, source) = (Some(write_launch(launch)), source.map(transfer::write_source));
         call!(self.open_stream(pb::OpenStreamRequest { order, source })).map(|it| it.path.into())
     }
 

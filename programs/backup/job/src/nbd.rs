@@ -1,6 +1,10 @@
 //! The part of an NBD client that `qemu-nbd` needs: one request at a time, and simple replies.
 //! See <https://github.com/NetworkBlockDevice/nbd/blob/master/doc/proto.md>.
 
+mod server;
+
+pub use server::{Access, Server};
+
 use std::{
     io::{Error, Read, Result, Write},
     os::unix::net::UnixStream,

@@ -1,12 +1,9 @@
 //! A qcow2 disk. `qemu-nbd` reads and writes it, and holds QEMU's file locks meanwhile. `qemu-img` maps its layers.
 
 use std::{
-    fs::{self, File},
+    fs::{self},
     io::BufReader,
-    os::{
-        fd::AsRawFd,
-        unix::{fs::MetadataExt, net::UnixStream},
-    },
+    os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     process::{Child, Stdio},
     sync::{
@@ -17,7 +14,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use backup_job::nbd::Connection;
+pub use backup_job::nbd::Access;
+use backup_job::nbd::{Connection, Server};
 use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::{
@@ -29,7 +27,7 @@ use crate::{
 
 /// A backup has one file for each segment of a disk. The last segment ends with the disk.
 pub const SEGMENT: usize = 4 << 20;
-/// The time for `qemu-nbd` to listen, and to end.
+/// The time for `qemu-nbd` to end.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The bytes between two syncs. A single sync at the end could outlast every timeout on a host with much memory.
@@ -44,12 +42,6 @@ pub fn zeros(length: usize) -> &'static [u8] {
 
 pub fn is_zero(data: &[u8]) -> bool {
     data.chunks(SEGMENT).all(|part| part == zeros(part.len()))
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Access {
-    Read,
-    Write,
 }
 
 #[derive(Clone, Copy)]
@@ -78,7 +70,7 @@ impl Drop for Running {
     }
 }
 
-/// An open disk, for up to [`DATA_THREADS`] threads. The thread that opens it must outlive it.
+/// An open disk, for up to [`DATA_THREADS`] threads.
 pub struct Disk {
     pub file: PathBuf,
     pub size: u64,
@@ -86,8 +78,7 @@ pub struct Disk {
     work_directory: PathBuf,
     idle: Mutex<Vec<Connection>>,
     written_bytes: AtomicUsize,
-    server: Running,
-    log: ErrorLog,
+    server: Server,
 }
 
 impl Disk {
@@ -95,23 +86,15 @@ impl Disk {
         // QEMU would take a relative path with a colon for a protocol.
         let file = std::path::absolute(file).or_cannot("find the disk")?;
         let directory = process::private_directory(work_directory)?;
-        let handle = File::open(directory.path()).or_cannot("open a temporary directory")?;
-        // The path of a socket has at most 107 bytes, so both sides reach the directory through /proc.
-        let socket = format!("/proc/self/fd/{}/nbd", handle.as_raw_fd());
-        let mut command = process::child("qemu-nbd");
-        command.current_dir(directory.path()).arg("--socket=/proc/self/cwd/nbd");
-        command.arg("--format=qcow2").arg(format!("--shared={DATA_THREADS}"));
-        command.arg(if access == Access::Read { "--read-only" } else { "--discard=unmap" });
-        let log = ErrorLog::attach(command.arg(&file), work_directory)?;
-        let mut server = Running(command.spawn().or_cannot("start qemu-nbd")?);
-        let connections: std::io::Result<Vec<_>> =
-            (0..DATA_THREADS).map(|_| connect(&socket, &mut server.0)).collect();
-        let connections = connections.map_err(|error| {
-            let _ = wait_for_exit(&mut server.0, Duration::from_secs(2));
-            let reason = Some(log.text()).filter(|text| !text.is_empty());
-            let reason = reason.unwrap_or_else(|| error.to_string());
-            transient(format!("cannot open disk {}: {reason}", file.display()))
-        })?;
+        let open = || {
+            let (command, access) = (process::child("qemu-nbd"), (access, DATA_THREADS));
+            let mut server = Server::start(command, (&file, "qcow2"), access, directory.path())?;
+            let connections: std::io::Result<Vec<_>> =
+                (0..DATA_THREADS).map(|_| server.connect()).collect();
+            connections.map(|connections| (server, connections))
+        };
+        let (server, connections) =
+            open().or_cannot(format_args!("open disk {}", file.display()))?;
         let (size, idle) = (connections[0].size, Mutex::new(connections));
         Ok(Disk {
             file,
@@ -121,7 +104,6 @@ impl Disk {
             idle,
             written_bytes: AtomicUsize::new(0),
             server,
-            log,
         })
     }
 
@@ -217,8 +199,8 @@ impl Disk {
             self.request("sync", Connection::flush)?;
         }
         lock(&self.idle).drain(..).for_each(Connection::disconnect);
-        wait_for_exit(&mut self.server.0, SERVER_TIMEOUT)
-            .map_err(|error| format!("qemu-nbd {error}: {}", self.log.text()))
+        wait_for_exit(&mut self.server.child, SERVER_TIMEOUT)
+            .map_err(|error| format!("qemu-nbd {error}: {}", self.server.log()))
             .or_cannot(format_args!("close disk {}", self.file.display()))
     }
 
@@ -231,23 +213,10 @@ impl Disk {
         let connection = lock(&self.idle).pop();
         let mut connection = connection.ok_or("qemu-nbd has failed").or_cannot(action)?;
         let result = request(&mut connection)
-            .map_err(|error| format!("{error} {}", self.log.text()).trim_end().to_owned())
+            .map_err(|error| format!("{error} {}", self.server.log()).trim_end().to_owned())
             .or_cannot(action)?;
         lock(&self.idle).push(connection);
         Ok(result)
-    }
-}
-
-fn connect(socket: &str, server: &mut Child) -> std::io::Result<Connection> {
-    let begun = Instant::now();
-    loop {
-        match UnixStream::connect(socket) {
-            Ok(stream) => return Connection::negotiate(stream),
-            Err(error) if server.try_wait()?.is_some() || begun.elapsed() > SERVER_TIMEOUT => {
-                return Err(error);
-            }
-            Err(_) => thread::sleep(POLL_INTERVAL),
-        }
     }
 }
 

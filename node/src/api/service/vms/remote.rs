@@ -217,7 +217,7 @@ impl RemoteMigrations for Api {
             data,
             next: (!last).then_some(0),
         };
-        call_driver(async { host.driver.replicas()?.write_blocks(&launch, part, blocks).await })
+        call_driver(async { host.driver.transfers()?.write_blocks(&launch, part, blocks).await })
             .await?;
         Ok(Response::new(v1::WriteBlocksResponse {}))
     }

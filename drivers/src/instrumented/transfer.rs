@@ -6,12 +6,12 @@ use async_trait::async_trait;
 use domain::{disk::Layer, id::VmId, replica::Transfer};
 
 use super::InstrumentedDriver;
-use crate::{Blocks, DriverError, LaunchSpec, Part, Replicas, stream::Source};
+use crate::{Blocks, DriverError, LaunchSpec, Part, Transfers, stream::Source};
 
 #[async_trait]
-impl Replicas for InstrumentedDriver {
+impl Transfers for InstrumentedDriver {
     async fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        self.call("check_layers", self.driver.replicas()?.check_layers(launch)).await
+        self.call("check_layers", self.driver.transfers()?.check_layers(launch)).await
     }
 
     async fn read_changes(
@@ -20,7 +20,7 @@ impl Replicas for InstrumentedDriver {
         transfer: Transfer,
         cursor: Vec<u8>,
     ) -> Result<Vec<u8>, DriverError> {
-        self.call("read_changes", self.driver.replicas()?.read_changes(launch, transfer, cursor))
+        self.call("read_changes", self.driver.transfers()?.read_changes(launch, transfer, cursor))
             .await
     }
 
@@ -30,7 +30,7 @@ impl Replicas for InstrumentedDriver {
         transfer: Transfer,
         chunk: Vec<u8>,
     ) -> Result<Option<Vec<u8>>, DriverError> {
-        self.call("write_changes", self.driver.replicas()?.write_changes(launch, transfer, chunk))
+        self.call("write_changes", self.driver.transfers()?.write_changes(launch, transfer, chunk))
             .await
     }
 
@@ -41,7 +41,7 @@ impl Replicas for InstrumentedDriver {
         layers: (Layer, Layer),
         offset: u64,
     ) -> Result<Blocks, DriverError> {
-        self.call("read_blocks", self.driver.replicas()?.read_blocks(launch, part, layers, offset))
+        self.call("read_blocks", self.driver.transfers()?.read_blocks(launch, part, layers, offset))
             .await
     }
 
@@ -51,7 +51,7 @@ impl Replicas for InstrumentedDriver {
         part: Part,
         blocks: Blocks,
     ) -> Result<(), DriverError> {
-        self.call("write_blocks", self.driver.replicas()?.write_blocks(launch, part, blocks)).await
+        self.call("write_blocks", self.driver.transfers()?.write_blocks(launch, part, blocks)).await
     }
 
     async fn open_stream(
@@ -59,10 +59,10 @@ impl Replicas for InstrumentedDriver {
         launch: &LaunchSpec,
         source: Option<Source>,
     ) -> Result<PathBuf, DriverError> {
-        self.call("open_stream", self.driver.replicas()?.open_stream(launch, source)).await
+        self.call("open_stream", self.driver.transfers()?.open_stream(launch, source)).await
     }
 
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {
-        self.call("remove_replica", self.driver.replicas()?.remove_replica(vm, number)).await
+        self.call("remove_replica", self.driver.transfers()?.remove_replica(vm, number)).await
     }
 }

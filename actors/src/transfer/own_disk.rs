@@ -90,7 +90,7 @@ pub(crate) async fn serve(
         .zip(local_launch_spec(state, instance, images))
         .ok_or("the VM's host is unreachable")?;
     let call = async {
-        let (driver, until) = (host.driver.replicas()?, row.rounds.checkpoint);
+        let (driver, until) = (host.driver.transfers()?, row.rounds.checkpoint);
         match request.call {
             Call::Read(offset) => {
                 let layers = (row.rounds.delivered.unwrap_or(until), until);

@@ -81,13 +81,16 @@ impl Fixture {
     fn send(&self, transfer: Transfer, chunks: usize) -> Result<usize, DriverError> {
         let (mut receiver, mut bytes) = (self.receiver(transfer), 0);
         let mut next = receiver.receive(&[])?;
-        let mut differences =
-            Differences::open(&self.launch, &self.path("from"), &self.path("nbd"), transfer, 0)?;
+        let disk = disk::own_disks(&self.launch, &self.path("from")).remove(0);
+        let states = differences::States::for_replica(transfer, domain::disk::DiskId::Root);
+        let mut differences = Differences::open(&self.launch, &disk, &self.path("nbd"), states)?;
         let firmware = Some(self.path("from/uefi.nvram")).filter(|file| file.exists());
         for _ in 0..chunks {
             let chunk = match next {
                 None => break,
-                Some(Cursor { disk: 0, offset, .. }) => differences.read(offset)?.0,
+                Some(cursor @ message::Cursor { disk: 0, offset, .. }) => {
+                    send::chunk(differences.read(offset, send::CHUNK_BYTES)?, transfer, cursor)?
+                }
                 Some(cursor) => send::firmware_chunk(firmware.as_deref(), transfer, cursor)?,
             };
             bytes += chunk.len();

@@ -8,34 +8,71 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use domain::{disk::Layer, image::FileKind, replica::Transfer};
+use domain::{
+    disk::{DiskId, Layer},
+    image::FileKind,
+    replica::Transfer,
+};
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 
 use super::{
     allocation::{Allocation, Content, UNIT},
     export::{Access, Export},
     image_of,
-    message::{self, Chunk, Cursor, Extent},
+    message::Extent,
     missing_layer,
 };
 use crate::{
-    disk::{self, layer::Disk, qcow2},
+    disk::{layer::Disk, qcow2},
     libvirt::error::io,
 };
 
 const BLOCK: usize = 4 << 10;
 static ZERO_BLOCK: [u8; BLOCK] = [0; BLOCK];
-/// A chunk ends once it has this much data, or this much was compared for it.
-const DATA_BYTES: usize = 2 << 20;
+/// An extent ends at this length.
+const EXTENT_BYTES: usize = 2 << 20;
+/// A range ends once this much was compared for it.
 const COMPARED_BYTES: usize = 64 << 20;
 /// The units that are mapped at once, and that are read at once.
 const MAP_UNITS: usize = 512;
 const READ_UNITS: usize = 8;
 
+/// The two states of a disk that are compared.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct States {
+    pub(super) disk: DiskId,
+    pub(super) old: Old,
+    pub(super) new: New,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Old {
+    Empty,
+    /// The content below this layer. Below the first layer is the image, if the disk has one.
+    Below(Layer),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum New {
+    /// The content below this layer.
+    Below(Layer),
+    /// The top layer of the orphaned disks that this transfer rescues.
+    Orphan(Transfer),
+}
+
+/// The differences in a range of a disk.
+pub(super) struct Range {
+    pub(super) extents: Vec<Extent>,
+    /// The content of the extents that are not zeros.
+    pub(super) data: Vec<u8>,
+    pub(super) end: u64,
+    /// The disk's size, bytes.
+    pub(super) size: u64,
+}
+
 /// Two open states of one disk.
 pub(super) struct Differences {
-    transfer: Transfer,
-    position: usize,
+    pub(super) states: States,
     new: Export,
     /// `None`: an empty disk.
     old: Option<Export>,
@@ -64,39 +101,27 @@ fn chain(disk: &Disk, top: Layer, image: Option<(&Path, FileKind)>) -> Result<Ch
 }
 
 impl Differences {
-    /// Opens the disk at `position` in `directory`. A rescue reads the disk's top layer.
     pub(super) fn open(
-        launch: &LaunchSpec,
-        directory: &Path,
-        sockets: &Path,
-        transfer: Transfer,
-        position: usize,
-    ) -> Result<Differences, DriverError> {
-        let disk = disk::own_disks(launch, directory).into_iter().nth(position);
-        let disk = disk.ok_or_else(|| message::malformed("no such disk"))?;
-        Differences::of_disk(launch, &disk, sockets, transfer, position)
-    }
-
-    /// Opens any disk of the VM. Its own disks come before its volumes in `position`.
-    pub(super) fn of_disk(
         launch: &LaunchSpec,
         disk: &Disk,
         sockets: &Path,
-        transfer: Transfer,
-        position: usize,
+        states: States,
     ) -> Result<Differences, DriverError> {
         disk.top_file()?;
-        let (stack, image) = (disk.stack()?, image_of(launch, position)?);
+        let (stack, image) =
+            (disk.stack()?, image_of(launch, usize::from(states.disk != DiskId::Root))?);
         let below = |layer| stack.below(layer).ok_or_else(|| missing_layer(disk, layer));
-        let top = match transfer.replica {
-            Some(_) => below(transfer.until)?,
-            None => stack.top().unwrap_or_default(),
+        let top = match states.new {
+            New::Below(layer) => below(layer)?,
+            New::Orphan(_) => stack.top().unwrap_or_default(),
         };
         let new = chain(disk, top, image)?;
-        let old = match transfer.since {
-            Layer::FIRST => image.map(|(path, kind)| (path.to_owned(), kind)).into_iter().collect(),
-            since if since == transfer.until && transfer.replica == Some(0) => Chain::new(),
-            since => chain(disk, below(since)?, image)?,
+        let old = match states.old {
+            Old::Empty => Chain::new(),
+            Old::Below(Layer::FIRST) => {
+                image.map(|(path, kind)| (path.to_owned(), kind)).into_iter().collect()
+            }
+            Old::Below(layer) => chain(disk, below(layer)?, image)?,
         };
         let open = || {
             let export =
@@ -105,8 +130,7 @@ impl Differences {
             let is_shared = |file: &&(PathBuf, _)| new.contains(file) && old.contains(file);
             let unshared = new.iter().chain(&old).filter(|file| !is_shared(file));
             Ok(Differences {
-                transfer,
-                position,
+                states,
                 new: export(&new[0])?,
                 old: old.first().map(export).transpose()?,
                 unshared: unshared.map(map).collect::<std::io::Result<_>>()?,
@@ -116,47 +140,33 @@ impl Differences {
         open().map_err(io("the VM's frozen layers"))
     }
 
-    pub(super) fn is_for(&self, transfer: Transfer, position: usize) -> bool {
-        (self.transfer, self.position) == (transfer, position)
+    /// Returns the range that begins at `offset`. Its data is less than `data_bytes` plus 512 KiB.
+    pub(super) fn read(&mut self, offset: u64, data_bytes: usize) -> Result<Range, DriverError> {
+        let size = self.new.connection.size;
+        let mut range = Range { extents: Vec::new(), data: Vec::new(), end: offset, size };
+        self.fill(&mut range, data_bytes).map_err(io("the VM's frozen layers"))?;
+        Ok(range)
     }
 
-    /// Returns the chunk that begins at `offset`, and whether it reaches the disk's end.
-    pub(super) fn read(&mut self, offset: u64) -> Result<(Vec<u8>, bool), DriverError> {
-        let (chunk, data) = self.read_chunk(offset, DATA_BYTES)?;
-        Ok((message::encode(&chunk, &data)?, chunk.end >= chunk.size))
-    }
-
-    /// Returns the chunk that begins at `offset`, and its data: less than `data_bytes` plus 512 KiB.
-    pub(super) fn read_chunk(
-        &mut self,
-        offset: u64,
-        data_bytes: usize,
-    ) -> Result<(Chunk, Vec<u8>), DriverError> {
-        let (transfer, disk, size) = (self.transfer, self.position, self.new.connection.size);
-        let mut chunk = Chunk { transfer, disk, offset, end: offset, size, extents: Vec::new() };
-        let data = self.fill(&mut chunk, data_bytes).map_err(io("the VM's frozen layers"))?;
-        Ok((chunk, data))
-    }
-
-    fn fill(&mut self, chunk: &mut Chunk, data_bytes: usize) -> std::io::Result<Vec<u8>> {
-        let (mut data, mut compared) = (Vec::new(), 0);
-        while chunk.end < chunk.size {
-            let start = chunk.end;
+    fn fill(&mut self, range: &mut Range, data_bytes: usize) -> std::io::Result<()> {
+        let mut compared = 0;
+        while range.end < range.size {
+            let start = range.end;
             let units = self.units_to_compare(start)?;
             for run in units.chunk_by(|a, b| a + 1 == *b).flat_map(|run| run.chunks(READ_UNITS)) {
-                let offset = chunk.size.min(start + (run[0] * UNIT) as u64);
-                let rest = usize::try_from(chunk.size - offset).unwrap_or(usize::MAX);
+                let offset = range.size.min(start + (run[0] * UNIT) as u64);
+                let rest = usize::try_from(range.size - offset).unwrap_or(usize::MAX);
                 let length = rest.min(run.len() * UNIT);
-                self.compare(offset, length, &mut chunk.extents, &mut data)?;
+                self.compare(offset, length, &mut range.extents, &mut range.data)?;
                 compared += length;
-                if data.len() >= data_bytes || compared >= COMPARED_BYTES {
-                    chunk.end = offset + length as u64;
-                    return Ok(data);
+                if range.data.len() >= data_bytes || compared >= COMPARED_BYTES {
+                    range.end = offset + length as u64;
+                    return Ok(());
                 }
             }
-            chunk.end = chunk.size.min(start + (MAP_UNITS * UNIT) as u64);
+            range.end = range.size.min(start + (MAP_UNITS * UNIT) as u64);
         }
-        Ok(data)
+        Ok(())
     }
 
     /// The units from `start` that an unshared layer has, except those in which no layer has data.
@@ -192,7 +202,9 @@ impl Differences {
             let is_zero = ZERO_BLOCK.starts_with(block);
             match extents.last_mut() {
                 Some(Extent(start, bytes, zero))
-                    if *start + *bytes as u64 == at && *zero == is_zero && *bytes < DATA_BYTES =>
+                    if *start + *bytes as u64 == at
+                        && *zero == is_zero
+                        && *bytes < EXTENT_BYTES =>
                 {
                     *bytes += block.len();
                 }
@@ -204,19 +216,4 @@ impl Differences {
         }
         Ok(())
     }
-}
-
-/// The last chunk of a transfer. It has the UEFI variables in `file`, unless the receiver has the same.
-pub(super) fn firmware_chunk(
-    file: Option<&Path>,
-    transfer: Transfer,
-    cursor: Cursor,
-) -> Result<Vec<u8>, DriverError> {
-    let data = file.map(std::fs::read).transpose().map_err(io("the VM's UEFI variables"))?;
-    let data =
-        data.filter(|data| Some(message::checksum(data)) != cursor.firmware).unwrap_or_default();
-    let size = data.len() as u64;
-    let chunk =
-        Chunk { transfer, disk: cursor.disk, offset: 0, end: size, size, extents: Vec::new() };
-    message::encode(&chunk, &data)
 }

@@ -1,4 +1,4 @@
-//! Passes the chunks that peers send to the drivers of this node's hosts: those of replicas, and of cloud migrations.
+//! The messages of a replica's transfer, and their receiver.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use domain::{
     replica::{Transfer, TransferFailure},
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
-use futures_util::{StreamExt, stream};
+use futures_util::StreamExt;
 use raft_store::{Consistency, IncomingChunk, Store};
 use serde::{Deserialize, Serialize};
 
@@ -16,35 +16,31 @@ use crate::{
     context::LocalHost,
     files::ImageFiles,
     host::{host_guard::host_if_leased, launch_spec, with_timeout},
-    remote::own_disk,
 };
-
-/// The chunks that a node stores at a time.
-const PARALLEL: usize = 16;
 
 /// Names the transfer of a chunk.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Header {
-    pub(super) vm: VmId,
-    pub(super) to: HostId,
-    pub(super) transfer: Transfer,
+pub(crate) struct Header {
+    pub(crate) vm: VmId,
+    pub(crate) to: HostId,
+    pub(crate) transfer: Transfer,
     /// A state that has the transfer.
-    pub(super) revision: Revision,
+    pub(crate) revision: Revision,
 }
 
 /// The class of an error, and its message.
-pub(super) type Failure = (TransferFailure, String);
+pub(crate) type Failure = (TransferFailure, String);
 
 /// The next cursor, or `None` if the transfer is complete.
-pub(super) type Response = Result<Option<Vec<u8>>, Failure>;
+pub(crate) type Response = Result<Option<Vec<u8>>, Failure>;
 
-pub(super) fn interrupted(error: impl std::fmt::Display) -> Failure {
+pub(crate) fn interrupted(error: impl std::fmt::Display) -> Failure {
     (TransferFailure::Interrupted, error.to_string())
 }
 
 /// Returns the VM's launch spec, after fetching its image. A failover then does not wait for the image.
-pub(super) async fn launch_with_image(
+pub(crate) async fn launch_with_image(
     store: &Store,
     images: &Arc<ImageFiles>,
     state: &State,
@@ -57,22 +53,7 @@ pub(super) async fn launch_with_image(
     Ok(launch)
 }
 
-pub(super) async fn serve(store: Store, hosts: Vec<Arc<LocalHost>>, images: Arc<ImageFiles>) {
-    let mut chunks = store.receive_layers();
-    let (store, hosts, images) = (&store, &hosts, &images);
-    let respond = |chunk: IncomingChunk| async move {
-        if let Ok(request) = codec::decode(&chunk.header) {
-            return chunk.respond(&own_disk::serve(store, hosts, images, request).await);
-        }
-        let response = write(store, hosts, images, &chunk).await;
-        chunk.respond(&response);
-    };
-    stream::poll_fn(|context| chunks.poll_recv(context))
-        .for_each_concurrent(PARALLEL, respond)
-        .await;
-}
-
-async fn write(
+pub(super) async fn write(
     store: &Store,
     hosts: &[Arc<LocalHost>],
     images: &Arc<ImageFiles>,
@@ -95,7 +76,7 @@ async fn write(
     }
     let launch = launch_with_image(store, images, state, vm).await?;
     let write = async {
-        host.driver.replicas()?.write_changes(&launch, transfer, chunk.data.to_vec()).await
+        host.driver.transfers()?.write_changes(&launch, transfer, chunk.data.to_vec()).await
     };
     with_timeout(write).await.map_err(|DriverError { kind, message }| {
         let cause = if kind == ErrorKind::Capacity {

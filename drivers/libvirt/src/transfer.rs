@@ -1,10 +1,12 @@
-//! Replicas: sends the differences between two frozen states of a VM's disks, and stores those of other hosts' VMs.
+//! Copies disks for replicas, standbys, and migrations to other clusters and clouds. It sends the differences between two
+//! frozen states of a VM's disks, and stores those that others send.
 //!
 //! A replica is a directory of ordinary layers, `replicas/VM.NUMBER`, so one rename makes it the VM's disks. Only the
 //! guest's data travels. The receiver writes all qcow2 metadata itself.
 
 mod allocation;
 mod blocks;
+mod differences;
 mod export;
 mod message;
 mod promote;
@@ -23,20 +25,18 @@ use std::{
 
 use async_trait::async_trait;
 use domain::{disk::Layer, id::VmId, image::FileKind, replica::Transfer};
-use drivers::{Blocks, DriverError, ErrorKind, LaunchSpec, Part, Replicas, stream::Source};
+use drivers::{Blocks, DriverError, ErrorKind, LaunchSpec, Part, Transfers, stream::Source};
 
 use crate::{
     calls::CallKind,
-    disk::{self, disk_space::file_system_space, in_use::is_shared_with_clone, layer::Disk},
-    guest::firmware::nvram_name,
+    disk::{disk_space::file_system_space, in_use::is_shared_with_clone, layer::Disk},
     host::{CallContext, LibvirtHost, lock},
     instance_locks::InstanceLocks,
     libvirt::error::io,
 };
 use blocks::OpenDisk;
-use message::Cursor;
+use differences::Differences;
 use receive::{Receiver, Writer};
-use send::Differences;
 
 /// No update begins while this many layers of a disk wait for a merge. Each update cancels the running merge.
 const UNMERGED_MAX: usize = 12;
@@ -115,12 +115,16 @@ fn ensure_free_space(directory: &Path) -> Result<(), DriverError> {
     Ok(())
 }
 
+fn missing(launch: &LaunchSpec, part: Part) -> DriverError {
+    DriverError::new(ErrorKind::Permanent, format!("VM {} has no {part}", launch.name))
+}
+
 fn missing_layer(disk: &Disk, layer: Layer) -> DriverError {
     DriverError::new(ErrorKind::NotFound, format!("the layer {} is missing", disk.name(layer)))
 }
 
 #[async_trait]
-impl Replicas for LibvirtHost {
+impl Transfers for LibvirtHost {
     async fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let launch = launch.clone();
         self.with_lock(launch.vm, move |ctx| ctx.check_layers(&launch)).await
@@ -132,35 +136,7 @@ impl Replicas for LibvirtHost {
         transfer: Transfer,
         cursor: Vec<u8>,
     ) -> Result<Vec<u8>, DriverError> {
-        let (launch, (cursor, _)) = (launch.clone(), message::decode::<Cursor>(&cursor)?);
-        let key = (launch.vm, transfer.replica.is_none());
-        if cursor.disk >= disk::own_disks(&launch, Path::new("")).len() {
-            return self
-                .run_read_only(move |ctx| ctx.read_firmware(&launch, transfer, cursor))
-                .await;
-        }
-        let open = lock(&self.host.transfers.senders).remove(&key);
-        let mut differences = match open {
-            Some((_, open)) if open.is_for(transfer, cursor.disk) => open,
-            stale => {
-                let open = move |ctx: &CallContext| {
-                    drop(stale);
-                    ctx.open_differences(&launch, transfer, cursor.disk)
-                };
-                self.with_lock(key.0, open).await?
-            }
-        };
-        let read = move |ctx: &CallContext| {
-            let (chunk, is_last) = differences.read(cursor.offset)?;
-            if is_last {
-                drop(differences);
-                ctx.background.add(key.0);
-            } else {
-                lock(&ctx.transfers.senders).insert(key, (Instant::now(), differences));
-            }
-            Ok(chunk)
-        };
-        self.call(CallKind::Transfer, None, read).await
+        self.read_chunk(launch.clone(), transfer, message::decode(&cursor)?.0).await
     }
 
     async fn write_changes(
@@ -254,37 +230,6 @@ impl CallContext {
         let migrating = || DriverError::new(ErrorKind::Conflict, "the VM is being migrated");
         let mut record = record.ok_or_else(migrating)?;
         self.settle_disks(launch, &mut record).map(drop).map_err(retry_if_missing)
-    }
-
-    /// Runs under the instance's lock, so that no merge begins before the files are open.
-    fn open_differences(
-        &self,
-        launch: &LaunchSpec,
-        transfer: Transfer,
-        position: usize,
-    ) -> Result<Differences, DriverError> {
-        let directory = if transfer.replica.is_some() {
-            self.settle_for_transfer(launch)?;
-            self.disk_directory(launch)?
-        } else {
-            self.stop_merging(launch.vm)?;
-            self.orphan_with_layer(launch, transfer)?
-        };
-        Differences::open(launch, &directory, &self.socket_directory(), transfer, position)
-    }
-
-    fn read_firmware(
-        &self,
-        launch: &LaunchSpec,
-        transfer: Transfer,
-        cursor: Cursor,
-    ) -> Result<Vec<u8>, DriverError> {
-        let name = nvram_name(launch.spec.firmware).filter(|_| transfer.replica.is_some());
-        let file = match name {
-            Some(name) => self.firmware_files(launch, &Default::default())?.remove(name),
-            None => None,
-        };
-        send::firmware_chunk(file.as_deref(), transfer, cursor)
     }
 
     fn write_changes(

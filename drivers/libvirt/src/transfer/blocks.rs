@@ -7,19 +7,18 @@ use domain::{
     Fence,
     disk::{DiskId, Layer},
     image::FileKind,
-    replica::Transfer,
 };
 use drivers::{Blocks, DriverError, ErrorKind, LaunchSpec, Part};
 
 use super::{
+    differences::{New, Old, Range, States},
     ensure_free_space,
     export::{Access, Export},
     message::Extent,
+    missing,
     receive::write_durably,
-    send::Differences,
 };
 use crate::{
-    calls::CallKind,
     host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
 };
@@ -36,25 +35,8 @@ pub(super) struct OpenDisk {
     export: Export,
 }
 
-fn missing(launch: &LaunchSpec, part: Part) -> DriverError {
-    DriverError::new(ErrorKind::Permanent, format!("VM {} has no {part}", launch.name))
-}
-
 fn invalid(what: &str) -> DriverError {
     DriverError::new(ErrorKind::Permanent, format!("the blocks are invalid: {what}"))
-}
-
-/// The position of a disk among the VM's own disks, followed by its volumes.
-fn position(launch: &LaunchSpec, disk: DiskId) -> Option<usize> {
-    let roots = usize::from(crate::disk::has_root_disk(launch));
-    match disk {
-        DiskId::Root => Some(0),
-        DiskId::Data(number) => Some(roots + usize::from(number)),
-        DiskId::Volume(id) => {
-            let number = launch.disks.volumes.iter().position(|it| it.volume == id)?;
-            Some(roots + launch.spec.disks.len() + number)
-        }
-    }
 }
 
 impl LibvirtHost {
@@ -65,49 +47,20 @@ impl LibvirtHost {
         (since, until): (Layer, Layer),
         offset: u64,
     ) -> Result<Blocks, DriverError> {
-        let (vm, key) = (launch.vm, (launch.vm, false));
         let Part::Disk(disk) = part else {
             return self.run_read_only(move |ctx| ctx.read_firmware_part(&launch, part)).await;
         };
-        let position = position(&launch, disk).ok_or_else(|| missing(&launch, part))?;
-        // No replica has the number 0.
-        let transfer = Transfer { since, until, goal: until, replica: Some(0) };
-        let open = lock(&self.host.transfers.senders).remove(&key);
-        let mut differences = match open {
-            Some((_, open)) if open.is_for(transfer, position) => open,
-            stale => {
-                let open = move |ctx: &CallContext| {
-                    drop(stale);
-                    ctx.settle_for_transfer(&launch)?;
-                    let disk = ctx.disks_by_id(&launch)?.remove(&disk);
-                    let disk = disk.ok_or_else(|| missing(&launch, part))?;
-                    Differences::of_disk(
-                        &launch,
-                        &disk,
-                        &ctx.socket_directory(),
-                        transfer,
-                        position,
-                    )
-                };
-                self.with_lock(vm, open).await?
-            }
-        };
-        let read = move |ctx: &CallContext| {
-            let (chunk, data) = differences.read_chunk(offset, DATA_BYTES)?;
-            let next = (chunk.end < chunk.size).then_some(chunk.end);
-            if next.is_some() {
-                lock(&ctx.transfers.senders).insert(key, (Instant::now(), differences));
-            } else {
-                drop(differences);
-                ctx.background.add(vm);
-            }
-            let extents = chunk.extents.into_iter().map(|Extent(offset, length, is_zero)| {
-                let length = u32::try_from(length).map_err(|_| invalid("an extent is too long"))?;
-                Ok(drivers::Extent { offset, length, is_zero })
-            });
-            Ok(Blocks { extents: extents.collect::<Result<_, DriverError>>()?, data, next })
-        };
-        self.call(CallKind::Transfer, None, read).await
+        let old =
+            if since == until && since != Layer::FIRST { Old::Empty } else { Old::Below(since) };
+        let states = States { disk, old, new: New::Below(until) };
+        let Range { extents, data, end, size } =
+            self.read_differences(launch, states, offset, DATA_BYTES).await?;
+        let extents = extents.into_iter().map(|Extent(offset, length, is_zero)| {
+            let length = u32::try_from(length).map_err(|_| invalid("an extent is too long"))?;
+            Ok(drivers::Extent { offset, length, is_zero })
+        });
+        let extents = extents.collect::<Result<_, DriverError>>()?;
+        Ok(Blocks { extents, data, next: (end < size).then_some(end) })
     }
 }
 

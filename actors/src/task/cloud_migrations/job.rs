@@ -12,7 +12,10 @@ use raft_store::{Consistency, Store};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{ask_for_script, from_guest, report, round::Cursor};
-use crate::context::{AgentError, DiskAgent, DiskAgents};
+use crate::{
+    context::{AgentError, DiskAgent, DiskAgents},
+    jitter::with_jitter,
+};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
@@ -86,7 +89,7 @@ impl Job {
                 Ok(Outcome::Report(result)) => report(&self.store, row, result).await,
                 Err(setback) => {
                     report(&self.store, row, setback).await;
-                    sleep(RETRY_DELAY.mul_f64(0.5 + fastrand::f64() / 2.0)).await;
+                    sleep(with_jitter(RETRY_DELAY * 3 / 4)).await;
                 }
             }
         }

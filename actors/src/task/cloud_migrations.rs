@@ -22,27 +22,35 @@ use raft_store::Store;
 use crate::{
     context::{LocalHost, NodeContext},
     host::{host_guard::host_if_leased, with_timeout},
+    periodic::PeriodicTask,
     remote,
     task_set::TaskSet,
+    transfer::Jobs,
 };
 
 /// The time for preparing a guest, which may have to rebuild its initrd.
 const PREPARE_TIMEOUT_S: u32 = 900;
-const PREPARE_RETRY_DELAY: Duration = Duration::from_secs(10);
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
 pub(super) struct CloudMigrations {
-    jobs: TaskSet<OperationId, ()>,
-    preparations: TaskSet<OperationId, ()>,
-    checks: TaskSet<OperationId, ()>,
+    /// One for each migration whose disk agent calls this node.
+    copies: TaskSet<OperationId, ()>,
+    /// The preparations and the checks of guests. The second part of the key is true for a check.
+    jobs: Jobs<(OperationId, bool)>,
 }
 
-impl CloudMigrations {
-    pub(super) async fn start(&mut self, context: &NodeContext) {
-        tokio::join!(self.jobs.finished(), self.preparations.finished(), self.checks.finished());
+impl PeriodicTask for CloudMigrations {
+    const NAME: &str = "cloud_migrations";
+    const EVERY: Duration = Duration::from_secs(1);
+    // It only starts tasks.
+    const OWN_THREAD: bool = false;
+
+    async fn run(&mut self, context: &NodeContext) {
+        self.copies.finished().await;
         let (store, agents) = (&context.store, &context.disk_agents);
         for (id, _) in agents.waiting().keys() {
-            self.jobs.spawn(*id, job::Job::new(store.clone(), agents.clone()).run(*id));
+            self.copies.spawn(*id, job::Job::new(store.clone(), agents.clone()).run(*id));
         }
         let state = &store.view().state;
         let local_host = |vm| {
@@ -52,17 +60,26 @@ impl CloudMigrations {
                 .into_iter()
                 .find(|host| host.id == id && host_if_leased(store, state, host).is_some())
         };
+        let step = |is_check| if is_check { Step::Check } else { Step::Prepare };
+        let is_wanted = |(id, is_check): &_| {
+            state.cloud_migrations.get(id).is_some_and(|row| row.step == step(*is_check))
+        };
+        self.jobs.retain(RETRY_DELAY_MAX, is_wanted).await;
+        let no_limit = (usize::MAX, |_: &_| true);
         for row in state.cloud_migrations.values() {
             if row.step == Step::Prepare
                 && let Some(host) = local_host(row.source)
             {
                 let script = script::source(state.kind_at(&row.options.to), None);
-                self.preparations.spawn(row.id, prepare(store.clone(), host, row.clone(), script));
+                self.jobs.start((row.id, false), no_limit, |()| {
+                    prepare(store.clone(), host, row.clone(), script)
+                });
             }
             if row.step == Step::Check
                 && let Some(host) = local_host(row.target)
             {
-                self.checks.spawn(row.id, check(store.clone(), host, row.clone()));
+                self.jobs
+                    .start((row.id, true), no_limit, |()| check(store.clone(), host, row.clone()));
             }
         }
     }
@@ -93,7 +110,12 @@ fn from_guest(text: &str) -> String {
 }
 
 /// Runs the script through the guest's agent, or asks the user to run it.
-async fn prepare(store: Store, host: Arc<LocalHost>, row: Arc<CloudMigration>, script: String) {
+async fn prepare(
+    store: Store,
+    host: Arc<LocalHost>,
+    row: Arc<CloudMigration>,
+    script: String,
+) -> Result<(), ()> {
     let run = RunCommand {
         command: vec!["sh".to_owned()],
         stdin: script.into(),
@@ -104,7 +126,7 @@ async fn prepare(store: Store, host: Arc<LocalHost>, row: Arc<CloudMigration>, s
     let result = tokio::time::timeout(Duration::from_secs(PREPARE_TIMEOUT_S.into()), call).await;
     let Ok(Ok(AgentResult::Ran(output))) = result else {
         report(&store, &row, CloudReport::Waiting(ask_for_script(&row))).await;
-        return tokio::time::sleep(PREPARE_RETRY_DELAY).await;
+        return Err(());
     };
     let disk = script::read_check(&String::from_utf8_lossy(&output.stdout));
     let result = match disk.filter(|_| output.exit_code == 0 && !output.timed_out) {
@@ -115,14 +137,16 @@ async fn prepare(store: Store, host: Arc<LocalHost>, row: Arc<CloudMigration>, s
         )),
     };
     report(&store, &row, result).await;
+    Ok(())
 }
 
-async fn check(store: Store, host: Arc<LocalHost>, row: Arc<CloudMigration>) {
-    let Some(check) = &row.options.check else { return };
+async fn check(store: Store, host: Arc<LocalHost>, row: Arc<CloudMigration>) -> Result<(), ()> {
+    let Some(check) = &row.options.check else { return Ok(()) };
     let result = match with_timeout(host.driver.check_health(row.target, check)).await {
         Ok(CheckResult::Passed) => CloudReport::Healthy,
         Ok(CheckResult::Failed(problem)) => CloudReport::Waiting(problem),
         Err(error) => CloudReport::Waiting(error.message),
     };
     report(&store, &row, result).await;
+    Ok(())
 }

@@ -4,7 +4,7 @@ use domain::{disk::Layer, remote::Live, replica::Transfer};
 use proto::driver as pb;
 
 use super::{path_text, protocol_error, read_launch, write_launch};
-use crate::{Blocks, DriverError, Extent, LaunchSpec, Part, Replicas, stream::Source};
+use crate::{Blocks, DriverError, Extent, LaunchSpec, Part, Transfers, stream::Source};
 
 pub(super) fn write_transfer(
     launch: &LaunchSpec,
@@ -35,7 +35,7 @@ pub(super) fn read_blocks(pb::Blocks { extents, data, next }: pb::Blocks) -> Blo
 }
 
 pub(super) async fn serve_read(
-    driver: &dyn Replicas,
+    driver: &dyn Transfers,
     request: pb::ReadBlocksRequest,
 ) -> Result<pb::Blocks, DriverError> {
     let launch = read_launch(&request.order.unwrap_or_default())?;
@@ -45,7 +45,7 @@ pub(super) async fn serve_read(
 }
 
 pub(super) async fn serve_write(
-    driver: &dyn Replicas,
+    driver: &dyn Transfers,
     request: pb::WriteBlocksRequest,
 ) -> Result<(), DriverError> {
     let launch = read_launch(&request.order.unwrap_or_default())?;
@@ -66,7 +66,7 @@ pub(super) const fn write_source(
 }
 
 pub(super) async fn serve_stream(
-    driver: &dyn Replicas,
+    driver: &dyn Transfers,
     request: pb::OpenStreamRequest,
 ) -> Result<pb::StreamSocket, DriverError> {
     let launch = read_launch(&request.order.unwrap_or_default())?;

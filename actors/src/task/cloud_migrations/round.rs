@@ -12,7 +12,7 @@ use domain::{
 use tokio::time::{Instant, sleep_until};
 
 use super::job::{Attempt, Job, Outcome};
-use crate::remote::own_disk::Call;
+use crate::transfer::{own_disk::Call, time_for};
 
 /// The most segments that one batch compares or clears.
 const BATCH_SEGMENTS: usize = 256;
@@ -163,11 +163,7 @@ impl Job {
         }
         self.cursor.round.changed_bytes += changed;
         self.cursor.round.sent_bytes += sent;
-        if let Some(micros) =
-            (sent * 1_000_000).checked_div(u64::from(row.options.bandwidth_mib_s) << 20)
-        {
-            sleep_until(begun + Duration::from_micros(micros)).await;
-        }
+        sleep_until(begun + time_for(sent, row.options.bandwidth_mib_s)).await;
         Ok(())
     }
 

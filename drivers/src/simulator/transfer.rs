@@ -1,4 +1,4 @@
-//! Replicas on a simulated host. Its disks have no content, so it sends zeros and stores only the numbers of layers.
+//! Transfers on a simulated host. Its disks have no content, so it sends zeros and stores only the numbers of layers.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -14,7 +14,7 @@ use super::{
     world::{HostState, abort_on_error},
 };
 use crate::{
-    Backup, Blocks, DriverError, ErrorKind, Extent, LaunchSpec, Part, Replicas, stream::Source,
+    Backup, Blocks, DriverError, ErrorKind, Extent, LaunchSpec, Part, Transfers, stream::Source,
 };
 
 /// The kernel argument with the MiB that a simulated guest writes to each layer.
@@ -51,7 +51,7 @@ impl Simulator {
 }
 
 #[async_trait]
-impl Replicas for Simulator {
+impl Transfers for Simulator {
     /// Simulated layers are merged at once, so only missing disks fail.
     async fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         lock(&self.shared.state).check_disks_exist(launch)

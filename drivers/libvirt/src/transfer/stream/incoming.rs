@@ -28,7 +28,7 @@ use crate::{
     host::{CallContext, LibvirtHost},
     libvirt::error::io,
     network::nics,
-    replica::{
+    transfer::{
         ensure_free_space,
         export::{Access, Export},
     },

@@ -14,7 +14,7 @@ use domain::{
     remote::{Destination, Order, RemoteCommand, SnapshotTransfer, SourceReport},
     vm::{Firmware, Vm},
 };
-use drivers::{Blocks, DriverError, LaunchSpec, Part, Replicas};
+use drivers::{Blocks, DriverError, LaunchSpec, Part, Transfers};
 use futures_util::{TryStreamExt, stream};
 use raft_store::Store;
 use tokio::time::Instant;
@@ -114,7 +114,7 @@ impl Copier {
         let Some((operation, rounds)) = round.operation else { return };
         let report = SourceReport::Progress(progress.map(|it| Progress { rounds, ..it }), message);
         let command = RemoteCommand::Report { vm: round.vm.id, operation, report };
-        super::propose(&self.store, Command::Remote(command)).await;
+        crate::remote::propose(&self.store, Command::Remote(command)).await;
     }
 
     async fn launch(&self, round: &Round<'_>) -> Result<LaunchSpec, PeerError> {
@@ -163,7 +163,7 @@ impl Copier {
         let parts: Vec<_> = disks.chain(firmware.map(|(part, _)| (part, Layer::FIRST))).collect();
         let sizes: Vec<u64> = parts.iter().map(|(part, _)| size_bytes(&launch, *part)).collect();
 
-        let driver = self.host.driver.replicas().map_err(local_error)?;
+        let driver = self.host.driver.transfers().map_err(local_error)?;
         let (mut reported_at, begun) = (None, Instant::now());
         while let Some(&(part, since)) = parts.get(cursor.part) {
             let sender =
@@ -211,7 +211,7 @@ fn size_bytes(launch: &LaunchSpec, part: Part) -> u64 {
 #[derive(Clone, Copy)]
 struct PartSender<'a> {
     round: &'a Round<'a>,
-    driver: &'a dyn Replicas,
+    driver: &'a dyn Transfers,
     launch: &'a LaunchSpec,
     part: Part,
     layers: (Layer, Layer),
@@ -236,10 +236,8 @@ impl<'a> PartSender<'a> {
         let (Some(offset), begun) = (offset, Instant::now()) else { return Ok(None) };
         let read = self.driver.read_blocks(self.launch, self.part, self.layers, offset);
         let blocks = with_timeout(read).await.map_err(local_error)?;
-        let bytes_s = u64::from(self.round.to.bandwidth_mib_s) << 20;
-        if let Some(micros) = (blocks.data.len() as u64 * 1_000_000).checked_div(bytes_s) {
-            tokio::time::sleep_until(begun + Duration::from_micros(micros)).await;
-        }
+        let time = super::time_for(blocks.data.len() as u64, self.round.to.bandwidth_mib_s);
+        tokio::time::sleep_until(begun + time).await;
         let next = blocks.next;
         Ok(Some(((offset, blocks), next)))
     }

@@ -19,10 +19,12 @@ use domain::{
 
 use crate::{DriverError, LaunchSpec, stream::Source};
 
-/// Sends and stores replicas. [`Driver::prepare`](crate::Driver::prepare) makes a replica the VM's disks if
+/// Copies disks for replicas, standbys, and migrations to other clusters and clouds.
+///
+/// [`Driver::prepare`](crate::Driver::prepare) makes a replica the VM's disks if
 /// [`DesiredDisks::replica`](domain::disk::DesiredDisks::replica) names it.
 #[async_trait]
-pub trait Replicas: Send + Sync {
+pub trait Transfers: Send + Sync {
     /// Fails if the VM's disks should get no further layer before some are merged.
     async fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError>;
 

@@ -38,7 +38,7 @@ impl Copier {
         let (to_peer, frames) = mpsc::channel(1);
         let from_peer = peer.open_stream(vm.id, frames).await?;
         let source = Source { since: checkpoint, bandwidth_mib_s: to.bandwidth_mib_s, live };
-        let open = async { self.host.driver.replicas()?.open_stream(&launch, Some(source)).await };
+        let open = async { self.host.driver.transfers()?.open_stream(&launch, Some(source)).await };
         let socket = with_timeout(open).await.map_err(local_error)?;
         let driver =
             UnixStream::connect(socket).await.map_err(|error| local_error(broken(error)))?;

@@ -1,0 +1,60 @@
+//! A disk that `qemu-nbd` has open.
+
+use std::{
+    fs::DirBuilder,
+    io::{self, Read},
+    os::unix::{fs::DirBuilderExt, net::UnixStream},
+    path::Path,
+    process::Command,
+};
+
+pub(super) use backup_job::nbd::Access;
+use backup_job::nbd::{Connection, Server};
+use domain::image::FileKind;
+
+use crate::disk::{commit::die_with_parent, qemu_format};
+
+pub(super) struct Export {
+    pub(super) connection: Connection,
+    _server: Server,
+}
+
+impl Export {
+    /// Opens a file with its backing chain. The socket is in `sockets` until it is connected.
+    pub(super) fn open(
+        file: (&Path, FileKind),
+        access: Access,
+        sockets: &Path,
+    ) -> io::Result<Export> {
+        Export::open_shared(file, access, sockets).map(|(export, [])| export)
+    }
+
+    /// Like `open`, with further connections for other clients, which negotiate by themselves.
+    pub(super) fn open_shared<const N: usize>(
+        (file, kind): (&Path, FileKind),
+        access: Access,
+        sockets: &Path,
+    ) -> io::Result<(Export, [io::Result<UnixStream>; N])> {
+        DirBuilder::new().recursive(true).mode(0o700).create(sockets)?;
+        let mut command = Command::new("qemu-nbd");
+        die_with_parent(&mut command);
+        let mut server =
+            Server::start(command, (file, qemu_format(kind)), (access, N + 1), sockets)?;
+        let connection = server.connect()?;
+        let others = std::array::from_fn(|_| server.stream());
+        server.remove_socket();
+        Ok((Export { connection, _server: server }, others))
+    }
+
+    /// Reads a range. The part beyond the disk's end is zeros.
+    pub(super) fn read(&mut self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
+        let rest = usize::try_from(self.connection.size.saturating_sub(offset)).unwrap_or(length);
+        let mut data = if rest > 0 {
+            self.connection.read(offset, rest.min(length))?
+        } else {
+            vec![0; length]
+        };
+        data.resize(length, 0);
+        Ok(data)
+    }
+}

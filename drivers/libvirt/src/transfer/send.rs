@@ -1,0 +1,147 @@
+//! Reads differences for all kinds of transfers, and wraps them in the chunks of replicas.
+
+use std::{path::Path, time::Instant};
+
+use domain::{disk::DiskId, replica::Transfer};
+use drivers::{DriverError, LaunchSpec};
+
+use super::{
+    differences::{Differences, New, Old, Range, States},
+    message::{self, Chunk, Cursor},
+};
+use crate::{
+    calls::CallKind,
+    disk,
+    guest::firmware::nvram_name,
+    host::{CallContext, LibvirtHost, lock},
+    libvirt::error::io,
+};
+
+/// A replica's chunk ends once it has this much data.
+pub(super) const CHUNK_BYTES: usize = 2 << 20;
+
+/// The VM's own disks, in the order in which a [`Cursor`] counts them.
+fn own_disk_ids(launch: &LaunchSpec) -> impl Iterator<Item = DiskId> {
+    let root = disk::has_root_disk(launch).then_some(DiskId::Root);
+    root.into_iter().chain((0..=u8::MAX).take(launch.spec.disks.len()).map(DiskId::Data))
+}
+
+impl States {
+    pub(super) fn for_replica(transfer: Transfer, disk: DiskId) -> States {
+        let new = transfer.replica.map_or(New::Orphan(transfer), |_| New::Below(transfer.until));
+        States { disk, old: Old::Below(transfer.since), new }
+    }
+}
+
+impl LibvirtHost {
+    /// Returns the range from `offset` on. The files stay open for the next call, until the disk's end is reached.
+    pub(super) async fn read_differences(
+        &self,
+        launch: LaunchSpec,
+        states: States,
+        offset: u64,
+        data_bytes: usize,
+    ) -> Result<Range, DriverError> {
+        let key @ (vm, _) = (launch.vm, matches!(states.new, New::Orphan(_)));
+        let open = lock(&self.host.transfers.senders).remove(&key);
+        let mut differences = match open {
+            Some((_, open)) if open.states == states => open,
+            stale => {
+                let open = move |ctx: &CallContext| {
+                    drop(stale);
+                    ctx.open_differences(&launch, states)
+                };
+                self.with_lock(vm, open).await?
+            }
+        };
+        let read = move |ctx: &CallContext| {
+            let range = differences.read(offset, data_bytes)?;
+            if range.end < range.size {
+                lock(&ctx.transfers.senders).insert(key, (Instant::now(), differences));
+            } else {
+                drop(differences);
+                ctx.background.add(vm);
+            }
+            Ok(range)
+        };
+        self.call(CallKind::Transfer, None, read).await
+    }
+
+    /// Returns the chunk that a replica's receiver asks for.
+    pub(super) async fn read_chunk(
+        &self,
+        launch: LaunchSpec,
+        transfer: Transfer,
+        cursor: Cursor,
+    ) -> Result<Vec<u8>, DriverError> {
+        let Some(disk) = own_disk_ids(&launch).nth(cursor.disk) else {
+            return self
+                .run_read_only(move |ctx| ctx.read_firmware(&launch, transfer, cursor))
+                .await;
+        };
+        let states = States::for_replica(transfer, disk);
+        chunk(
+            self.read_differences(launch, states, cursor.offset, CHUNK_BYTES).await?,
+            transfer,
+            cursor,
+        )
+    }
+}
+
+impl CallContext {
+    /// Runs under the instance's lock, so that no merge begins before the files are open.
+    fn open_differences(
+        &self,
+        launch: &LaunchSpec,
+        states: States,
+    ) -> Result<Differences, DriverError> {
+        let disk = if let New::Orphan(transfer) = states.new {
+            self.stop_merging(launch.vm)?;
+            let disks = disk::own_disks(launch, &self.orphan_with_layer(launch, transfer)?);
+            own_disk_ids(launch).zip(disks).find(|(id, _)| *id == states.disk).map(|(_, disk)| disk)
+        } else {
+            self.settle_for_transfer(launch)?;
+            self.disks_by_id(launch)?.remove(&states.disk)
+        };
+        let disk = disk.ok_or_else(|| super::missing(launch, drivers::Part::Disk(states.disk)))?;
+        Differences::open(launch, &disk, &self.socket_directory(), states)
+    }
+
+    fn read_firmware(
+        &self,
+        launch: &LaunchSpec,
+        transfer: Transfer,
+        cursor: Cursor,
+    ) -> Result<Vec<u8>, DriverError> {
+        let name = nvram_name(launch.spec.firmware).filter(|_| transfer.replica.is_some());
+        let file = match name {
+            Some(name) => self.firmware_files(launch, &Default::default())?.remove(name),
+            None => None,
+        };
+        firmware_chunk(file.as_deref(), transfer, cursor)
+    }
+}
+
+pub(super) fn chunk(
+    range: Range,
+    transfer: Transfer,
+    cursor: Cursor,
+) -> Result<Vec<u8>, DriverError> {
+    let (Range { extents, data, end, size }, Cursor { disk, offset, .. }) = (range, cursor);
+    message::encode(&Chunk { transfer, disk, offset, end, size, extents }, &data)
+}
+
+/// The last chunk of a transfer. It has the UEFI variables in `file`, unless the receiver has the same.
+pub(super) fn firmware_chunk(
+    file: Option<&Path>,
+    transfer: Transfer,
+    cursor: Cursor,
+) -> Result<Vec<u8>, DriverError> {
+    let data = file.map(std::fs::read).transpose().map_err(io("the VM's UEFI variables"))?;
+    let data =
+        data.filter(|data| Some(message::checksum(data)) != cursor.firmware).unwrap_or_default();
+    let size = data.len() as u64;
+    let chunk =
+        Chunk { transfer, disk: cursor.disk, offset: 0, end: size, size, extents: Vec::new() };
+    message::encode(&chunk, &data)
+}
