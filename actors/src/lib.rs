@@ -3,7 +3,7 @@
 //!
 //! ```text
 //!  root ─┬─ leader            on the leading node only: time, placement, failover, fencing, membership
-//!        ├─ periodic …        one per task in tasks.rs
+//!        ├─ periodic …        one per task in task.rs
 //!        ├─ operation_log     logs the progress of operations
 //!        ├─ zones             drives zones of providers
 //!        │    └─ host …       one per zone
@@ -41,8 +41,8 @@ mod root;
 mod series;
 mod stepper;
 mod supervision;
+mod task;
 mod task_set;
-mod tasks;
 mod transfer;
 mod zones;
 
@@ -62,4 +62,4 @@ pub use monitor::{Allocated, GroupSample, Monitor, SeriesSubject, allocations};
 pub use periodic::{PeriodicTask, RunsOn, TaskEntry};
 pub use root::ActorSystem;
 pub use series::{Sample, Statistic, Step};
-pub use tasks::TASKS;
+pub use task::TASKS;

@@ -18,7 +18,7 @@ use crate::{
     reporter::Reporter,
     stepper::Stepper,
     supervision::{Failures, child_exit},
-    tasks::TASKS,
+    task::TASKS,
     zones::{self, ZoneSupervisor},
 };
 

@@ -1,42 +1,35 @@
 //! The operator commands: one file for each, with its verbs, options and columns.
 
-mod alert;
 mod apply;
-mod backup;
+pub(crate) mod automation;
 mod cluster;
+pub(crate) mod compute;
 mod context;
-mod cost;
-mod credential;
 mod event;
-mod host;
-mod image;
-mod issuer;
-mod location;
-mod lock;
-mod login;
-mod member;
-mod migration_policy;
-mod network;
-mod operation;
-mod pool;
-mod price;
-mod project;
-mod provider;
-mod secret;
-mod setting;
-mod snapshot;
-mod territory;
-mod token;
-mod top;
-pub(crate) mod vm;
-mod volume;
+pub(crate) mod identity;
+pub(crate) mod money;
+pub(crate) mod monitoring;
+pub(crate) mod networking;
+pub(crate) mod protection;
+pub(crate) mod sites;
 
-pub(crate) use project::explain_not_found;
+pub(crate) use compute::project::explain_not_found;
 
 use anyhow::Result;
 use clap::Subcommand;
 
 use crate::{Session, output::Output, source::catalogue};
+use automation::{advice, commitment, vm_group};
+use compute::{
+    host, image, location, migration_policy, operation, pool, project, provider, setting, snapshot,
+    territory, vm, volume,
+};
+use identity::{credential, issuer, lock, login, member, secret, token};
+use money::{cost, price};
+use monitoring::{alert, top};
+use networking::network;
+use protection::{backup, backup_policy, replica, store};
+use sites::standby;
 
 /// The operator commands.
 #[derive(Clone, Debug, Subcommand)]
@@ -46,7 +39,7 @@ pub enum Command {
     Vm(vm::Verb),
     /// Manage VM groups, which run as many VMs from one template as a load or a schedule needs.
     #[command(subcommand)]
-    VmGroup(vm::group::Verb),
+    VmGroup(vm_group::Verb),
     /// Manage volumes, disks that outlive VMs.
     #[command(subcommand)]
     Volume(volume::Verb),
@@ -70,16 +63,16 @@ pub enum Command {
     Backup(backup::Verb),
     /// Back up VMs, replicate them or take snapshots on a schedule, by project or label.
     #[command(subcommand)]
-    BackupPolicy(backup::policy::Verb),
+    BackupPolicy(backup_policy::Verb),
     /// Manage stores, the restic repositories that hold backups.
     #[command(subcommand)]
-    Store(backup::store::Verb),
+    Store(store::Verb),
     /// Show and update the replicas of VMs' disks on other hosts.
     #[command(subcommand)]
-    Replica(backup::replica::Verb),
+    Replica(replica::Verb),
     /// Keep copies of a project in another cluster, rehearse its recovery, and fail over to it.
     #[command(subcommand)]
-    Standby(backup::standby::Verb),
+    Standby(standby::Verb),
     /// Manage the images that VMs boot from.
     #[command(subcommand)]
     Image(image::ImageVerb),
@@ -113,10 +106,10 @@ pub enum Command {
     Price(price::Verb),
     /// Find better sizes and places for VMs, apply them, and see what they saved.
     #[command(subcommand)]
-    Advice(cost::advice::Verb),
+    Advice(advice::Verb),
     /// Record commitments, such as reserved instances, so that the machines they cover are preferred.
     #[command(subcommand)]
-    Commitment(cost::commitment::Verb),
+    Commitment(commitment::Verb),
     /// Set limits for live migrations, by project or label.
     #[command(subcommand)]
     MigrationPolicy(migration_policy::Verb),
@@ -218,7 +211,7 @@ impl Command {
 pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> {
     match command {
         Command::Vm(verb) => vm::run(session, verb).await,
-        Command::VmGroup(verb) => vm::group::run(session, verb).await,
+        Command::VmGroup(verb) => vm_group::run(session, verb).await,
         Command::Volume(verb) => volume::run(session, verb).await,
         Command::Pool(verb) => pool::run(session, verb).await,
         Command::Snapshot(verb) => snapshot::run(session, verb).await,
@@ -226,18 +219,18 @@ pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> 
         Command::Firewall(verb) => network::firewall::run(session, verb).await,
         Command::Address(verb) => network::address::run(session, verb).await,
         Command::Backup(verb) => backup::run(session, verb).await,
-        Command::BackupPolicy(verb) => backup::policy::run(session, verb).await,
-        Command::Replica(verb) => backup::replica::run(session, verb).await,
-        Command::Standby(verb) => backup::standby::run(session, verb).await,
-        Command::Store(verb) => backup::store::run(session, verb).await,
+        Command::BackupPolicy(verb) => backup_policy::run(session, verb).await,
+        Command::Replica(verb) => replica::run(session, verb).await,
+        Command::Standby(verb) => standby::run(session, verb).await,
+        Command::Store(verb) => store::run(session, verb).await,
         Command::Host(verb) => host::run(session, verb).await,
         Command::Provider(verb) => provider::run(session, verb).await,
         Command::Territory(verb) => territory::run(session, verb).await,
         Command::Location(verb) => location::run(session, verb).await,
         Command::Cost(verb) => cost::run(session, verb).await,
         Command::Price(verb) => price::run(session, verb).await,
-        Command::Advice(verb) => cost::advice::run(session, verb).await,
-        Command::Commitment(verb) => cost::commitment::run(session, verb).await,
+        Command::Advice(verb) => advice::run(session, verb).await,
+        Command::Commitment(verb) => commitment::run(session, verb).await,
         Command::Image(verb) => image::run(session, verb).await,
         Command::Lock(verb) => lock::run(session, verb).await,
         Command::Operation(verb) => operation::run(session, verb).await,

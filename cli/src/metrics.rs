@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::{
     Session, call,
-    command::vm::Project,
+    command::compute::vm::Project,
     output::{Column, Format, at, column},
     when,
 };

@@ -8,7 +8,6 @@ use domain::{
     replica::{Transfer, TransferFailure},
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
-use futures_util::StreamExt;
 use raft_store::{Consistency, IncomingChunk, Store};
 use serde::{Deserialize, Serialize};
 

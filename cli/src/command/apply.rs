@@ -22,7 +22,7 @@ use prost::Message;
 use serde_json::Value;
 
 use self::objects::{Stage, Step};
-use super::vm;
+use super::compute::vm;
 use crate::{
     Session, call,
     exit::Exit,

@@ -12,7 +12,7 @@ use client::v1::{self, clusters_client::ClustersClient};
 use indicatif::ProgressBar;
 use serde_json::json;
 
-use super::backup::store::run_job;
+use super::protection::store::run_job;
 use crate::{
     Session, call, metrics,
     output::{Column, Format, at, column, number, plain, wide},

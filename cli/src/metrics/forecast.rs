@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::{STALE, bar, format_amount, local_minute, warn_unreachable};
 use crate::{
     Session, call,
-    command::vm::Project,
+    command::compute::vm::Project,
     output::{Column, Format, at, column},
 };
 

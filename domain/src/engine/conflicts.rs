@@ -11,6 +11,7 @@ use crate::{
     operation,
     rejected::{Reason, Rejected},
     remote, restore, snapshot, standby,
+    variants::variants,
     vm::Vm,
     vm_group,
 };
@@ -100,6 +101,9 @@ pub enum Condition {
     /// It belongs to a VM group that may replace it.
     Replaceable,
 }
+
+variants!(Act: ALL);
+variants!(Condition: ALL);
 
 impl Act {
     /// The conditions that block it, in the order in which they are checked.

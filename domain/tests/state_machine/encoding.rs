@@ -23,7 +23,7 @@ use novacron_domain::{
 };
 
 use crate::{
-    cost_steps::{self, Step},
+    money::cost_steps::{self, Step},
     sample::commands,
     world::{id, name},
 };

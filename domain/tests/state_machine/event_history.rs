@@ -14,7 +14,7 @@ use novacron_domain::{
 };
 
 use crate::{
-    disks::{report, with_running_vms},
+    compute::disks::{report, with_running_vms},
     world::{grant, id},
 };
 

@@ -27,7 +27,7 @@ use novacron_domain::{
 use proptest::prelude::*;
 
 use crate::{
-    quota::quota_violation,
+    compute::quota::quota_violation,
     world::{World, check_refusal, create_image, grant, id, name, spec},
 };
 

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use crate::migration_cases::Fault;
+use crate::compute::migration_cases::Fault;
 
 /// The steps that a fault can hit, in the order of a migration. `after`: the migration had ended. `missed`: the fault
 /// had no target.

@@ -1,34 +1,16 @@
 //! The handlers of the API: one file for each resource, which implements its gRPC service.
 
-mod alerts;
-mod backup_policies;
+pub(crate) mod automation;
 mod changes;
 mod clusters;
-mod costs;
-mod credentials;
-mod deleted_vms;
+pub(crate) mod compute;
 mod events;
-mod hosts;
-mod images;
-mod issuers;
-mod locks;
-mod members;
-mod migration_policies;
-mod monitoring;
-mod operations;
-mod places;
-mod pools;
-mod projects;
-mod providers;
+pub(crate) mod identity;
+pub(crate) mod money;
+pub(crate) mod monitoring;
+pub(crate) mod networking;
+pub(crate) mod protection;
 mod searches;
-mod secrets;
-mod sessions;
-mod settings;
-mod snapshots;
-mod stores;
-mod tokens;
-mod vm_backups;
-mod vms;
-mod volumes;
+pub(crate) mod sites;
 
-pub(super) use images::ChunkedUploads;
+pub(super) use compute::images::ChunkedUploads;

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::clock::wall_ms;
 
-#[path = "../../tests/api/identity.rs"]
+#[path = "../../tests/api/identity_provider.rs"]
 #[allow(dead_code, reason = "other tests use the rest of this module")]
 mod identity;
 

@@ -14,8 +14,8 @@ use novacron::dev::Access;
 use v1::{clusters_client::ClustersClient, vms_client::VmsClient};
 
 use crate::{
-    doctor::free_address,
     harness::{Lab, client},
+    monitoring::doctor::free_address,
     shell::Shell,
 };
 

@@ -7,7 +7,7 @@
 use http::Method;
 use serde_json::{Value, json};
 
-use crate::{harness::Lab, identity::MockIssuer, shell::Shell, transports::rest_at};
+use crate::{harness::Lab, identity_provider::MockIssuer, shell::Shell, transports::rest_at};
 
 /// Returns the VMs and hosts of all events, oldest first.
 fn event_objects(shell: &Shell) -> Vec<Value> {

@@ -13,8 +13,8 @@ use domain::instance::ObservedState;
 use futures_util::{StreamExt, stream};
 
 use crate::{
+    compute::migration::{schedule_host, set},
     harness::{Lab, get_vm},
-    migration::{schedule_host, set},
     scripted::{Fault, Script},
     tally::FaultTally,
 };

@@ -10,11 +10,11 @@ use novacron::dev::Access;
 use serde_json::{Value, json};
 
 use crate::{
+    compute::vm_changes::{change, get},
     harness::{Lab, client, create_vm, get_vm, spec, wait_done},
     scripted::until,
     shell::Shell,
     transports::{rest_as, rest_at},
-    vm_changes::{change, get},
 };
 
 /// Describes each hit as `KIND NAME FIELD`.

@@ -2,6 +2,7 @@
 //! settings. `make snapshots` writes them, and selects these tests by the `reference` in their path.
 
 mod api;
+mod conflicts;
 mod errors;
 mod limits;
 mod lists;

@@ -8,7 +8,7 @@ use tokio::{
 };
 
 use crate::{
-    docs::{blocks, root},
+    conventions::docs::{blocks, root},
     shell::{CommandOutput, captured},
 };
 

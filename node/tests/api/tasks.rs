@@ -24,8 +24,8 @@ use domain::{
 
 use crate::{
     harness::{Lab, create_vm, get_vm, spec, wait_done},
+    identity::secrets::create_key,
     scripted::until,
-    secrets::create_key,
 };
 
 #[tokio::test]

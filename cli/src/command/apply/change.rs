@@ -7,7 +7,7 @@ use client::v1::{
     vm_groups_client::VmGroupsClient, vms_client::VmsClient,
 };
 
-use crate::{Session, call, command::vm::schedule::with_zone};
+use crate::{Session, call, command::compute::vm::schedule::with_zone};
 
 /// A request that still lacks its mutation.
 #[derive(Clone, Debug)]

@@ -11,9 +11,9 @@ use super::Change;
 use crate::{
     Session,
     command::{
-        backup::standby,
-        network::{address, firewall, get, if_exists, pair_request, split_name, texts},
-        vm,
+        compute::vm,
+        networking::network::{address, firewall, get, if_exists, pair_request, split_name, texts},
+        sites::standby,
     },
     exit::Exit,
     manifest::{

@@ -6,7 +6,7 @@ use client::v1::{self, vm_groups_client::VmGroupsClient};
 use super::{Change, objects::Step};
 use crate::{
     Session, call,
-    command::{network::if_exists, vm::group},
+    command::{automation::vm_group, networking::network::if_exists},
     manifest::vm_group::{GroupManifest, KIND},
 };
 
@@ -17,7 +17,7 @@ pub(super) async fn plan(
     networks: Vec<v1::CreateNetworkRequest>,
 ) -> Result<Step> {
     let (project, name) = (wanted.project.clone(), wanted.name.clone());
-    let old = if_exists(group::get(session, &project, &name).await)?;
+    let old = if_exists(vm_group::get(session, &project, &name).await)?;
     let spec = wanted.spec(old.as_ref().and_then(|old| old.spec.as_ref()))?;
     let request = v1::PlanVmGroupRequest {
         project: project.clone(),

@@ -2,7 +2,7 @@
 
 use std::{
     fs::DirBuilder,
-    io::{self, Read},
+    io,
     os::unix::{fs::DirBuilderExt, net::UnixStream},
     path::Path,
     process::Command,

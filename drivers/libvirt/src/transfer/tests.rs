@@ -10,7 +10,8 @@ use domain::{
     vm::{Firmware, VmSpec},
 };
 
-use super::*;
+use super::{message::Cursor, *};
+use crate::disk;
 
 /// A root disk of 16 MiB in `from`, on an image of 4 MiB, and its replica in `to`.
 struct Fixture {
@@ -88,7 +89,7 @@ impl Fixture {
         for _ in 0..chunks {
             let chunk = match next {
                 None => break,
-                Some(cursor @ message::Cursor { disk: 0, offset, .. }) => {
+                Some(cursor @ Cursor { disk: 0, offset, .. }) => {
                     send::chunk(differences.read(offset, send::CHUNK_BYTES)?, transfer, cursor)?
                 }
                 Some(cursor) => send::firmware_chunk(firmware.as_deref(), transfer, cursor)?,

@@ -8,7 +8,7 @@ extern crate domain as novacron_domain;
 
 #[path = "../../tests/packets/cluster.rs"]
 mod cluster;
-#[path = "../../../../../domain/tests/state_machine/networks/commands.rs"]
+#[path = "../../../../../domain/tests/state_machine/networking/networks/commands.rs"]
 mod commands;
 mod large;
 #[path = "../../tests/packets/machine.rs"]

@@ -6,7 +6,7 @@
 extern crate domain as novacron_domain;
 
 mod cluster;
-#[path = "../../../../../domain/tests/state_machine/networks/commands.rs"]
+#[path = "../../../../../domain/tests/state_machine/networking/networks/commands.rs"]
 #[allow(dead_code, reason = "the state machine's tests use the rest")]
 mod commands;
 mod faults;

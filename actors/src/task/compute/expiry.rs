@@ -1,0 +1,39 @@
+//! Deletes the VMs whose end has come.
+
+use std::time::Duration;
+
+use domain::{Feature, envelope::Command, id::OperationId, limit, vm::VmCommand};
+use newtype_uuid::GenericUuid;
+
+use crate::{
+    context::NodeContext,
+    periodic::{PeriodicTask, RunsOn},
+};
+
+#[derive(Default)]
+pub(crate) struct Expiry;
+
+impl PeriodicTask for Expiry {
+    const NAME: &str = "expiry";
+    const EVERY: Duration = Duration::from_secs(1);
+    const ON: RunsOn = RunsOn::Leader;
+    const OWN_THREAD: bool = false;
+
+    /// Proposes one batch. Further VMs follow in the next runs.
+    async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
+        let rows: Vec<_> = {
+            let view = store.view();
+            if !view.state.has(Feature::Costs) || !view.state.is_wall_time_confirmed() {
+                return;
+            }
+            let vms = view.state.expired_vms().take(limit::BATCH_MAX);
+            vms.map(|vm| (vm.id, OperationId::from_untyped_uuid(uuid::Uuid::now_v7()))).collect()
+        };
+        if rows.is_empty() {
+            return;
+        }
+        if let Err(error) = store.propose_as_node(Command::Vm(VmCommand::Expire(rows))).await {
+            tracing::warn!(%error, "cannot delete expired VMs; retrying");
+        }
+    }
+}

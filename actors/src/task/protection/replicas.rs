@@ -1,0 +1,154 @@
+//! Updates the replicas of the VMs on this node's hosts, and stores those that other nodes send.
+
+mod send;
+
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
+
+use domain::{
+    State,
+    envelope::Command,
+    id::{HostId, VmId},
+    instance::Role,
+    limit,
+    replica::{ReplicaCommand, ReplicaCopy},
+    vm::Vm,
+};
+
+use crate::{
+    context::{LocalHost, NodeContext},
+    host::host_guard::host_if_leased,
+    periodic::PeriodicTask,
+    transfer::Jobs,
+};
+
+/// The jobs that one host runs at a time, and the full copies among them, which can take hours.
+const JOBS_MAX: usize = 10;
+const FULL_COPIES_MAX: usize = 3;
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(30);
+
+#[derive(Default)]
+pub(crate) struct Replicas {
+    jobs: Jobs<JobKey>,
+    /// The running jobs that send whole disks.
+    full_copies: Vec<JobKey>,
+}
+
+/// The host that runs a job, its VM, and its kind.
+type JobKey = (HostId, VmId, Job);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Job {
+    /// Begins or continues an update of the replica on this host.
+    Update(HostId),
+    /// Reports that no host can take the replica.
+    ReportNoHost,
+    /// Sends the orphaned disks to the VM's new host.
+    Rescue,
+    /// Removes the unused replica with this number.
+    Remove(u64),
+}
+
+impl PeriodicTask for Replicas {
+    const NAME: &str = "replicas";
+    const EVERY: Duration = Duration::from_secs(2);
+    // Only a cluster with replicas pays for a thread, in `run`.
+    const OWN_THREAD: bool = false;
+
+    async fn run(&mut self, context: &NodeContext) {
+        let view = context.store.view();
+        if view.state.replicas.is_empty() && !view.state.has_replica_policy() {
+            return self.start(context, Vec::new()).await;
+        }
+        let is_driven = |host: &&Arc<LocalHost>| {
+            !host.is_suspended() && host_if_leased(&context.store, &view.state, host).is_some()
+        };
+        let hosts: Vec<HostId> =
+            context.hosts.iter().filter(is_driven).map(|host| host.id).collect();
+        let (jobs, changed) =
+            match tokio::task::spawn_blocking(move || plan(&view.state, &hosts)).await {
+                Ok(planned) => planned,
+                Err(error) => return tracing::error!(%error, "cannot plan replicas; retrying"),
+            };
+        self.start(context, jobs).await;
+        if !changed.is_empty() {
+            let command = Command::Replica(ReplicaCommand::ApplyPolicies(changed));
+            if let Err(error) = context.store.propose_as_node(command).await {
+                tracing::debug!(%error, "cannot apply replica policies; retrying");
+            }
+        }
+    }
+}
+
+impl Replicas {
+    /// Cancels the jobs that are not wanted, and starts those for which their host has capacity.
+    async fn start(&mut self, context: &NodeContext, wanted: Vec<JobKey>) {
+        let sorted: BTreeSet<JobKey> = wanted.iter().copied().collect();
+        self.jobs.retain(RETRY_DELAY_MAX, |key| sorted.contains(key)).await;
+        self.full_copies.retain(|key| self.jobs.count(|running| running == key) > 0);
+        let state = &context.store.view().state;
+        for key @ (id, vm, job) in wanted {
+            let is_full_copy = matches!(job, Job::Update(to)
+                if state.replicas.get(&vm).is_some_and(|row| row.needs_full_copy(state, to)));
+            let on_host = |other: &JobKey| other.0 == id;
+            let has_room = !is_full_copy
+                || self.full_copies.iter().filter(|it| on_host(it)).count() < FULL_COPIES_MAX;
+            let Some(host) = context.hosts.iter().find(|it| it.id == id && has_room).cloned()
+            else {
+                continue;
+            };
+            let sender = send::Sender {
+                store: context.store.clone(),
+                images: context.images.clone(),
+                host,
+                vm,
+            };
+            if self.jobs.start(key, (JOBS_MAX, on_host), |()| sender.run(job)) && is_full_copy {
+                self.full_copies.push(key);
+            }
+        }
+    }
+}
+
+/// Returns the jobs of these hosts, those for the oldest replicas first, and the VMs whose policy has changed.
+fn plan(state: &State, hosts: &[HostId]) -> (Vec<JobKey>, Vec<VmId>) {
+    let (mut jobs, mut changed) = (Vec::new(), Vec::new());
+    for host in hosts.iter().copied() {
+        let active = state.instances_on(host).filter(|instance| instance.role == Role::Active);
+        for vm in active.filter_map(|instance| state.vms.get(&instance.vm)) {
+            changed.extend(state.has_replica_policy_changed(vm).then_some(vm.id));
+            jobs.extend(update_job(state, vm).map(|job| (host, vm.id, job)));
+        }
+        for row in state.replicas_on(host) {
+            let unused = row.unused.iter().filter(|copy| copy.host == host);
+            jobs.extend(
+                unused.map(|ReplicaCopy { number, .. }| (host, row.vm, Job::Remove(*number))),
+            );
+            let has_orphan = row.rescue.as_ref().is_some_and(|it| it.host == host);
+            if has_orphan && state.rescue_transfer(row.vm).is_some() {
+                jobs.push((host, row.vm, Job::Rescue));
+            }
+        }
+    }
+    jobs.sort_by_cached_key(|(_, vm, _)| {
+        state.replicas.get(vm).and_then(|row| Some(row.complete.as_ref()?.layer))
+    });
+    changed.truncate(limit::BATCH_MAX);
+    (jobs, changed)
+}
+
+fn update_job(state: &State, vm: &Vm) -> Option<Job> {
+    let row = state.replicas.get(&vm.id)?;
+    let is_migrating = state.secondary_of(vm.id).is_some_and(|it| it.role == Role::Incoming);
+    if vm.deleting
+        || is_migrating
+        || vm.copies.moving.is_some()
+        || state.replica_obstacle(vm).is_some()
+    {
+        return None;
+    }
+    let Some(host) = planner::place::replica_host(state, vm) else {
+        return (row.problem.as_deref() != Some(send::NO_HOST)).then_some(Job::ReportNoHost);
+    };
+    (row.update_for(state, host).is_some() || state.is_replica_due(vm, host))
+        .then_some(Job::Update(host))
+}

@@ -1,0 +1,132 @@
+//! The work of standbys apart from copying. Each node renews site leases, and checks its guests in a run. The leader
+//! sends plans, asks witnesses, begins rehearsals, and calls the user's program after a failover.
+
+mod checks;
+mod notify;
+mod site_leases;
+mod witness;
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use domain::{
+    Revision, State,
+    envelope::Command,
+    id::VmId,
+    name::Name,
+    standby::{LeaseReport, Notification, Plan, StandbyCommand},
+};
+use raft_store::{Consistency, Store};
+use tokio::time::Instant;
+
+use crate::{
+    context::{Clouds, NodeContext},
+    periodic::PeriodicTask,
+    remote::{self, Peers},
+    task_set::TaskSet,
+};
+
+/// An unchanged plan is sent again after this time. The standby site uses it as a heartbeat.
+const PLAN_INTERVAL: Duration = Duration::from_secs(10);
+
+#[derive(Default)]
+pub(crate) struct Standbys {
+    checks: TaskSet<VmId, ()>,
+    notifications: TaskSet<(Name, u32), ()>,
+    sends: TaskSet<Name, ()>,
+    rehearsals: TaskSet<Name, ()>,
+    witnesses: TaskSet<Name, ()>,
+    site_leases: site_leases::SiteLeases,
+    /// By project: the last plan that was tried, without its revision, and when.
+    tried: BTreeMap<Name, (Plan, Instant)>,
+    peers: Peers,
+}
+
+impl PeriodicTask for Standbys {
+    const NAME: &str = "standbys";
+    const EVERY: Duration = Duration::from_secs(1);
+    // It only starts tasks.
+    const OWN_THREAD: bool = false;
+
+    async fn run(&mut self, context: &NodeContext) {
+        tokio::join!(self.checks.finished(), self.notifications.finished(), self.sends.finished());
+        tokio::join!(self.rehearsals.finished(), self.witnesses.finished());
+        let view = context.store.view();
+        let state = &view.state;
+        self.site_leases.start(context, &self.peers, state).await;
+        checks::start(&mut self.checks, context, state);
+        self.tried.retain(|project, _| state.outbound(project).is_some());
+        if state.standbys.is_empty() || !context.store.status().is_leader {
+            return self.notifications.retain(|_| false);
+        }
+        for row in state.standbys.values() {
+            let mut ended = row.runs.iter().filter(|run| run.took_ms.is_some());
+            if let Some(run) = ended.find(|run| run.notification == Notification::Pending) {
+                let call = notify::call(context, state, row, run);
+                self.notifications.spawn((row.project.clone(), run.number), call);
+            }
+            if state.is_wall_time_confirmed() && row.is_rehearsal_due(state) {
+                let command = StandbyCommand::RehearseBySchedule(row.project.clone());
+                let store = context.store.clone();
+                let propose =
+                    async move { remote::propose(&store, Command::Standby(command)).await };
+                self.rehearsals.spawn(row.project.clone(), propose);
+            }
+            if let Some(ask) = witness::ask(context, &self.peers, state, row) {
+                self.witnesses.spawn(row.project.clone(), ask);
+            }
+            if let (Some(plan), Some(clouds)) = (state.plan(row), &context.clouds) {
+                self.send_if_due(&context.store, clouds, &row.project, plan);
+            }
+        }
+    }
+}
+
+impl Standbys {
+    fn send_if_due(&mut self, store: &Store, clouds: &Arc<dyn Clouds>, project: &Name, plan: Plan) {
+        let plan = Plan { revision: Revision::ZERO, ..plan };
+        let is_known = |(old, at): &(Plan, Instant)| *old == plan && at.elapsed() < PLAN_INTERVAL;
+        if self.tried.get(project).is_some_and(is_known)
+            || self.sends.keys().any(|it| it == project)
+        {
+            return;
+        }
+        self.tried.insert(project.clone(), (plan, Instant::now()));
+        let (store, clouds, peers, name) =
+            (store.clone(), clouds.clone(), self.peers.clone(), project.clone());
+        self.sends.spawn(project.clone(), async move {
+            // A former leader could hand over VMs that a user has since activated here.
+            let Ok(view) = store.read(Consistency::Linearizable).await else { return };
+            for command in send(&*clouds, &peers, &view.state, name).await.into_iter().flatten() {
+                remote::propose(&store, Command::Standby(command)).await;
+            }
+        });
+    }
+}
+
+/// Sends a project's plan. Returns the reports about it that the log needs.
+async fn send(
+    clouds: &dyn Clouds,
+    peers: &Peers,
+    state: &State,
+    project: Name,
+) -> Option<Vec<StandbyCommand>> {
+    let row = state.standbys.get(&project)?;
+    let (plan, outbound) = (state.plan(row)?, row.outbound.as_ref()?);
+    let sent =
+        async { peers.connect(clouds, state, &outbound.to).await?.send_plan(&plan, false).await };
+    // A restored cluster lacks its newest VMs, and its plan would let their copies expire.
+    let result = match state.providers.get(&outbound.to.provider).filter(|it| it.is_on_hold(state))
+    {
+        Some(it) => {
+            Err(format!("provider {} is on hold; see `novacron provider confirm`", it.name))
+        }
+        None => sent.await.map_err(|error| remote::describe(state, &outbound.to, &error)),
+    };
+    let is_news = result.as_ref().err() != outbound.problem.as_ref() || row.switchover().is_some();
+    let is_awaited = result.is_ok() && row.lease().is_some_and(|it| it.unacknowledged.is_some());
+    let acknowledged = is_awaited
+        .then(|| StandbyCommand::Lease(project.clone(), LeaseReport::Acknowledged(plan.revision)));
+    let sent =
+        is_news.then(|| StandbyCommand::Sent(project, result.map(|()| plan.handed_over.clone())));
+    Some(acknowledged.into_iter().chain(sent).collect())
+}

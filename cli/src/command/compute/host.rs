@@ -1,0 +1,386 @@
+//! Hosts.
+
+mod drain;
+mod foreign;
+mod label;
+mod power;
+mod problems;
+pub(crate) mod selection;
+
+use anyhow::Result;
+use clap::Subcommand;
+use client::v1::{self, hosts_client::HostsClient, operations_client::OperationsClient};
+use domain::Feature;
+
+use crate::{
+    Session, all_pages, call,
+    command::cluster,
+    confirm::Confirm,
+    metrics,
+    output::{Column, at, bytes, column, list, mib, number, showing, showing_used, wide},
+};
+
+/// Subcommands for hosts.
+#[derive(Clone, Debug, Subcommand)]
+pub enum HostVerb {
+    /// Show one host.
+    #[command(visible_alias = "show")]
+    Get {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// List hosts.
+    #[command(visible_alias = "ls")]
+    List {
+        /// A filter, such as `status=lost` or `labels.disk=ssd`.
+        #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
+        selector: String,
+    },
+    /// Show what hosts use now, the busiest first.
+    Top(metrics::TopOptions),
+    /// Show what a host used over time, up to 30 days back.
+    Metrics {
+        /// The name or id of the host.
+        name: String,
+        #[command(flatten)]
+        window: metrics::TimeRange,
+    },
+    /// Show what a host is expected to use in the next 1, 4 and 24 hours, and how yesterday's forecast held.
+    Forecast {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// List the VMs on a host, or the machines in a provider's zone, that NovaCron does not manage. It changes them
+    /// only if you adopt them: see `novacron vm adopt`.
+    Foreign {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// List orphaned disks on a host.
+    ///
+    /// Their VMs were started elsewhere without them, or are unknown to the cluster. They are kept until you delete
+    /// them.
+    Orphans {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Delete an orphaned disk for good.
+    DeleteOrphan {
+        /// The name or id of the host.
+        name: String,
+        /// The id of the disk, as `host orphans` shows it.
+        orphan: String,
+        /// Delete it even if a guest still runs with it, and kill the guest.
+        #[arg(long)]
+        end_guest: bool,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+    /// Cordon a host: no more VMs are placed on it, and those on it keep running.
+    Cordon {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Drain a host: cordon it and migrate its VMs to other hosts.
+    ///
+    /// The command waits until all VMs that can leave have left, and lists those that cannot.
+    Drain {
+        /// The name or id of the host.
+        name: String,
+        /// Only show where each VM would go, and which ones cannot leave.
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Allow VMs on a host again.
+    ///
+    /// This also stops a drain. VMs that are not being migrated yet stay.
+    Uncordon {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Drain a host and power it off until the cluster needs it.
+    ///
+    /// The host needs a section `[[power]]` in cluster.toml, and its node must not vote.
+    Sleep {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Wake a sleeping host, or keep one from falling asleep.
+    Wake {
+        /// The name or id of the host.
+        name: String,
+        /// Only check that the wake program succeeds, while the host is on.
+        #[arg(long)]
+        test: bool,
+    },
+    /// Set or remove labels of a host.
+    ///
+    /// `rack=a` sets a label, `rack-` removes it. Placement rules of VMs refer to labels.
+    ///
+    /// `country=DE` is the host's country, for `vm create --where`. `hipaa=2027-12-31` is an agreement with its last
+    /// day, for `vm create --attested`.
+    #[command(
+        override_usage = "novacron host label [OPTIONS] <NAME> <LABELS>...\n       novacron host label [OPTIONS] -l <SELECTOR> <LABELS>...",
+        after_help = "Examples:\n  novacron host label h1 rack=a country=DE\n  novacron host label -l provider=aws hipaa=2027-12-31"
+    )]
+    Label(label::LabelFlags),
+    /// Change the description of a host.
+    Update {
+        /// The name or id of the host.
+        name: String,
+        /// Free text, which `host get` shows. Empty for none.
+        #[arg(long, value_name = "TEXT")]
+        description: String,
+    },
+    /// Check whether the drivers of hosts respond, and how fast.
+    Probe {
+        /// Names or ids of hosts. Default: all reachable hosts.
+        names: Vec<String>,
+        /// The class of operations whose workers do it: `monitoring-alerts` or `cost-analysis`.
+        #[arg(long, default_value = "monitoring-alerts")]
+        class: String,
+    },
+    /// Allow VMs on a host again, and bring back those that a drain moved away.
+    Restore {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Confirm that a lost host is powered off, so that its VMs can fail over.
+    ///
+    /// Make sure that it really is off: otherwise VMs could run twice. Its VMs then start on other hosts if their
+    /// failover policy allows it, and those that are being deleted are removed. Reboot the host before it comes back.
+    ConfirmDead {
+        /// The name or id of the host.
+        name: String,
+    },
+    /// Remove a lost host that has no VMs.
+    #[command(visible_alias = "rm")]
+    Remove {
+        /// The name or id of the host.
+        name: String,
+    },
+}
+
+pub(crate) const COLUMNS: &[Column] = &[
+    column("NAME", |row| at(row, "name")),
+    column("STATUS", status),
+    column("SCHEDULE", |row| at(row, "schedule")),
+    column("NODE", |row| at(row, "node")),
+    column("DRIVER", |row| at(row, "driver")),
+    column("VMS", |row| number(row, "vms")),
+    column("CPU", |row| usage_percent(row, "usedCpuMillicores", "cpuMillicores")),
+    column("MEMORY", |row| usage_percent(row, "usedMemoryMib", "memoryMib")),
+    wide("DISK", |row| usage_percent(row, "usedDiskMib", "diskMib")),
+    wide("DISK FREE", |row| mib(row, "freeDiskMib")),
+    column("FENCING", fencing),
+    wide("POOLS", |row| list(row, "pools")),
+    wide("FOREIGN", |row| number(row, "foreign")),
+    wide("ID", |row| at(row, "id")),
+    wide("MODEL", |row| at(row, "cpu")),
+    wide("CAPABILITIES", |row| list(row, "capabilities")),
+    wide("BRIDGES", |row| {
+        if row["bridgesKnown"] == true { list(row, "bridges") } else { "unknown".to_owned() }
+    }),
+    wide("TUNNEL", |row| match at(row, "link.endpoint").as_str() {
+        "-" if row["link"].is_object() => "behind NAT".to_owned(),
+        endpoint => endpoint.to_owned(),
+    }),
+    wide("MTU", |row| at(row, "link.mtu")),
+    wide("POWER REASON", |row| at(row, "powerReason")),
+    wide("TUNNEL KEY", |row| at(row, "link.key")),
+];
+
+/// Returns the columns. On a terminal, tables say that the percentages are what VMs were given, not what they use.
+fn columns(session: &Session, show_bridges: bool) -> Vec<Column> {
+    let mut columns = showing(COLUMNS, "BRIDGES", show_bridges);
+    for column in columns.iter_mut().filter(|_| session.output.is_terminal_table()) {
+        match column.header {
+            "CPU" => column.cell = |row| allocated(row, "usedCpuMillicores", "cpuMillicores"),
+            "MEMORY" => column.cell = |row| allocated(row, "usedMemoryMib", "memoryMib"),
+            "DISK" => column.cell = |row| allocated(row, "usedDiskMib", "diskMib"),
+            _ => {}
+        }
+    }
+    columns
+}
+
+fn allocated(row: &serde_json::Value, used: &str, capacity: &str) -> String {
+    usage_percent(row, used, capacity).replace('%', "% allocated")
+}
+
+const PROBE_COLUMNS: &[Column] = &[
+    column("HOST", |row| at(row, "host")),
+    column("STATUS", |row| at(row, "status")),
+    column("ANSWER", |row| at(row, "message")),
+    wide("OPERATION", |row| at(row, "id")),
+];
+
+const ORPHAN_COLUMNS: &[Column] = &[
+    column("ORPHAN", |row| at(row, "orphan")),
+    column("PROJECT", |row| at(row, "project")),
+    column("VM", |row| at(row, "name")),
+    column("SIZE", |row| bytes(row, "sizeBytes")),
+    column("SINCE", |row| at(row, "since")),
+    column("RUNNING", |row| if row["running"] == true { "yes" } else { "no" }.to_owned()),
+    column("REASON", |row| at(row, "reason")),
+];
+
+/// Returns the host's status or, while its node is stopped for maintenance ("away"), the time until it is due back.
+fn status(row: &serde_json::Value) -> String {
+    match at(row, "awayMs").parse::<u64>() {
+        Ok(away_ms) if away_ms > 0 => format!("away, {} s left", away_ms.div_ceil(1_000)),
+        _ if row["power"] == "emptying" || row["power"] == "waking" => at(row, "power"),
+        Ok(_) | Err(_) => at(row, "status"),
+    }
+}
+
+/// Returns the fencing method or, for a lost host, the evidence that its guests have ended.
+fn fencing(row: &serde_json::Value) -> String {
+    match at(row, "ended") {
+        ended if ended.is_empty() || ended == "-" => at(row, "fencing"),
+        ended => format!("ended: {ended}"),
+    }
+}
+
+/// Returns the usage in percent; `-` for a provider's zone, which is stored as a host without capacity.
+fn usage_percent(row: &serde_json::Value, used: &str, capacity: &str) -> String {
+    let amount = |path: &str| number(row, path).parse::<u64>().unwrap_or(0);
+    let percent = (amount(used) * 100).checked_div(amount(capacity));
+    percent.map_or_else(|| "-".to_owned(), |percent| format!("{percent} %"))
+}
+
+pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
+    match verb {
+        HostVerb::Get { name } => {
+            let request = v1::GetHostRequest { host: name, freshness: None };
+            let host = call!(session, HostsClient, get_host, request).await?;
+            let columns = columns(session, host.bridges_known);
+            session.output.row(
+                &host,
+                &showing_used(&columns, &["TUNNEL", "MTU", "POWER REASON"], &[&host]),
+            )?;
+            session.output.note(&host.description);
+            problems::warn(session, &host);
+            Ok(())
+        }
+        HostVerb::List { selector } => {
+            let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
+            let request = v1::ListHostsRequest { page: Some(page), freshness: None };
+            let (hosts, _) = all_pages!(session, HostsClient, list_hosts, request, hosts);
+            session.output.rows(&hosts, &columns(session, false))?;
+            hosts.iter().for_each(|host| problems::warn(session, host));
+            // This only adds hints, so errors are ignored.
+            if let Ok(cluster) = cluster::stale_view(session).await {
+                cluster::undriven_hosts(&cluster)
+                    .iter()
+                    .for_each(|host| session.output.remark(host));
+            }
+            Ok(())
+        }
+        HostVerb::Top(top) => metrics::top_hosts(session, &top).await,
+        HostVerb::Metrics { name, window } => metrics::show_host(session, name, &window).await,
+        HostVerb::Forecast { name } => metrics::forecast_host(session, name).await,
+        HostVerb::Foreign { name } => foreign::list(session, name).await,
+        HostVerb::Orphans { name } => {
+            let request = v1::ListOrphansRequest { host: name };
+            let found = call!(session, HostsClient, list_orphans, request).await?;
+            session.output.rows(&found.orphans, ORPHAN_COLUMNS)
+        }
+        HostVerb::DeleteOrphan { name, orphan, end_guest, confirm } => {
+            confirm.ask(&format!("Delete orphaned disk {orphan} on host {name}?")).await?;
+            let request = v1::DeleteOrphanRequest { host: name, orphan: orphan.clone(), end_guest };
+            call!(session, HostsClient, delete_orphan, request).await?;
+            session.finish(&format!("orphaned disk {orphan} deleted"), None).await
+        }
+        HostVerb::Cordon { name } => {
+            let mutation = session.client.new_mutation().await?;
+            let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
+            let outcome = call!(session, HostsClient, cordon_host, request).await?;
+            session.finish(&format!("host {name} cordoned"), Some(outcome)).await
+        }
+        HostVerb::Uncordon { name } => {
+            let mutation = session.client.new_mutation().await?;
+            let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
+            let outcome = call!(session, HostsClient, uncordon_host, request).await?;
+            session.finish(&format!("host {name} uncordoned"), Some(outcome)).await
+        }
+        HostVerb::Restore { name } => {
+            let mutation = session.client.new_mutation().await?;
+            let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
+            let outcome = call!(session, HostsClient, restore_host, request).await?;
+            session.finish(&format!("host {name} restored"), Some(outcome)).await
+        }
+        HostVerb::Drain { name, dry_run: true } => drain::dry_run(session, &name).await,
+        HostVerb::Drain { name, dry_run: false } => drain::run(session, &name).await,
+        HostVerb::Sleep { name } => power::sleep(session, &name).await,
+        HostVerb::Wake { name, test } => power::wake(session, &name, test).await,
+        HostVerb::Label(flags) => label::run(session, flags).await,
+        HostVerb::Update { name, description } => {
+            session.ensure_protocol("--description", Feature::Descriptions.protocol()).await?;
+            let what = format!("host {name} updated");
+            let mutation = session.client.new_mutation().await?;
+            let request =
+                v1::UpdateHostRequest { mutation, host: name, description: Some(description) };
+            let outcome = call!(session, HostsClient, update_host, request).await?;
+            session.finish(&what, Some(outcome)).await
+        }
+        HostVerb::Probe { names, class } => probe(session, names, class).await,
+        HostVerb::ConfirmDead { name } => {
+            let what = format!("host {name} confirmed dead");
+            let mutation = session.client.new_mutation().await?;
+            let request = v1::ConfirmHostDeadRequest { mutation, host: name };
+            let outcome = call!(session, HostsClient, confirm_host_dead, request).await?;
+            session.finish(&what, Some(outcome)).await
+        }
+        HostVerb::Remove { name } => {
+            let what = format!("host {name} removed");
+            let request = v1::RemoveHostRequest {
+                mutation: session.client.new_mutation().await?,
+                host: name,
+            };
+            let outcome = call!(session, HostsClient, remove_host, request).await?;
+            session.finish(&what, Some(outcome)).await
+        }
+    }
+}
+
+/// Probes hosts, waits for the results, and shows a row for each.
+async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<()> {
+    let mutation = session.client.new_mutation().await?;
+    let request = v1::ProbeHostsRequest { mutation, hosts, class };
+    let outcome = call!(session, OperationsClient, probe_hosts, request).await?;
+    session.client.record_revision(outcome.revision);
+    if session.no_wait {
+        return session.print_accepted(&outcome.operation, &outcome);
+    }
+    let ended = session.watch_operation("probe completed", &outcome.operation).await;
+    let filter = format!("parent={}", outcome.operation);
+    let page = v1::Page { filter, page_size: 1000, ..Default::default() };
+    let request = v1::ListOperationsRequest { page: Some(page), freshness: None };
+    let (children, _) = all_pages!(session, OperationsClient, list_operations, request, operations);
+    session.output.rows(&children, PROBE_COLUMNS)?;
+    let (text, _) = ended?;
+    if !session.output.is_structured() {
+        eprintln!("{text}");
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn usage_in_percent_needs_a_capacity() {
+        for (row, expected) in [
+            (json!({ "used": "1500", "whole": "4000" }), "37 %"),
+            (json!({ "whole": "4000" }), "0 %"),
+            (json!({ "used": "1500" }), "-"),
+            (json!({}), "-"),
+        ] {
+            assert_eq!(usage_percent(&row, "used", "whole"), expected, "{row}");
+        }
+    }
+}

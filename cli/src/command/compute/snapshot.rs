@@ -1,0 +1,186 @@
+//! Snapshots of VMs.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use client::v1::{self, snapshots_client::SnapshotsClient};
+use jiff::Timestamp;
+use serde_json::Value;
+
+use super::vm::Project;
+use crate::{
+    Session, all_pages, call,
+    command::protection::backup::short_id,
+    confirm::Confirm,
+    output::{Column, at, column, wide, yes_no},
+};
+
+/// A snapshot, by VM and name.
+#[derive(Args, Clone, Debug)]
+pub struct SnapshotRef {
+    /// The name or id of the VM.
+    vm: String,
+    /// The name of the snapshot.
+    snapshot: String,
+    #[command(flatten)]
+    project: Project,
+}
+
+impl SnapshotRef {
+    async fn request(self, session: &Session) -> Result<v1::SnapshotRequest> {
+        Ok(v1::SnapshotRequest {
+            mutation: session.client.new_mutation().await?,
+            project: self.project.resolve(session),
+            vm: self.vm,
+            snapshot: self.snapshot,
+        })
+    }
+}
+
+/// Subcommands for snapshots.
+#[derive(Clone, Debug, Subcommand)]
+pub enum Verb {
+    /// Take a snapshot of all disks of a VM, even while its guest runs.
+    ///
+    /// If the guest has a guest agent, its file systems are frozen for that moment. Otherwise the snapshot is as after
+    /// a power failure.
+    #[command(
+        after_help = "Examples:\n  novacron snapshot create web before-upgrade\n  novacron vm rollback web before-upgrade"
+    )]
+    Create {
+        /// The name or id of the VM.
+        vm: String,
+        /// The name of the snapshot. Default: the time in UTC, as in 20260302-091407.
+        name: Option<String>,
+        #[command(flatten)]
+        project: Project,
+        /// Fail if the guest agent cannot freeze the file systems.
+        #[arg(long)]
+        must_freeze: bool,
+    },
+    /// Show one snapshot.
+    #[command(visible_alias = "show")]
+    Get(SnapshotRef),
+    /// List the snapshots of a VM, or of all VMs, the oldest first.
+    #[command(visible_alias = "ls")]
+    List {
+        /// The name or id of the VM. Default: all VMs of the project.
+        #[arg(default_value = "-", hide_default_value = true)]
+        vm: String,
+        #[command(flatten)]
+        project: Project,
+    },
+    /// Delete a snapshot. The VM keeps its data.
+    #[command(visible_alias = "rm")]
+    Delete {
+        #[command(flatten)]
+        which: SnapshotRef,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+}
+
+const COLUMNS: &[Column] = &[
+    column("VM", |row| at(row, "vm")),
+    column("NAME", |row| at(row, "name")),
+    column("STATE", |row| at(row, "state")),
+    column("FROZEN", |row| yes_no(row, "frozen")),
+    column("CREATED", |row| at(row, "createdAt")),
+    wide("EXPIRES IN", |row| {
+        let seconds = row["expiresInSeconds"].as_str().and_then(|text| text.parse::<u64>().ok());
+        seconds.map_or_else(|| "-".to_owned(), |seconds| format!("{} h", seconds.div_ceil(3_600)))
+    }),
+    wide("VOLUMES", |row| names(&row["volumes"], |volume| volume)),
+    wide("NOT ROLLED BACK", |row| names(&row["skippedVolumes"], |volume| &volume["name"])),
+    column("TAKEN FOR", purpose),
+];
+
+/// Describes why the cluster took a snapshot; `-` for a user's.
+fn purpose(row: &Value) -> String {
+    match (at(row, "takenForBackup").as_str(), at(row, "takenForPolicy").as_str()) {
+        ("-", "-") => "-".to_owned(),
+        ("-", policy) => format!("policy {policy}"),
+        (backup, _) => format!("backup {}", short_id(backup)),
+    }
+}
+
+/// Joins the names in a list.
+fn names(list: &Value, name: fn(&Value) -> &Value) -> String {
+    let names = list.as_array().into_iter().flatten().filter_map(|item| name(item).as_str());
+    let names = names.collect::<Vec<_>>().join(",");
+    if names.is_empty() { "-".to_owned() } else { names }
+}
+
+pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
+    match verb {
+        Verb::Create { vm, name, project, must_freeze } => {
+            let now = || Timestamp::now().strftime("%Y%m%d-%H%M%S").to_string();
+            let name = name.unwrap_or_else(now);
+            let done = format!("snapshot {name} of VM {vm} taken");
+            let request = v1::CreateSnapshotRequest {
+                mutation: session.client.new_mutation().await?,
+                project: project.resolve(session),
+                vm,
+                name,
+                must_freeze,
+            };
+            let outcome = call!(session, SnapshotsClient, create_snapshot, request).await?;
+            session.finish(&done, Some(outcome)).await
+        }
+        Verb::Get(which) => {
+            let project = which.project.resolve(session);
+            let snapshot = get(session, project, which.vm, which.snapshot).await?;
+            session.output.row(&snapshot, COLUMNS)
+        }
+        Verb::List { vm, project } => {
+            let mut snapshots = list(session, project.resolve(session), vm).await?;
+            snapshots
+                .sort_by_cached_key(|it| (it.vm.clone(), it.created_at.parse::<Timestamp>().ok()));
+            session.output.rows(&snapshots, COLUMNS)
+        }
+        Verb::Delete { which, confirm } => {
+            confirm.ask(&format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm)).await?;
+            let done = format!("snapshot {} of VM {} deleted", which.snapshot, which.vm);
+            let request = which.request(session).await?;
+            let outcome = call!(session, SnapshotsClient, delete_snapshot, request).await?;
+            session.finish(&done, Some(outcome)).await
+        }
+    }
+}
+
+/// Returns the snapshots of a VM, or of all VMs for `-`.
+pub(crate) async fn list(
+    session: &Session,
+    project: String,
+    vm: String,
+) -> Result<Vec<v1::Snapshot>> {
+    let page = Some(v1::Page { page_size: 1000, ..Default::default() });
+    let request = v1::ListSnapshotsRequest { project, vm, page, freshness: None };
+    Ok(all_pages!(session, SnapshotsClient, list_snapshots, request, snapshots).0)
+}
+
+pub(crate) async fn get(
+    session: &Session,
+    project: String,
+    vm: String,
+    snapshot: String,
+) -> Result<v1::Snapshot> {
+    let request = v1::GetSnapshotRequest { project, vm, snapshot, freshness: None };
+    Ok(call!(session, SnapshotsClient, get_snapshot, request).await?)
+}
+
+/// Rolls a VM's disks back to a snapshot.
+pub(crate) async fn roll_back(session: &Session, which: SnapshotRef) -> Result<()> {
+    let done = format!("VM {} rolled back", which.vm);
+    let list = format!("novacron snapshot list {}", which.vm);
+    let request = which.request(session).await?;
+    let (project, vm, name) =
+        (request.project.clone(), request.vm.clone(), request.snapshot.clone());
+    let snapshot = get(session, project, vm, name).await?;
+    let outcome = call!(session, SnapshotsClient, roll_back_vm, request).await?;
+    for volume in snapshot.skipped_volumes {
+        eprintln!("warning: volume {} is not rolled back: {}", volume.name, volume.message);
+    }
+    session.finish(&done, Some(outcome)).await?;
+    eprintln!("the disks' previous contents are kept for a day: `{list}` shows them as replaced-N");
+    Ok(())
+}

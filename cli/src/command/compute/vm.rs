@@ -1,0 +1,362 @@
+//! VMs.
+
+mod adopt;
+mod bulk;
+mod clone;
+mod cloud;
+mod console;
+mod cp;
+pub(crate) mod create;
+mod delete;
+mod deleted;
+mod exec;
+mod filter;
+mod guest;
+pub(crate) mod identity;
+pub(crate) mod import;
+mod listing;
+mod placement;
+mod rebuild;
+pub(crate) mod remote;
+pub(crate) mod schedule;
+mod screen;
+mod ssh;
+mod verb;
+
+pub use adopt::Adopt;
+pub use verb::{MigrateFlags, Project, Selection, Verb};
+
+use std::slice;
+
+use anyhow::Result;
+use bulk::Action;
+use client::v1::{
+    self, operations_client::OperationsClient, vms_client::VmsClient, volumes_client::VolumesClient,
+};
+use domain::Feature;
+
+use super::{snapshot, volume};
+use crate::{
+    Session, all_pages, call,
+    exit::{Exit, exit_code},
+    manifest, metrics,
+    output::{self, Column, Format, at, bytes, column, number, plain, showing_used, wide},
+    price,
+    spec::SpecFlags,
+};
+
+const USAGE_COLUMNS: &[Column] = &[
+    column("CPU SECONDS", |row| {
+        let ns = number(row, "cpuNs").parse::<u64>().unwrap_or(0);
+        format!("{:.1}", std::time::Duration::from_nanos(ns).as_secs_f64())
+    }),
+    column("MEMORY", |row| format!("{} MiB", number(row, "memoryMib"))),
+    column("DISK READ", |row| bytes(row, "diskReadBytes")),
+    column("WRITTEN", |row| bytes(row, "diskWrittenBytes")),
+    column("NETWORK IN", |row| bytes(row, "networkReceivedBytes")),
+    column("OUT", |row| bytes(row, "networkSentBytes")),
+];
+
+pub(crate) const COLUMNS: &[Column] = &[
+    column("NAME", |row| at(row, "name")),
+    wide("PROJECT", |row| at(row, "project")),
+    column("PHASE", |row| at(row, "phase")),
+    column("HOST", |row| at(row, "host")),
+    column("VCPUS", |row| number(row, "spec.vcpus")),
+    column("MEMORY", |row| format!("{} MiB", number(row, "spec.memoryMib"))),
+    column("IMAGE", |row| at(row, "spec.image")),
+    wide("POLICY", |row| at(row, "spec.runPolicy")),
+    wide("RESTARTS", |row| number(row, "restarts")),
+    wide("CREATED", |row| at(row, "createdAt")),
+    wide("ID", |row| at(row, "id")),
+    wide("MESSAGE", |row| at(row, "message")),
+    column("ADDRESSES", |row| output::list(row, "addresses")),
+    wide("MACS", |row| output::list(row, "macs")),
+    wide("PROVIDER", |row| at(row, "rental.provider")),
+    wide("MACHINE", |row| at(row, "rental.machine")),
+    wide("PRICE", |row| price::format_at(row, "rental.priceMicrosPerHour")),
+    wide("SPOT SAVES", price::spot_savings),
+    wide("REBOOT", |row| if row["restartNeeded"] == true { "needed" } else { "-" }.to_owned()),
+    wide("A MONTH", |row| price::per_month_at(row, "costMicrosPerHour")),
+    wide("UNTIL", |row| at(row, "spec.until")),
+    wide("MISPLACED", |row| at(row, "misplacement")),
+    wide(DNS_HEADER, |row| at(row, "dnsName")),
+    wide("NETWORKS", |row| {
+        let nics = row["spec"]["nics"].as_array().into_iter().flatten();
+        let networks: Vec<_> = nics.map(|nic| &nic["network"]).collect();
+        output::list(&serde_json::json!({ "networks": networks }), "networks")
+    }),
+    wide("PUBLISHED", |row| output::list(&row["spec"], "publish")),
+    wide("EXTERNAL", |row| at(row, "externalAddress")),
+    wide("FIREWALLS", |row| output::list(row, "firewalls")),
+    wide("GROUP", |row| at(row, "group")),
+    wide("SCHEDULE", |row| match at(row, "schedule.times").as_str() {
+        "-" => "-".to_owned(),
+        times => {
+            schedule::with_zone(times, row["schedule"]["timeZone"].as_str().unwrap_or_default())
+        }
+    }),
+];
+
+const DNS_HEADER: &str = "DNS NAME";
+/// The [`COLUMNS`] that `vm get` shows if they have a value.
+const OPTIONAL_HEADERS: [&str; 6] =
+    [DNS_HEADER, "PUBLISHED", "EXTERNAL", "FIREWALLS", "GROUP", "SCHEDULE"];
+
+/// The [`COLUMNS`] that matter only for a rented machine.
+const RENTAL_HEADERS: [&str; 3] = ["PROVIDER", "MACHINE", "PRICE"];
+/// The column that matters only for a spot machine.
+const SPOT_HEADER: &str = "SPOT SAVES";
+
+/// Returns the columns for one VM. Its messages, rental, price, end and ways in are shown without `-o wide`.
+fn columns_of(vm: &v1::Vm) -> Vec<Column> {
+    let is_shown = |column: &Column| match &vm.rental {
+        _ if column.header == "MESSAGE" => !vm.message.is_empty(),
+        _ if column.header == "MISPLACED" => !vm.misplacement.is_empty(),
+        _ if column.header == "A MONTH" => vm.rental.is_none() && vm.cost_micros_per_hour.is_some(),
+        _ if column.header == "UNTIL" => vm.spec.as_ref().is_some_and(|it| !it.until.is_empty()),
+        Some(rental) => {
+            RENTAL_HEADERS.contains(&column.header) || rental.spot && column.header == SPOT_HEADER
+        }
+        None => false,
+    };
+    let columns = showing_used(COLUMNS, &OPTIONAL_HEADERS, slice::from_ref(vm));
+    columns.iter().map(|it| Column { wide: it.wide && !is_shown(it), ..*it }).collect()
+}
+
+pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
+    match verb {
+        Verb::Create(options) => create::run(session, options).await,
+        Verb::Clone(options) => clone::run(session, options).await,
+        Verb::Rebuild(options) => rebuild::run(session, options).await,
+        Verb::Rename { name, new_name, project } => {
+            rename(session, project.resolve(session), name, new_name).await
+        }
+        Verb::Import(import) => import::run(session, import).await,
+        Verb::Adopt(adopt) => adopt::run(session, adopt).await,
+        Verb::Get { name, project } => {
+            let vm = get(session, &project.resolve(session), &name).await?;
+            show_manifest(session, slice::from_ref(&vm)).unwrap_or_else(|| {
+                session.output.row(&vm, &columns_of(&vm))?;
+                session.output.note(vm.spec.as_ref().map_or("", |spec| &spec.description));
+                Ok(())
+            })
+        }
+        Verb::List(options) => listing::run(session, options).await,
+        Verb::Describe { name, project } => {
+            describe(session, &project.resolve(session), &name).await
+        }
+        Verb::Why { name, project, host } => {
+            placement::explain(session, project.resolve(session), name, host).await
+        }
+        Verb::Logs { name, project, follow } => {
+            console::logs(session, &project.resolve(session), &name, follow).await
+        }
+        Verb::Console { name, project } => {
+            console::attach(session, &project.resolve(session), &name).await
+        }
+        Verb::Screen(screen) => screen::run(session, screen).await,
+        Verb::Ssh(ssh) => ssh::run(session, ssh).await,
+        Verb::Exec(exec) => exec::run(session, exec).await,
+        Verb::Cp(cp) => cp::run(session, cp).await,
+        Verb::Usage { name, project } => {
+            let request = v1::GetVmUsageRequest { project: project.resolve(session), vm: name };
+            let usage = call!(session, VmsClient, get_vm_usage, request).await?;
+            session.output.row(&usage, USAGE_COLUMNS)
+        }
+        Verb::Top { project, top } => metrics::top_vms(session, &project, &top).await,
+        Verb::Forecast { name, project } => metrics::forecast_vm(session, project, name).await,
+        Verb::Metrics { name, project, window } => {
+            metrics::show_vm(session, project, name, &window).await
+        }
+        Verb::Update { name, project, spec } => {
+            update(session, &project.resolve(session), &name, *spec).await
+        }
+        Verb::Schedule(options) => schedule::run(session, options).await,
+        Verb::Start(selection) => bulk::apply_to_each(session, selection, Action::Start).await,
+        Verb::Stop { selection, force } => {
+            bulk::apply_to_each(session, selection, Action::Stop { force }).await
+        }
+        Verb::Reboot { selection, force } => {
+            bulk::apply_to_each(session, selection, Action::Reboot { force }).await
+        }
+        Verb::Pause(selection) => bulk::apply_to_each(session, selection, Action::Pause).await,
+        Verb::Resume(selection) => bulk::apply_to_each(session, selection, Action::Resume).await,
+        Verb::MigrationScript(options) => cloud::print_script(session, options).await,
+        Verb::Migrate { selection, flags } => {
+            bulk::apply_to_each(session, selection, Action::Migrate(&flags)).await
+        }
+        Verb::Activate(options) => remote::activate(session, options).await,
+        Verb::MoveDisks { name, to, project } => {
+            move_disks(session, project.resolve(session), name, to.pool_and_label()).await
+        }
+        Verb::Attach { name, volume, project } => {
+            volume::attach(session, project.resolve(session), name, volume).await
+        }
+        Verb::Detach { name, volume, project } => {
+            let project = project.resolve(session);
+            ensure_attached(session, &project, &name, &volume).await?;
+            volume::detach(session, project, volume).await
+        }
+        Verb::Rollback(which) => snapshot::roll_back(session, which).await,
+        Verb::Delete(options) => delete::run(session, options).await,
+        Verb::Undelete(options) => deleted::undelete(session, options).await,
+        Verb::Purge(options) => deleted::purge(session, options).await,
+    }
+}
+
+/// Prints VMs as a manifest with `-o manifest`; else returns `None`.
+fn show_manifest(session: &Session, vms: &[v1::Vm]) -> Option<Result<()>> {
+    let wanted = session.output.format == Format::Manifest;
+    wanted.then(|| manifest::write(vms).map(|text| print!("{text}")))
+}
+
+async fn rename(session: &Session, project: String, name: String, new_name: String) -> Result<()> {
+    session.ensure_protocol("vm rename", Feature::Renames.protocol()).await?;
+    let what = format!("VM {name} renamed");
+    let mutation = session.client.new_mutation().await?;
+    let request = v1::RenameVmRequest { mutation, project, name, new_name: new_name.clone() };
+    let outcome = call!(session, VmsClient, rename_vm, request).await?;
+    session.finish(&what, Some(outcome)).await?;
+    session.add_to_result("name", new_name);
+    session.hint("the guest keeps its host name");
+    Ok(())
+}
+
+/// Refuses a name that another VM has, before slow work is done for a new one.
+async fn ensure_name_free(session: &Session, project: &str, name: &str, how: &str) -> Result<()> {
+    match get(session, project, name).await {
+        Ok(_) => {
+            Err(Exit::Usage(format!("VM {name} exists already; choose another name{how}")).into())
+        }
+        Err(error) if exit_code(&error) == 4 => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// Moves the disks that a VM was created with, and names its volumes that stay elsewhere.
+async fn move_disks(
+    session: &Session,
+    project: String,
+    name: String,
+    (pool, destination): (String, String),
+) -> Result<()> {
+    let vm = get(session, &project, &name).await?;
+    let volumes = volume::list_all(session, &project).await?;
+    let staying: Vec<_> = volumes.iter().filter(|it| it.vm == vm.name && it.pool != pool).collect();
+    let mutation = session.client.new_mutation().await?;
+    let request = v1::MoveVmDisksRequest { mutation, project, vm: name.clone(), pool };
+    let outcome = call!(session, VmsClient, move_vm_disks, request).await?;
+    for volume in staying {
+        eprintln!("warning: volume {} is not moved; use `novacron volume move`", volume.name);
+    }
+    session.finish(&format!("disks of VM {name} moved to {destination}"), Some(outcome)).await
+}
+
+/// Refuses to detach a volume that is not attached to the named VM.
+async fn ensure_attached(session: &Session, project: &str, vm: &str, volume: &str) -> Result<()> {
+    let vm = get(session, project, vm).await?;
+    let request = v1::GetVolumeRequest {
+        project: project.to_owned(),
+        volume: volume.to_owned(),
+        freshness: None,
+    };
+    let found = call!(session, VolumesClient, get_volume, request).await?;
+    if found.vm == vm.name {
+        return Ok(());
+    }
+    let owner = if found.vm.is_empty() { "no VM" } else { &found.vm };
+    Err(Exit::Usage(format!("volume {volume} is not attached to VM {}, but to {owner}", vm.name))
+        .into())
+}
+
+pub(crate) async fn create(
+    session: &Session,
+    name: String,
+    project: String,
+    spec: v1::VmSpec,
+    from: Option<(String, String)>,
+    stopped: bool,
+) -> Result<()> {
+    session.ensure_spec_options(&[&spec]).await?;
+    let from = from.map(|(vm, snapshot)| v1::SnapshotOfVm { vm, snapshot });
+    let request = v1::CreateVmRequest {
+        mutation: session.client.new_mutation().await?,
+        project,
+        name: name.clone(),
+        spec: Some(spec),
+        stopped,
+        from,
+    };
+    let outcome = call!(session, VmsClient, create_vm, request).await?;
+    session.finish_vm(&name, "created", &outcome).await
+}
+
+pub(crate) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::Vm> {
+    let (project, vm) = (project.to_owned(), name.to_owned());
+    let request = v1::GetVmRequest { project, vm, freshness: None };
+    Ok(call!(session, VmsClient, get_vm, request).await?)
+}
+
+pub(crate) async fn list(
+    session: &Session,
+    project: &str,
+    page: v1::Page,
+) -> Result<(Vec<v1::Vm>, u64)> {
+    let request =
+        v1::ListVmsRequest { project: project.to_owned(), page: Some(page), ..Default::default() };
+    Ok(all_pages!(session, VmsClient, list_vms, request, vms))
+}
+
+async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {
+    let vm = get(session, project, name).await?;
+    print!("{}", to_yaml(&serde_json::to_value(&vm)?));
+    let page = v1::Page {
+        filter: format!("project={} AND vm={}", vm.project, vm.name),
+        order_by: "created_at desc".to_owned(),
+        page_size: 10,
+        ..Default::default()
+    };
+    let request = v1::ListOperationsRequest { page: Some(page), freshness: None };
+    let found = call!(session, OperationsClient, list_operations, request).await?;
+    println!("last operations:");
+    for operation in found.operations {
+        println!(
+            "  {}  {:<8} {:<12} {}",
+            output::time_text(&operation.created_at),
+            operation.kind,
+            operation.status,
+            plain(&operation.message)
+        );
+    }
+    Ok(())
+}
+
+/// Formats a value as YAML, one field per line.
+fn to_yaml(value: &serde_json::Value) -> String {
+    serde_saphyr::to_string(value).unwrap_or_default()
+}
+
+async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) -> Result<()> {
+    let vm = get(session, project, name).await?;
+    let mut spec = vm.spec.clone().unwrap_or_default();
+    flags.apply_to(&mut spec)?;
+    let done = if vm.spec.as_ref() == Some(&spec) { "unchanged" } else { "updated" };
+    session.ensure_spec_options(&[&spec]).await?;
+    let request = v1::UpdateVmRequest {
+        mutation: session.client.new_mutation().await?,
+        project: project.to_owned(),
+        vm: vm.id,
+        spec: Some(spec),
+        etag: vm.etag,
+        exact: true,
+    };
+    let outcome = call!(session, VmsClient, update_vm, request).await?;
+    session.finish_vm(name, done, &outcome).await?;
+    let vm = get(session, project, name).await?;
+    // If its host is lost, the VM starts elsewhere with the whole change.
+    if vm.restart_needed && vm.phase != "unknown" {
+        eprintln!("part of the change takes effect when the VM is rebooted");
+    }
+    Ok(())
+}

@@ -1,0 +1,163 @@
+//! `vm create`, and the defaults for what the user does not type.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::Args;
+use client::v1::{self, vms_client::VmsClient};
+use tonic::Code;
+
+use super::{Project, clone, identity, placement};
+use crate::{
+    Session, call,
+    exit::Exit,
+    spec::{SpecFlags, nic, ssh_keys},
+};
+
+/// The options of `vm create`.
+#[derive(Args, Clone, Debug)]
+pub struct Create {
+    /// The name of the VM.
+    name: String,
+    #[command(flatten)]
+    project: Project,
+    #[command(flatten)]
+    spec: Box<SpecFlags>,
+    #[command(flatten)]
+    keys: SshKeyFlags,
+    /// Start with the disks of a snapshot instead of an image. Unset options come from the snapshot, except
+    /// for fixed addresses: without --network-config, the clone of such a VM uses DHCP.
+    #[arg(long, value_name = "VM/SNAPSHOT", value_parser = snapshot_of, conflicts_with_all = ["image", "ssh_keys"])]
+    from: Option<(String, String)>,
+    /// Do not start the VM.
+    #[arg(long)]
+    stopped: bool,
+    /// Only show where the VM would run, on what machine and for what price, and why not elsewhere.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+/// The options for the SSH keys of a new VM.
+#[derive(Args, Clone, Debug)]
+pub(crate) struct SshKeyFlags {
+    /// A file with SSH public keys for the guest's default user; repeat for more. Default, unless there is user data:
+    /// ~/.ssh/*.pub and the keys of your SSH agent.
+    #[arg(
+        long = "ssh-key",
+        value_name = "FILE",
+        conflicts_with = "user_data",
+        help_heading = "Guest"
+    )]
+    ssh_keys: Vec<PathBuf>,
+    /// Give the guest no SSH keys.
+    #[arg(long, conflicts_with = "ssh_keys", help_heading = "Guest")]
+    no_ssh_keys: bool,
+}
+
+impl SshKeyFlags {
+    /// Sets the spec's user data to the keys. Returns a hint if the user has none.
+    pub(crate) async fn add_to(
+        &self,
+        session: &Session,
+        spec: &mut v1::VmSpec,
+    ) -> Result<Option<&'static str>> {
+        if self.no_ssh_keys {
+            return Ok(None);
+        }
+        spec.user_data = user_data_with_keys(session, &self.ssh_keys).await?;
+        let hint = "the guest has no SSH key: ~/.ssh and the SSH agent have none; see --ssh-key";
+        Ok(spec.user_data.is_empty().then_some(hint))
+    }
+}
+
+/// Parses `VM/SNAPSHOT`, such as `web/before-upgrade`.
+fn snapshot_of(text: &str) -> Result<(String, String), String> {
+    let parts =
+        text.split_once('/').filter(|(vm, snapshot)| !vm.is_empty() && !snapshot.is_empty());
+    let parts = parts.map(|(vm, snapshot)| (vm.to_owned(), snapshot.to_owned()));
+    parts.ok_or_else(|| "use VM/SNAPSHOT, such as web/before-upgrade".to_owned())
+}
+
+pub(super) async fn run(session: &Session, options: Create) -> Result<()> {
+    let Create { name, project, spec: flags, keys, from, stopped, dry_run } = options;
+    let project = project.resolve(session);
+    let wants_keys = !flags.sets_user_data() && from.is_none();
+    let mut spec = match &from {
+        Some((vm, snapshot)) => clone::spec(session, &project, vm, snapshot, *flags).await?,
+        None => new_spec(session, &project, *flags).await?,
+    };
+    let missing_keys = if wants_keys { keys.add_to(session, &mut spec).await? } else { None };
+    identity::warn_of_duplicates(session, &[(&project, &name, &spec)]).await?;
+    if dry_run {
+        return placement::dry_run(session, project, name, spec, from).await;
+    }
+    super::create(session, name, project, spec, from, stopped).await?;
+    if let Some(hint) = missing_keys {
+        session.hint(hint);
+    }
+    Ok(())
+}
+
+/// Returns user data with the keys in `files`, or else with the user's own, and names them. Empty without keys.
+pub(super) async fn user_data_with_keys(session: &Session, files: &[PathBuf]) -> Result<String> {
+    let keys = if files.is_empty() { ssh_keys::of_user().await } else { ssh_keys::read(files)? };
+    if keys.is_empty() {
+        return Ok(String::new());
+    }
+    // With JSON, scripts read standard error as one object.
+    if !session.output.is_structured() {
+        eprintln!("{}", ssh_keys::describe(&keys));
+    }
+    Ok(ssh_keys::cloud_config(&keys))
+}
+
+/// Returns the project's defaults with the flags applied.
+pub(crate) async fn new_spec(
+    session: &Session,
+    project: &str,
+    flags: SpecFlags,
+) -> Result<v1::VmSpec> {
+    let request = v1::GetVmDefaultsRequest { project: project.to_owned() };
+    let defaults = match call!(session, VmsClient, get_vm_defaults, request).await {
+        Err(error) if error.code() == Some(Code::Unimplemented) => defaults_of_older_nodes(),
+        defaults => defaults?,
+    };
+    let wants_restart = defaults.failover_in_pool == "restart" && !flags.sets_failover();
+    let v1::VmDefaults { vcpus, memory_mib, nics, failover_in_pool } = defaults;
+    let mut spec = v1::VmSpec { vcpus, memory_mib, nics, ..Default::default() };
+    flags.apply_to(&mut spec)?;
+    if spec.image.is_empty() {
+        let text = "a VM needs an image: name one with --image; `novacron image list` shows all";
+        return Err(Exit::Usage(text.to_owned()).into());
+    }
+    if wants_restart {
+        match failover_obstacle(&spec) {
+            None => spec.failover = failover_in_pool,
+            Some(reason) => session.hint(&format!("the VM does not fail over: {reason}")),
+        }
+    }
+    Ok(spec)
+}
+
+/// Returns the defaults for a node that does not have `GetVmDefaults`.
+fn defaults_of_older_nodes() -> v1::VmDefaults {
+    let nics = vec![nic::on("nat")];
+    v1::VmDefaults { vcpus: 1, memory_mib: 1024, nics, failover_in_pool: "stay".to_owned() }
+}
+
+/// Returns why a VM cannot restart on another host with its disks.
+fn failover_obstacle(spec: &v1::VmSpec) -> Option<&'static str> {
+    let obstacles = [
+        (!spec.host.is_empty(), "--host pins it to one host"),
+        (
+            spec.rent.is_some(),
+            "a rented machine has its own disks; --failover rebuild starts it with new ones",
+        ),
+        (
+            spec.pool.is_empty(),
+            "its disks are on its host; put them in a pool with --pool, or accept new ones with --failover rebuild",
+        ),
+        (spec.tpm, "the keys of its TPM are on its host"),
+    ];
+    obstacles.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
+}

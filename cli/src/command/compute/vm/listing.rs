@@ -1,0 +1,118 @@
+//! `vm list`.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use clap::Args;
+use client::v1;
+use domain::name::Name;
+
+use super::{COLUMNS, DNS_HEADER, Project, deleted, filter::from_selector, list, show_manifest};
+use crate::{
+    Session,
+    output::{Format, showing},
+};
+
+/// The options of `vm list`.
+#[derive(Args, Clone, Debug)]
+pub struct List {
+    #[command(flatten)]
+    project: Project,
+    /// List the VMs of all projects.
+    #[arg(short = 'A', long)]
+    all_projects: bool,
+    /// A filter, such as `phase=running AND labels.tier=gold AND name:web`.
+    #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
+    selector: String,
+    /// List only the VMs of this VM group.
+    #[arg(long, value_name = "NAME", conflicts_with = "deleted")]
+    group: Option<Name>,
+    /// The field to sort by, such as `name` or `created_at desc`.
+    #[arg(long, value_name = "FIELD", default_value = "")]
+    sort: String,
+    /// Keep running, and show changes as they happen.
+    #[arg(short, long)]
+    watch: bool,
+    /// List the deleted VMs that `vm undelete` can bring back.
+    #[arg(long, conflicts_with = "watch")]
+    deleted: bool,
+}
+
+pub(super) async fn run(session: &Session, options: List) -> Result<()> {
+    let List { project, all_projects, selector, group, sort, watch, deleted } = options;
+    let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
+    let mut terms = vec![if deleted { selector } else { from_selector(&selector) }];
+    if let Some(group) = group {
+        if !all_projects && !session.stale {
+            // A mistyped name is an error, not an empty list.
+            crate::command::automation::vm_group::get(session, &project, group.as_str()).await?;
+        }
+        terms.push(format!("group={group}"));
+    }
+    terms.retain(|term| !term.is_empty());
+    let filter = terms.join(" AND ");
+    let page = v1::Page { filter, order_by: sort, page_size: 1000, ..Default::default() };
+    if deleted {
+        return deleted::show(session, project, page).await;
+    }
+    let (mut vms, revision) = list(session, &project, page.clone()).await?;
+    if session.output.format == Format::Manifest {
+        // `apply` would recreate the VMs of groups as single VMs.
+        vms.retain(|vm| vm.group.is_empty());
+    }
+    let mut columns = showing(COLUMNS, "PROJECT", all_projects);
+    // Scripts may take the last column for the addresses.
+    if session.output.is_terminal_table() && vms.iter().any(|vm| !vm.dns_name.is_empty()) {
+        columns = showing(&columns, DNS_HEADER, true);
+    }
+    if session.output.format == Format::Table && vms.iter().any(|vm| !vm.message.is_empty()) {
+        columns = showing(&columns, "MESSAGE", true);
+        // Last, so that the other columns keep their positions.
+        columns.sort_by_key(|column| column.header == "MESSAGE");
+    }
+    show_manifest(session, &vms).unwrap_or_else(|| session.output.rows(&vms, &columns))?;
+    if watch { follow(session, &project, page, &vms, revision).await } else { Ok(()) }
+}
+
+/// Prints changes to the listed VMs, and to VMs that match the filter later.
+async fn follow(
+    session: &Session,
+    project: &str,
+    page: v1::Page,
+    listed: &[v1::Vm],
+    revision: u64,
+) -> Result<()> {
+    let ids = |vms: &[v1::Vm]| vms.iter().map(|vm| vm.id.clone()).collect::<BTreeSet<_>>();
+    let mut listed = ids(listed);
+    let project_filter = if project == "-" { String::new() } else { project.to_owned() };
+    let kinds = vec!["vm".to_owned()];
+    let request = v1::WatchRequest {
+        since_revision: revision,
+        kinds,
+        project: project_filter,
+        ..Default::default()
+    };
+    let mut watch = session.client.watch(request);
+    loop {
+        let mut changes = watch.next().await?.changes;
+        if !page.filter.is_empty() && !changes.is_empty() {
+            // A watch has no filter. VMs that no longer match stay in the set, or their deletion would be missed.
+            listed.extend(ids(&list(session, project, page.clone()).await?.0));
+            changes.retain(|it| listed.contains(&it.object));
+        }
+        for change in changes {
+            match change.vm {
+                Some(vm) => {
+                    let host = if vm.host.is_empty() { "-" } else { &vm.host };
+                    println!("{:<24} {:<12} {host}", vm.name, vm.phase);
+                }
+                None if change.deleted => {
+                    let name = if change.name.is_empty() { &change.object } else { &change.name };
+                    println!("{name:<24} deleted");
+                }
+                // An event for its deletion follows.
+                None => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,190 @@
+//! Credentials.
+
+use std::path::PathBuf;
+
+use anyhow::{Error, Result};
+use clap::{Subcommand, builder::NonEmptyStringValueParser};
+use client::v1::{self, credentials_client::CredentialsClient};
+use domain::Feature;
+use jiff::Timestamp;
+use tonic::Code;
+
+use crate::{
+    Session,
+    access::NewAccessFile,
+    all_pages, call,
+    command::compute::project::Owner,
+    output::{Column, at, column, wide},
+    when,
+};
+
+/// Subcommands for credentials.
+#[derive(Clone, Debug, Subcommand)]
+pub enum CredentialVerb {
+    /// Create a credential, and print its secret. The secret is shown only once.
+    #[command(
+        after_help = "Examples:\n  novacron credential create alice --role operator --ttl 90d --access-out alice.json\n  novacron credential create ci --role operator --project red --access-out ci.json\n  novacron credential create queue --only load:web --project shop\n\nWith the file, alice runs `novacron context add NAME alice.json`."
+    )]
+    #[command(mut_arg(
+        "project",
+        Owner::help(
+            "The only project in which it holds the role: a service account. Default: the whole cluster or, with a project's credential, that project"
+        )
+    ))]
+    Create {
+        /// The name of the credential.
+        name: String,
+        /// Write an access file for the user instead of printing the secret.
+        #[arg(long, value_name = "FILE")]
+        access_out: Option<PathBuf>,
+        /// The role: viewer, operator or admin.
+        #[arg(long, default_value = "viewer")]
+        role: String,
+        /// Instead of a role: allow nothing but posting the load of this VM group.
+        #[arg(long, value_name = "load:GROUP", conflicts_with = "role", value_parser = NonEmptyStringValueParser::new())]
+        only: Option<String>,
+        #[command(flatten)]
+        owner: Owner,
+        /// How long the credential is valid: seconds, or with a unit as in 90d; 0 for 90 days.
+        #[arg(long, value_name = "TIME", default_value = "0", value_parser = when::seconds)]
+        ttl: u32,
+    },
+    /// List credentials, without their secrets.
+    #[command(visible_alias = "ls")]
+    List,
+    /// Revoke a credential. This cannot be undone.
+    #[command(visible_alias = "rm")]
+    Revoke {
+        /// The name or id of the credential.
+        name: String,
+        #[command(flatten)]
+        owner: Owner,
+    },
+}
+
+const COLUMNS: &[Column] = &[
+    column("NAME", |row| at(row, "name")),
+    column("ROLE", |row| at(row, if row["only"].is_string() { "only" } else { "role" })),
+    column("EXPIRES", |row| at(row, "expiresAt")),
+    column("REVOKED", |row| if at(row, "revoked") == "true" { "yes" } else { "no" }.to_owned()),
+    wide("ID", |row| at(row, "id")),
+    column("PROJECT", |row| at(row, "project")),
+    wide("ISSUER", |row| at(row, "issuer")),
+    wide("SUBJECT", |row| at(row, "subject")),
+    wide("EMERGENCY", |row| at(row, "emergency")),
+    column("EXPIRED", |row| if is_past(&at(row, "expiresAt")) { "yes" } else { "no" }.to_owned()),
+];
+
+fn is_past(time: &str) -> bool {
+    time.parse::<Timestamp>().is_ok_and(|time| time < Timestamp::now())
+}
+
+async fn list(session: &Session) -> Result<Vec<v1::Credential>> {
+    let request = v1::ListCredentialsRequest::default();
+    Ok(all_pages!(session, CredentialsClient, list_credentials, request, credentials).0)
+}
+
+/// Adds the remedy to a refusal that other credentials of the same name explain.
+async fn explain(session: &Session, error: client::Error, name: &str, project: &str) -> Error {
+    if !matches!(error.code(), Some(Code::NotFound | Code::AlreadyExists)) {
+        return error.into();
+    }
+    let mut named = list(session).await.unwrap_or_default();
+    named.retain(|it| it.name == name && !it.revoked);
+    let project = if project.is_empty() { session.own_project.as_deref() } else { Some(project) };
+    let (here, elsewhere): (Vec<_>, Vec<_>) =
+        named.into_iter().partition(|it| it.project == project.unwrap_or_default());
+    let commands = |credentials: &[v1::Credential]| {
+        let all = credentials
+            .iter()
+            .map(|it| format!("`novacron credential revoke {name} -p {:?}`", it.project));
+        all.collect::<Vec<_>>().join(" or ")
+    };
+    let advice = match error.code() {
+        // A revocation cannot be undone, so the command does not choose another project by itself.
+        Some(Code::NotFound) if !elsewhere.is_empty() => {
+            format!("credential {name} has another owner; use {}", commands(&elsewhere))
+        }
+        Some(Code::AlreadyExists) if here.iter().any(|it| is_past(&it.expires_at)) => {
+            format!("credential {name} has expired; {} frees its name", commands(&here))
+        }
+        _ => return error.into(),
+    };
+    Error::from(error).context(advice)
+}
+
+pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
+    let mutation = session.client.new_mutation().await?;
+    match verb {
+        CredentialVerb::Create {
+            name,
+            access_out,
+            role,
+            only,
+            owner: Owner { mut project },
+            ttl,
+        } => {
+            if only.is_some() {
+                session.ensure_protocol("--only", Feature::VmGroups.protocol()).await?;
+                if project.is_empty() {
+                    session.project().clone_into(&mut project);
+                }
+            }
+            session.ensure_project_option(&project).await?;
+            let file = access_out.map(NewAccessFile::prepare).transpose()?;
+            let what = format!("credential {name} created");
+            let scope = Some(project.clone()).filter(|project| !project.is_empty());
+            let scope = scope.or_else(|| session.own_project.clone());
+            let request = v1::CreateCredentialRequest {
+                mutation,
+                name: name.clone(),
+                role: if only.is_some() { String::new() } else { role },
+                only: only.unwrap_or_default(),
+                ttl_seconds: ttl,
+                project: project.clone(),
+            };
+            let created = call!(session, CredentialsClient, create_credential, request).await;
+            let response = match created {
+                Ok(response) => response,
+                Err(error) => return Err(explain(session, error, &name, &project).await),
+            };
+            ensure_secret("credential", &response.bearer)?;
+            if let Some(file) = file {
+                let path =
+                    file.write(&session.access.read()?.with_bearer(&response.bearer, scope))?;
+                let path = path.display();
+                let text = format!(
+                    "{what}. Give {path} to its user, who runs `novacron context add NAME {path}`"
+                );
+                return session.report(&text, response.outcome);
+            }
+            if session.output.is_structured() {
+                return session.report("", response);
+            }
+            println!("{}", response.bearer);
+            eprintln!(
+                "This secret is shown only once. Clients send it as `Authorization: Bearer …`."
+            );
+            Ok(())
+        }
+        CredentialVerb::List => session.output.rows(&list(session).await?, COLUMNS),
+        CredentialVerb::Revoke { name, owner: Owner { project } } => {
+            session.ensure_project_option(&project).await?;
+            let what = format!("credential {name} revoked");
+            let credential = name.clone();
+            let request =
+                v1::RevokeCredentialRequest { mutation, credential, project: project.clone() };
+            match call!(session, CredentialsClient, revoke_credential, request).await {
+                Ok(outcome) => session.finish(&what, Some(outcome)).await,
+                Err(error) => Err(explain(session, error, &name, &project).await),
+            }
+        }
+    }
+}
+
+/// Fails if the secret is missing. The response to a retried request has the object, but not its secret.
+pub(crate) fn ensure_secret(noun: &str, secret: &str) -> Result<()> {
+    let remedy = format!("find it with `novacron {noun} list`, revoke it and create another");
+    anyhow::ensure!(!secret.is_empty(), "the {noun} was created, but its secret is lost: {remedy}");
+    Ok(())
+}

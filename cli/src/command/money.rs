@@ -1,0 +1,4 @@
+//! Prices, bills and budgets.
+
+pub(crate) mod cost;
+pub(crate) mod price;

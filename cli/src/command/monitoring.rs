@@ -1,0 +1,4 @@
+//! Alerts, metrics, usage and logs.
+
+pub(crate) mod alert;
+pub(crate) mod top;

@@ -1,0 +1,8 @@
+//! Users and programs, their credentials, and their locks.
+
+pub(crate) mod data_key;
+pub(crate) mod lock;
+pub(crate) mod node_credentials;
+pub(crate) mod session;
+pub(crate) mod sign_in;
+pub(crate) mod tenants;

@@ -1,0 +1,5 @@
+//! Alerts, metrics, usage and logs.
+
+pub(crate) mod alert;
+pub(crate) mod alert_cost;
+pub(crate) mod canary;

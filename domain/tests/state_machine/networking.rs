@@ -1,0 +1,3 @@
+//! Networks, firewalls and addresses.
+
+pub(crate) mod networks;

@@ -1,0 +1,241 @@
+//! Migrations to and from rented machines. `Migration::advance` does what the nodes and the disk agents do.
+
+use novacron_domain::{
+    cloud_migration::{BootDisk, CloudCommand, CloudMigration, CloudReport, Options, Place, Step},
+    image::{File, FileKind, ImageCommand},
+    operation::{Operation, OperationCommand},
+    remote::RemoteCommand,
+    rental::RentalPolicy,
+    vm_group::HealthCheck,
+};
+
+use crate::{
+    compute::{
+        rental::{ZONE, grant_default_zone},
+        undelete::set_opt_ins,
+    },
+    protection::backups::*,
+    sample::remote::cloud_options,
+};
+
+const DISK: BootDisk = BootDisk { size_bytes: 8 << 20, is_uefi: false };
+
+#[derive(Clone)]
+struct Migration {
+    world: World,
+    id: OperationId,
+}
+
+fn to_cloud() -> Options {
+    let rent = RentalPolicy {
+        price_max_micros_per_hour: 30_000,
+        provider: Some(name("cloud")),
+        ..RentalPolicy::default()
+    };
+    Options { to: Place::Cloud(rent), ..to_own() }
+}
+
+fn to_own() -> Options {
+    Options { check: Some(HealthCheck::Tcp { port: 22 }), ..cloud_options() }
+}
+
+/// A cluster with a provider, whose VM `vm1` runs on an own host.
+fn at_home() -> World {
+    let mut world = cluster_with(&[], &spec());
+    set_opt_ins(
+        &mut world,
+        1,
+        &[Capability::Backup, Capability::Replicas, Capability::MigrateLayers],
+    );
+    world.add_provider();
+    grant_default_zone(&mut world);
+    let files = vec![File { kind: FileKind::Qcow2, sha256: Digest::ZERO, size_bytes: 1 }];
+    let (image, origin) = (id(2), "test".into());
+    let create = ImageCommand::Create {
+        image,
+        name: name("disk"),
+        project: None,
+        files,
+        disk_mib: 8,
+        origin,
+        holder: Some(1),
+    };
+    send(&mut world, Command::Image(create)).unwrap();
+    add_running_vms(world, &[(1, 1)], &VmSpec::new(name("disk"), 1, 64))
+}
+
+/// The same, with the VM on a rented machine.
+fn rented() -> World {
+    let mut migration = Migration::begin(at_home(), Options { keep_s: 0, ..to_cloud() });
+    migration.finish();
+    migration.world
+}
+
+impl Migration {
+    fn begin(mut world: World, options: Options) -> Migration {
+        let (vm, id) = (world.state.vm_named(&name("default"), &name("vm1")).unwrap().id, new_id());
+        let begin = CloudCommand::Begin {
+            vm,
+            options: options.into(),
+            operation: id,
+            target: (new_id(), new_id()),
+        };
+        send(&mut world, Command::CloudMigration(begin)).unwrap();
+        Migration { world, id }
+    }
+
+    fn row(&self) -> Option<Arc<CloudMigration>> {
+        self.world
+            .state
+            .cloud_migrations
+            .get(&self.id)
+            .filter(|it| !matches!(it.step, Step::Keep(..)))
+            .cloned()
+    }
+
+    fn operation(&self) -> &Operation {
+        &self.world.state.operations[&self.id]
+    }
+
+    fn report(&mut self, report: CloudReport) {
+        send(&mut self.world, Command::CloudMigration(CloudCommand::Report(self.id, report)))
+            .unwrap();
+    }
+
+    fn run_hosts(&mut self) {
+        let unplaced =
+            self.world.state.unplaced().find(|vm| vm.spec.rent.is_some()).map(|vm| vm.id);
+        unplaced.into_iter().for_each(|vm| place(&mut self.world, vm, ZONE));
+        run_hosts(&mut self.world);
+    }
+
+    /// Takes one step. It fails if both guests could run.
+    fn advance(&mut self) {
+        let Some(row) = self.row() else { return };
+        let is_on = |vm| self.world.state.instance_of(vm).is_some_and(|it| it.phase.is_in_memory());
+        assert!(row.options.is_test || row.step.is_before_boot() || !is_on(row.source), "{row:?}");
+        self.run_hosts();
+        let (round, receiver) = (row.rounds.number, row.options.to.rent().map(|_| (7, DISK)));
+        self.report(match row.step {
+            Step::Prepare => CloudReport::Prepared(DISK),
+            Step::Connect => CloudReport::Attached { previous: 0, job: 1, receiver },
+            Step::Copy | Step::Final => {
+                CloudReport::Copied { job: 1, round, changed_bytes: 1, sent_bytes: 1 }
+            }
+            Step::Stop => CloudReport::Halted,
+            Step::Boot => CloudReport::Committed,
+            Step::Check => CloudReport::Healthy,
+            Step::Wait | Step::PowerOff | Step::Return(_) | Step::Keep(..) => return,
+        });
+    }
+
+    fn finish(&mut self) {
+        (0..12).for_each(|_| self.advance());
+        jump(&mut self.world, 0);
+        pass(&mut self.world, 10_000);
+        self.run_hosts();
+    }
+
+    fn vms(&self) -> Vec<String> {
+        let state = &self.world.state;
+        let vms = state.vms.values().map(|vm| {
+            format!("{} {} {}", vm.name, state.phase(vm).as_str(), state.host_of(vm).unwrap().name)
+        });
+        std::collections::BTreeSet::from_iter(vms).into_iter().collect()
+    }
+}
+
+#[test]
+fn source_is_kept_as_a_passive_vm_until_its_time_is_over() {
+    for (world, options, expected) in [
+        (at_home(), to_cloud(), &["vm1 running z11", "vm1-before-cloud passive h1"][..]),
+        (rented(), to_cloud(), &["vm1 running z11", "vm1-before-cloud passive z11"]),
+        (rented(), to_own(), &["vm1 running h1", "vm1-before-own passive z11"]),
+        (at_home(), Options { is_test: true, ..to_cloud() }, &["vm1 running h1"]),
+    ] {
+        let mut migration = Migration::begin(world, options);
+        let source = migration.row().unwrap().source;
+        migration.finish();
+        assert_eq!(migration.vms(), expected, "{:?}", migration.operation());
+        assert_eq!(migration.operation().status, Status::Done);
+        assert!(
+            send(&mut migration.world, Command::Remote(RemoteCommand::Activate(source))).is_err()
+        );
+        pass(&mut migration.world, 60_000);
+        migration.finish();
+        assert_eq!(migration.vms(), expected[..1]);
+        assert!(migration.world.state.cloud_migrations.is_empty());
+    }
+}
+
+#[test]
+fn fault_at_any_step_leaves_the_source_running() {
+    let faults: [fn(&mut Migration, VmId) -> Option<()>; 3] = [
+        |it, _| {
+            send(&mut it.world, Command::Operation(OperationCommand::Cancel { operation: it.id }))
+                .map(drop)
+                .ok()
+        },
+        |it, _| {
+            let step = it.row()?.step.clone();
+            while it.row().is_some_and(|row| row.step == step) {
+                assert!(it.world.now_ms < 2 * HOUR_MS, "{step:?} has no timeout");
+                pass(&mut it.world, MINUTE_MS);
+            }
+            Some(())
+        },
+        // The provider takes the target back.
+        |it, target| {
+            let row = it.world.state.instance_of(target).filter(|it| it.phase.has_disks())?;
+            let report = Report::new(row.id, row.fence, ObservedState::Absent);
+            send(&mut it.world, Command::Instance(InstanceCommand::Report(vec![report])))
+                .map(drop)
+                .ok()
+        },
+    ];
+    for (world, options) in [(at_home(), to_cloud()), (rented(), to_cloud()), (rented(), to_own())]
+    {
+        let mut healthy = Migration::begin(world, options);
+        let before = healthy.vms().remove(0);
+        while let Some(row) = healthy.row() {
+            for (number, fault) in faults.iter().enumerate() {
+                let mut migration = healthy.clone();
+                let Some(()) = fault(&mut migration, row.target) else { continue };
+                migration.finish();
+                let (vms, operation) = (migration.vms(), migration.operation());
+                let case = format!("fault {number} at {:?}: {vms:?}, {operation:?}", row.step);
+                assert!(vms[0] == before && operation.status == Status::RolledBack, "{case}");
+                assert_eq!(migration.world.state.vms[&row.source].name, row.name, "{case}");
+                // A target that has booted may have data.
+                assert_eq!(vms.len(), if row.step.is_before_boot() { 1 } else { 2 }, "{case}");
+            }
+            healthy.advance();
+        }
+    }
+}
+
+#[test]
+fn cut_over_waits_for_short_rounds_and_for_its_time() {
+    let at_wall_ms = FIRST_WALL_MS + HOUR_MS;
+    for (options, seconds, step, message) in [
+        (to_cloud(), &[100, 30][..], Some(Step::Copy), "the rounds are getting shorter"),
+        (to_cloud(), &[100, 30, 30], Some(Step::Stop), "the last round will take about as long"),
+        (to_cloud(), &[100, 90], None, "the rounds are not getting shorter"),
+        (Options { at_wall_ms, ..to_cloud() }, &[0], Some(Step::Wait), "waiting for the time"),
+        (Options { at_wall_ms, ..to_cloud() }, &[0, 600], Some(Step::Wait), "round 2"),
+        (
+            Options { at_wall_ms, ..to_cloud() },
+            &[0, 600, 600, 600, 600, 600, 600],
+            Some(Step::Stop),
+            "round 7",
+        ),
+    ] {
+        let mut migration = Migration::begin(at_home(), options);
+        for seconds in [0, 0].iter().chain(seconds) {
+            pass(&mut migration.world, seconds * 1_000);
+            migration.advance();
+        }
+        assert_eq!(migration.row().map(|it| it.step.clone()), step, "{seconds:?}");
+        assert!(migration.operation().message.contains(message), "{:?}", migration.operation());
+    }
+}

@@ -1,0 +1,3 @@
+//! Advice, VM groups and schedules.
+
+pub(crate) mod vm_groups;

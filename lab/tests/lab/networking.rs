@@ -1,0 +1,4 @@
+//! Networks, firewalls and addresses.
+
+pub(crate) mod isolation;
+pub(crate) mod networks;

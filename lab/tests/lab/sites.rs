@@ -1,0 +1,3 @@
+//! Migrations to other clusters and to clouds, and standbys.
+
+pub(crate) mod remote;

@@ -1,0 +1,5 @@
+//! Advice, VM groups and schedules.
+
+pub(crate) mod advice;
+pub(crate) mod commitments;
+pub(crate) mod vm_groups;

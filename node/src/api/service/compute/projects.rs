@@ -1,0 +1,76 @@
+//! Projects, and their networks.
+
+use domain::{envelope::Command, project::ProjectCommand};
+use proto::{convert, v1, v1::projects_server::Projects};
+use tonic::{Request, Response};
+
+use crate::api::{
+    Api, Reply,
+    change::{etag, not_found},
+    errors,
+    list::{LazyRow, page},
+};
+
+impl Projects for Api {
+    async fn create_project(&self, request: Request<v1::CreateProjectRequest>) -> Reply {
+        let name = convert::name("name", &request.get_ref().name).map_err(errors::rejected)?;
+        self.change(request, |_, _, _| {
+            Ok(Command::Project(ProjectCommand::Create { name: name.clone() }))
+        })
+        .await
+    }
+
+    async fn get_project(&self, request: Request<v1::GetProjectRequest>) -> Reply<v1::Project> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let name = view.project(&message.project)?;
+        let row = view.projects().find(|row| row.name == name);
+        let row = row.ok_or_else(|| errors::rejected(not_found("project", name.as_str())))?;
+        Ok(Response::new(view.show_project(row)))
+    }
+
+    async fn list_projects(
+        &self,
+        request: Request<v1::ListProjectsRequest>,
+    ) -> Reply<v1::ListProjectsResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let rows = view.projects().map(|row| LazyRow::new(&row.name, || view.show_project(row)));
+        let (projects, next_page_token) = page(message.page, "novacron.v1.Project", "", rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListProjectsResponse { projects, next_page_token, revision }))
+    }
+
+    async fn update_project(&self, request: Request<v1::UpdateProjectRequest>) -> Reply {
+        let message = request.get_ref();
+        let name = convert::name("project", &message.project).map_err(errors::rejected)?;
+        let offers = message.offers.as_ref().map(convert::project::read_offers).transpose();
+        let offers = offers.map_err(errors::rejected)?;
+        let read_policy = |policy| convert::advice::read_policy(policy, crate::clock::wall_ms());
+        let advice = message.advice.as_ref().map(read_policy).transpose();
+        let advice = advice.map_err(errors::rejected)?;
+        self.change(request, |message, _, _| {
+            Ok(Command::Project(ProjectCommand::Update {
+                name: name.clone(),
+                quota: message.quota.map(convert::project::read_quota),
+                offers: offers.clone(),
+                isolated: message.isolated,
+                etag: etag(message.etag),
+                budget_micros: convert::cost::read_budget(message.budget),
+                cost_label: convert::project::read_cost_label(message.cost_label.as_deref())?,
+                description: message.description.clone(),
+                advice: advice.clone(),
+            }))
+        })
+        .await
+    }
+
+    async fn delete_project(&self, request: Request<v1::DeleteProjectRequest>) -> Reply {
+        let name =
+            convert::name("project", &request.get_ref().project).map_err(errors::rejected)?;
+        self.change(request, |_, _, _| {
+            Ok(Command::Project(ProjectCommand::Delete { name: name.clone() }))
+        })
+        .await
+    }
+}

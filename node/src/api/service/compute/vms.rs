@@ -1,0 +1,349 @@
+//! VMs.
+
+mod act;
+mod adopt;
+mod console;
+mod explain;
+mod guest;
+mod list;
+pub(crate) mod plan;
+mod update;
+mod validate;
+
+use domain::{
+    Feature, Revision, State,
+    envelope::Command,
+    host::Host,
+    id::{OperationId, VmId},
+    rejected::{Reason, Rejected},
+    schedule::{Schedule, VmScheduleCommand},
+    vm::{Vm, VmCommand, VmSpec, ensure_migratable},
+};
+use proto::{
+    convert, v1,
+    v1::{vms_client::VmsClient, vms_server::Vms},
+};
+use raft_store::Consistency;
+use tonic::{Request, Response};
+
+use super::hosts::host;
+use crate::api::{
+    Api, Reply,
+    change::{etag, new_id, not_found},
+    errors,
+    relay::{HostLocation, call_driver, forward},
+    visible::CallerView,
+};
+
+const MESSAGE: &str = "novacron.v1.Vm";
+
+impl Vms for Api {
+    async fn create_vm(&self, request: Request<v1::CreateVmRequest>) -> Reply {
+        let id: VmId = new_id();
+        self.change(request, |message, view, operation| {
+            create_command(message, view, id, operation).map(Command::Vm)
+        })
+        .await
+    }
+
+    async fn get_adoptable_vm(
+        &self,
+        request: Request<v1::GetAdoptableVmRequest>,
+    ) -> Reply<v1::AdoptableVm> {
+        self.adoptable_vm(request).await
+    }
+
+    async fn adopt_vm(&self, request: Request<v1::AdoptVmRequest>) -> Reply {
+        self.adopt_or_forward(request).await
+    }
+
+    async fn get_vm(&self, request: Request<v1::GetVmRequest>) -> Reply<v1::Vm> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        Ok(Response::new(view.show_vm(view.vm(&message.project, &message.vm)?)))
+    }
+
+    async fn list_vms(&self, request: Request<v1::ListVmsRequest>) -> Reply<v1::ListVmsResponse> {
+        Ok(Response::new(self.list_vm_page(request.into_inner()).await?))
+    }
+
+    async fn update_vm(&self, request: Request<v1::UpdateVmRequest>) -> Reply {
+        self.change(request, |message, view, _| update::command(message, view)).await
+    }
+
+    async fn rename_vm(&self, request: Request<v1::RenameVmRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let vm = view.vm(&message.project, &message.name)?.id;
+            let name = convert::name("new_name", &message.new_name)?;
+            Ok(Command::Vm(VmCommand::Rename { vm, name }))
+        })
+        .await
+    }
+
+    async fn schedule_vm(&self, request: Request<v1::ScheduleVmRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
+            let parse = |it: &v1::VmSchedule| {
+                Schedule::parse(&it.times, &it.time_zone, crate::clock::wall_ms())
+            };
+            let schedule = message.schedule.as_ref().map(parse).transpose();
+            let schedule = schedule.map_err(|problem| convert::invalid("schedule", problem))?;
+            Ok(Command::VmSchedule(VmScheduleCommand::Set { vm, schedule }))
+        })
+        .await
+    }
+
+    async fn rebuild_vm(&self, request: Request<v1::RebuildVmRequest>) -> Reply {
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.name)?.id;
+            let (image, user_data) = convert::vm::read_rebuild(message)?;
+            let etag = etag(message.etag);
+            Ok(Command::Vm(VmCommand::Rebuild { vm, image, user_data, etag, operation }))
+        })
+        .await
+    }
+
+    async fn get_vm_defaults(
+        &self,
+        request: Request<v1::GetVmDefaultsRequest>,
+    ) -> Reply<v1::VmDefaults> {
+        let view = self.view(None).await?;
+        Ok(Response::new(view.vm_defaults(&request.get_ref().project)?))
+    }
+
+    async fn start_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
+        self.act_on_vm(request, "start", |vm, operation| VmCommand::Start { vm, operation }).await
+    }
+
+    async fn stop_vm(&self, request: Request<v1::StopVmRequest>) -> Reply {
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
+            Ok(Command::Vm(VmCommand::Stop { vm, force: message.force, operation }))
+        })
+        .await
+    }
+
+    async fn reboot_vm(&self, request: Request<v1::RebootVmRequest>) -> Reply {
+        let v1::RebootVmRequest { mutation, project, vm, force } = request.into_inner();
+        let name = if force { "reset" } else { "reboot" };
+        let request = Request::new(v1::VmActionRequest { mutation, project, vm });
+        self.act_on_vm(request, name, |vm, operation| VmCommand::Reboot { vm, force, operation })
+            .await
+    }
+
+    async fn pause_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
+        self.act_on_vm(request, "pause", |vm, operation| VmCommand::Pause { vm, operation }).await
+    }
+
+    async fn resume_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
+        self.act_on_vm(request, "resume", |vm, operation| VmCommand::Resume { vm, operation }).await
+    }
+
+    async fn act_on_vms(&self, request: Request<v1::ActOnVmsRequest>) -> Reply {
+        self.act_on_many(request).await
+    }
+
+    async fn get_console_log(
+        &self,
+        request: Request<v1::GetConsoleLogRequest>,
+    ) -> Reply<v1::ConsoleLog> {
+        self.console_log(request).await
+    }
+
+    async fn get_picture(&self, request: Request<v1::GetPictureRequest>) -> Reply<v1::Picture> {
+        self.take_screenshot(request).await
+    }
+
+    async fn create_ticket(&self, request: Request<v1::CreateTicketRequest>) -> Reply<v1::Ticket> {
+        self.ticket(request).await
+    }
+
+    async fn get_vm_usage(&self, request: Request<v1::GetVmUsageRequest>) -> Reply<v1::VmUsage> {
+        let message = request.get_ref();
+        let view = self.view(None).await?;
+        let instance = view.instance(view.vm(&message.project, &message.vm)?);
+        let Some(instance) = instance else { return Ok(Response::new(v1::VmUsage::default())) };
+        match self.locate_host(&view, instance.host, request.metadata())? {
+            HostLocation::Local(host) => {
+                let usage = call_driver(host.driver.usage(instance.vm)).await?;
+                Ok(Response::new(v1::VmUsage {
+                    cpu_ns: usage.cpu_ns,
+                    memory_mib: usage.memory_mib,
+                    disk_read_bytes: usage.disk_read_bytes,
+                    disk_written_bytes: usage.disk_written_bytes,
+                    network_received_bytes: usage.network_received_bytes,
+                    network_sent_bytes: usage.network_sent_bytes,
+                }))
+            }
+            HostLocation::Remote(node) => forward!(node, VmsClient, get_vm_usage, request),
+        }
+    }
+
+    async fn migrate_vm(&self, request: Request<v1::MigrateVmRequest>) -> Reply {
+        let message = request.get_ref();
+        let since = Revision::from_u64(message.mutation.as_ref().map_or(0, |it| it.since_revision));
+        let view = self.store.read(Consistency::AtLeast(since)).await;
+        if let Ok(view) = view {
+            if view.is_cluster_target(&message.host) {
+                return Box::pin(self.migrate_to_cluster(request)).await;
+            }
+            if let Ok(vm) = view.vm(&message.project, &message.vm)
+                && let Some(to) = view.cloud_place(vm, &message.host, message.cloud.as_ref())?
+            {
+                return Box::pin(self.migrate_disk(request, to)).await;
+            }
+        }
+        let (overrides, priority) =
+            convert::vm::read_migration(request.get_ref()).map_err(errors::rejected)?;
+        self.change(request, |message, view, operation| {
+            let row = view.vm(&message.project, &message.vm)?;
+            let to = match message.host.as_str() {
+                "" => None,
+                text => {
+                    let state = view.full_state()?;
+                    let to = host(state, text).ok_or_else(|| not_found("host", text))?;
+                    ensure_host_fits(state, row, to)?;
+                    Some(to.id)
+                }
+            };
+            Ok(Command::Vm(VmCommand::Migrate { vm: row.id, to, overrides, priority, operation }))
+        })
+        .await
+    }
+
+    async fn move_vm_disks(&self, request: Request<v1::MoveVmDisksRequest>) -> Reply {
+        let pool = convert::pool(&request.get_ref().pool).map_err(errors::rejected)?;
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
+            Ok(Command::Vm(VmCommand::MoveDisks { vm, pool: pool.clone(), operation }))
+        })
+        .await
+    }
+
+    async fn explain_vm(
+        &self,
+        request: Request<v1::ExplainVmRequest>,
+    ) -> Reply<v1::ExplainVmResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let (state, row) = (view.full_state()?, view.vm(&message.project, &message.vm)?);
+        let host_filter = match message.host.as_str() {
+            "" => None,
+            text => {
+                let found = host(state, text).map(|host| host.id);
+                Some(found.ok_or_else(|| errors::rejected(not_found("host", text)))?)
+            }
+        };
+        let results = planner::place::host_fits(state, row).into_iter();
+        let results = results
+            .filter(|result| host_filter.is_none_or(|host_filter| host_filter == result.host));
+        let hosts = results.filter_map(|result| explain::show_host_fit(state, row, result));
+        Ok(Response::new(v1::ExplainVmResponse {
+            message: convert::vm::problem(state, row).unwrap_or_default(),
+            hosts: hosts.collect(),
+            budgets: explain::budgets(state, row),
+        }))
+    }
+
+    async fn plan_vms(&self, request: Request<v1::PlanVmsRequest>) -> Reply<v1::PlanVmsResponse> {
+        Ok(Response::new(self.plan(request.into_inner()).await?))
+    }
+
+    async fn delete_vm(&self, request: Request<v1::DeleteVmRequest>) -> Reply {
+        self.change(request, |message, view, operation| {
+            let vm = view.vm(&message.project, &message.vm)?.id;
+            // Before this feature every deletion removes the disks at once.
+            let now = message.now && view.has(Feature::Backups);
+            Ok(Command::Vm(VmCommand::Delete { vm, etag: etag(message.etag), operation, now }))
+        })
+        .await
+    }
+}
+
+/// An action on a VM, for the request digest. It includes the verb, so the same request id with another verb is not a
+/// retry.
+#[derive(Clone, PartialEq, prost::Message)]
+struct Verb {
+    #[prost(string, tag = "1")]
+    name: String,
+    #[prost(string, tag = "2")]
+    project: String,
+    #[prost(string, tag = "3")]
+    vm: String,
+}
+
+impl Api {
+    async fn act_on_vm(
+        &self,
+        request: Request<v1::VmActionRequest>,
+        verb: &str,
+        command: impl Fn(VmId, OperationId) -> VmCommand + Send + Sync,
+    ) -> Reply {
+        let v1::VmActionRequest { mutation, project, vm } = request.into_inner();
+        let verb = Verb { name: verb.to_owned(), project, vm };
+        self.change_with_digest(
+            "novacron::api::vms::Verb",
+            mutation,
+            &verb,
+            |verb, view, operation| {
+                Ok(Command::Vm(command(view.vm(&verb.project, &verb.vm)?.id, operation)))
+            },
+        )
+        .await
+    }
+}
+
+/// Builds the command that creates a VM from an image or from a snapshot.
+fn create_command(
+    message: &v1::CreateVmRequest,
+    view: &CallerView,
+    vm: VmId,
+    operation: OperationId,
+) -> Result<VmCommand, Rejected> {
+    let (project, start) = (view.project(&message.project)?, !message.stopped);
+    let Some(from) = &message.from else {
+        let (name, spec) =
+            view.read_name_and_spec(&project, &message.name, message.spec.clone())?;
+        return Ok(VmCommand::Create { vm, project, name, spec: spec.into(), start, operation });
+    };
+    let source = view.vm(&message.project, &from.vm)?;
+    let snapshot = view.snapshot(source, &from.snapshot)?;
+    let desired = message.spec.clone().unwrap_or_else(|| clone_spec(&snapshot.spec));
+    let (name, mut spec) = view.read_name_and_spec(&project, &message.name, Some(desired))?;
+    // The clone has the source's data, so the source's current rules for places apply.
+    spec.placement.inherit_demands(&source.spec.placement);
+    let snapshot = (source.id, snapshot.name.clone());
+    Ok(VmCommand::Clone { vm, snapshot, project, name, spec: spec.into(), start, operation })
+}
+
+/// The spec that a clone inherits from a snapshot, without the end, the original's addresses and ports, and the rules
+/// for places of that time.
+fn clone_spec(snapshot: &VmSpec) -> v1::VmSpec {
+    let mut spec = VmSpec { until_wall_ms: None, ..snapshot.clone() };
+    spec.remove_unique_addresses();
+    spec.placement.countries.clear();
+    spec.placement.attested.clear();
+    spec.placement.latency_ms.clear();
+    convert::vm::spec(&spec)
+}
+
+/// Refuses a target host that cannot take the VM, since the migration would wait until an admin intervenes. Hosts that
+/// are unreachable or stopped for maintenance pass, because they come back by themselves. The state machine reports all
+/// other problems.
+fn ensure_host_fits(state: &State, vm: &Vm, to: &Host) -> Result<(), Rejected> {
+    let is_available = to.is_reachable() && state.absence_left_ms(to.id).is_none();
+    if !is_available || ensure_migratable(state, vm).is_err() {
+        return Ok(());
+    }
+    let results = planner::place::host_fits(state, vm).into_iter();
+    let mut unfit =
+        results.filter(|it| it.host == to.id && !it.is_current && !it.refusals.is_empty());
+    match unfit.next() {
+        Some(result) => {
+            let reason = result.refusals.join(", ");
+            let message = format!("host {} cannot run VM {}: {reason}", to.name, vm.name);
+            Err(Rejected::new(Reason::HostUnfit, message))
+        }
+        None => Ok(()),
+    }
+}

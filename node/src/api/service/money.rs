@@ -1,0 +1,3 @@
+//! Prices, bills and budgets.
+
+pub(crate) mod costs;

@@ -1,0 +1,5 @@
+//! Networks, firewalls and addresses.
+
+pub(crate) mod addresses;
+pub(crate) mod firewalls;
+pub(crate) mod networks;

@@ -1,0 +1,4 @@
+//! Migrations to other clusters and to clouds, and standbys.
+
+pub(crate) mod remote;
+pub(crate) mod standbys;

@@ -1,0 +1,4 @@
+//! Advice, VM groups and schedules.
+
+pub(crate) mod advice;
+pub(crate) mod vm_groups;

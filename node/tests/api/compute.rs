@@ -1,0 +1,33 @@
+//! VMs and their disks, and the hosts and providers that run them.
+
+pub(crate) mod adopt;
+pub(crate) mod clones;
+pub(crate) mod clouds;
+pub(crate) mod clouds_failing;
+pub(crate) mod clouds_options;
+pub(crate) mod clouds_refused;
+pub(crate) mod clouds_trace;
+pub(crate) mod disks;
+pub(crate) mod drains;
+pub(crate) mod failover;
+pub(crate) mod fleet;
+pub(crate) mod guest_access;
+pub(crate) mod images;
+pub(crate) mod kinds;
+pub(crate) mod migration;
+pub(crate) mod new_machine;
+pub(crate) mod orphans;
+pub(crate) mod peer_cluster;
+pub(crate) mod placement;
+pub(crate) mod places;
+pub(crate) mod planned_stop;
+pub(crate) mod power;
+pub(crate) mod probes;
+pub(crate) mod queues;
+pub(crate) mod recreated_project;
+pub(crate) mod relay;
+pub(crate) mod restart;
+pub(crate) mod setup;
+pub(crate) mod unreachable_host;
+pub(crate) mod vm_changes;
+pub(crate) mod vm_commands;

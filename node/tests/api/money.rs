@@ -1,0 +1,4 @@
+//! Prices, bills and budgets.
+
+pub(crate) mod cost_cli;
+pub(crate) mod costs;

@@ -1,0 +1,3 @@
+//! Backups, their stores, and replicas.
+
+pub(crate) mod backups;

@@ -1,0 +1,4 @@
+//! Migrations to other clusters and to clouds, and standbys.
+
+pub(crate) mod everywhere;
+pub(crate) mod remote;
