@@ -1,7 +1,5 @@
 //! Metrics and traces for driver calls.
 
-mod transfer;
-
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::IpAddr,
@@ -19,18 +17,20 @@ use domain::{
     instance::MigrationEndpoint,
     name::Name,
     operation::Progress,
+    replica::Transfer,
     vm::{BridgeName, Cpus},
 };
 use telemetry::trace::{self, Span};
 use tokio::sync::broadcast;
 
 use crate::{
-    Adoptable, Backup, Console, Driver, DriverError, ForeignVm, HostObservation, Inventory,
-    LaunchSpec, Market, Migration, Observation, Orphan, OutgoingMigration, Owner, Pause,
+    Adoptable, Backup, Blocks, Console, Driver, DriverError, ForeignVm, HostObservation, Inventory,
+    LaunchSpec, Market, Migration, Observation, Orphan, OutgoingMigration, Owner, Part, Pause,
     Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Transfers, Undelete, Usage,
     guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
     health::{CheckResult, HealthCheck},
     metrics,
+    stream::Source,
 };
 
 /// Wraps a driver to count, time and trace its calls, without changing their behaviour.
@@ -93,288 +93,166 @@ impl Drop for CallTimer {
     }
 }
 
-#[async_trait]
-impl Driver for InstrumentedDriver {
-    async fn inventory(&self) -> Result<Inventory, DriverError> {
-        self.call("inventory", self.driver.inventory()).await
-    }
+/// Implements a trait of drivers. The closure finds it in the wrapped driver. Each line passes a method on through `call` or
+/// `traced_call`, and can end with its name in metrics if that differs. A last block has the trait's other methods.
+macro_rules! instrument {
+    (
+        $trait:ident, |$driver:ident| $inner:expr;
+        $($how:ident $method:ident($($argument:ident: $type:ty),*) -> $result:ty $(, $name:literal)?;)+
+        $({ $($other:item)+ })?
+    ) => {
+        #[async_trait]
+        impl $trait for InstrumentedDriver {
+            $(async fn $method(&self, $($argument: $type),*) -> Result<$result, DriverError> {
+                let $driver = &self.driver;
+                self.$how([$($name,)? stringify!($method)][0], $inner.$method($($argument),*)).await
+            })+
+            $($($other)+)?
+        }
+    };
+}
 
-    async fn observe(&self, vm: VmId) -> Result<Observation, DriverError> {
-        self.call("observe", self.driver.observe(vm)).await
-    }
+instrument! {
+    Driver, |driver| driver;
+    call inventory() -> Inventory;
+    call observe(vm: VmId) -> Observation;
+    call observe_all() -> HostObservation;
+    traced_call prepare(launch: &LaunchSpec) -> ();
+    traced_call start(launch: &LaunchSpec) -> ();
+    traced_call shutdown(vm: VmId, fence: Fence) -> ();
+    traced_call kill(vm: VmId, fence: Fence) -> ();
+    traced_call reboot(vm: VmId, fence: Fence) -> ();
+    traced_call resume(vm: VmId, fence: Fence, lease: Fence) -> ();
+    traced_call release(vm: VmId, fence: Fence) -> ();
+    traced_call release_keep_disks(request: &ReleaseRequest, fence: Fence) -> (), "set_aside";
+    call orphans(placed: &BTreeSet<VmId>) -> Vec<Orphan>;
+    traced_call delete_orphan(id: &str) -> ();
+    call set_owner(owner: &Owner) -> (), "own";
+    call pools() -> BTreeMap<Name, PoolId>;
+    call bridges() -> Option<BTreeSet<BridgeName>>;
+    call space() -> DiskUsage;
+    traced_call discard(vm: VmId, fence: Fence, pool: &Name, identity: PoolId) -> ();
+    call console_log(vm: VmId, offset: u64, bytes_max: usize) -> (Vec<u8>, u64);
+    call usage(vm: VmId) -> Usage;
+    call cpus() -> Cpus;
+    call addresses(vm: VmId) -> Vec<IpAddr>;
+    call check_health(vm: VmId, check: &HealthCheck) -> CheckResult;
+    call foreign() -> Vec<ForeignVm>;
+    call adoptable(domain: &str) -> Adoptable;
+    call lacks() -> BTreeSet<Capability>;
+    {
+        fn changes(&self) -> broadcast::Receiver<VmId> {
+            self.driver.changes()
+        }
 
-    async fn observe_all(&self) -> Result<HostObservation, DriverError> {
-        self.call("observe_all", self.driver.observe_all()).await
-    }
+        fn migration(&self) -> Result<&dyn Migration, DriverError> {
+            self.driver.migration().map(|_| self as &dyn Migration)
+        }
 
-    async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        self.traced_call("prepare", self.driver.prepare(launch)).await
-    }
+        fn pausing(&self) -> Result<&dyn Pause, DriverError> {
+            self.driver.pausing().map(|_| self as &dyn Pause)
+        }
 
-    async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        self.traced_call("start", self.driver.start(launch)).await
-    }
+        fn console(&self) -> Result<&dyn Console, DriverError> {
+            self.driver.console().map(|_| self as &dyn Console)
+        }
 
-    async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.traced_call("shutdown", self.driver.shutdown(vm, fence)).await
-    }
+        fn reconfiguring(&self) -> Result<&dyn Reconfigure, DriverError> {
+            self.driver.reconfiguring().map(|_| self as &dyn Reconfigure)
+        }
 
-    async fn kill(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.traced_call("kill", self.driver.kill(vm, fence)).await
-    }
+        fn screen(&self) -> Result<&dyn Screen, DriverError> {
+            self.driver.screen().map(|_| self as &dyn Screen)
+        }
 
-    async fn reboot(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.traced_call("reboot", self.driver.reboot(vm, fence)).await
-    }
+        fn backup(&self) -> Result<&dyn Backup, DriverError> {
+            self.driver.backup().map(|_| self as &dyn Backup)
+        }
 
-    async fn resume(&self, vm: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError> {
-        self.traced_call("resume", self.driver.resume(vm, fence, lease)).await
-    }
+        fn guest_access(&self) -> Result<&dyn GuestAccess, DriverError> {
+            self.driver.guest_access().map(|_| self as &dyn GuestAccess)
+        }
 
-    async fn release(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.traced_call("release", self.driver.release(vm, fence)).await
-    }
+        fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
+            self.driver.transfers().map(|_| self as &dyn Transfers)
+        }
 
-    async fn release_keep_disks(
-        &self,
-        request: &ReleaseRequest,
-        fence: Fence,
-    ) -> Result<(), DriverError> {
-        self.traced_call("set_aside", self.driver.release_keep_disks(request, fence)).await
-    }
+        fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
+            self.driver.undelete().map(|_| self as &dyn Undelete)
+        }
 
-    async fn orphans(&self, placed: &BTreeSet<VmId>) -> Result<Vec<Orphan>, DriverError> {
-        self.call("orphans", self.driver.orphans(placed)).await
-    }
-
-    async fn delete_orphan(&self, id: &str) -> Result<(), DriverError> {
-        self.traced_call("delete_orphan", self.driver.delete_orphan(id)).await
-    }
-
-    async fn set_owner(&self, owner: &Owner) -> Result<(), DriverError> {
-        self.call("own", self.driver.set_owner(owner)).await
-    }
-
-    async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
-        self.call("pools", self.driver.pools()).await
-    }
-
-    async fn bridges(&self) -> Result<Option<BTreeSet<BridgeName>>, DriverError> {
-        self.call("bridges", self.driver.bridges()).await
-    }
-
-    async fn space(&self) -> Result<DiskUsage, DriverError> {
-        self.call("space", self.driver.space()).await
-    }
-
-    async fn discard(
-        &self,
-        vm: VmId,
-        fence: Fence,
-        pool: &Name,
-        identity: PoolId,
-    ) -> Result<(), DriverError> {
-        self.traced_call("discard", self.driver.discard(vm, fence, pool, identity)).await
-    }
-
-    fn changes(&self) -> broadcast::Receiver<VmId> {
-        self.driver.changes()
-    }
-
-    async fn console_log(
-        &self,
-        vm: VmId,
-        offset: u64,
-        bytes_max: usize,
-    ) -> Result<(Vec<u8>, u64), DriverError> {
-        self.call("console_log", self.driver.console_log(vm, offset, bytes_max)).await
-    }
-
-    async fn usage(&self, vm: VmId) -> Result<Usage, DriverError> {
-        self.call("usage", self.driver.usage(vm)).await
-    }
-
-    async fn cpus(&self) -> Result<Cpus, DriverError> {
-        self.call("cpus", self.driver.cpus()).await
-    }
-
-    async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
-        self.call("addresses", self.driver.addresses(vm)).await
-    }
-
-    async fn check_health(
-        &self,
-        vm: VmId,
-        check: &HealthCheck,
-    ) -> Result<CheckResult, DriverError> {
-        self.call("check_health", self.driver.check_health(vm, check)).await
-    }
-
-    async fn foreign(&self) -> Result<Vec<ForeignVm>, DriverError> {
-        self.call("foreign", self.driver.foreign()).await
-    }
-
-    async fn adoptable(&self, domain: &str) -> Result<Adoptable, DriverError> {
-        self.call("adoptable", self.driver.adoptable(domain)).await
-    }
-
-    fn migration(&self) -> Result<&dyn Migration, DriverError> {
-        self.driver.migration().map(|_| self as &dyn Migration)
-    }
-
-    fn pausing(&self) -> Result<&dyn Pause, DriverError> {
-        self.driver.pausing().map(|_| self as &dyn Pause)
-    }
-
-    fn console(&self) -> Result<&dyn Console, DriverError> {
-        self.driver.console().map(|_| self as &dyn Console)
-    }
-
-    fn reconfiguring(&self) -> Result<&dyn Reconfigure, DriverError> {
-        self.driver.reconfiguring().map(|_| self as &dyn Reconfigure)
-    }
-
-    fn screen(&self) -> Result<&dyn Screen, DriverError> {
-        self.driver.screen().map(|_| self as &dyn Screen)
-    }
-
-    fn backup(&self) -> Result<&dyn Backup, DriverError> {
-        self.driver.backup().map(|_| self as &dyn Backup)
-    }
-
-    fn guest_access(&self) -> Result<&dyn GuestAccess, DriverError> {
-        self.driver.guest_access().map(|_| self as &dyn GuestAccess)
-    }
-
-    fn transfers(&self) -> Result<&dyn Transfers, DriverError> {
-        self.driver.transfers().map(|_| self as &dyn Transfers)
-    }
-
-    fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
-        self.driver.undelete().map(|_| self as &dyn Undelete)
-    }
-
-    fn market(&self) -> Option<&dyn Market> {
-        self.driver.market()
-    }
-
-    async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {
-        self.call("lacks", self.driver.lacks()).await
+        fn market(&self) -> Option<&dyn Market> {
+            self.driver.market()
+        }
     }
 }
 
-#[async_trait]
-impl Reconfigure for InstrumentedDriver {
-    fn rebuilds(&self) -> bool {
-        self.driver.reconfiguring().is_ok_and(Reconfigure::rebuilds)
-    }
-
-    async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        self.traced_call("reconfigure", self.driver.reconfiguring()?.reconfigure(launch)).await
-    }
-
-    async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
-        self.traced_call("remove_volume", self.driver.reconfiguring()?.remove_volume(files)).await
-    }
-
-    async fn copy_volume(
-        &self,
-        task: &CopyTask,
-        launch: Option<&LaunchSpec>,
-    ) -> Result<Option<Progress>, DriverError> {
-        self.traced_call("copy_volume", self.driver.reconfiguring()?.copy_volume(task, launch))
-            .await
+instrument! {
+    Reconfigure, |driver| driver.reconfiguring()?;
+    traced_call reconfigure(launch: &LaunchSpec) -> ();
+    traced_call remove_volume(files: &DiskFiles) -> ();
+    traced_call copy_volume(task: &CopyTask, launch: Option<&LaunchSpec>) -> Option<Progress>;
+    {
+        fn rebuilds(&self) -> bool {
+            self.driver.reconfiguring().is_ok_and(Reconfigure::rebuilds)
+        }
     }
 }
 
-#[async_trait]
-impl Pause for InstrumentedDriver {
-    async fn pause(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.traced_call("pause", self.driver.pausing()?.pause(vm, fence)).await
+instrument! {
+    Pause, |driver| driver.pausing()?;
+    traced_call pause(vm: VmId, fence: Fence) -> ();
+}
+
+instrument! {
+    Console, |driver| driver.console()?;
+    call console_socket(vm: VmId) -> PathBuf;
+}
+
+instrument! {
+    Screen, |driver| driver.screen()?;
+    call screen_socket(vm: VmId) -> PathBuf;
+    call screenshot(vm: VmId) -> Vec<u8>, "picture";
+}
+
+instrument! {
+    Migration, |driver| driver.migration()?;
+    traced_call receive(launch: &LaunchSpec) -> MigrationEndpoint;
+    traced_call send(outgoing: &OutgoingMigration) -> ();
+    traced_call abort(vm: VmId, fence: Fence) -> ();
+    call progress(vm: VmId) -> Option<Progress>;
+    call ping_agent(vm: VmId) -> Option<bool>, "answers";
+    {
+        fn sends_layers(&self) -> bool {
+            self.driver.migration().is_ok_and(Migration::sends_layers)
+        }
     }
 }
 
-#[async_trait]
-impl Console for InstrumentedDriver {
-    async fn console_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        self.call("console_socket", self.driver.console()?.console_socket(vm)).await
-    }
+instrument! {
+    Backup, |driver| driver.backup()?;
+    traced_call snapshot_files(launch: &LaunchSpec, snapshot: Layer, since: Option<Layer>) -> SnapshotFiles;
+    traced_call restore_files(launch: &LaunchSpec, disks: &[DiskId]) -> RestoreFiles;
 }
 
-#[async_trait]
-impl Screen for InstrumentedDriver {
-    async fn screen_socket(&self, vm: VmId) -> Result<PathBuf, DriverError> {
-        self.call("screen_socket", self.driver.screen()?.screen_socket(vm)).await
-    }
-
-    async fn screenshot(&self, vm: VmId) -> Result<Vec<u8>, DriverError> {
-        self.call("picture", self.driver.screen()?.screenshot(vm)).await
-    }
+instrument! {
+    Undelete, |driver| driver.undelete()?;
+    traced_call release_retaining(vm: VmId, fence: Fence) -> ();
 }
 
-#[async_trait]
-impl Migration for InstrumentedDriver {
-    fn sends_layers(&self) -> bool {
-        self.driver.migration().is_ok_and(Migration::sends_layers)
-    }
-
-    async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
-        self.traced_call("receive", self.driver.migration()?.receive(launch)).await
-    }
-
-    async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
-        self.traced_call("send", self.driver.migration()?.send(outgoing)).await
-    }
-
-    async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        self.traced_call("abort", self.driver.migration()?.abort(vm, fence)).await
-    }
-
-    async fn progress(&self, vm: VmId) -> Result<Option<Progress>, DriverError> {
-        self.call("progress", self.driver.migration()?.progress(vm)).await
-    }
-
-    async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
-        self.call("answers", self.driver.migration()?.ping_agent(vm)).await
-    }
+instrument! {
+    GuestAccess, |driver| driver.guest_access()?;
+    call ssh_socket(vm: VmId) -> SshSocket;
+    call call_agent(vm: VmId, action: AgentAction) -> AgentResult;
 }
 
-#[async_trait]
-impl Backup for InstrumentedDriver {
-    async fn snapshot_files(
-        &self,
-        launch: &LaunchSpec,
-        snapshot: Layer,
-        since: Option<Layer>,
-    ) -> Result<SnapshotFiles, DriverError> {
-        let call = self.driver.backup()?.snapshot_files(launch, snapshot, since);
-        self.traced_call("snapshot_files", call).await
-    }
-
-    async fn restore_files(
-        &self,
-        launch: &LaunchSpec,
-        disks: &[DiskId],
-    ) -> Result<RestoreFiles, DriverError> {
-        self.traced_call("restore_files", self.driver.backup()?.restore_files(launch, disks)).await
-    }
-}
-
-#[async_trait]
-impl Undelete for InstrumentedDriver {
-    async fn release_retaining(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
-        let call = self.driver.undelete()?.release_retaining(vm, fence);
-        self.traced_call("release_retaining", call).await
-    }
-}
-
-#[async_trait]
-impl GuestAccess for InstrumentedDriver {
-    async fn ssh_socket(&self, vm: VmId) -> Result<SshSocket, DriverError> {
-        self.call("ssh_socket", self.driver.guest_access()?.ssh_socket(vm)).await
-    }
-
-    async fn call_agent(&self, vm: VmId, action: AgentAction) -> Result<AgentResult, DriverError> {
-        self.call("call_agent", self.driver.guest_access()?.call_agent(vm, action)).await
-    }
+instrument! {
+    Transfers, |driver| driver.transfers()?;
+    call check_layers(launch: &LaunchSpec) -> ();
+    call read_changes(launch: &LaunchSpec, transfer: Transfer, cursor: Vec<u8>) -> Vec<u8>;
+    call write_changes(launch: &LaunchSpec, transfer: Transfer, chunk: Vec<u8>) -> Option<Vec<u8>>;
+    call read_blocks(launch: &LaunchSpec, part: Part, layers: (Layer, Layer), offset: u64) -> Blocks;
+    call write_blocks(launch: &LaunchSpec, part: Part, blocks: Blocks) -> ();
+    call open_stream(launch: &LaunchSpec, source: Option<Source>) -> PathBuf;
+    call remove_replica(vm: VmId, number: u64) -> ();
 }

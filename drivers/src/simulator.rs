@@ -228,16 +228,6 @@ impl Simulator {
         crashed.len()
     }
 
-    /// Removes a domain without a call, as an admin with a shell on the host could.
-    pub fn remove_domain(&self, vm: VmId) {
-        {
-            let mut state = lock(&self.shared.state);
-            state.domains.remove(&vm);
-            state.persist(vm, None);
-        }
-        let _ = self.shared.changes.send(vm);
-    }
-
     /// Runs one call: waits for its latency, checks the fence, and may fail before or after the effect. As with a
     /// hypervisor, the call completes even if the caller has stopped waiting.
     async fn call<T: Send + 'static>(

@@ -50,7 +50,7 @@ use crate::{
     id::{InstanceId, OperationId},
     name::Name,
     state::is_zero,
-    table::Resource,
+    table::{Resource, identify},
     variants::variants,
 };
 
@@ -190,20 +190,11 @@ impl Advice {
 }
 
 impl Resource for Advice {
-    type Key = AdviceId;
-    const KIND: &'static str = "advice";
+    identify! { "advice", |row| key: AdviceId = row.id, name: row.name.as_str(), project: row.project.as_ref() }
+
     // It is deleted with its project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> AdviceId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        self.project.as_ref()
-    }
     fn text_bytes(&self) -> usize {
         let Proposal { change, reason, runner_up, .. } = &self.proposal;
         let lists = size_of_val(change.moves()) + size_of_val(self.operations.as_slice());

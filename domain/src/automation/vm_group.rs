@@ -39,7 +39,7 @@ use crate::{
     Revision, State,
     id::{HostId, VmGroupId},
     name::Name,
-    table::{Resource, replace_name},
+    table::{Resource, identify, replace_name},
 };
 
 /// The length of [`VmGroup::history`].
@@ -167,18 +167,8 @@ impl VmGroup {
 }
 
 impl Resource for VmGroup {
-    type Key = VmGroupId;
-    const KIND: &'static str = "vm group";
+    identify! { "vm group", |row| key: VmGroupId = row.id, name: row.name.as_str(), project: Some(&row.project) }
 
-    fn key(&self) -> VmGroupId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         let templates = self.templates().chain(self.rolled_back.iter().map(|it| &it.template));
         let messages = self.history.iter().map(|entry| entry.message.len());

@@ -37,7 +37,7 @@ use crate::{
     id::{HostId, VmId, VolumeId},
     name::Name,
     snapshot::Snapshot,
-    table::{Resource, Sums, shift},
+    table::{Resource, Sums, identify, shift},
     vm::Vm,
     volume::{Attachment, Volume},
 };
@@ -119,19 +119,12 @@ impl DeletedVm {
 }
 
 impl Resource for DeletedVm {
-    type Key = VmId;
-    const KIND: &'static str = "deleted vm";
+    identify! {
+        "deleted vm", |row| key: VmId = row.vm.id,
+        name: row.vm.name.as_str(), project: (!row.project_deleted).then_some(&row.vm.project)
+    }
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> VmId {
-        self.vm.id
-    }
-    fn name(&self) -> &str {
-        self.vm.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        (!self.project_deleted).then_some(&self.vm.project)
-    }
     fn text_bytes(&self) -> usize {
         self.vm.text_bytes() + self.snapshots.iter().map(|row| row.text_bytes()).sum::<usize>()
     }

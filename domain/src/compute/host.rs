@@ -65,7 +65,7 @@ use crate::{
     operation,
     reconcile::{Recheck, RecheckQueue},
     rejected::{Reason, Rejected},
-    table::{Resource, replace_name},
+    table::{Resource, identify, replace_name},
 };
 
 /// The label that holds the code of a host's country.
@@ -141,18 +141,8 @@ impl Host {
 }
 
 impl Resource for Host {
-    type Key = HostId;
-    const KIND: &'static str = "host";
+    identify! { "host", |row| key: HostId = row.id, name: row.name.as_str(), project: None }
 
-    fn key(&self) -> HostId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         let bridges = self.bridges().into_iter().flatten().map(|name| name.as_str().len());
         self.description.len() + bridges.sum::<usize>()

@@ -18,7 +18,7 @@ use crate::{
     id::{Digest, ImageId, NodeId},
     limit,
     name::Name,
-    table::{Resource, replace_name},
+    table::{Resource, identify, replace_name},
     variants::variants,
 };
 
@@ -101,18 +101,8 @@ impl Image {
 }
 
 impl Resource for Image {
-    type Key = ImageId;
-    const KIND: &'static str = "image";
+    identify! { "image", |row| key: ImageId = row.id, name: row.name.as_str(), project: row.project.as_ref() }
 
-    fn key(&self) -> ImageId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        self.project.as_ref()
-    }
     fn text_bytes(&self) -> usize {
         self.origin.len()
     }

@@ -66,12 +66,11 @@ use crate::{
     disk::Layer,
     host::{Capacity, Host},
     id::{HostId, InstanceId, VmId},
-    name::Name,
     prefix::Prefix,
     project,
     reconcile::{Recheck, RecheckQueue},
     rental::{MachineRecord, Rental},
-    table::{Resource, shift},
+    table::{Resource, identify, shift},
     variants::variants,
     vm::{Vm, VmSpec},
 };
@@ -259,20 +258,11 @@ impl Instance {
 }
 
 impl Resource for Instance {
-    type Key = InstanceId;
-    const KIND: &'static str = "instance";
+    identify! { "instance", |row| key: InstanceId = row.id, name: "", project: None }
+
     // Its VM blocks the deletion of the project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> InstanceId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        ""
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         self.spec.text_bytes()
     }

@@ -15,7 +15,7 @@ use crate::{
     host::Host,
     id::{HostId, ProviderId},
     name::Name,
-    table::Resource,
+    table::{Resource, identify},
     variants::variants,
 };
 
@@ -94,18 +94,8 @@ pub enum RoundTripSource {
 variants!(RoundTripSource: ALL, as_str);
 
 impl Resource for Location {
-    type Key = Name;
-    const KIND: &'static str = "location";
+    identify! { "location", |row| key: Name = row.name.clone(), name: row.name.as_str(), project: None }
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         self.address.as_ref().map_or(0, String::len)
             + self.round_trips.len() * size_of::<(Origin, RoundTrip)>()

@@ -14,7 +14,7 @@ use crate::{
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     setting::Key,
-    table::Resource,
+    table::{Resource, identify},
     vm::{Selector, Vm},
 };
 
@@ -59,18 +59,11 @@ pub enum MigrationPolicyCommand {
 }
 
 impl Resource for MigrationPolicy {
-    type Key = Name;
-    const KIND: &'static str = "migration policy";
+    identify! {
+        "migration policy", |row| key: Name = row.name.clone(),
+        name: row.name.as_str(), project: row.project.as_ref()
+    }
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        self.project.as_ref()
-    }
     fn text_bytes(&self) -> usize {
         self.labels.iter().map(|(label, value)| label.as_str().len() + value.len()).sum()
     }

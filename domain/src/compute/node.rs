@@ -16,7 +16,7 @@ use crate::{
     limit,
     name::Name,
     setting::Key,
-    table::Resource,
+    table::{Resource, identify},
 };
 
 /// A member of the cluster.
@@ -92,18 +92,8 @@ pub struct ReportedCondition {
 }
 
 impl Resource for Node {
-    type Key = NodeId;
-    const KIND: &'static str = "node";
+    identify! { "node", |row| key: NodeId = row.id, name: row.name.as_str(), project: None }
 
-    fn key(&self) -> NodeId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         0
     }

@@ -60,11 +60,10 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Revision, State,
     id::{HostId, OperationId, VmId},
-    name::Name,
     principal::Principal,
     project,
     reconcile::{Recheck, RecheckQueue},
-    table::{Resource, shift},
+    table::{Resource, identify, shift},
     trace::Trace,
     variants::variants,
     vm::Desired,
@@ -199,27 +198,11 @@ pub struct Operation {
 }
 
 impl Resource for Operation {
-    type Key = OperationId;
-    const KIND: &'static str = "operation";
+    identify! { "operation", |row| key: OperationId = row.id, name: row.subject.name(), project: row.subject.project() }
+
     // Operations are history, and outlive their project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> OperationId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        match &self.subject {
-            Subject::Vm { name, .. }
-            | Subject::Host { name, .. }
-            | Subject::Volume { name, .. }
-            | Subject::Backup { name, .. }
-            | Subject::Store { name } => name.as_str(),
-            Subject::Cluster | Subject::Alerts { .. } | Subject::Vms { .. } => "",
-        }
-    }
-    fn project(&self) -> Option<&Name> {
-        self.subject.project()
-    }
     fn text_bytes(&self) -> usize {
         self.message.len()
     }

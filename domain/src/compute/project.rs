@@ -30,7 +30,7 @@ use crate::{
     name::Name,
     rejected::{Rejected, Violation},
     scope::CommandScope,
-    table::Resource,
+    table::{Resource, identify},
 };
 
 /// A project.
@@ -105,20 +105,11 @@ impl Project {
 }
 
 impl Resource for Project {
-    type Key = Name;
-    const KIND: &'static str = "project";
+    identify! { "project", |row| key: Name = row.name.clone(), name: row.name.as_str(), project: Some(&row.name) }
+
     // A project's own row does not block its deletion.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.name)
-    }
     fn text_bytes(&self) -> usize {
         self.description.len()
     }

@@ -29,7 +29,7 @@ use crate::{
     rejected::{Reason, Rejected},
     rental::Spend,
     sealed::Sealed,
-    table::{Resource, replace_name},
+    table::{Resource, identify, replace_name},
 };
 
 /// An account at a cloud.
@@ -102,18 +102,8 @@ impl Provider {
 }
 
 impl Resource for Provider {
-    type Key = ProviderId;
-    const KIND: &'static str = "provider";
+    identify! { "provider", |row| key: ProviderId = row.id, name: row.name.as_str(), project: None }
 
-    fn key(&self) -> ProviderId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         let images = self.images.values().flat_map(BTreeMap::values).map(String::len);
         let machines = self.prices.overrides.values().flat_map(BTreeMap::keys).map(String::len);

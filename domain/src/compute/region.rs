@@ -2,7 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Revision, id::ProviderId, name::Name, provider::Tariff, table::Resource};
+use crate::{
+    Revision,
+    id::ProviderId,
+    provider::Tariff,
+    table::{Resource, identify},
+};
 
 /// A region of a provider's account, with the machine types that it has.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -77,18 +82,11 @@ impl Region {
 }
 
 impl Resource for Region {
-    type Key = (ProviderId, String);
-    const KIND: &'static str = "region";
+    identify! {
+        "region", |row| key: (ProviderId, String) = (row.provider, row.name.clone()),
+        name: &row.name, project: None
+    }
 
-    fn key(&self) -> Self::Key {
-        (self.provider, self.name.clone())
-    }
-    fn name(&self) -> &str {
-        &self.name
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         self.offers.iter().map(|offer| size_of::<Offer>() + offer.machine_type.len()).sum()
     }

@@ -8,7 +8,7 @@ use crate::{
     reconcile::Effect,
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
-    table::{Resource, RowId},
+    table::{Resource, RowId, identify},
 };
 
 /// The name, bounds, default and meaning of a setting.
@@ -133,18 +133,8 @@ impl RowId for Key {
 }
 
 impl Resource for Setting {
-    type Key = Key;
-    const KIND: &'static str = "setting";
+    identify! { "setting", |row| key: Key = row.key, name: row.key.definition().name, project: None }
 
-    fn key(&self) -> Key {
-        self.key
-    }
-    fn name(&self) -> &str {
-        self.key.definition().name
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         0
     }

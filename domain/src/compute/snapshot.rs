@@ -28,7 +28,7 @@ use crate::{
     id::{Digest, VmId, VolumeId},
     name::Name,
     reconcile::{Recheck, RecheckQueue},
-    table::{Resource, shift},
+    table::{Resource, identify, shift},
     vm::VmSpec,
 };
 
@@ -80,20 +80,14 @@ pub struct Snapshot {
 }
 
 impl Resource for Snapshot {
-    type Key = SnapshotKey;
-    const KIND: &'static str = "snapshot";
+    identify! {
+        "snapshot", |row| key: SnapshotKey = (row.vm, row.name.clone()),
+        name: row.name.as_str(), project: Some(&row.project)
+    }
+
     // Its VM already blocks the project's deletion.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> SnapshotKey {
-        (self.vm, self.name.clone())
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         self.spec.text_bytes()
     }

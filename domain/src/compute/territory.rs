@@ -16,7 +16,7 @@ use crate::{
     name::Name,
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
-    table::Resource,
+    table::{Resource, identify},
     vm,
 };
 
@@ -45,18 +45,8 @@ pub struct Territory {
 }
 
 impl Resource for Territory {
-    type Key = Name;
-    const KIND: &'static str = "territory";
+    identify! { "territory", |row| key: Name = row.name.clone(), name: row.name.as_str(), project: None }
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         self.countries.iter().map(|code| size_of::<String>() + code.len()).sum()
     }

@@ -94,7 +94,7 @@ use crate::{
     remote::Remote,
     restore::Restore,
     schedule::VmSchedule,
-    table::{Resource, replace_name, shift},
+    table::{Resource, identify, replace_name, shift},
     vm_group::Membership,
 };
 
@@ -267,18 +267,8 @@ impl Vm {
 }
 
 impl Resource for Vm {
-    type Key = VmId;
-    const KIND: &'static str = "vm";
+    identify! { "vm", |row| key: VmId = row.id, name: row.name.as_str(), project: Some(&row.project) }
 
-    fn key(&self) -> VmId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         let pending = self.pending_rebuild.as_ref();
         self.spec.text_bytes() + pending.map_or(0, |it| it.user_data.as_bytes().len())

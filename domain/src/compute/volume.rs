@@ -32,7 +32,7 @@ use crate::{
     id::{HostId, PoolId, VmId, VolumeId},
     name::Name,
     project,
-    table::{Resource, replace_name, shift},
+    table::{Resource, identify, replace_name, shift},
 };
 
 /// The attachment of a volume to a VM.
@@ -147,18 +147,11 @@ impl Volume {
 }
 
 impl Resource for Volume {
-    type Key = VolumeId;
-    const KIND: &'static str = "volume";
+    identify! {
+        "volume", |row| key: VolumeId = row.id,
+        name: row.name.as_str(), project: (!row.project_deleted).then_some(&row.project)
+    }
 
-    fn key(&self) -> VolumeId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        (!self.project_deleted).then_some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         0
     }

@@ -26,7 +26,7 @@ use crate::{
     rejected::{Reason, Rejected},
     resource::{Facts, ResourceCommand},
     scope::{CommandScope, Scope},
-    table::Resource,
+    table::{Resource, identify},
 };
 
 /// A bearer credential with a role in the cluster or in one project.
@@ -115,20 +115,11 @@ pub enum CredentialCommand {
 }
 
 impl Resource for Credential {
-    type Key = CredentialId;
-    const KIND: &'static str = "credential";
+    identify! { "credential", |row| key: CredentialId = row.id, name: row.name.as_str(), project: row.scope.project() }
+
     // Credentials are deleted with their project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> CredentialId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        self.scope.project()
-    }
     fn text_bytes(&self) -> usize {
         0
     }

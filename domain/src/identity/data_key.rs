@@ -13,7 +13,7 @@ use crate::{
     rejected::{Reason, Rejected},
     resource::{Facts, ResourceCommand},
     sealed::Sealed,
-    table::Resource,
+    table::{Resource, identify},
 };
 
 /// The data key. There is one at a time.
@@ -80,18 +80,8 @@ pub enum DataKeyCommand {
 }
 
 impl Resource for DataKey {
-    type Key = u32;
-    const KIND: &'static str = "data key";
+    identify! { "data key", |row| key: u32 = row.version, name: "", project: None }
 
-    fn key(&self) -> u32 {
-        self.version
-    }
-    fn name(&self) -> &str {
-        ""
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         self.by_authority.len() + self.by_recovery.len()
     }

@@ -12,7 +12,7 @@ use crate::{
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     sealed::Sealed,
-    table::Resource,
+    table::{Resource, identify},
 };
 
 /// An OpenID Connect identity provider.
@@ -77,18 +77,8 @@ pub enum IssuerCommand {
 }
 
 impl Resource for Issuer {
-    type Key = Name;
-    const KIND: &'static str = "issuer";
+    identify! { "issuer", |row| key: Name = row.name.clone(), name: row.name.as_str(), project: None }
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         let secret = self.client_secret.as_ref().map_or(0, |secret| secret.bytes.len());
         let texts = [&self.url, &self.client_id, &self.groups_claim, &self.scopes];

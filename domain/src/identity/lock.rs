@@ -23,7 +23,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
     scope::CommandScope,
-    table::{Resource, shift},
+    table::{Resource, identify, shift},
 };
 
 /// The holder of a lock. Times are lease time (the cluster's clock), milliseconds.
@@ -110,18 +110,11 @@ pub enum LockCommand {
 }
 
 impl Resource for Lock {
-    type Key = LockKey;
-    const KIND: &'static str = "lock";
+    identify! {
+        "lock", |row| key: LockKey = (row.project.clone(), row.name.clone()),
+        name: row.name.as_str(), project: Some(&row.project)
+    }
 
-    fn key(&self) -> LockKey {
-        (self.project.clone(), self.name.clone())
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         let waiting = self.waiters.iter().map(|waiter| waiter.owner.len() + 64);
         self.holder.owner.len() + waiting.sum::<usize>()

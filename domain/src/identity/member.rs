@@ -13,7 +13,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
     scope::{CommandScope, Scope},
-    table::{Resource, RowId},
+    table::{Resource, RowId, identify},
 };
 
 /// A user or group, as the issuer identifies it.
@@ -80,20 +80,14 @@ impl RowId for MemberKey {
 }
 
 impl Resource for Member {
-    type Key = MemberKey;
-    const KIND: &'static str = "member";
+    identify! {
+        "member", |row| key: MemberKey = row.key.clone(),
+        name: row.key.2.as_str(), project: row.key.0.project()
+    }
+
     // Members are deleted with their project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> MemberKey {
-        self.key.clone()
-    }
-    fn name(&self) -> &str {
-        self.key.2.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        self.key.0.project()
-    }
     fn text_bytes(&self) -> usize {
         self.key.2.as_str().len()
     }

@@ -11,12 +11,11 @@ use crate::{
         SESSION_CODE_TTL_MS, SESSION_IDLE_MS, SESSION_RENEW_INTERVAL_MS,
         SESSIONS_PER_CREDENTIAL_MAX,
     },
-    name::Name,
     principal::Principal,
     rejected::{Reason, Rejected},
     resource::{Facts, ResourceCommand},
     scope::CommandScope,
-    table::{Resource, RowId},
+    table::{Resource, RowId, identify},
 };
 
 /// The key of a session: its credential, and the SHA-256 of its secret.
@@ -94,21 +93,12 @@ impl RowId for SessionKey {
 }
 
 impl Resource for Session {
-    type Key = SessionKey;
-    const KIND: &'static str = "session";
+    // A session's project is that of its credential.
+    identify! { "session", |row| key: SessionKey = row.key, name: "", project: None }
+
     // It ends with its credential.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> SessionKey {
-        self.key
-    }
-    fn name(&self) -> &str {
-        ""
-    }
-    /// A session's project is that of its credential.
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         0
     }

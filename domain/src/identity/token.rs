@@ -9,7 +9,7 @@ use crate::{
     name::Name,
     rejected::{Reason, Rejected},
     resource::{Facts, ResourceCommand},
-    table::Resource,
+    table::{Resource, identify},
 };
 
 /// A join token. Only the hash of its secret is kept.
@@ -55,18 +55,8 @@ pub enum TokenCommand {
 }
 
 impl Resource for JoinToken {
-    type Key = TokenId;
-    const KIND: &'static str = "token";
+    identify! { "token", |row| key: TokenId = row.id, name: row.node.as_ref().map_or("", Name::as_str), project: None }
 
-    fn key(&self) -> TokenId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.node.as_ref().map_or("", Name::as_str)
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         0
     }

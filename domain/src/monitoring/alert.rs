@@ -43,7 +43,7 @@ use crate::{
     name::Name,
     operation::Class,
     principal::Principal,
-    table::{Resource, RowId},
+    table::{Resource, RowId, identify},
     variants::variants,
 };
 
@@ -196,20 +196,14 @@ impl RowId for Subject {
 }
 
 impl Resource for Alert {
-    type Key = AlertKey;
-    const KIND: &'static str = "alert";
+    identify! {
+        "alert", |row| key: AlertKey = (row.rule.clone(), row.subject.clone()),
+        name: &row.name, project: row.project.as_ref()
+    }
+
     // An alert resolves by itself, so it does not block the deletion of its project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> AlertKey {
-        (self.rule.clone(), self.subject.clone())
-    }
-    fn name(&self) -> &str {
-        &self.name
-    }
-    fn project(&self) -> Option<&Name> {
-        self.project.as_ref()
-    }
     fn text_bytes(&self) -> usize {
         0
     }

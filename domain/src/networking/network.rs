@@ -68,7 +68,7 @@ use crate::{
     Draft, Revision, State,
     name::Name,
     rejected::Rejected,
-    table::{Resource, Table},
+    table::{Resource, Table, identify},
     vm::{BridgeName, Vm},
 };
 
@@ -154,18 +154,11 @@ impl Network {
 }
 
 impl Resource for Network {
-    type Key = ProjectKey;
-    const KIND: &'static str = "network";
+    identify! {
+        "network", |row| key: ProjectKey = (row.project.clone(), row.name.clone()),
+        name: row.name.as_str(), project: Some(&row.project)
+    }
 
-    fn key(&self) -> ProjectKey {
-        (self.project.clone(), self.name.clone())
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         self.all_prefixes().count() * size_of::<Prefix>()
             + self.joined.len() * size_of::<ProjectKey>()

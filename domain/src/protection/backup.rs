@@ -38,7 +38,7 @@ use crate::{
     name::Name,
     reconcile::{Recheck, RecheckQueue},
     state::is_zero,
-    table::{Resource, shift},
+    table::{Resource, identify, shift},
     variants::variants,
 };
 
@@ -121,19 +121,12 @@ impl Backup {
 }
 
 impl Resource for Backup {
-    type Key = BackupId;
-    const KIND: &'static str = "backup";
+    identify! {
+        "backup", |row| key: BackupId = row.id(),
+        name: row.manifest.name.as_str(), project: Some(&row.manifest.project)
+    }
 
-    fn key(&self) -> BackupId {
-        self.id()
-    }
-    fn name(&self) -> &str {
-        self.manifest.name.as_str()
-    }
     // A scan can find backups of a project that does not exist yet.
-    fn project(&self) -> Option<&Name> {
-        Some(&self.manifest.project)
-    }
     fn text_bytes(&self) -> usize {
         self.manifest.spec.text_bytes() + self.failure.as_ref().map_or(0, String::len)
     }

@@ -23,7 +23,7 @@ use crate::{
     label::Labels,
     name::Name,
     project::canary_name,
-    table::Resource,
+    table::{Resource, identify},
     vm::{Failover, Selector, Vm, VmSpec},
 };
 
@@ -120,18 +120,11 @@ impl Retention {
 }
 
 impl Resource for BackupPolicy {
-    type Key = Name;
-    const KIND: &'static str = "backup policy";
+    identify! {
+        "backup policy", |row| key: Name = row.name.clone(),
+        name: row.name.as_str(), project: row.project.as_ref()
+    }
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        self.project.as_ref()
-    }
     fn text_bytes(&self) -> usize {
         self.labels.iter().map(|(label, value)| label.as_str().len() + value.len()).sum()
     }

@@ -21,7 +21,7 @@ use crate::{
     name::Name,
     rejected::{Reason, Rejected},
     sealed::Sealed,
-    table::Resource,
+    table::{Resource, identify},
     variants::variants,
 };
 
@@ -110,18 +110,8 @@ impl BackupStore {
 }
 
 impl Resource for BackupStore {
-    type Key = Name;
-    const KIND: &'static str = "store";
+    identify! { "store", |row| key: Name = row.name.clone(), name: row.name.as_str(), project: None }
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         self.url.len() + self.secret.bytes.len()
     }

@@ -28,7 +28,7 @@ use crate::{
     disk::Layer,
     id::{HostId, VmId},
     name::Name,
-    table::Resource,
+    table::{Resource, identify},
     vm::VmSpec,
 };
 
@@ -208,22 +208,10 @@ impl Replica {
 }
 
 impl Resource for Replica {
-    type Key = VmId;
-    const KIND: &'static str = "replica";
+    identify! { "replica", |row| key: VmId = row.vm, name: "", project: row.project.as_ref() }
+
     // Its VM already blocks the project's deletion.
     const BLOCKS_PROJECT_DELETION: bool = false;
-
-    fn key(&self) -> VmId {
-        self.vm
-    }
-
-    fn name(&self) -> &str {
-        ""
-    }
-
-    fn project(&self) -> Option<&Name> {
-        self.project.as_ref()
-    }
 
     fn text_bytes(&self) -> usize {
         let spec_bytes = self.rescue.as_ref().map_or(0, |it| it.spec.text_bytes());

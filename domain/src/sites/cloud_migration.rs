@@ -30,7 +30,7 @@ use crate::{
     id::{HostId, OperationId, VmId},
     name::Name,
     rental::RentalPolicy,
-    table::Resource,
+    table::{Resource, identify},
     vm::Vm,
 };
 
@@ -216,20 +216,14 @@ pub enum Role {
 }
 
 impl Resource for CloudMigration {
-    type Key = OperationId;
-    const KIND: &'static str = "cloud migration";
+    identify! {
+        "cloud migration", |row| key: OperationId = row.id,
+        name: row.name.as_str(), project: Some(&row.project)
+    }
+
     // Its VMs block the deletion of the project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> OperationId {
-        self.id
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         self.options.via.len() + self.rounds.summary.len()
     }

@@ -44,7 +44,7 @@ use crate::{
     name::Name,
     rejected::{Rejected, Violation},
     remote::Destination,
-    table::Resource,
+    table::{Resource, identify},
     vm::Network,
     weekly::Schedule,
 };
@@ -155,18 +155,11 @@ impl Rules {
 }
 
 impl Resource for Standby {
-    type Key = Name;
-    const KIND: &'static str = "standby";
+    identify! {
+        "standby", |row| key: Name = row.project.clone(),
+        name: row.project.as_str(), project: Some(&row.project)
+    }
 
-    fn key(&self) -> Name {
-        self.project.clone()
-    }
-    fn name(&self) -> &str {
-        self.project.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         /// A VM's name and a short message.
         const VM_BYTES: usize = 128;

@@ -149,3 +149,28 @@ impl<R: Registered> AnyRow for Row<R> {
         Ok(())
     }
 }
+
+/// Defines the kind of a [`Resource`], and the key, name and project of its rows.
+macro_rules! identify {
+    ($kind:literal, |$row:ident| key: $key_type:ty = $key:expr, name: $name:expr, project: $project:expr) => {
+        type Key = $key_type;
+        const KIND: &'static str = $kind;
+
+        fn key(&self) -> $key_type {
+            #[allow(unused_variables, reason = "a table with one row has a constant key")]
+            let $row = self;
+            $key
+        }
+        fn name(&self) -> &str {
+            #[allow(unused_variables, reason = "some rows have no name")]
+            let $row = self;
+            $name
+        }
+        fn project(&self) -> Option<&$crate::name::Name> {
+            #[allow(unused_variables, reason = "some rows have no project")]
+            let $row = self;
+            $project
+        }
+    };
+}
+pub(crate) use identify;

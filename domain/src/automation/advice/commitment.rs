@@ -12,11 +12,10 @@ use crate::{
     host::Zone,
     id::{HostId, ProviderId},
     limit,
-    name::Name,
     provider::Provider,
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
-    table::{Resource, RowId},
+    table::{Resource, RowId, identify},
     time::DAY_MS,
     vm::Vm,
 };
@@ -95,19 +94,13 @@ impl RowId for Arc<CommitmentKey> {
 }
 
 impl Resource for Commitment {
-    // Every changed row has the size of the largest key.
-    type Key = Arc<CommitmentKey>;
-    const KIND: &'static str = "commitment";
+    identify! {
+        "commitment", |row| key: Arc<CommitmentKey> = Arc::new(row.key.clone()),
+        name: &row.key.family, project: None
+    }
 
-    fn key(&self) -> Arc<CommitmentKey> {
-        Arc::new(self.key.clone())
-    }
-    fn name(&self) -> &str {
-        &self.key.family
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
+    // Every changed row has the size of the largest key.
+
     fn text_bytes(&self) -> usize {
         self.key.region.len() + self.key.family.len()
     }

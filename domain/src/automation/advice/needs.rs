@@ -13,7 +13,7 @@ use crate::{
     name::Name,
     principal::Principal,
     rejected::Rejected,
-    table::Resource,
+    table::{Resource, identify},
     time::DAY_MS,
 };
 
@@ -67,40 +67,25 @@ pub struct CpuUse {
 }
 
 impl Resource for VmNeeds {
-    type Key = VmId;
-    const KIND: &'static str = "vm needs";
+    identify! { "vm needs", |row| key: VmId = row.vm, name: "", project: Some(&row.project) }
+
     // Its VM blocks the deletion of the project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> VmId {
-        self.vm
-    }
-    fn name(&self) -> &str {
-        ""
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         0
     }
 }
 
 impl Resource for CpuUse {
-    type Key = Name;
-    const KIND: &'static str = "cpu use";
+    identify! {
+        "cpu use", |row| key: Name = row.project.clone(),
+        name: row.project.as_str(), project: Some(&row.project)
+    }
+
     // It is deleted with its project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> Name {
-        self.project.clone()
-    }
-    fn name(&self) -> &str {
-        self.project.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         self.last_days.len() * size_of::<(NodeId, u64)>()
     }

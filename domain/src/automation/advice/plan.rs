@@ -11,7 +11,11 @@ use super::{
     Advice, AdviceChange, AdviceCommand, AdviceId, AdviceStatus, AdviceSubject, Proposal, When,
 };
 use crate::{
-    Draft, Revision, State, limit, name::Name, rejected::Rejected, table::Resource, time::DAY_MS,
+    Draft, Revision, State, limit,
+    name::Name,
+    rejected::Rejected,
+    table::{Resource, identify},
+    time::DAY_MS,
 };
 
 /// Proposals and migrations after which a command is full. Each is checked while other entries wait.
@@ -56,18 +60,8 @@ impl AdvicePlan {
 }
 
 impl Resource for AdvicePlan {
-    type Key = String;
-    const KIND: &'static str = "advice plan";
+    identify! { "advice plan", |row| key: String = AdvicePlan::KEY.to_owned(), name: AdvicePlan::KEY, project: None }
 
-    fn key(&self) -> String {
-        AdvicePlan::KEY.to_owned()
-    }
-    fn name(&self) -> &str {
-        AdvicePlan::KEY
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         self.bounds.projects.len() * size_of::<(Name, u64)>()
     }

@@ -10,7 +10,7 @@ use crate::{
     cost::{Month, Source},
     limit,
     name::Name,
-    table::Resource,
+    table::{Resource, identify},
     time::HOUR_MS,
     variants::variants,
 };
@@ -129,20 +129,11 @@ pub(super) fn saturate(amount: i128) -> i64 {
 }
 
 impl Resource for Saving {
-    type Key = AdviceId;
-    const KIND: &'static str = "saving";
+    identify! { "saving", |row| key: AdviceId = row.advice, name: row.name.as_str(), project: row.project.as_ref() }
+
     // Savings outlive their project, like bills.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> AdviceId {
-        self.advice
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        self.project.as_ref()
-    }
     fn text_bytes(&self) -> usize {
         self.change.len() + self.region.len()
     }

@@ -65,6 +65,18 @@ pub enum Subject {
 }
 
 impl Subject {
+    /// Its name; empty if it has none.
+    pub(super) fn name(&self) -> &str {
+        match self {
+            Subject::Vm { name, .. }
+            | Subject::Host { name, .. }
+            | Subject::Volume { name, .. }
+            | Subject::Backup { name, .. }
+            | Subject::Store { name } => name.as_str(),
+            Subject::Cluster | Subject::Alerts { .. } | Subject::Vms { .. } => "",
+        }
+    }
+
     pub(super) fn project(&self) -> Option<&Name> {
         match self {
             Subject::Vm { project, .. }

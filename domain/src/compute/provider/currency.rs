@@ -7,11 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Revision, State, limit,
-    name::Name,
     project::Project,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
-    table::Resource,
+    table::{Resource, identify},
 };
 
 /// One unit of a currency, in millionths.
@@ -34,18 +33,8 @@ pub struct Currency {
 }
 
 impl Resource for Currency {
-    type Key = String;
-    const KIND: &'static str = "currency";
+    identify! { "currency", |row| key: String = row.code.clone(), name: &row.code, project: None }
 
-    fn key(&self) -> String {
-        self.code.clone()
-    }
-    fn name(&self) -> &str {
-        &self.code
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         self.code.len()
     }

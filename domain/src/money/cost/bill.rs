@@ -10,7 +10,7 @@ use crate::{
     label::LabelKey,
     limit,
     name::Name,
-    table::{Resource, RowId, Table},
+    table::{Resource, RowId, Table, identify},
     vm::Vm,
 };
 
@@ -146,20 +146,11 @@ pub struct Bill {
 }
 
 impl Resource for Bill {
-    type Key = BillKey;
-    const KIND: &'static str = "bill";
+    identify! { "bill", |row| key: BillKey = row.key.clone(), name: "", project: row.key.account.project() }
+
     // Bills outlive their project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> BillKey {
-        self.key.clone()
-    }
-    fn name(&self) -> &str {
-        ""
-    }
-    fn project(&self) -> Option<&Name> {
-        self.key.account.project()
-    }
     fn text_bytes(&self) -> usize {
         self.key.account.text_bytes() + size_of_val(self.days.0.as_slice())
     }

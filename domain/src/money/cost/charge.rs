@@ -13,7 +13,7 @@ use crate::{
     limit,
     name::Name,
     reconcile::Recheck,
-    table::Resource,
+    table::{Resource, identify},
     vm::{Desired, Vm},
 };
 
@@ -57,20 +57,11 @@ impl Charge {
 }
 
 impl Resource for Charge {
-    type Key = ChargeKey;
-    const KIND: &'static str = "charge";
+    identify! { "charge", |row| key: ChargeKey = (row.vm, row.instance), name: "", project: row.account.project() }
+
     // Its VM blocks the deletion of the project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> ChargeKey {
-        (self.vm, self.instance)
-    }
-    fn name(&self) -> &str {
-        ""
-    }
-    fn project(&self) -> Option<&Name> {
-        self.account.project()
-    }
     fn text_bytes(&self) -> usize {
         self.account.text_bytes()
     }

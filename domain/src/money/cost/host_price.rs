@@ -4,8 +4,12 @@ use serde::{Deserialize, Serialize};
 
 use super::{HOUR_MS, HOURS_PER_MONTH};
 use crate::{
-    Draft, Revision, State, id::HostId, limit, name::Name, provider::check_plausible,
-    rejected::Violation, table::Resource,
+    Draft, Revision, State,
+    id::HostId,
+    limit,
+    provider::check_plausible,
+    rejected::Violation,
+    table::{Resource, identify},
 };
 
 const HOURS_PER_YEAR: u64 = 12 * HOURS_PER_MONTH;
@@ -115,18 +119,8 @@ impl HostPricePatch {
 }
 
 impl Resource for HostPrice {
-    type Key = HostId;
-    const KIND: &'static str = "host price";
+    identify! { "host price", |row| key: HostId = row.host, name: "", project: None }
 
-    fn key(&self) -> HostId {
-        self.host
-    }
-    fn name(&self) -> &str {
-        ""
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         0
     }
@@ -138,18 +132,8 @@ impl PowerPrice {
 }
 
 impl Resource for PowerPrice {
-    type Key = String;
-    const KIND: &'static str = "power price";
+    identify! { "power price", |row| key: String = PowerPrice::KEY.to_owned(), name: PowerPrice::KEY, project: None }
 
-    fn key(&self) -> String {
-        PowerPrice::KEY.to_owned()
-    }
-    fn name(&self) -> &str {
-        PowerPrice::KEY
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         0
     }

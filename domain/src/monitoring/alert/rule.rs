@@ -11,7 +11,7 @@ use crate::{
     limit,
     name::Name,
     rejected::{Rejected, Violation},
-    table::Resource,
+    table::{Resource, identify},
     variants::variants,
 };
 
@@ -78,18 +78,11 @@ pub enum Severity {
 variants!(Severity: as_str, ALL);
 
 impl Resource for Rule {
-    type Key = Name;
-    const KIND: &'static str = "alert rule";
+    identify! {
+        "alert rule", |row| key: Name = row.name.clone(),
+        name: row.name.as_str(), project: row.project.as_ref()
+    }
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        self.project.as_ref()
-    }
     fn text_bytes(&self) -> usize {
         let labels = self.labels.iter().map(|(label, value)| label.as_str().len() + value.len());
         self.summary.len() + labels.sum::<usize>()

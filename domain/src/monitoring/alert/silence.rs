@@ -8,7 +8,7 @@ use crate::{
     name::Name,
     principal::Principal,
     rejected::{Rejected, Violation},
-    table::Resource,
+    table::{Resource, identify},
 };
 
 /// Suppresses notifications about the alerts that match all its filters.
@@ -37,20 +37,11 @@ pub struct Silence {
 }
 
 impl Resource for Silence {
-    type Key = Name;
-    const KIND: &'static str = "silence";
+    identify! { "silence", |row| key: Name = row.name.clone(), name: row.name.as_str(), project: row.project.as_ref() }
+
     // A silence expires by itself, so it does not block the deletion of its project.
     const BLOCKS_PROJECT_DELETION: bool = false;
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        self.project.as_ref()
-    }
     fn text_bytes(&self) -> usize {
         self.reason.len()
     }

@@ -18,7 +18,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
     scope::CommandScope,
-    table::{Resource, RowId},
+    table::{Resource, RowId, identify},
     vm::Vm,
 };
 
@@ -42,18 +42,11 @@ pub struct Address {
 }
 
 impl Resource for Address {
-    type Key = ProjectKey;
-    const KIND: &'static str = "address";
+    identify! {
+        "address", |row| key: ProjectKey = (row.project.clone(), row.name.clone()),
+        name: row.name.as_str(), project: Some(&row.project)
+    }
 
-    fn key(&self) -> ProjectKey {
-        (self.project.clone(), self.name.clone())
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         0
     }

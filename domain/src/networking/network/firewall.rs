@@ -15,7 +15,7 @@ use crate::{
     rejected::{Rejected, Violation},
     resource::{Facts, ResourceCommand},
     scope::CommandScope,
-    table::{Resource, RowId},
+    table::{Resource, RowId, identify},
     vm::Vm,
 };
 
@@ -71,18 +71,11 @@ impl Firewall {
 }
 
 impl Resource for Firewall {
-    type Key = ProjectKey;
-    const KIND: &'static str = "firewall";
+    identify! {
+        "firewall", |row| key: ProjectKey = (row.project.clone(), row.name.clone()),
+        name: row.name.as_str(), project: Some(&row.project)
+    }
 
-    fn key(&self) -> ProjectKey {
-        (self.project.clone(), self.name.clone())
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        Some(&self.project)
-    }
     fn text_bytes(&self) -> usize {
         let FirewallSpec { to, from, from_prefixes, ports } = &self.spec;
         let labels = from.iter().chain([to]).flatten();

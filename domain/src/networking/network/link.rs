@@ -14,10 +14,9 @@ use crate::{
     id::HostId,
     instance::Instance,
     limit,
-    name::Name,
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
-    table::Resource,
+    table::{Resource, identify},
     vm::Mac,
 };
 
@@ -66,18 +65,8 @@ impl HostLink {
 }
 
 impl Resource for HostLink {
-    type Key = HostId;
-    const KIND: &'static str = "host link";
+    identify! { "host link", |row| key: HostId = row.host, name: "", project: None }
 
-    fn key(&self) -> HostId {
-        self.host
-    }
-    fn name(&self) -> &str {
-        ""
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         let LinkReport { addresses, prefixes, ports, .. } = &self.report;
         let items = addresses.len() + prefixes.len() + ports.len() + self.health.unreachable.len();

@@ -11,7 +11,7 @@ use crate::{
     project::Project,
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
-    table::Resource,
+    table::{Resource, identify},
 };
 
 /// A range of IPv4 addresses that nothing else in the existing network uses, and that every host can announce.
@@ -45,18 +45,8 @@ impl AddressPool {
 }
 
 impl Resource for AddressPool {
-    type Key = Name;
-    const KIND: &'static str = "address pool";
+    identify! { "address pool", |row| key: Name = row.name.clone(), name: row.name.as_str(), project: None }
 
-    fn key(&self) -> Name {
-        self.name.clone()
-    }
-    fn name(&self) -> &str {
-        self.name.as_str()
-    }
-    fn project(&self) -> Option<&Name> {
-        None
-    }
     fn text_bytes(&self) -> usize {
         self.quotas.len() * size_of::<(Name, u32)>()
     }

@@ -22,7 +22,6 @@ const EXCEPTIONS: &[&str] = &[
     "fn cli: run",
     "fn cli: run",
     "fn domain: apply",
-    "fn domain: defaults",
     "fn domain: definition",
     "fn domain: record",
     "fn domain: sample",
