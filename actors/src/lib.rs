@@ -27,7 +27,6 @@ mod host;
 pub mod injected_panic;
 mod jitter;
 mod leader;
-mod machine_load;
 pub mod metrics;
 mod monitor;
 mod network;

@@ -4,6 +4,7 @@
 mod allocation;
 mod group;
 mod host_loads;
+pub(crate) mod machine_load;
 mod peaks;
 mod shortage;
 

@@ -10,7 +10,7 @@ use domain::{
 use serde::{Deserialize, Serialize};
 
 use super::{Monitor, SeriesSubject, to_capacity};
-use crate::{machine_load, series::Sample};
+use crate::{monitor::machine_load, series::Sample};
 
 const PERIOD_S: u64 = 600;
 /// A longer time without a sample restarts the period.

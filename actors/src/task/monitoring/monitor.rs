@@ -16,8 +16,7 @@ use futures_util::{StreamExt, stream};
 
 use crate::{
     context::{LocalHost, NodeContext, wall_ms},
-    machine_load,
-    monitor::SeriesSubject,
+    monitor::{SeriesSubject, machine_load},
     periodic::PeriodicTask,
     series::{self, Sample, Step},
 };

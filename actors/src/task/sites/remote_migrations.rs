@@ -41,7 +41,7 @@ impl PeriodicTask for RemoteMigrations {
         let state = &view.state;
         let mut due: Vec<_> = state.outgoing_vms().filter(|it| is_due(state, it.0, it.1)).collect();
         due.sort_by_key(|(_, outgoing)| outgoing.operation);
-        let mut wanted = Vec::new();
+        let (mut wanted, mut copies) = (Vec::new(), 0);
         for (vm, outgoing) in due {
             let instance = state.instance_of(vm.id).filter(|it| state.is_reachable(it));
             let host = context.hosts.iter().find(|host| {
@@ -49,16 +49,17 @@ impl PeriodicTask for RemoteMigrations {
                     && host_if_leased(&context.store, state, host).is_some()
             });
             let is_copy = outgoing.step.is_before_switch();
-            if host.is_some() || !is_copy && instance.is_none() && context.store.status().is_leader
-            {
-                wanted.push(((vm.id, outgoing.operation), host, is_copy));
-            }
+            // The oldest migrations keep their places during a backoff, since their guests may be stopped.
+            copies += usize::from(is_copy && host.is_some());
+            let is_ours = match host {
+                Some(_) => !is_copy || copies <= COPIES_MAX,
+                None => !is_copy && instance.is_none() && context.store.status().is_leader,
+            };
+            wanted.extend(is_ours.then_some(((vm.id, outgoing.operation), host)));
         }
         self.jobs.retain(job::RETRY_DELAY_MAX, |key| wanted.iter().any(|it| it.0 == *key)).await;
-        let copies = |key: &_| wanted.iter().any(|(other, _, is_copy)| other == key && *is_copy);
-        for (key @ (vm, operation), host, is_copy) in wanted.iter().copied() {
-            let max = if is_copy { COPIES_MAX } else { usize::MAX };
-            self.jobs.start(key, (max, copies), |()| {
+        for (key @ (vm, operation), host) in wanted {
+            self.jobs.start(key, (usize::MAX, |_: &_| true), |()| {
                 let (store, peers) = (context.store.clone(), self.peers.clone());
                 let copier = host.map(|host| Copier::new(context, host));
                 job::Job { store, clouds: clouds.clone(), peers, copier, vm, operation }.run()

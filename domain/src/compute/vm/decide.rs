@@ -1,13 +1,15 @@
 //! Handlers of VM commands.
 
 mod clone;
+mod create;
 mod rename;
 
 pub(crate) use clone::ensure_not_cloned;
+pub(crate) use create::{NewVm, Origin, Predecessor};
 
 use super::{
-    Desired, NewVm, Origin, Vm, VmCommand, adopt, awaits_failover, batch, delete, evacuate, expiry,
-    rebuild, relocate, update::update,
+    Desired, Vm, VmCommand, adopt, awaits_failover, batch, delete, evacuate, expiry, rebuild,
+    relocate, update::update,
 };
 use crate::{
     Draft, Feature, Revision,

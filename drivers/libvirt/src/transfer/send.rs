@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     calls::CallKind,
-    disk,
+    disk::{self, layer::Disk},
     guest::firmware::nvram_name,
     host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
@@ -95,15 +95,21 @@ impl CallContext {
         launch: &LaunchSpec,
         states: States,
     ) -> Result<Differences, DriverError> {
+        let find =
+            |disks: Vec<Disk>| own_disk_ids(launch).zip(disks).find(|it| it.0 == states.disk);
         let disk = if let New::Orphan(transfer) = states.new {
             self.stop_merging(launch.vm)?;
-            let disks = disk::own_disks(launch, &self.orphan_with_layer(launch, transfer)?);
-            own_disk_ids(launch).zip(disks).find(|(id, _)| *id == states.disk).map(|(_, disk)| disk)
+            find(disk::own_disks(launch, &self.orphan_with_layer(launch, transfer)?))
         } else {
             self.settle_for_transfer(launch)?;
-            self.disks_by_id(launch)?.remove(&states.disk)
+            // Only a volume has to wait for its pool.
+            match find(self.own_disks(launch)?) {
+                None => self.disks_by_id(launch)?.remove_entry(&states.disk),
+                own => own,
+            }
         };
-        let disk = disk.ok_or_else(|| super::missing(launch, drivers::Part::Disk(states.disk)))?;
+        let (_, disk) =
+            disk.ok_or_else(|| super::missing(launch, drivers::Part::Disk(states.disk)))?;
         Differences::open(launch, &disk, &self.socket_directory(), states)
     }
 

@@ -25,6 +25,8 @@ const AREAS: [&str; 9] = [
 ];
 const SHARED_TYPES: [&str; 7] =
     ["State", "Vm", "VmSpec", "Host", "Instance", "Operation", "Volume"];
+/// A field with the name of a table is taken for that table if one of these methods follows.
+const TABLE_METHODS: [&str; 4] = ["contains_key", "get", "keys", "values"];
 /// The fields of `Vm` that later areas own, with their modules. A new feature has rows of its own instead.
 const VM_FIELDS: [(&str, &str); 5] = [
     ("addresses", "network"),
@@ -67,8 +69,8 @@ const EXCEPTIONS: &str = "
     compute/vm                      schedule       a stored field's type
     compute/vm                      vm_group       a stored field's type
     compute/vm/affinity/crowding    vm_group       members are spread over hosts
-    compute/vm/create               network        a new VM gets its addresses, or is refused
-    compute/vm/create               vm_group       a stored field's type
+    compute/vm/decide/create        network        a new VM gets its addresses, or is refused
+    compute/vm/decide/create        vm_group       a stored field's type
     compute/vm/evacuate             network        a named target must be able to connect the NICs
     compute/vm/failover             replica        a VM without a pool restarts from its replica
     compute/vm/guest                restore        a guest that ended for a restore has not crashed
@@ -131,7 +133,7 @@ impl Source {
         found
     }
 
-    /// The methods that it adds to shared types.
+    /// The methods that it adds to shared types for other modules.
     fn shared_methods(&self) -> impl Iterator<Item = String> {
         let blocks = self.syntax.items.iter().filter_map(|item| {
             let syn::Item::Impl(block) = item else { return None };
@@ -140,7 +142,8 @@ impl Source {
         });
         blocks.flatten().filter_map(|item| {
             let syn::ImplItem::Fn(method) = item else { return None };
-            Some(method.sig.ident.to_string())
+            (!matches!(method.vis, syn::Visibility::Inherited))
+                .then(|| method.sig.ident.to_string())
         })
     }
 }
@@ -201,12 +204,9 @@ fn areas_use_later_areas_only_with_a_listed_reason() {
     let mut found = BTreeSet::new();
     for (source, own) in sources.iter().filter_map(|it| Some((it, rank(it)?))) {
         let calls = source.tokens.windows(3).filter(|it| it[0] == "." && it[2] == "(");
-        let of_self =
-            source.after(&["self", "."]).filter(|_| source.shared_methods().next().is_some());
-        let rows = [&["state", "."][..], &["state", "(", ")", "."]]
-            .into_iter()
-            .flat_map(|it| source.after(it))
-            .chain(of_self);
+        let reads = source.tokens.windows(4).filter(|it| it[0] == "." && it[2] == ".");
+        let rows =
+            reads.filter(|it| TABLE_METHODS.contains(&it[3].as_str())).map(|it| it[1].as_str());
         let used = (source.imports().into_iter())
             .chain(calls.filter_map(|it| methods.get(&it[1]).copied()))
             .chain(rows.filter_map(|name| tables.get(name).copied()))

@@ -2,7 +2,6 @@
 
 use std::{net::Ipv4Addr, sync::Arc};
 
-use super::{Desired, Mac, Nic, Restarts, Vm, VmSpec, mac};
 use crate::{
     Draft, Feature, Revision,
     admission::{self, Admitted},
@@ -16,10 +15,11 @@ use crate::{
     project,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
+    vm::{Desired, Mac, Nic, Restarts, Vm, VmSpec, mac},
     vm_group::Membership,
 };
 
-/// A VM that is to be created.
+/// The request for a new VM.
 pub(crate) struct NewVm<'a> {
     pub(crate) id: VmId,
     pub(crate) project: Name,
