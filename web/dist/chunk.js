@@ -2356,7 +2356,7 @@ function Palette() {
 
 // src/pages/overview/majority.ts
 var t5 = text.majority;
-var RECOVERY = "https://github.com/novacron/novacron/blob/main/docs/backup.md#recover-from-a-lost-majority";
+var RECOVERY = "https://github.com/novacron/novacron/blob/main/docs/protection/cluster-backup.md#recover-from-a-lost-majority";
 var about = ({ node, since }) => t5.about(node.name, node.apiAddress, since ? clockTime(since) : "");
 function majorityProblems(cluster2, unreachable2) {
   const voters = (cluster2?.nodes ?? []).filter(({ role }) => role === "leader" || role === "voter");
