@@ -22,8 +22,8 @@ use crate::{
 };
 
 /// The newest protocol version that this program understands. Nothing newer than [`State::protocol_version`] is
-/// proposed. Protocol 6 is released and must not change: the first new feature, command or field raises this to 7.
-pub const PROTOCOL_VERSION: u32 = 6;
+/// proposed. Protocol 6 is released and must not change. Protocol 7 is not released yet.
+pub const PROTOCOL_VERSION: u32 = 7;
 
 /// The oldest protocol version that was released.
 pub const PROTOCOL_OLDEST: u32 = 4;
@@ -206,6 +206,28 @@ features! {
         VmGroups,
         /// Instances that an unreachable host has not prepared are placed again.
         WithdrawUnprepared,
+    }
+    7 => {
+        /// A cloud migration accepts each firmware for which the disk has a loader.
+        BootLoaders,
+        /// Only a user's own choice says that a VM keeps no data.
+        DataConsent,
+        /// Another cluster acts with the rights of one project, and offers name its projects.
+        PeerRights,
+        /// The rules for places hold for every copy of a VM's data.
+        PlacedCopies,
+        /// Rows declare their references, and deletions follow them.
+        References,
+        /// Each wait for another cluster has a remedy that needs no other cluster.
+        Remedies,
+        /// Replicas have volumes, and reuse the disks that a failover has left on the old host.
+        ReplicaVolumes,
+        /// A VM is deleted automatically only with a proof that it is spare.
+        SpareProofs,
+        /// A standby site remembers its takeovers, and responds to each plan with them.
+        Takeovers,
+        /// Hosts report the features of their CPUs, and each guest has a memory overhead.
+        KvmGuests,
     }
 }
 
