@@ -7,6 +7,7 @@ mod hardware;
 mod incoming;
 mod outgoing;
 mod qemu;
+mod saved_guest;
 
 use std::{os::unix::net::UnixStream as StdUnixStream, path::PathBuf, time::Duration};
 

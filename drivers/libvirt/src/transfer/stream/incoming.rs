@@ -1,11 +1,6 @@
 //! The receiving end of a stream.
 
-use std::{
-    os::unix::net::UnixStream,
-    path::{Path, PathBuf},
-    pin::pin,
-    time::Duration,
-};
+use std::{os::unix::net::UnixStream, path::PathBuf, pin::pin};
 
 use domain::{
     id::VmId,
@@ -15,13 +10,11 @@ use domain::{
 };
 use drivers::{
     DriverError, LaunchSpec,
-    stream::{Frame, Message, broken, in_time},
+    stream::{Frame, Message, broken},
 };
-use rustix::fs::{CWD, Mode, mkfifoat};
-use tokio::{io::AsyncWriteExt, net::unix::pipe};
 use virt::sys;
 
-use super::{Channels, Link, MEMORY, conflict, hardware::Hardware};
+use super::{Channels, Link, MEMORY, conflict, hardware::Hardware, saved_guest::SavedGuest};
 use crate::{
     calls::CallKind,
     guest::xml,
@@ -36,9 +29,7 @@ use crate::{
 
 /// A stopped VM that is ready for its guest.
 struct Prepared {
-    definition: String,
-    /// The pipe from which libvirt restores the guest.
-    pipe: PathBuf,
+    saved: SavedGuest,
     exports: Vec<Export>,
     /// A connection to each export, for the source's QEMU.
     disks: Vec<UnixStream>,
@@ -56,7 +47,7 @@ pub(super) async fn receive(
     let (vm, spec, hardware) =
         (launch.vm, launch.clone(), serde_json::from_value(offer).map_err(broken)?);
     let prepared = host.with_lock(vm, move |ctx| ctx.prepare_for_stream(&spec, &hardware)).await?;
-    let pipe = prepared.pipe.clone();
+    let pipe = prepared.saved.path.clone();
     let mut restoring = pin!(host.call(CallKind::Transfer, None, move |ctx| {
         let restored = ctx.connect()?.restore_domain_flags(
             &pipe.to_string_lossy(),
@@ -66,7 +57,7 @@ pub(super) async fn receive(
         restored.map_err(|error| ctx.failed(&error))
     }));
     let mut result = {
-        let mut copying = pin!(copy(prepared, link));
+        let mut copying = pin!(copy(host, vm, prepared, link));
         tokio::select! {
             restored = &mut restoring => match restored {
                 Ok(()) => copying.await,
@@ -87,13 +78,15 @@ pub(super) async fn receive(
 
 /// Passes the stream's data to libvirt and the disks, until the memory has ended.
 async fn copy(
-    Prepared { definition, pipe, exports, disks }: Prepared,
+    host: &LibvirtHost,
+    vm: VmId,
+    Prepared { mut saved, exports, disks }: Prepared,
     link: &mut Link,
 ) -> Result<(), DriverError> {
-    let opened = in_time(open_when_read(&pipe)).await;
-    // Without the file, a libvirt that is late fails instead of waiting for a writer.
-    let mut memory = opened.inspect_err(|_| _ = std::fs::remove_file(&pipe))?;
-    in_time(memory.write_all(&save_header(&definition)?)).await?;
+    let is_active = move |ctx: &CallContext| {
+        ctx.require_domain(vm)?.is_active().map_err(|error| ctx.failed(&error))
+    };
+    saved.write_headers(|| host.run_read_only(is_active)).await?;
     link.send(Message::Ready).await?;
     let (mut channels, mut exports) = (Channels::connect(link, MEMORY + 1, disks)?, Some(exports));
     loop {
@@ -103,7 +96,7 @@ async fn copy(
                     Err(broken("it has ended before the disks were complete"))
                 });
             }
-            Frame::Data(MEMORY, data) => in_time(memory.write_all(&data)).await?,
+            Frame::Data(MEMORY, data) => saved.write_memory(&data).await?,
             Frame::Data(channel, data) => channels.deliver(channel, &data).await?,
             // QEMU takes the disks over at the end of the memory, so they must be closed before.
             Frame::Message(Message::DisksComplete) => {
@@ -117,31 +110,6 @@ async fn copy(
             Frame::Message(_) => {}
         }
     }
-}
-
-async fn open_when_read(path: &Path) -> std::io::Result<pipe::Sender> {
-    loop {
-        match pipe::OpenOptions::new().open_sender(path) {
-            Err(error) if error.raw_os_error() == Some(libc::ENXIO) => {
-                tokio::time::sleep(Duration::from_millis(10)).await
-            }
-            result => return result,
-        }
-    }
-}
-
-/// The start of a saved guest in version 2 of libvirt's format: the magic, 19 numbers and the definition. The numbers
-/// that are 0 say that the guest was not running, and that the memory is not compressed.
-fn save_header(definition: &str) -> Result<Vec<u8>, DriverError> {
-    let mut numbers = [0_u32; 19];
-    (numbers[0], numbers[1]) = (2, u32::try_from(definition.len() + 1).map_err(broken)?);
-    Ok([
-        b"LibvirtQemudSave",
-        numbers.map(u32::to_ne_bytes).as_flattened(),
-        definition.as_bytes(),
-        b"\0",
-    ]
-    .concat())
 }
 
 impl CallContext {
@@ -182,7 +150,7 @@ impl CallContext {
             definition = completed.map_err(failed)?;
         }
 
-        let (mut exports, mut disks, pipe) = (Vec::new(), Vec::new(), self.pipe_path(vm));
+        let (mut exports, mut disks) = (Vec::new(), Vec::new());
         for file in files.values() {
             ensure_free_space(file.parent().unwrap_or(file))?;
             let opened = Export::open_shared(
@@ -194,12 +162,11 @@ impl CallContext {
             exports.push(export);
             disks.push(connection.map_err(io("the VM's disk"))?);
         }
-        let _ = std::fs::remove_file(&pipe);
-        mkfifoat(CWD, &pipe, Mode::RUSR | Mode::WUSR).map_err(broken)?;
+        let saved = SavedGuest::create(self.pipe_path(vm), &definition).map_err(broken)?;
         (record.starts, record.generation) = (record.starts + 1, Some(launch.generation));
         (record.ended, record.process, record.blank) = (Some(EndReason::Killed), None, false);
         self.records.write(vm, &record)?;
-        Ok(Prepared { definition, pipe, exports, disks })
+        Ok(Prepared { saved, exports, disks })
     }
 
     fn confirm_arrival(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
