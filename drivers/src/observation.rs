@@ -47,12 +47,19 @@ pub enum HaltReason {
     Watchdog,
     /// The guest crashed and was kept in memory.
     Crashed,
+    /// The hypervisor cannot execute the guest any further. Resuming ends the guest as crashed.
+    InternalError,
 }
 
 impl HaltReason {
     /// All variants.
-    pub const ALL: [HaltReason; 4] =
-        [HaltReason::NoSpace, HaltReason::DiskError, HaltReason::Watchdog, HaltReason::Crashed];
+    pub const ALL: [HaltReason; 5] = [
+        HaltReason::NoSpace,
+        HaltReason::DiskError,
+        HaltReason::Watchdog,
+        HaltReason::Crashed,
+        HaltReason::InternalError,
+    ];
 
     /// The name in the driver protocol.
     #[must_use]
@@ -62,6 +69,7 @@ impl HaltReason {
             HaltReason::DiskError => "disk_error",
             HaltReason::Watchdog => "watchdog",
             HaltReason::Crashed => "crashed",
+            HaltReason::InternalError => "internal_error",
         }
     }
 }
@@ -73,6 +81,7 @@ impl std::fmt::Display for HaltReason {
             HaltReason::DiskError => "a disk cannot be read or written",
             HaltReason::Watchdog => "its watchdog has paused it",
             HaltReason::Crashed => "it has crashed",
+            HaltReason::InternalError => "its hypervisor has had an internal error",
         })
     }
 }

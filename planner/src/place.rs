@@ -46,6 +46,8 @@ pub struct Placement {
 struct Candidate<'a> {
     host: &'a Host,
     used: Capacity,
+    /// The memory that its hypervisor needs for the guests that `used` counts, MiB.
+    overhead_mib: u64,
     /// The capacity of this plan's placements here that can fail over.
     failover_load: Capacity,
     /// Whether its node was stopped for maintenance and is due back.
@@ -56,17 +58,26 @@ struct Candidate<'a> {
 
 impl<'a> Candidate<'a> {
     fn of(state: &State, host: &'a Host) -> Candidate<'a> {
+        let each_mib = u64::from(host.cpus().overhead_mib);
+        let guests = if each_mib == 0 { 0 } else { state.instances_on(host.id).count() };
         Candidate {
             host,
             used: state.allocated_on(host.id),
+            overhead_mib: each_mib * guests as u64,
             failover_load: Capacity::default(),
             is_away: state.absence_left_ms(host.id).is_some(),
             misses_renewals: state.misses_renewals(host.id),
         }
     }
 
+    /// The capacity that is used, with the overhead of the guests. The host's own reserve covers that of one more.
+    fn booked(&self) -> Capacity {
+        self.used.plus(Capacity { memory_mib: self.overhead_mib, ..Capacity::default() })
+    }
+
     fn allocate(&mut self, request: &PlacementRequest) {
         self.used = self.used.plus(request.allocation);
+        self.overhead_mib += u64::from(self.host.cpus().overhead_mib);
         if request.fails_over {
             self.failover_load = self.failover_load.plus(request.allocation);
         }
@@ -100,6 +111,9 @@ struct PlacementRequest<'a> {
     fails_over: bool,
     /// The failover reserve that the placement must keep, if any: spare capacity for the VMs of a lost host.
     reserve: Option<FailoverReserve>,
+    /// Whether it must leave the overhead of other guests free. Only new VMs must, so that a cluster that was filled
+    /// without an overhead can still restore, migrate and fail over its VMs.
+    is_new: bool,
 }
 
 impl<'a> PlacementRequest<'a> {
@@ -117,6 +131,7 @@ impl<'a> PlacementRequest<'a> {
             crowding: Crowding::of(state, vm, planned),
             fails_over: vm.spec.failover.is_enabled(),
             reserve: None,
+            is_new: false,
         }
     }
 
@@ -132,14 +147,18 @@ impl<'a> PlacementRequest<'a> {
         }
     }
 
-    /// Adds the requirement to keep the failover reserve, unless the VM is failing over.
+    /// Adds the requirements to keep the failover reserve and the guests' overhead, unless the VM is failing over.
     fn with_reserve(self, state: &State, vm: &Vm, hosts: &[Candidate]) -> PlacementRequest<'a> {
         if is_failing_over(state, vm) {
             return self;
         }
         let reserve =
             FailoverReserve::of(state, hosts.iter().filter_map(|host| host.reserve_share(state)));
-        PlacementRequest { reserve, ..self }
+        let has_existed = vm.restarts.started_ms > 0
+            || vm.disks_created
+            || vm.restore.is_some()
+            || vm.remote.is_some();
+        PlacementRequest { reserve, is_new: !has_existed, ..self }
     }
 
     fn class(&self) -> PlacementClass<'a> {
@@ -150,6 +169,7 @@ impl<'a> PlacementRequest<'a> {
             vm.spec.nics.as_slice(),
             &vm.project,
             vm.addresses.len(),
+            self.is_new,
         )
     }
 
@@ -171,9 +191,10 @@ impl<'a> PlacementRequest<'a> {
     }
 }
 
-/// The size, pinned host and NICs of a VM without other constraints. VMs with equal values fit on the same hosts. The
-/// project gives the names of networks their meaning, and the number of addresses says which `nat` is meant.
-type PlacementClass<'a> = (Capacity, Option<&'a Name>, &'a [Nic], &'a Name, usize);
+/// The size, pinned host and NICs of a VM without other constraints, and whether it is new. VMs with equal values fit on
+/// the same hosts. The project gives the names of networks their meaning, and the number of addresses says which `nat` is
+/// meant.
+type PlacementClass<'a> = (Capacity, Option<&'a Name>, &'a [Nic], &'a Name, usize, bool);
 
 /// Plans hosts for the VMs that have no instance, until `limit` are placed or their affinity rules cover
 /// [`PLAN_RELATED_VMS_MAX`] VMs. Unplaceable VMs do not block others.

@@ -15,6 +15,8 @@ mod fleet;
 mod forecasts;
 #[path = "scenario/optimisers.rs"]
 mod optimisers;
+#[path = "scenario/overhead.rs"]
+mod overhead;
 #[path = "scenario/replicas.rs"]
 mod replicas;
 #[path = "scenario/scores.rs"]
@@ -305,7 +307,7 @@ fn check_rules(hosts: &[&str], vms: &[&str], expected: &[&str]) {
             text.split_whitespace().partition(|word| word.starts_with('*'));
         if !cpus.is_empty() {
             let models = cpus.iter().map(|cpu| cpu[1..].to_owned()).collect();
-            let cpus = Cpus { own: "cpu".to_owned(), models };
+            let cpus = Cpus { own: "cpu".to_owned(), models, ..Cpus::UNKNOWN };
             let (host, fence) = (id(n), state.hosts[&id(n)].fence);
             let cpus = Command::Host(HostCommand::Cpus { host, fence, cpus });
             apply(&mut state, Principal::Node(1), cpus);

@@ -183,10 +183,8 @@ impl HostState {
             tracing::warn!(host = %host.name, error, "cannot get the CPUs or capabilities of the host's driver, so the host may get no VMs that need them; retrying");
         }
         self.has_driver_check_failed = failure.is_some();
-        let (id, fence) = (host.id, row.fence);
         let capabilities = lacks.map(|lacks| row.capability_reports(state, &lacks));
-        let cpus = cpus.ok().filter(|cpus| cpus != row.cpus());
-        let cpus = cpus.map(|cpus| HostCommand::Cpus { host: id, fence, cpus });
+        let cpus = cpus.ok().and_then(|cpus| row.cpu_report(state, cpus));
         for command in cpus.into_iter().chain(capabilities.unwrap_or_default()) {
             if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
                 tracing::debug!(host = %host.name, %error, "cannot report the capabilities of the host's driver");

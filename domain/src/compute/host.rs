@@ -145,7 +145,8 @@ impl Resource for Host {
 
     fn text_bytes(&self) -> usize {
         let bridges = self.bridges().into_iter().flatten().map(|name| name.as_str().len());
-        self.description.len() + bridges.sum::<usize>()
+        let features = self.cpus().features.iter().map(String::len);
+        self.description.len() + bridges.chain(features).sum::<usize>()
     }
 
     fn rechecks(old: Option<&Host>, new: Option<&Host>, queue: &mut RecheckQueue) {

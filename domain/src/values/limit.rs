@@ -26,6 +26,8 @@ pub const HOST_POOLS_MAX: usize = 64;
 pub const HOST_BRIDGES_MAX: usize = 1_024;
 /// CPU models that one host reports.
 pub const HOST_CPUS_MAX: usize = 256;
+/// CPU features that one host reports.
+pub const HOST_CPU_FEATURES_MAX: usize = 1_024;
 /// IP addresses that are reported for one guest.
 pub const ADDRESSES_MAX: usize = 16;
 /// Longest time a driver call may take, milliseconds. After that its outcome is unknown: it may have taken effect, or

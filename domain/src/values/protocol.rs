@@ -216,6 +216,8 @@ features! {
         PeerRights,
         /// The rules for places hold for every copy of a VM's data.
         PlacedCopies,
+        /// A new data key does not bring back a client secret that was removed in the meantime.
+        RemovedSecrets,
         /// Rows declare their references, and deletions follow them.
         References,
         /// Each wait for another cluster has a remedy that needs no other cluster.
@@ -226,7 +228,7 @@ features! {
         SpareProofs,
         /// A standby site remembers its takeovers, and responds to each plan with them.
         Takeovers,
-        /// Hosts report the features of their CPUs, and each guest has a memory overhead.
+        /// Hosts report the features of their CPUs, and the most vCPUs and the memory overhead of a guest.
         KvmGuests,
     }
 }

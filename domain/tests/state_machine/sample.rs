@@ -319,7 +319,7 @@ fn provider() -> [ProviderCommand; 11] {
 fn host() -> [HostCommand; 13] {
     let lacks = [Capability::Pause, Capability::Console].into();
     let (host, boot, fence) = (id(1), id(2), fence());
-    let cpus = Cpus { own: "EPYC-1".into(), models: ["x86-64-v2".into()].into() };
+    let cpus = Cpus { own: "EPYC-1".into(), models: ["x86-64-v2".into()].into(), ..Cpus::UNKNOWN };
     let labels = [(name("rack").into(), Some("a".into())), (name("old").into(), None)].into();
     let schedule = Schedule::Draining;
     let free_space = FileSystemUsage { size_mib: 9, free_mib: 8 };

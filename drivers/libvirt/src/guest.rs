@@ -10,6 +10,7 @@ mod cpu;
 pub(crate) mod display;
 pub(crate) mod firmware;
 pub(crate) mod firmware_state;
+mod halt;
 pub(crate) mod process;
 mod screen;
 pub(crate) mod seed;

@@ -5,7 +5,6 @@ use std::{
     net::IpAddr,
     path::PathBuf,
     sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
-    time::Duration,
 };
 
 use anyhow::{Context, Result};
@@ -18,9 +17,9 @@ use domain::{
     vm::{BridgeName, Cpus},
 };
 use drivers::{
-    Adoptable, Backup, Console, Driver, DriverError, ErrorKind, ForeignVm, HaltReason,
-    HostObservation, Inventory, LaunchSpec, Migration, Observation, Orphan, Owner, Pause,
-    Reconfigure, ReleaseRequest, Screen, Transfers, Undelete, Usage,
+    Adoptable, Backup, Console, Driver, DriverError, ErrorKind, ForeignVm, HostObservation,
+    Inventory, LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure,
+    ReleaseRequest, Screen, Transfers, Undelete, Usage,
     guest_access::GuestAccess,
     health::{CheckResult, HealthCheck},
 };
@@ -139,20 +138,6 @@ impl LibvirtHost {
     /// Makes the first connection, so that a wrong URI fails at startup.
     pub(crate) fn listen(&self) -> Result<()> {
         self.host.listen().map_err(|error| anyhow::anyhow!("{error}"))
-    }
-
-    /// Refines a disk error to `HaltReason::NoSpace` if QEMU reports a full disk within 2 s.
-    async fn with_halt_reason(&self, observation: Observation) -> Observation {
-        const TIMEOUT: Duration = Duration::from_secs(2);
-        if observation.halt_reason != Some(HaltReason::DiskError) {
-            return observation;
-        }
-        let vm = observation.vm;
-        let result = self.query_qemu(vm, move |ctx| ctx.lacks_space(vm));
-        match tokio::time::timeout(TIMEOUT, result).await {
-            Ok(Ok(true)) => Observation { halt_reason: Some(HaltReason::NoSpace), ..observation },
-            Ok(Ok(false) | Err(_)) | Err(_) => observation,
-        }
     }
 }
 

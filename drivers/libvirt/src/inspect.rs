@@ -53,6 +53,7 @@ impl CallContext {
                     | HoldReason::Stream
             )
         ) && let Err(error) = self.resume_held_guest(id, record)
+            && let Err(error) = self.end_after_internal_error(id, record, error)
         {
             tracing::warn!(vm = %id, %error, "the guest stays paused until its disks are merged or moved");
         }

@@ -295,7 +295,8 @@ impl CallContext {
                     record.receiving = false;
                     self.records.write(id, &record)?;
                 }
-                domain.resume().map(drop).map_err(|error| self.failed(&error))
+                let resumed = domain.resume().map(drop).map_err(|error| self.failed(&error));
+                resumed.or_else(|error| self.end_after_internal_error(id, &mut record, error))
             }
             ObservedState::Absent
             | ObservedState::Ready

@@ -247,7 +247,9 @@ impl Driver for RemoteDriver {
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {
         let cpus = call!(self.get_cpus(pb::CpusRequest {}))?;
-        Ok(Cpus { own: cpus.own, models: cpus.models.into_iter().collect() })
+        let pb::Cpus { own, models, features, vcpus_max, overhead_mib } = cpus;
+        let (models, features) = (models.into_iter().collect(), features.into_iter().collect());
+        Ok(Cpus { own, models, features, vcpus_max, overhead_mib })
     }
 
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {

@@ -270,8 +270,10 @@ impl Service for DriverService {
     }
 
     async fn get_cpus(&self, _: Request<pb::CpusRequest>) -> Reply<pb::Cpus> {
-        let cpus = self.0.cpus().await?;
-        Ok(Response::new(pb::Cpus { own: cpus.own, models: cpus.models.into_iter().collect() }))
+        let domain::vm::Cpus { own, models, features, vcpus_max, overhead_mib } =
+            self.0.cpus().await?;
+        let (models, features) = (models.into_iter().collect(), features.into_iter().collect());
+        Ok(Response::new(pb::Cpus { own, models, features, vcpus_max, overhead_mib }))
     }
 
     async fn get_addresses(&self, request: Request<pb::AddressesRequest>) -> Reply<pb::Addresses> {
@@ -357,6 +359,10 @@ impl Service for DriverService {
     async fn remove_replica(&self, request: Request<pb::RemoveReplicaRequest>) -> Reply<pb::Done> {
         let pb::RemoveReplicaRequest { vm, replica } = request.into_inner();
         done(self.0.transfers()?.remove_replica(parse_vm(&vm)?, replica).await)
+    }
+
+    async fn release_volume(&self, request: Request<pb::ReleaseVolumeRequest>) -> Reply<pb::Done> {
+        done(super::transfer::serve_release(self.0.transfers()?, request.into_inner()).await)
     }
 
     async fn get_bridges(&self, _: Request<pb::BridgesRequest>) -> Reply<pb::Bridges> {

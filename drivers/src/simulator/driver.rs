@@ -276,7 +276,7 @@ impl Driver for Simulator {
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {
         let models = ["x86-64-v2", "x86-64-v3"].map(str::to_owned);
-        Ok(Cpus { own: "simulated".to_owned(), models: models.into() })
+        Ok(Cpus { own: "simulated".to_owned(), models: models.into(), ..Cpus::UNKNOWN })
     }
 
     /// Routed NICs have their assigned addresses. The others share one that is derived from the VM's id, so it is the

@@ -60,7 +60,7 @@ pub(super) fn propose(moves: &mut Moves, plan: &mut Plan) {
 }
 
 fn missing(moves: &Moves, large: &Mover, host: usize) -> Capacity {
-    moves.allocated(host).plus(large.allocation()).minus(moves.host(host).allocatable())
+    moves.booked(host).plus(large.allocation()).minus(moves.host(host).allocatable())
 }
 
 fn find_room<'a>(moves: &mut Moves<'a>, large: &Mover<'a>, host: usize) -> Option<Room<'a>> {

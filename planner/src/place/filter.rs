@@ -134,7 +134,11 @@ fn capacity(candidate: &Candidate, request: &PlacementRequest) -> Option<String>
     let lacks_space =
         request.state.lacks_free_space(host, request.allocation.disk_mib) && !is_on_host();
     let short = request.allocation.shortage(host.allocatable(), candidate.used);
-    let short = short.or(lacks_space.then_some("free disk space"))?;
+    let lacks_overhead =
+        request.is_new && !request.allocation.fits(host.allocatable(), candidate.booked());
+    let short = short
+        .or(lacks_space.then_some("free disk space"))
+        .or(lacks_overhead.then_some("memory beside the overhead of its guests"))?;
     Some(format!("without enough {short}"))
 }
 

@@ -113,8 +113,13 @@ impl<'a> Moves<'a> {
         self.hosts[host].used
     }
 
+    /// Like [`Moves::allocated`], with the overhead of the guests. Optional moves leave it free.
+    pub(crate) fn booked(&self, host: usize) -> Capacity {
+        self.hosts[host].booked()
+    }
+
     pub(crate) fn free(&self, host: usize) -> Capacity {
-        self.host(host).allocatable().minus(self.allocated(host))
+        self.host(host).allocatable().minus(self.booked(host))
     }
 
     pub(crate) fn has_arrivals(&self, host: usize) -> bool {
@@ -181,6 +186,7 @@ impl<'a> Moves<'a> {
     fn remove(&mut self, mover: &Mover<'a>, host: usize) {
         let candidate = &mut self.hosts[host];
         candidate.used = candidate.used.minus(mover.allocation());
+        candidate.overhead_mib -= u64::from(candidate.host.cpus().overhead_mib);
         if mover.request.fails_over {
             candidate.failover_load = candidate.failover_load.minus(mover.allocation());
         }

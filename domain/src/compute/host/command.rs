@@ -171,13 +171,18 @@ impl ResourceCommand for HostCommand {
             | HostCommand::PoweredOff { .. } => Facts::NODE,
             HostCommand::Away { .. } => Facts::NODE.needs(Feature::Absences),
             HostCommand::Space { .. } => Facts::NODE.needs(Feature::DiskSpace),
+            HostCommand::Capabilities { lacks: named, .. }
+            | HostCommand::OptIns { has: named, .. }
+                if named.contains(&Capability::ReplicaVolumes) =>
+            {
+                Facts::NODE.needs(Feature::ReplicaVolumes)
+            }
             HostCommand::Capabilities { lacks, .. } if lacks.iter().any(|it| it.is_opt_in()) => {
                 Facts::NODE.needs(Feature::Backups)
             }
             HostCommand::OptIns { .. } => Facts::NODE.needs(Feature::Backups),
-            HostCommand::Cpus { .. } | HostCommand::Capabilities { .. } => {
-                Facts::NODE.needs(Feature::Capabilities)
-            }
+            HostCommand::Cpus { cpus, .. } => Facts::NODE.needs(cpus.required_feature()),
+            HostCommand::Capabilities { .. } => Facts::NODE.needs(Feature::Capabilities),
             HostCommand::Power(_, command) => command.facts(),
             HostCommand::Bridges { .. } => Facts::NODE.needs(Feature::Bridges),
             HostCommand::Describe { .. } => Facts::ADMIN.needs(Feature::Descriptions),

@@ -18,7 +18,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     setting::Key,
     table::Resource,
-    vm::BridgeName,
+    vm::{BridgeName, Cpus},
 };
 
 #[doc(hidden)]
@@ -53,16 +53,7 @@ pub fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
             let host = fencing::host_of_caller(draft, host, fence)?;
             space::record(draft, host, space)
         }
-        HostCommand::Cpus { host, fence, cpus } => {
-            let host = fencing::host_of_caller(draft, host, fence)?;
-            if cpus.models.len() > limit::HOST_CPUS_MAX {
-                let message =
-                    format!("a host can have at most {} CPU models", limit::HOST_CPUS_MAX);
-                return Err(Rejected::new(Reason::TooLarge, message));
-            }
-            draft.put(host.with_machine(|machine| machine.cpus = cpus));
-            Ok(())
-        }
+        HostCommand::Cpus { host, fence, cpus } => set_cpus(draft, host, fence, cpus),
         HostCommand::Capabilities { host, fence, mut lacks } => {
             let host = fencing::host_of_caller(draft, host, fence)?;
             lacks.retain(|it| !it.is_opt_in());
@@ -91,6 +82,21 @@ pub fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
         HostCommand::Bridges { host, fence, bridges } => set_bridges(draft, host, fence, bridges),
         HostCommand::Describe { host, description } => describe(draft, host, description),
     }
+}
+
+fn set_cpus(draft: &mut Draft, id: HostId, fence: Fence, cpus: Cpus) -> Result<(), Rejected> {
+    let host = fencing::host_of_caller(draft, id, fence)?;
+    for (what, count, max) in [
+        ("models", cpus.models.len(), limit::HOST_CPUS_MAX),
+        ("features", cpus.features.len(), limit::HOST_CPU_FEATURES_MAX),
+    ] {
+        if count > max {
+            let message = format!("a host can have at most {max} CPU {what}");
+            return Err(Rejected::new(Reason::TooLarge, message));
+        }
+    }
+    draft.put(host.with_machine(|machine| machine.cpus = cpus));
+    Ok(())
 }
 
 fn set_bridges(

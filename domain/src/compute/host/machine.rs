@@ -141,7 +141,22 @@ impl Host {
     /// The CPU models that it offers to guests.
     #[must_use]
     pub fn cpus(&self) -> &Cpus {
-        static UNKNOWN: Cpus = Cpus { own: String::new(), models: BTreeSet::new() };
+        static UNKNOWN: Cpus = Cpus::UNKNOWN;
         self.machine().map_or(&UNKNOWN, |machine| &machine.cpus)
+    }
+
+    /// Returns the report that brings this row in line with the CPUs that its driver has `found`, as far as the protocol
+    /// in force allows. More features than the limit count as unknown.
+    #[must_use]
+    pub fn cpu_report(&self, state: &State, found: Cpus) -> Option<HostCommand> {
+        let cpus = if !state.has(Feature::KvmGuests) {
+            Cpus { own: found.own, models: found.models, ..Cpus::UNKNOWN }
+        } else if found.features.len() > limit::HOST_CPU_FEATURES_MAX {
+            Cpus { features: BTreeSet::new(), ..found }
+        } else {
+            found
+        };
+        let (host, fence) = (self.id, self.fence);
+        (cpus != *self.cpus()).then_some(HostCommand::Cpus { host, fence, cpus })
     }
 }

@@ -33,10 +33,15 @@ impl Machine {
 }
 
 impl Host {
-    /// Returns why one VM cannot have this many vCPUs here, as a phrase for a placement summary. They would wait for each
-    /// other even on an idle host. Without overcommit, the host's capacity already excludes such a VM.
+    /// Returns why one VM cannot have this many vCPUs here, as a phrase for a placement summary. The hypervisor has a
+    /// limit, or they would wait for each other even on an idle host. Without overcommit, the host's capacity already
+    /// excludes the latter.
     #[must_use]
     pub fn vcpu_refusal(&self, vcpus: u32) -> Option<String> {
+        let max = self.cpus().vcpus_max;
+        if max > 0 && vcpus > max {
+            return Some(format!("limited to {max} vCPUs in one VM"));
+        }
         let machine = self.machine().filter(|it| it.cpu_overcommit_percent.is_some())?;
         let is_too_many = u64::from(vcpus) * 1_000 > machine.capacity.cpu_millicores;
         is_too_many.then(|| format!("too small for {vcpus} vCPUs in one VM"))

@@ -7,15 +7,19 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{VmSpec, bridge::bridge_refusal, hardware::firmware_or_tpm_refusal};
-use crate::host::Host;
+use super::{
+    VmSpec,
+    bridge::bridge_refusal,
+    hardware::{firmware_or_tpm_refusal, is_default},
+};
+use crate::{Feature, host::Host};
 
 /// The default model. Intel and AMD processors have supported it since 2011, and Linux distributions require it.
 pub const CPU_DEFAULT: &str = "x86-64-v2";
 /// Exposes all features of the host's CPU, which few other hosts may match.
 pub const CPU_HOST: &str = "host";
 
-/// The CPUs that a host can give its guests.
+/// The CPUs that a host can give its guests, and the limits of its hypervisor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Cpus {
@@ -23,13 +27,52 @@ pub struct Cpus {
     pub own: String,
     /// The levels and models that it can run.
     pub models: BTreeSet<String>,
+    /// The vendor and all features of the host's own CPU. Empty: unknown. Since protocol 7.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub features: BTreeSet<String>,
+    /// Most vCPUs of one guest. 0: no limit is known. Since protocol 7.
+    #[serde(skip_serializing_if = "is_default")]
+    pub vcpus_max: u32,
+    /// The memory that the hypervisor needs for each guest in addition to the guest's own, MiB. Since protocol 7.
+    #[serde(skip_serializing_if = "is_default")]
+    pub overhead_mib: u32,
 }
 
 impl Cpus {
+    /// The report of a driver that knows nothing.
+    pub const UNKNOWN: Cpus = Cpus {
+        own: String::new(),
+        models: BTreeSet::new(),
+        features: BTreeSet::new(),
+        vcpus_max: 0,
+        overhead_mib: 0,
+    };
+
     /// Whether the host reported nothing, as an older driver does.
     #[must_use]
     pub fn is_unknown(&self) -> bool {
         self.own.is_empty() && self.models.is_empty()
+    }
+
+    /// The feature that a report of these values needs.
+    pub(crate) fn required_feature(&self) -> Feature {
+        match self.features.is_empty() && self.vcpus_max == 0 && self.overhead_mib == 0 {
+            true => Feature::Capabilities,
+            false => Feature::KvmGuests,
+        }
+    }
+
+    /// Returns why a guest that has every feature of `source` cannot continue here. Further features do no harm: updates
+    /// of microcode and kernels add them.
+    fn own_refusal(&self, source: &Cpus) -> Option<String> {
+        if self.own == source.own {
+            return None;
+        }
+        if self.features.is_empty() || source.features.is_empty() {
+            return Some("with a different CPU".to_owned());
+        }
+        let missing = source.features.difference(&self.features).next()?;
+        Some(format!("without CPU feature {missing}"))
     }
 }
 
@@ -54,10 +97,7 @@ pub(super) fn model_refusal(spec: &VmSpec, from: Option<&Host>, host: &Host) -> 
         "" if cpus.is_unknown() => None,
         "" => missing_model(CPU_DEFAULT),
         CPU_HOST if cpus.own.is_empty() => Some("of unknown CPU type".to_owned()),
-        CPU_HOST => {
-            let differs = from.is_some_and(|from| from.cpus().own != cpus.own);
-            differs.then(|| "with a different CPU".to_owned())
-        }
+        CPU_HOST => cpus.own_refusal(from?.cpus()),
         model => missing_model(model),
     }
 }

@@ -48,10 +48,14 @@ fn report_cpus(
     host_cpu: &str,
     models: &[&str],
 ) -> Result<(), Rejected> {
-    let fence = world.state.hosts[&id(n)].fence;
     let models = models.iter().map(|model| (*model).to_owned()).collect();
-    let cpus = Cpus { own: host_cpu.to_owned(), models };
-    world.apply_as_node(Command::Host(HostCommand::Cpus { host: id(n), fence, cpus })).map(drop)
+    report_found(world, n, Cpus { own: host_cpu.to_owned(), models, ..Cpus::UNKNOWN })
+}
+
+/// Reports what host `n`'s driver has found, as its node does.
+fn report_found(world: &mut World, n: u128, found: Cpus) -> Result<(), Rejected> {
+    let report = world.state.hosts[&id(n)].cpu_report(&world.state, found).unwrap();
+    world.apply_as_node(Command::Host(report)).map(drop)
 }
 
 /// Proposes a placement and returns whether it was accepted.
@@ -175,14 +179,28 @@ fn incompatible_hardware_options_are_refused() {
     }
 }
 
-/// A guest with the CPU model `host` migrates only to a host with the same CPU.
 #[test]
-fn guest_with_host_cpu_migrates_only_to_the_same_cpu() {
-    // The CPU of the target (host 2), and whether it can be reserved. The source has CPU `a`.
-    for (host_cpu, is_allowed) in [("a", true), ("b", false)] {
-        let mut world = World::new();
-        report_cpus(&mut world, 1, "a", &["x86-64-v2"]).unwrap();
-        report_cpus(&mut world, 2, host_cpu, &["x86-64-v2"]).unwrap();
+fn guest_with_host_cpu_migrates_only_to_a_cpu_with_all_its_features() {
+    // The protocol, the CPUs of source and target, and whether the target can be reserved. A CPU is its id, followed by
+    // its features. Older drivers report none.
+    for (protocol, source, target, is_allowed) in [
+        (7, "a aes", "a aes", true),
+        (7, "a aes", "b aes md-clear", true),
+        (7, "b aes md-clear", "a aes", false),
+        (7, "a aes pku", "b aes md-clear", false),
+        (7, "a", "a aes", true),
+        (7, "a aes", "a", true),
+        (7, "a", "b aes md-clear", false),
+        (7, "a aes", "b", false),
+        (6, "a aes", "a aes", true),
+        (6, "a aes", "b aes md-clear", false),
+    ] {
+        let mut world = World::at_protocol(protocol);
+        for (n, cpu) in [(1, source), (2, target)] {
+            let mut words = cpu.split(' ').map(str::to_owned);
+            let (own, features) = (words.next().unwrap(), words.collect());
+            report_found(&mut world, n, Cpus { own, features, ..Cpus::UNKNOWN }).unwrap();
+        }
         create(&mut world, 1, VmSpec { cpu: "host".to_owned(), ..spec() }).unwrap();
         assert!(place(&mut world, id(1), id(1)));
         report(&mut world, id(1), ObservedState::Ready);
@@ -193,8 +211,47 @@ fn guest_with_host_cpu_migrates_only_to_the_same_cpu() {
         world.apply_as_admin(Command::Vm(migrate)).unwrap();
         let place = PlacementProposal { vm: id(1), instance: id(900), host: id(2) };
         world.apply_as_node(Command::Instance(InstanceCommand::Reserve(vec![place]))).unwrap();
-        assert_eq!(world.state.secondary_of(id(1)).is_some(), is_allowed, "to {host_cpu}");
+        let is_reserved = world.state.secondary_of(id(1)).is_some();
+        assert_eq!(is_reserved, is_allowed, "{protocol}: {source} to {target}");
     }
+}
+
+#[test]
+fn features_and_limits_of_hosts_wait_for_protocol_7() {
+    let old = Cpus { own: "a".to_owned(), ..Cpus::UNKNOWN };
+    for found in [
+        Cpus { features: ["aes".to_owned()].into(), ..old.clone() },
+        Cpus { vcpus_max: 255, ..old.clone() },
+        Cpus { overhead_mib: 64, ..old.clone() },
+    ] {
+        let mut world = World::at_protocol(6);
+        let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
+        let report = Command::Host(HostCommand::Cpus { host, fence, cpus: found.clone() });
+        assert_eq!(report.protocol(), 7);
+        report_found(&mut world, 1, found.clone()).unwrap();
+        assert_eq!(world.state.hosts[&host].cpus(), &old);
+        world.state.protocol_version = 7;
+        report_found(&mut world, 1, found.clone()).unwrap();
+        assert_eq!(world.state.hosts[&host].cpus(), &found);
+    }
+    let mut world = World::new();
+    let features = (0..=limit::HOST_CPU_FEATURES_MAX).map(|n| n.to_string()).collect();
+    report_found(&mut world, 1, Cpus { features, ..old.clone() }).unwrap();
+    assert_eq!(world.state.hosts[&id(1)].cpus(), &old, "too many features count as unknown");
+}
+
+#[test]
+fn vm_gets_no_more_vcpus_than_the_hypervisor_allows() {
+    let mut world = World::new();
+    let models = ["x86-64-v2".to_owned()].into();
+    report_found(&mut world, 1, Cpus { models, vcpus_max: 2, ..Cpus::UNKNOWN }).unwrap();
+    // The VM's id, its vCPUs, the host, and whether that takes it. Host 2 has reported no limit.
+    for (n, vcpus, host, is_allowed) in [(1, 2, 1, true), (2, 3, 1, false), (3, 3, 2, true)] {
+        create(&mut world, n, VmSpec { vcpus, ..spec() }).unwrap();
+        assert_eq!(place(&mut world, id(n), id(host)), is_allowed, "{vcpus} on {host}");
+    }
+    let refused = replace_spec(&mut world, 1, VmSpec { vcpus: 3, ..spec() }).unwrap_err();
+    assert_eq!(refused.message, "the VM is on host h1, which is limited to 2 vCPUs in one VM");
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn smaller_grant(n: u128) -> Command {
 fn rows_of_machines_keep_their_bytes() {
     let mut world = World::at_protocol(5);
     let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
-    let cpus = Cpus { own: "EPYC-1".into(), models: ["x86-64-v2".into()].into() };
+    let cpus = Cpus { own: "EPYC-1".into(), models: ["x86-64-v2".into()].into(), ..Cpus::UNKNOWN };
     let labels = [(name("rack").into(), Some("r1".to_owned()))].into();
     let pools = [(name("shared"), id(5))].into();
     let (drain, draining) = (Some(id(9)), Schedule::Draining);

@@ -4,13 +4,17 @@
 //! generation, so guests can migrate between Intel and AMD. `svm` is disabled, because libvirt's definition of that
 //! model has it and KVM's does not.
 
-use std::ffi::CString;
+use std::{
+    collections::BTreeSet,
+    ffi::{CStr, CString},
+};
 
 use domain::{
     id::Digest,
     vm::{CPU_DEFAULT, CPU_HOST, Cpus},
 };
 use drivers::{DriverError, ErrorKind};
+use roxmltree::Document;
 use serde::{Deserialize, Serialize};
 use virt::{connect::Connect, sys};
 
@@ -21,6 +25,12 @@ const V2_FEATURES: &[&str] = &["cx16", "lahf_lm", "pni", "popcnt", "sse4.1", "ss
 /// Features added to v2. Every v3 processor has `xsaveopt`, and without KVM, Linux hangs if it finds `xsave` alone.
 const V3_FEATURES: &[&str] =
     &["abm", "avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "movbe", "xsave", "xsaveopt"];
+
+/// libvirt refuses more vCPUs unless the guest has an IOMMU, which its definition lacks.
+const VCPUS_MAX: u32 = 255;
+/// The memory of a QEMU process beside its guest's, MiB. `packaging/tests/machine` measures it under KVM. Page tables
+/// grow with the guest, and the host's reserve covers them.
+const OVERHEAD_MIB: u32 = 64;
 
 #[derive(Serialize)]
 #[serde(rename = "cpu")]
@@ -130,18 +140,56 @@ struct HostFeature {
 }
 
 impl CallContext {
-    /// The CPU models that the host can offer to guests.
+    /// The CPUs that the host can offer to guests.
     pub(crate) fn cpus(&self) -> Result<Cpus, DriverError> {
         let connect = self.connect()?;
         let (arch, machine) = (Some("x86_64"), Some(MACHINE));
         let xml = connect.domain_capabilities(None, arch, machine, Some(&self.virt_type), 0);
-        let mut cpus = parse_cpu_models(&xml.map_err(|error| self.failed(&error))?)?;
+        let xml = xml.map_err(|error| self.failed(&error))?;
+        let mut cpus = parse_cpu_models(&xml)?;
+        (cpus.vcpus_max, cpus.overhead_mib) = (VCPUS_MAX, OVERHEAD_MIB);
+        match own_cpu(&xml).and_then(|own| parse_features(&self.expand_cpu(&connect, &own)?)) {
+            Ok(features) => cpus.features = features,
+            Err(error) => {
+                tracing::warn!(%error, "cannot list the CPU's features, so guests with `--cpu host` migrate only to an equal CPU");
+            }
+        }
         for (level, _) in LEVELS {
             if self.supports_cpu(&connect, &Cpu::from_model_name(level))? {
                 cpus.models.insert(level.to_owned());
             }
         }
         Ok(cpus)
+    }
+
+    /// Returns a CPU's definition with all features that can migrate. Otherwise libvirt names only the differences from a
+    /// model, and an update may change that model.
+    #[allow(unsafe_code, reason = "the virt crate does not have this call")]
+    fn expand_cpu(&self, connect: &Connect, cpu: &str) -> Result<String, DriverError> {
+        let text = |text: &str| CString::new(text).map_err(|error| parse_error(&error));
+        let (arch, machine, kind) = (text("x86_64")?, text(MACHINE)?, text(&self.virt_type)?);
+        let cpu = text(cpu)?;
+        // SAFETY: the connection and all strings outlive the call, which keeps none of them. The response is null or
+        // libvirt's allocation, and is freed once.
+        unsafe {
+            let response = sys::virConnectBaselineHypervisorCPU(
+                connect.as_ptr(),
+                std::ptr::null(),
+                arch.as_ptr(),
+                machine.as_ptr(),
+                kind.as_ptr(),
+                &mut cpu.as_ptr(),
+                1,
+                sys::VIR_CONNECT_BASELINE_CPU_EXPAND_FEATURES
+                    | sys::VIR_CONNECT_BASELINE_CPU_MIGRATABLE,
+            );
+            if response.is_null() {
+                return Err(from_libvirt(&virt::error::Error::last_error()));
+            }
+            let expanded = CStr::from_ptr(response).to_string_lossy().into_owned();
+            libc::free(response.cast());
+            Ok(expanded)
+        }
     }
 
     /// Whether guests here can have this CPU.
@@ -200,6 +248,25 @@ fn parse_cpu_models(capabilities: &str) -> Result<Cpus, DriverError> {
     Ok(cpus)
 }
 
+/// The definition of the CPU that `host-model` means, from libvirt's domain capabilities.
+fn own_cpu(capabilities: &str) -> Result<String, DriverError> {
+    let document = Document::parse(capabilities).map_err(|error| parse_error(&error))?;
+    let modes = document.descendants().filter(|it| it.attribute("name") == Some("host-model"));
+    let parts = modes.flat_map(|mode| mode.children()).map(|it| &capabilities[it.range()]);
+    Ok(format!("<cpu>{}</cpu>", parts.collect::<String>()))
+}
+
+/// The features in a CPU's definition. The vendor counts as one, because a guest must keep it too.
+fn parse_features(cpu: &str) -> Result<BTreeSet<String>, DriverError> {
+    let document = Document::parse(cpu).map_err(|error| parse_error(&error))?;
+    let features = document.root_element().children().filter_map(|it| match it.tag_name().name() {
+        "vendor" => it.text(),
+        "feature" if it.attribute("policy") == Some("require") => it.attribute("name"),
+        _ => None,
+    });
+    Ok(features.map(str::to_owned).collect())
+}
+
 fn parse_error(error: &dyn std::fmt::Display) -> DriverError {
     DriverError::new(ErrorKind::Protocol, format!("cannot read the host's CPU models: {error}"))
 }
@@ -250,5 +317,14 @@ mod tests {
             (parse_cpu_models(&text("acpi")).unwrap(), parse_cpu_models(&text("pku")).unwrap());
         assert!(one.own.starts_with("EPYC-") && one.own != other.own, "{one:?} {other:?}");
         assert_eq!(one.models.into_iter().collect::<Vec<_>>(), ["Nehalem"]);
+        let features = parse_features(&own_cpu(&text("pku")).unwrap()).unwrap();
+        assert_eq!(Vec::from_iter(features), ["AMD", "pku"]);
+    }
+
+    #[test]
+    fn disabled_features_are_left_out() {
+        let cpu = "<cpu mode='custom' match='exact'><model fallback='forbid'>Skylake-Server</model>\
+            <vendor>Intel</vendor><feature policy='require' name='aes'/><feature policy='disable' name='hle'/></cpu>";
+        assert_eq!(Vec::from_iter(parse_features(cpu).unwrap()), ["Intel", "aes"]);
     }
 }

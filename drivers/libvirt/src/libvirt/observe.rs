@@ -66,6 +66,8 @@ fn map_state(state: u32, reason: u32, record: &Record) -> DomainState {
         sys::VIR_DOMAIN_PAUSED_IOERROR => Some(HaltReason::DiskError),
         sys::VIR_DOMAIN_PAUSED_WATCHDOG => Some(HaltReason::Watchdog),
         sys::VIR_DOMAIN_PAUSED_CRASHED => Some(HaltReason::Crashed),
+        // libvirt has no reason of its own for this. `with_halt_reason` asks QEMU.
+        sys::VIR_DOMAIN_PAUSED_UNKNOWN => Some(HaltReason::InternalError),
         _ => None,
     };
     let has_shut_down = state == sys::VIR_DOMAIN_SHUTOFF
@@ -145,6 +147,14 @@ mod tests {
                 sys::VIR_DOMAIN_PAUSED_CRASHED,
                 ObservedState::Paused,
                 Some(HaltReason::Crashed),
+                false,
+            ),
+            (
+                &started,
+                paused,
+                sys::VIR_DOMAIN_PAUSED_UNKNOWN,
+                ObservedState::Paused,
+                Some(HaltReason::InternalError),
                 false,
             ),
             (&held, paused, sys::VIR_DOMAIN_PAUSED_USER, ObservedState::Running, None, false),

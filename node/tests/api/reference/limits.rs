@@ -310,6 +310,7 @@ fn rows() -> Vec<(&'static str, String)> {
         ("vCPUs booked on a host, of its CPUs", format_setting(Key::CpuOvercommitPercent)),
         ("disk space booked in a storage pool", format_setting(Key::PoolOvercommitPercent)),
         ("CPU models of a host", format_count(limit::HOST_CPUS_MAX)),
+        ("CPU features of a host", format_count(limit::HOST_CPU_FEATURES_MAX)),
         ("IP addresses of a guest", format_count(limit::ADDRESSES_MAX)),
         ("a call to a driver", format_time(limit::DRIVER_CALL_MS_MAX)),
         ("clock difference between leader and most nodes", format_time(limit::CLOCK_SKEW_MS_MAX)),
