@@ -13,7 +13,7 @@ use domain::{
     Fence,
     disk::{CopyTask, DiskFiles, DiskId, Layer},
     host::{Capability, DiskUsage},
-    id::{PoolId, VmId},
+    id::{PoolId, VmId, VolumeId},
     instance::MigrationEndpoint,
     name::Name,
     operation::Progress,
@@ -255,4 +255,5 @@ instrument! {
     call write_blocks(launch: &LaunchSpec, part: Part, blocks: Blocks) -> ();
     call open_stream(launch: &LaunchSpec, source: Option<Source>) -> PathBuf;
     call remove_replica(vm: VmId, number: u64) -> ();
+    call release_volume(request: &ReleaseRequest, copy: (VolumeId, u64), keep: bool) -> ();
 }

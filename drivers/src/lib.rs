@@ -42,7 +42,7 @@ pub use observation::{
     FOREIGN_MAX, ForeignVm, HaltReason, HostObservation, Inventory, Observation, Usage,
 };
 pub use owner::{ORPHANS_MAX, Orphan, Owner, Ownership, ReleaseRequest};
-pub use transfer::{Blocks, Extent, Part, Transfers};
+pub use transfer::{Blocks, Extent, Part, Transfers, volume_orphan_id};
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -243,7 +243,7 @@ pub trait Driver: Send + Sync + 'static {
             Capability::Disks => self.reconfiguring().is_err(),
             Capability::Screen => self.screen().is_err(),
             Capability::Backup => self.backup().is_err(),
-            Capability::Replicas => self.transfers().is_err(),
+            Capability::Replicas | Capability::ReplicaVolumes => self.transfers().is_err(),
             Capability::Undelete => self.undelete().is_err(),
             Capability::MigrateLayers => !self.migration().is_ok_and(Migration::sends_layers),
             Capability::Rebuild => !self.reconfiguring().is_ok_and(Reconfigure::rebuilds),

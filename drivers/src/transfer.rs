@@ -13,11 +13,11 @@ use std::{fmt, path::PathBuf, str::FromStr};
 use async_trait::async_trait;
 use domain::{
     disk::{DiskId, Layer},
-    id::VmId,
+    id::{Digest, VmId, VolumeId},
     replica::Transfer,
 };
 
-use crate::{DriverError, LaunchSpec, stream::Source};
+use crate::{DriverError, LaunchSpec, ReleaseRequest, stream::Source};
 
 /// Copies disks for replicas, standbys, and migrations to other clusters and clouds.
 ///
@@ -51,6 +51,15 @@ pub trait Transfers: Send + Sync {
     /// Deletes the replica with this number. Succeeds if it is already missing.
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError>;
 
+    /// Deletes a numbered copy of a volume on this host, or with `keep` makes it orphaned disks of the request's VM.
+    /// Succeeds if it is already missing, and fails while a guest has it open.
+    async fn release_volume(
+        &self,
+        request: &ReleaseRequest,
+        copy: (VolumeId, u64),
+        keep: bool,
+    ) -> Result<(), DriverError>;
+
     /// Returns the blocks from `offset` on in which the snapshot `until` differs from `since`, or from the image if that
     /// is [`Layer::FIRST`], or from an empty disk if the two are equal. They take at most 900 KiB.
     /// The firmware's state is the present one, as a single extent.
@@ -77,6 +86,14 @@ pub trait Transfers: Send + Sync {
         launch: &LaunchSpec,
         source: Option<Source>,
     ) -> Result<PathBuf, DriverError>;
+}
+
+/// The id of the orphaned disks with a copy of a volume. It has the format of [`orphan_id`](crate::owner::orphan_id).
+#[must_use]
+pub fn volume_orphan_id(vm: VmId, (volume, copy): (VolumeId, u64)) -> String {
+    let hash = Digest::sha256(format!("{volume}.{copy}").as_bytes());
+    let number = hash.as_bytes()[..6].iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
+    format!("{vm}.{number}")
 }
 
 /// A part of a VM that holds its guest's data.

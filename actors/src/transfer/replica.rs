@@ -61,15 +61,19 @@ pub(super) async fn write(
     let Header { vm, to, transfer, revision } =
         codec::decode(&chunk.header).map_err(interrupted)?;
     let view = store.read(Consistency::AtLeast(revision)).await.map_err(interrupted)?;
+    // Fetching the image can take long, so the transfer is checked against a later state.
+    launch_with_image(store, images, &view.state, vm).await?;
+    let view = store.view();
     let state = &view.state;
     let host = hosts.iter().find(|host| host.id == to && !host.is_suspended());
     let host = host.filter(|host| host_if_leased(store, state, host).is_some());
     let host = host.ok_or_else(|| interrupted("the receiving host is unreachable"))?;
-    let is_wanted = state.rescue_transfer(vm) == Some((transfer, to))
-        || state
-            .replicas
-            .get(&vm)
-            .is_some_and(|row| row.transfers_to(state, to).contains(&transfer));
+    let is_wanted =
+        state.rescue_transfers(vm).is_some_and(|(all, host)| host == to && all.contains(&transfer))
+            || state
+                .replicas
+                .get(&vm)
+                .is_some_and(|row| row.transfers_to(state, to).contains(&transfer));
     if !is_wanted {
         return Err(interrupted("the transfer was cancelled"));
     }

@@ -1,4 +1,4 @@
-//! Replicas: a copy of a VM's own disks on another host, from which the VM restarts when its host is lost.
+//! Replicas: a copy of a VM's disks and volumes on another host, from which the VM restarts when its host is lost.
 //!
 //! ```text
 //!  Begin ─► the host begins a layer ─► the changes below it are sent ─► Complete: the previous layer may be merged
@@ -12,11 +12,13 @@ mod failover;
 mod lifecycle;
 mod status;
 mod update;
+mod volumes;
 
 pub use command::{ReplicaCommand, TransferFailure};
 pub(crate) use failover::{failover_obstacle, host_refusal, take_over};
 pub(crate) use lifecycle::{discard, host_removed, reconcile};
 pub use status::{ReplicaState, ReplicaStatus};
+pub use volumes::{ReplicaVolume, VolumeCopy};
 
 use std::sync::Arc;
 
@@ -26,7 +28,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Fence, Revision, State,
     disk::Layer,
-    id::{HostId, VmId},
+    id::{HostId, VmId, VolumeId},
     name::Name,
     table::{Resource, identify},
     vm::VmSpec,
@@ -72,6 +74,12 @@ pub struct Replica {
     pub unused: Vec<ReplicaCopy>,
     /// The entry that changed it last.
     pub revision: Revision,
+    /// Files of volumes that nothing uses any more, until their host has released them. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unused_volumes: Vec<VolumeCopy>,
+    /// The host that the last failover has left, until there is a replica again. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub old_host: Option<HostId>,
 }
 
 /// The files of a replica.
@@ -100,6 +108,9 @@ pub struct Checkpoint {
     pub taken: Moment,
     /// Whether the VM has been stopped or paused ever since, so that the checkpoint does not age.
     pub is_unchanged: bool,
+    /// The volumes that come with it. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub volumes: Vec<ReplicaVolume>,
 }
 
 /// A time on both clocks. Lease time stops without a leader, and wall time can go back.
@@ -160,8 +171,15 @@ pub struct Transfer {
     pub until: Layer,
     /// The layer of the update or rescue that it is a part of. A receiver refuses one that is lower than the last.
     pub goal: Layer,
-    /// The number of the receiving replica. `None` for a rescue, which sends orphaned disks to the VM's own.
+    /// The number of the receiving replica, or of the volume's copy. `None` for a rescue, which sends orphaned disks to
+    /// those that the VM uses.
     pub replica: Option<u64>,
+    /// The volume that is sent. `None`: the VM's own disks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub volume: Option<VolumeId>,
+    /// Whether the receiver may take the blocks that it finds in the VM's orphaned disks.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reuse: bool,
 }
 
 impl Moment {
@@ -203,7 +221,8 @@ impl Replica {
     fn hosts(&self) -> impl Iterator<Item = HostId> {
         let copies =
             self.checkpoints().map(|it| &it.copy).chain(&self.promoted).chain(&self.unused);
-        copies.map(|copy| copy.host).chain(self.rescue.iter().map(|it| it.host))
+        let volumes = self.unused_volumes.iter().map(|it| it.host);
+        copies.map(|copy| copy.host).chain(self.rescue.iter().map(|it| it.host)).chain(volumes)
     }
 }
 

@@ -1,14 +1,16 @@
 //! Copies disks for replicas, standbys, and migrations to other clusters and clouds. It sends the differences between two
 //! frozen states of a VM's disks, and stores those that others send.
 //!
-//! A replica is a directory of ordinary layers, `replicas/VM.NUMBER`, so one rename makes it the VM's disks. Only the
-//! guest's data travels. The receiver writes all qcow2 metadata itself.
+//! A replica is a directory of ordinary layers, `replicas/VM.NUMBER`, so one rename makes it the VM's disks. Its volumes
+//! are numbered copies among the host's volumes. Only the guest's data travels. The receiver writes all qcow2 metadata
+//! itself.
 
 mod allocation;
 mod blocks;
 mod differences;
 mod export;
 mod message;
+mod orphans;
 mod promote;
 mod receive;
 mod send;
@@ -24,12 +26,24 @@ use std::{
 };
 
 use async_trait::async_trait;
-use domain::{disk::Layer, id::VmId, image::FileKind, replica::Transfer};
-use drivers::{Blocks, DriverError, ErrorKind, LaunchSpec, Part, Transfers, stream::Source};
+use domain::{
+    disk::{AttachedVolume, Layer},
+    id::{VmId, VolumeId},
+    image::FileKind,
+    replica::Transfer,
+};
+use drivers::{
+    Blocks, DriverError, ErrorKind, LaunchSpec, Part, ReleaseRequest, Transfers,
+    pool::volume_directory, stream::Source,
+};
 
 use crate::{
     calls::CallKind,
-    disk::{disk_space::file_system_space, in_use::is_shared_with_clone, layer::Disk},
+    disk::{
+        self, disk_space::file_system_space, in_use::is_shared_with_clone, layer::Disk,
+        reconcile::sync, volume::FIRST_FILE,
+    },
+    guest::firmware::nvram_name,
     host::{CallContext, LibvirtHost, lock},
     instance_locks::InstanceLocks,
     libvirt::error::io,
@@ -52,6 +66,8 @@ const DISK_IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A VM, and whether the transfer is a rescue.
 type TransferKey = (VmId, bool);
+/// A VM, one of its volumes or its own disks, and the number of their replica.
+type ReplicaKey = (VmId, Option<VolumeId>, u64);
 
 /// Files that stay open between the calls of a transfer. The processes that have them open hold off merges.
 #[derive(Default)]
@@ -60,6 +76,8 @@ pub(crate) struct OpenTransfers {
     writers: Mutex<BTreeMap<TransferKey, (Instant, Writer)>>,
     /// The disks to which another cluster writes.
     disks: Mutex<BTreeMap<VmId, (Instant, OpenDisk)>>,
+    /// The replicas that were removed or promoted. A delayed call must not create them again.
+    ended: Mutex<BTreeMap<ReplicaKey, (Instant, ())>>,
     /// Serialises the changes to each VM's replicas. Taken after the instance's lock.
     locks: InstanceLocks,
     /// Held by each end of a live migration between clusters.
@@ -79,6 +97,7 @@ impl OpenTransfers {
         }
         close(&self.senders, IDLE_TIMEOUT);
         close(&self.writers, IDLE_TIMEOUT);
+        close(&self.ended, IDLE_TIMEOUT);
         close(&self.disks, DISK_IDLE_TIMEOUT);
     }
 
@@ -86,9 +105,31 @@ impl OpenTransfers {
         self.streams.try_take(vm).is_none()
     }
 
+    /// Closes the VM's incoming file, and refuses further chunks for this replica.
+    fn end(&self, key: ReplicaKey) {
+        drop(self.take_writer((key.0, false)));
+        lock(&self.ended).insert(key, (Instant::now(), ()));
+    }
+
     fn take_writer(&self, key: TransferKey) -> Option<Writer> {
         lock(&self.writers).remove(&key).map(|(_, writer)| writer)
     }
+}
+
+fn attachment(launch: &LaunchSpec, id: VolumeId) -> Result<&AttachedVolume, DriverError> {
+    let found = launch.disks.volumes.iter().find(|it| it.volume == id);
+    found.ok_or_else(|| missing(launch, Part::Disk(domain::disk::DiskId::Volume(id))))
+}
+
+/// The disks of a transfer in a directory: one volume, or the VM's own.
+fn disks_in(
+    launch: &LaunchSpec,
+    volume: Option<VolumeId>,
+    directory: &Path,
+) -> Result<Vec<Disk>, DriverError> {
+    let Some(id) = volume else { return Ok(disk::own_disks(launch, directory)) };
+    let AttachedVolume { since, earlier_layers: earlier, .. } = attachment(launch, id)?.clone();
+    Ok(vec![Disk { first: directory.join(FIRST_FILE), since, earlier }])
 }
 
 /// The image's disk, if it backs the disk at this position.
@@ -98,6 +139,12 @@ fn image_of(
 ) -> Result<Option<(&Path, FileKind)>, DriverError> {
     let image = launch.image_file(&[FileKind::Qcow2, FileKind::Raw]).map_err(retry_if_missing)?;
     Ok(image.filter(|_| position == 0))
+}
+
+/// The file name of the UEFI variables, if they come with this transfer.
+fn firmware_name(launch: &LaunchSpec, transfer: Transfer) -> Option<&'static str> {
+    nvram_name(launch.spec.firmware)
+        .filter(|_| transfer.replica.is_some() && transfer.volume.is_none())
 }
 
 /// In a transfer, `NotFound` is reserved for missing layers.
@@ -184,15 +231,27 @@ impl Transfers for LibvirtHost {
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {
         let held = self.host.transfers.locks.take(vm).await;
         let remove = move |ctx: &CallContext| {
-            drop(ctx.transfers.take_writer((vm, false)));
-            match std::fs::remove_dir_all(ctx.replica_directory(vm, number)) {
-                Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                    Err(io("the replica")(error))
-                }
-                Ok(()) | Err(_) => Ok(()),
+            ctx.transfers.end((vm, None, number));
+            let directory = ctx.replica_directory(vm, number);
+            match std::fs::remove_dir_all(&directory) {
+                Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
+                Err(error) => Err(io("the replica")(error)),
+                // The state forgets the replica, so it must not come back after a power loss.
+                Ok(()) => directory.parent().map_or(Ok(()), sync),
             }
         };
         self.call(CallKind::Transfer, Some(held), remove).await
+    }
+
+    async fn release_volume(
+        &self,
+        request: &ReleaseRequest,
+        copy: (VolumeId, u64),
+        keep: bool,
+    ) -> Result<(), DriverError> {
+        let (held, request) = (self.host.transfers.locks.take(request.vm).await, request.clone());
+        let release = move |ctx: &CallContext| ctx.release_volume(&request, copy, keep);
+        self.call(CallKind::Transfer, Some(held), release).await
     }
 }
 
@@ -206,13 +265,16 @@ impl CallContext {
     }
 
     fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        for disk in self.own_disks(launch)? {
+        let mut disks = self.own_disks(launch)?;
+        for volume in launch.disks.volumes.iter().filter(|it| !it.read_only) {
+            disks.push(self.volume(launch, volume)?);
+        }
+        for disk in disks {
             disk.top_file()?;
             let stack = disk.stack()?;
             let is_shared = |layer| is_shared_with_clone(&disk.file(layer));
-            let message = if stack.cleanup_steps(&launch.disks.kept_layers, is_shared).len()
-                >= UNMERGED_MAX
-            {
+            let kept = disk.kept_layers(&launch.disks.kept_layers);
+            let message = if stack.cleanup_steps(&kept, is_shared).len() >= UNMERGED_MAX {
                 "the VM's layers must be merged first, which waits while a backup reads them"
             } else if stack.chain(stack.top().unwrap_or_default()).count() >= CHAIN_MAX {
                 "the VM's disks have too many layers; delete snapshots"
@@ -239,17 +301,24 @@ impl CallContext {
         chunk: &[u8],
     ) -> Result<Option<Vec<u8>>, DriverError> {
         let key = (launch.vm, transfer.replica.is_none());
+        if let Some(number) = transfer.replica
+            && lock(&self.transfers.ended).contains_key(&(launch.vm, transfer.volume, number))
+        {
+            return Err(DriverError::new(ErrorKind::Fenced, "the replica was removed or promoted"));
+        }
         let writer = self.transfers.take_writer(key);
         ensure_free_space(&self.instances_dir)?;
-        let directory = match transfer.replica {
-            Some(number) => self.replica_directory(launch.vm, number),
-            None => {
-                self.settle_for_transfer(launch)?;
-                self.disk_directory(launch)?
-            }
+        if transfer.replica.is_none() {
+            self.settle_for_transfer(launch)?;
+        }
+        let directory = match (transfer.replica, transfer.volume) {
+            (Some(number), None) => self.replica_directory(launch.vm, number),
+            (Some(copy), Some(id)) => volume_directory(self.state_directory(), id, copy),
+            (None, None) => self.disk_directory(launch)?,
+            (None, Some(id)) => self.files_directory(&attachment(launch, id)?.files())?,
         };
-        let mut receiver =
-            Receiver { launch, transfer, directory, sockets: self.socket_directory(), writer };
+        let (sockets, orphans) = (self.socket_directory(), self.orphans_directory());
+        let mut receiver = Receiver { launch, transfer, directory, sockets, orphans, writer };
         let cursor = receiver.receive(chunk)?;
         if let Some(writer) = receiver.writer {
             lock(&self.transfers.writers).insert(key, (Instant::now(), writer));

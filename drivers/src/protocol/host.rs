@@ -104,7 +104,8 @@ pub(super) const fn read_usage(usage: &pb::Usage) -> Usage {
 #[cfg(test)]
 mod tests {
     use Capability::{
-        Backup, GuestAccess, MigrateLayers, Networks, Pause, Rebuild, Replicas, Undelete,
+        Backup, GuestAccess, MigrateLayers, Networks, Pause, Rebuild, ReplicaVolumes, Replicas,
+        Undelete,
     };
 
     use super::*;
@@ -121,12 +122,30 @@ mod tests {
         check(
             &[],
             &[],
-            &[Backup, Undelete, MigrateLayers, Rebuild, GuestAccess, Networks, Replicas],
+            &[
+                Backup,
+                Undelete,
+                MigrateLayers,
+                Rebuild,
+                GuestAccess,
+                Networks,
+                Replicas,
+                ReplicaVolumes,
+            ],
         );
         check(
             &["pause"],
             &["backup"],
-            &[Pause, Undelete, MigrateLayers, Rebuild, GuestAccess, Networks, Replicas],
+            &[
+                Pause,
+                Undelete,
+                MigrateLayers,
+                Rebuild,
+                GuestAccess,
+                Networks,
+                Replicas,
+                ReplicaVolumes,
+            ],
         );
         let all = [
             "backup",
@@ -136,13 +155,23 @@ mod tests {
             "guest_access",
             "networks",
             "replicas",
+            "replica_volumes",
             "unknown",
         ];
         check(&["unknown"], &all, &[]);
         check(
             &["pause", "backup"],
             &["pause", "backup", "undelete"],
-            &[Pause, Backup, MigrateLayers, Rebuild, GuestAccess, Networks, Replicas],
+            &[
+                Pause,
+                Backup,
+                MigrateLayers,
+                Rebuild,
+                GuestAccess,
+                Networks,
+                Replicas,
+                ReplicaVolumes,
+            ],
         );
     }
 }

@@ -3,8 +3,10 @@
 use domain::{disk::Layer, remote::Live, replica::Transfer};
 use proto::driver as pb;
 
-use super::{path_text, protocol_error, read_launch, write_launch};
-use crate::{Blocks, DriverError, Extent, LaunchSpec, Part, Transfers, stream::Source};
+use super::{parse_vm, path_text, protocol_error, read_launch, write_launch};
+use crate::{
+    Blocks, DriverError, Extent, LaunchSpec, Part, ReleaseRequest, Transfers, stream::Source,
+};
 
 pub(super) fn write_transfer(
     launch: &LaunchSpec,
@@ -13,15 +15,28 @@ pub(super) fn write_transfer(
 ) -> pb::Transfer {
     let [since, until, goal] = [transfer.since, transfer.until, transfer.goal].map(Layer::as_u64);
     let order = Some(write_launch(launch));
-    pb::Transfer { order, since, until, goal, replica: transfer.replica, data: data.into() }
+    let Transfer { replica, reuse, .. } = transfer;
+    let volume = transfer.volume.map(|id| id.to_string());
+    pb::Transfer { order, since, until, goal, replica, data: data.into(), volume, reuse }
 }
 
 pub(super) fn read_transfer(
     message: pb::Transfer,
 ) -> Result<(LaunchSpec, Transfer, Vec<u8>), DriverError> {
     let [since, until, goal] = [message.since, message.until, message.goal].map(Layer::from_u64);
-    let transfer = Transfer { since, until, goal, replica: message.replica };
+    let volume = message.volume.map(|id| id.parse()).transpose().map_err(protocol_error)?;
+    let transfer =
+        Transfer { since, until, goal, replica: message.replica, volume, reuse: message.reuse };
     Ok((read_launch(&message.order.unwrap_or_default())?, transfer, message.data.into()))
+}
+
+pub(super) async fn serve_release(
+    driver: &dyn Transfers,
+    request: pb::ReleaseVolumeRequest,
+) -> Result<(), DriverError> {
+    let pb::ReleaseVolumeRequest { vm, project, name, reason, volume, copy, keep } = request;
+    let request = ReleaseRequest { vm: parse_vm(&vm)?, project, name, reason };
+    driver.release_volume(&request, (volume.parse().map_err(protocol_error)?, copy), keep).await
 }
 
 pub(super) fn write_blocks(Blocks { extents, data, next }: Blocks) -> pb::Blocks {

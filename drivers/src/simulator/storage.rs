@@ -158,7 +158,7 @@ impl HostState {
         self.persist_orphans();
     }
 
-    fn persist_orphans(&self) {
+    pub(super) fn persist_orphans(&self) {
         if let Some(records) = &self.records {
             abort_on_error(records.write_orphans(&self.orphans));
         }

@@ -6,7 +6,12 @@ use std::{
 };
 
 use async_trait::async_trait;
-use domain::{disk::Layer, id::VmId, replica::Transfer};
+use domain::{
+    disk::Layer,
+    id::{VmId, VolumeId},
+    replica::Transfer,
+};
+use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -14,7 +19,8 @@ use super::{
     world::{HostState, abort_on_error},
 };
 use crate::{
-    Backup, Blocks, DriverError, ErrorKind, Extent, LaunchSpec, Part, Transfers, stream::Source,
+    Backup, Blocks, DriverError, ErrorKind, Extent, LaunchSpec, Orphan, Part, ReleaseRequest,
+    Transfers, stream::Source, volume_orphan_id,
 };
 
 /// The kernel argument with the MiB that a simulated guest writes to each layer.
@@ -23,10 +29,15 @@ const WRITES_ARGUMENT: &str = "simulate.layer_mib=";
 /// A host's replicas, by VM and number.
 pub(super) type StoredReplicas = BTreeMap<VmId, BTreeMap<u64, StoredReplica>>;
 
+/// The key of a volume's copy among the replicas. Volumes can share a copy number.
+fn volume_key(volume: VolumeId, copy: u64) -> u64 {
+    copy ^ volume.into_untyped_uuid().as_u64_pair().1.rotate_left(32)
+}
+
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct StoredReplica {
     /// The checkpoints and snapshots that it has.
-    layers: BTreeSet<Layer>,
+    pub(super) layers: BTreeSet<Layer>,
     /// The highest [`Transfer::goal`] so far.
     goal: Layer,
     /// The received chunks of the unfinished transfer, 1 MiB each.
@@ -74,8 +85,13 @@ impl Transfers for Simulator {
             (None, None) => return Err(missing("the orphaned disks")),
             (Some(_), None) => return busy("the VM is not on this host"),
             (Some(_), Some(domain)) => {
-                let exists = |layer| layer == Layer::FIRST || domain.layers.contains(&layer);
-                if !(exists(transfer.since) && exists(transfer.until)) {
+                let earlier = |layer: &Layer| {
+                    launch.disks.volumes.iter().any(|it| it.earlier_layers.contains(layer))
+                };
+                let exists = |layer: &Layer| {
+                    *layer == Layer::FIRST || domain.layers.contains(layer) || earlier(layer)
+                };
+                if !(exists(&transfer.since) && exists(&transfer.until)) {
                     return Err(missing("a layer of the VM"));
                 }
             }
@@ -103,6 +119,7 @@ impl Transfers for Simulator {
             }
             return Ok(chunk.is_empty().then(|| vec![0]));
         };
+        let number = transfer.volume.map_or(number, |volume| volume_key(volume, number));
         let replica = state.replicas.entry(launch.vm).or_default().entry(number).or_default();
         let cursor = replica.receive(launch, transfer, &chunk)?;
         if cursor.is_none() {
@@ -163,6 +180,24 @@ impl Transfers for Simulator {
         lock(&self.shared.state).remove_replica(vm, number);
         Ok(())
     }
+
+    async fn release_volume(
+        &self,
+        request: &ReleaseRequest,
+        copy: (VolumeId, u64),
+        keep: bool,
+    ) -> Result<(), DriverError> {
+        let ReleaseRequest { vm, project, name, reason } = request.clone();
+        let (mut state, id) = (lock(&self.shared.state), volume_orphan_id(vm, copy));
+        if keep {
+            let orphan =
+                Orphan { id, vm: vm.to_string(), project, name, reason, ..Orphan::default() };
+            state.orphans.insert(orphan.id.clone(), orphan);
+            state.persist_orphans();
+        }
+        state.remove_replica(vm, volume_key(copy.0, copy.1));
+        Ok(())
+    }
 }
 
 impl StoredReplica {
@@ -201,13 +236,19 @@ impl HostState {
         let Some((number, rollback)) = launch.disks.replica.zip(launch.disks.rollback) else {
             return Ok(());
         };
-        let replica = self.replicas.get(&launch.vm).and_then(|all| all.get(&number));
-        if replica.is_some_and(|it| it.layers.contains(&rollback.to)) {
+        let volumes = launch.disks.volumes.iter().filter(|it| it.since < rollback.to);
+        let numbers: Vec<u64> =
+            volumes.map(|it| volume_key(it.volume, it.copy)).chain([number]).collect();
+        let has_checkpoint = |number| {
+            let replica = self.replicas.get(&launch.vm).and_then(|all| all.get(number));
+            replica.is_some_and(|it| it.layers.contains(&rollback.to))
+        };
+        if numbers.iter().all(has_checkpoint) {
             let domain = super::Domain { is_written: true, ..super::Domain::new(launch) };
             self.domains.insert(launch.vm, domain);
             // The instance is stored first, so that a crash in between loses nothing.
             self.persist(launch.vm, Some(launch.fence));
-            self.remove_replica(launch.vm, number);
+            numbers.into_iter().for_each(|number| self.remove_replica(launch.vm, number));
         } else if !self.domains.contains_key(&launch.vm) {
             return Err(DriverError::new(ErrorKind::Permanent, "this host lacks the VM's replica"));
         }

@@ -46,6 +46,8 @@ enum Job {
     Rescue,
     /// Removes the unused replica with this number.
     Remove(u64),
+    /// Removes the unused files of volumes, or makes them orphaned disks.
+    ReleaseVolumes,
 }
 
 impl PeriodicTask for Replicas {
@@ -123,8 +125,11 @@ fn plan(state: &State, hosts: &[HostId]) -> (Vec<JobKey>, Vec<VmId>) {
             jobs.extend(
                 unused.map(|ReplicaCopy { number, .. }| (host, row.vm, Job::Remove(*number))),
             );
+            if row.unused_volumes.iter().any(|it| it.host == host) {
+                jobs.push((host, row.vm, Job::ReleaseVolumes));
+            }
             let has_orphan = row.rescue.as_ref().is_some_and(|it| it.host == host);
-            if has_orphan && state.rescue_transfer(row.vm).is_some() {
+            if has_orphan && state.rescue_transfers(row.vm).is_some() {
                 jobs.push((host, row.vm, Job::Rescue));
             }
         }
@@ -141,6 +146,7 @@ fn update_job(state: &State, vm: &Vm) -> Option<Job> {
     let is_migrating = state.secondary_of(vm.id).is_some_and(|it| it.role == Role::Incoming);
     if vm.deleting
         || is_migrating
+        || state.awaits_old_host(vm)
         || vm.copies.moving.is_some()
         || state.replica_obstacle(vm).is_some()
     {

@@ -1,7 +1,7 @@
 //! The desired state of a VM's disks apart from its spec: snapshots, volumes and a rollback. Drivers receive it
 //! together with the spec.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
@@ -200,6 +200,11 @@ impl State {
         let mut all: Vec<_> = self.volumes_of(vm).filter_map(attached).collect();
         all.retain(|(attached, _)| attached.detach_change.is_none() && includes(*attached));
         all.sort_by_key(|(attached, row)| (attached.since, row.id));
+        let earlier_layers = |volume, since| {
+            let sent = self.replicas.get(&vm).into_iter().flat_map(|row| row.sent_layers(volume));
+            let layers: BTreeSet<Layer> = self.kept_layers_of(volume).chain(sent).collect();
+            layers.range(..=since).copied().collect()
+        };
         let attached_volumes =
             |(Attachment { since, .. }, row): (Attachment, Arc<Volume>)| AttachedVolume {
                 volume: row.id,
@@ -209,10 +214,7 @@ impl State {
                 pivot_target: row.copies.pivot_target(DiskOwner::Volume(row.id)),
                 created: row.created,
                 since,
-                earlier_layers: self
-                    .kept_layers_of(row.id)
-                    .filter(|layer| *layer <= since)
-                    .collect(),
+                earlier_layers: earlier_layers(row.id, since),
                 read_only: row.read_only,
             };
         all.into_iter().map(attached_volumes).collect()

@@ -51,6 +51,14 @@ pub(crate) fn move_destination(
         // The copy would be blocked behind that change.
         return Err(refuse(&format!("an earlier disk change keeps failing: {reason}")));
     }
+    if vm.spec.restarts_from_replica()
+        && state.volumes_of(vm.id).any(|it| state.can_replicate_volume(it))
+    {
+        return Err(refuse(
+            "the VM restarts from its replica, which needs its disks and volumes on its host; set its failover to \
+             stay while you move all of them",
+        ));
+    }
     let place = match &pool {
         None if vm.spec.failover.is_enabled() => {
             return Err(refuse(

@@ -51,6 +51,8 @@ pub enum Capability {
     Networks,
     /// Send and store replicas of disks, and start a VM from one.
     Replicas,
+    /// Replicate volumes, and take the blocks of a new replica from orphaned disks. Since protocol 7.
+    ReplicaVolumes,
 }
 
 variants!(Capability: as_str, ALL);
@@ -68,6 +70,7 @@ impl Capability {
                 | Capability::GuestAccess
                 | Capability::Networks
                 | Capability::Replicas
+                | Capability::ReplicaVolumes
         )
     }
 
@@ -94,6 +97,7 @@ impl Capability {
             Capability::GuestAccess => "reaches neither the agent nor the SSH server of guests",
             Capability::Networks => "has neither networks across hosts nor VLANs; use a bridge",
             Capability::Replicas => "cannot replicate disks; use a pool or backups",
+            Capability::ReplicaVolumes => "cannot replicate volumes; upgrade it, or use a pool",
             Capability::Rebuild => "cannot rebuild VMs; create a new one",
             Capability::Undelete => "cannot keep the disks of deleted VMs",
             Capability::MigrateLayers => {
@@ -124,7 +128,10 @@ impl Host {
         let (host, fence) = (self.id, self.fence);
         let lacks: BTreeSet<_> = missing.iter().copied().filter(|it| !it.is_opt_in()).collect();
         let has = Capability::ALL.into_iter().filter(|it| it.is_opt_in() && !missing.contains(it));
-        let has: BTreeSet<_> = has.collect();
+        let is_known = |it: &Capability| {
+            *it != Capability::ReplicaVolumes || state.has(Feature::ReplicaVolumes)
+        };
+        let has: BTreeSet<_> = has.filter(is_known).collect();
         let mut reports = Vec::new();
         if lacks != self.lacks {
             reports.push(HostCommand::Capabilities { host, fence, lacks });

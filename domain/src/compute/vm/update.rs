@@ -136,7 +136,11 @@ fn can_reconfigure(state: &State, vm: &Vm, spec: &VmSpec) -> bool {
 
 /// Refuses a failover mode under which a failover would lose the VM's data.
 fn check_failover_mode(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
-    let volume = state.volumes_of(vm.id).find(|volume| volume.host_allocation().is_some());
+    let takes_volumes = spec.restarts_from_replica()
+        && state.host_of(vm).is_some_and(|host| host.supports(Capability::ReplicaVolumes));
+    let unreplicated =
+        || state.volumes_of(vm.id).filter(|it| !(takes_volumes && state.can_replicate_volume(it)));
+    let volume = unreplicated().find(|volume| volume.host_allocation().is_some());
     let message = match (spec.failover, volume) {
         (Failover::Stay, _) => return Ok(()),
         (Failover::Rebuild | Failover::Restart, Some(volume)) => {
@@ -161,7 +165,7 @@ fn check_failover_mode(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Reje
             "that would delete its replica, which may be the last copy of its disks; use restart, or remove the \
              replica's host if that is gone too".to_owned()
         }
-        (Failover::Restart, None) if state.would_replicate(&vm.project, spec) && state.volumes_of(vm.id).next().is_some() => {
+        (Failover::Restart, None) if state.would_replicate(&vm.project, spec) && unreplicated().next().is_some() => {
             "it has volumes, which are not replicated; detach them, or move its disks to a pool".to_owned()
         }
         (Failover::Rebuild, None) if vm.origin.is_some() => {

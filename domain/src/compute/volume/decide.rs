@@ -233,7 +233,7 @@ pub(crate) fn placed_for(
     if volume.read_only {
         host.require(Capability::Backup)?;
     }
-    let place = place(volume, vm, host)?;
+    let place = place(state, volume, vm, host)?;
     vm::ensure_disks_allowed(state, vm, place)?;
     let placed = Volume { place: Some(place), ..volume.clone() };
     ensure_fits(state, host, volume, &placed)?;
@@ -241,14 +241,20 @@ pub(crate) fn placed_for(
 }
 
 /// Where the volume is stored if it is attached to this VM on this host.
-fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<DiskPlace, Rejected> {
+fn place(state: &State, volume: &Volume, vm: &Vm, host: &Host) -> Result<DiskPlace, Rejected> {
     let refuse = |reason: String| {
         let message = format!("VM {} cannot use volume {}: {reason}", vm.name, volume.name);
         Err(Rejected::new(Reason::HostUnfit, message))
     };
-    if vm.spec.restarts_from_replica() {
-        let reason = "the VM restarts from its replica, and volumes are not replicated; move its disks to a pool";
-        return refuse(reason.to_owned());
+    let is_replicated = vm.spec.restarts_from_replica();
+    if is_replicated && !state.can_replicate_volume(volume) {
+        let kind = if state.has(Feature::ReplicaVolumes) { " in pools" } else { "" };
+        return refuse(format!(
+            "the VM restarts from its replica, and volumes{kind} are not replicated; move its disks to a pool"
+        ));
+    }
+    if is_replicated {
+        host.require(Capability::ReplicaVolumes)?;
     }
     if let Some(missing) = volume.host_refusal(host) {
         let remedy = match volume.place {
@@ -263,7 +269,7 @@ fn place(volume: &Volume, vm: &Vm, host: &Host) -> Result<DiskPlace, Rejected> {
             (None, Some(id)) => Ok(DiskPlace::Pool(*id)),
             (None, None) => refuse(format!("host {} does not have pool {pool}", host.name)),
         },
-        None if vm.spec.failover.is_enabled() => refuse(format!(
+        None if vm.spec.failover.is_enabled() && !is_replicated => refuse(format!(
             "the volume stays on host {}, but the VM fails over if that host is lost; create the volume in a pool",
             host.name
         )),

@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ReplicaCopy, failover, lifecycle, update};
+use super::{ReplicaCopy, VolumeCopy, failover, lifecycle, update};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     disk::Layer,
     id::{HostId, InstanceId, VmId},
     rejected::Rejected,
@@ -54,6 +54,8 @@ pub enum ReplicaCommand {
     },
     /// Reports that an unused copy of this VM's replica was removed.
     Removed(VmId, ReplicaCopy),
+    /// Reports that unused files of a volume were removed, or are orphaned disks now. Since protocol 7.
+    Released(VmId, VolumeCopy),
 }
 
 /// The reason why an update or a rescue has failed.
@@ -81,6 +83,7 @@ impl ResourceCommand for ReplicaCommand {
             | ReplicaCommand::Complete { .. }
             | ReplicaCommand::Failed { .. }
             | ReplicaCommand::Removed(..) => Facts::NODE,
+            ReplicaCommand::Released(..) => Facts::NODE.needs(Feature::ReplicaVolumes),
         }
     }
 
@@ -109,6 +112,9 @@ impl ResourceCommand for ReplicaCommand {
             }
             ReplicaCommand::Removed(vm, copy) => {
                 lifecycle::change(draft, vm, |_, row| row.unused.retain(|it| *it != copy));
+            }
+            ReplicaCommand::Released(vm, copy) => {
+                lifecycle::change(draft, vm, |_, row| row.unused_volumes.retain(|it| *it != copy));
             }
         }
         Ok(())

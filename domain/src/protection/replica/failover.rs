@@ -9,12 +9,15 @@
 //!                             └─ 21            the guest writes here
 //! ```
 
+use std::sync::Arc;
+
 use super::{
     Checkpoint, DataLoss, HostLoss, Rescue, Transfer,
     lifecycle::{change, is_replacing_disks},
+    volumes,
 };
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     disk::{Layer, Rollback},
     host::Host,
     id::{HostId, InstanceId, VmId},
@@ -24,7 +27,23 @@ use crate::{
     rejected::{Reason, Rejected},
     snapshot::{self, Snapshot},
     vm::{self, Vm},
+    volume::Volume,
 };
+
+impl Rescue {
+    /// The volumes that the VM has had since before the failover.
+    pub(super) fn volumes<'a>(
+        &self,
+        state: &'a State,
+        vm: VmId,
+    ) -> impl Iterator<Item = &'a Arc<Volume>> + use<'a> {
+        let since = self.since;
+        state.volumes_of(vm).filter(move |row| {
+            state.has(Feature::ReplicaVolumes)
+                && row.attached.is_some_and(|it| it.since < since && it.detach_change.is_none())
+        })
+    }
+}
 
 impl State {
     /// The evidence that the VM's guest has ended with its present host.
@@ -39,20 +58,24 @@ impl State {
         self.replicas.get(&vm.id)?.complete.as_ref().filter(|it| it.copy.host != own)
     }
 
-    /// The transfer of the VM's rescue and its receiver, if it can run now.
+    /// The transfers of the VM's rescue and their receiver, if they can run now. The VM's own disks come first.
     #[must_use]
-    pub fn rescue_transfer(&self, vm: VmId) -> Option<(Transfer, HostId)> {
-        let Rescue { since, layer, .. } = *self.replicas.get(&vm)?.rescue.as_ref()?;
+    pub fn rescue_transfers(&self, vm: VmId) -> Option<(Vec<Transfer>, HostId)> {
+        let replica = self.replicas.get(&vm)?;
+        let rescue @ Rescue { since, layer, .. } = replica.rescue.as_ref()?;
         let (row, instance) = (self.vms.get(&vm)?, self.instance_of(vm)?);
         let is_ready = !row.deleting
             && !is_replacing_disks(row)
+            && !replica.unused_volumes.iter().any(|it| it.host == rescue.host && it.keep)
+            && rescue.volumes(self, vm).all(|it| self.can_replicate_volume(it))
             && self.is_reachable(instance)
             && instance.phase.has_disks()
             && self.secondary_of(vm).is_none_or(|it| it.role != Role::Incoming && !it.keep_disks);
-        is_ready.then_some((
-            Transfer { since, until: layer, goal: layer, replica: None },
-            instance.host,
-        ))
+        let (since, until, goal) = (*since, *layer, *layer);
+        let parts = [None].into_iter().chain(rescue.volumes(self, vm).map(|it| Some(it.id)));
+        let transfer =
+            |volume| Transfer { since, until, goal, replica: None, volume, reuse: false };
+        is_ready.then(|| (parts.map(transfer).collect(), instance.host))
     }
 }
 
@@ -66,7 +89,7 @@ fn checkpoint<'a>(state: &'a State, vm: &Vm) -> Result<&'a Checkpoint, String> {
             restore.operation
         ));
     }
-    match state.volumes_of(vm.id).next() {
+    match state.volumes_of(vm.id).find(|volume| !state.can_replicate_volume(volume)) {
         Some(volume) => Err(format!("its replica lacks volume {}; detach it", volume.name)),
         None => Ok(checkpoint),
     }
@@ -86,14 +109,18 @@ pub(crate) fn failover_obstacle(state: &State, vm: &Vm) -> Option<String> {
     };
     let lost_s = checkpoint.age_ms(loss.at).div_ceil(1_000);
     let doubt = match state.replica_policy_of(vm).map(|policy| policy.rules.max_age_s) {
-        _ if loss.accepted => return None,
         _ if state.is_superseded(vm, checkpoint) => {
-            "the disks or the cluster were rolled back, restored or moved since".to_owned()
+            Some("the disks or the cluster were rolled back, restored or moved since".to_owned())
         }
-        None => "it has no replica policy".to_owned(),
-        Some(max_s) if lost_s > u64::from(max_s) => format!("its policy allows {max_s} s"),
-        Some(_) => return None,
+        None => Some("it has no replica policy".to_owned()),
+        Some(max_s) => (lost_s > u64::from(max_s)).then(|| format!("its policy allows {max_s} s")),
     };
+    let missing = checkpoint.missing_volumes(state, vm.id);
+    let missing = missing.map(|it| format!("volume {} would stay on the lost host", it.name));
+    let doubt = doubt.into_iter().chain(missing).collect::<Vec<_>>().join(", and ");
+    if loss.accepted || doubt.is_empty() {
+        return None;
+    }
     let project = match &vm.project {
         project if *project == Name::default_project() => String::new(),
         project => format!(" --project {project}"),
@@ -145,6 +172,7 @@ pub(crate) fn take_over(draft: &mut Draft, vm: &Vm) -> Option<String> {
     let (host, layer) = (state.instance_of(id)?.host, Layer::for_revision(draft.revision()));
     let lost_s = checkpoint.age_ms(loss.at).div_ceil(1_000);
     end_disk_operation(draft, vm);
+    let (orphans, detached) = volumes::take_over(draft, id, &checkpoint);
 
     let state = draft.state();
     let mut updated = Vm::clone(state.vms.get(&id)?);
@@ -171,20 +199,29 @@ pub(crate) fn take_over(draft: &mut Draft, vm: &Vm) -> Option<String> {
         row.rescue = (!row.lacks_base && !checkpoint.is_inherited(state)).then_some(rescue);
         row.last_failover = Some(DataLoss { wall_ms: state.last_wall_ms, lost_s });
         row.promoted = Some(checkpoint.copy);
+        row.old_host = state.has(Feature::ReplicaVolumes).then_some(host);
+        row.unused_volumes.extend(orphans);
         (row.complete, row.update, row.host_loss, row.problem) = (None, None, None, None);
     });
     let snapshots = match missing.len() {
         0 => String::new(),
         count => format!(", and {count} of its snapshots"),
     };
-    Some(format!("it restarts from its replica, which lacks up to {lost_s} s of writes{snapshots}"))
+    let volumes =
+        detached.iter().map(|it| format!("; volume {it} is detached, and stays on that host"));
+    let volumes = volumes.collect::<Vec<_>>().concat();
+    Some(format!(
+        "it restarts from its replica, which lacks up to {lost_s} s of writes{snapshots}{volumes}"
+    ))
 }
 
 /// Ends an operation that only the lost host could have finished.
 fn end_disk_operation(draft: &mut Draft, vm: &Vm) {
     let operation = vm.operation.and_then(|id| draft.state().operations.get(&id));
     let kinds = [Kind::Snapshot, Kind::Rollback, Kind::Rebuild, Kind::Move];
-    if let Some(id) = operation.filter(|it| kinds.contains(&it.kind)).map(|it| it.id) {
+    let is_attach = |kind| kind == Kind::Attach && draft.state().has(Feature::ReplicaVolumes);
+    let operation = operation.filter(|it| kinds.contains(&it.kind) || is_attach(it.kind));
+    if let Some(id) = operation.map(|it| it.id) {
         let message = "the host was lost, and the VM restarts from its replica".to_owned();
         operation::end(draft, id, Status::RolledBack, message);
     }
@@ -193,18 +230,13 @@ fn end_disk_operation(draft: &mut Draft, vm: &Vm) {
 /// Records the rescued disks as a snapshot, unless the VM's disks have moved since the attempt began.
 pub(super) fn complete_rescue(draft: &mut Draft, id: VmId, instance: InstanceId, goal: Layer) {
     let state = draft.state();
-    let is_current = state.rescue_transfer(id).is_some_and(|(it, _)| it.goal == goal)
+    let is_current = state.rescue_transfers(id).is_some_and(|(it, _)| it[0].goal == goal)
         && state.instance_of(id).is_some_and(|it| it.id == instance);
     let rescue = state.replicas.get(&id).and_then(|row| row.rescue.clone()).filter(|_| is_current);
     let (Some(rescue), Some(vm)) = (rescue, state.vms.get(&id)) else { return };
     let new = Snapshot::new(draft, vm, snapshot::dated_name(draft, id, "rescued"), goal);
-    let change_number = vm.changes;
-    draft.put(Snapshot {
-        taken: true,
-        change: change_number,
-        spec: rescue.spec,
-        volumes: Vec::new(),
-        ..new
-    });
+    let volumes = rescue.volumes(state, id).map(|it| (it.id, it.name.clone())).collect();
+    let snapshot = Snapshot { taken: true, change: vm.changes, spec: rescue.spec, volumes, ..new };
+    draft.put(snapshot);
     change(draft, id, |_, row| row.rescue = None);
 }

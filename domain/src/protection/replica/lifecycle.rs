@@ -1,6 +1,6 @@
 //! Keeps a replica's row in line with its policy, its VM and its hosts.
 
-use super::{HostLoss, Moment, Replica};
+use super::{HostLoss, Moment, Replica, Rescue};
 use crate::{
     Draft, Revision, State,
     disk::Layer,
@@ -31,6 +31,8 @@ impl Replica {
             rescue: None,
             unused: Vec::new(),
             revision: Revision::ZERO,
+            unused_volumes: Vec::new(),
+            old_host: None,
         }
     }
 }
@@ -50,6 +52,8 @@ pub(super) fn change(draft: &mut Draft, vm: VmId, edit: impl FnOnce(&State, &mut
         }
     }
     row.unused.retain(|copy| state.hosts.contains_key(&copy.host));
+    row.list_unused_volumes(state, &old);
+    row.old_host.take_if(|host| !state.hosts.contains_key(host));
     if old.complete.is_some() && row.complete.is_none() {
         row.missing_since = Moment::now(state);
     }
@@ -138,7 +142,11 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     change(draft, id, |state, row| {
         let now = Moment::now(state);
         row.promoted.take_if(|_| vm.rollback.is_none());
-        row.rescue.take_if(|_| vm.spec.pool.is_some());
+        let is_pooled = |it: &Rescue| it.volumes(state, id).any(|volume| volume.pool.is_some());
+        row.rescue.take_if(|it| vm.spec.pool.is_some() || is_pooled(it));
+        if let Some(update) = &mut row.update {
+            update.volumes.retain(|it| it.is_attached(state, id));
+        }
         if is_replacing_disks(&vm) {
             row.superseded = row.checkpoints().map(|it| it.layer).fold(row.superseded, Layer::max);
         }

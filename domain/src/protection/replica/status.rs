@@ -9,7 +9,7 @@ use crate::{State, id::HostId, variants::variants, vm::Vm};
 pub enum ReplicaState {
     /// It is no older than its policy allows.
     Ok,
-    /// The first copy is not complete, or the disks were replaced since the last update.
+    /// The first copy is not complete, or the disks were replaced or a volume was attached since the last update.
     Copying,
     /// It is too old, has been missing for too long, or its host is unreachable.
     Overdue,
@@ -82,9 +82,10 @@ impl State {
         }
         let row = self.replicas.get(&vm.id);
         let problem = row.and_then(|row| row.problem.clone());
+        let missing = checkpoint.and_then(|it| it.missing_volumes(self, vm.id).next());
         let state = if self.is_replica_too_old(vm) || (checkpoint.is_none() && problem.is_some()) {
             ReplicaState::Overdue
-        } else if checkpoint.is_none_or(|it| self.is_superseded(vm, it)) {
+        } else if checkpoint.is_none_or(|it| self.is_superseded(vm, it)) || missing.is_some() {
             ReplicaState::Copying
         } else {
             ReplicaState::Ok
@@ -93,7 +94,13 @@ impl State {
             let problem = row?.rescue.as_ref()?.problem.as_ref()?;
             Some(format!("the lost host's disks are not a snapshot yet: {problem}"))
         };
-        (state, problem.or_else(of_rescue).unwrap_or_default())
+        let of_volume = || Some(format!("it lacks volume {}", missing?.name));
+        let of_wait = || {
+            let reason = "it waits for the VM's old host, which has most of the data; to copy all of it to another \
+                          host now, use `novacron replica update`";
+            self.awaits_old_host(vm).then(|| reason.to_owned())
+        };
+        (state, problem.or_else(of_volume).or_else(of_wait).or_else(of_rescue).unwrap_or_default())
     }
 
     /// Whether the VM lacks the replica that it should have. `None` if it needs none.

@@ -3,17 +3,18 @@
 use super::{
     Checkpoint, Moment, Replica, ReplicaCopy, Transfer, TransferFailure,
     lifecycle::{change, is_replacing_disks, is_stopped},
+    volumes,
 };
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     disk::Layer,
-    host::{Capability, Host},
+    host::{Capability, Host, Schedule},
     id::{HostId, VmId},
     limit,
     operation::Status,
     reconcile::Effect,
     rejected::{Reason, Rejected},
-    vm::{self, Failover, Vm, hardware_refusal, label_refusal, vm_demand_refusal},
+    vm::{self, Vm, hardware_refusal, label_refusal, vm_demand_refusal},
 };
 
 /// An update begins this much before the interval ends, plus the duration of the last update.
@@ -41,17 +42,43 @@ impl Replica {
     }
 
     /// The transfers of the unfinished update for `host`, in order: one for each new snapshot, then the last changes.
+    /// Each volume follows the VM's own disks.
     #[must_use]
     pub fn transfers_to(&self, state: &State, host: HostId) -> Vec<Transfer> {
         let Some(update) = self.update_for(state, host) else { return Vec::new() };
         let base = self.complete.as_ref().filter(|it| it.copy == update.copy);
-        let base = base.map_or(Layer::FIRST, |it| it.layer);
-        let snapshots = update.snapshots.iter().copied().filter(|layer| *layer > base);
-        let layers: Vec<Layer> =
-            [base].into_iter().chain(snapshots).chain([update.layer]).collect();
-        let (goal, replica) = (update.layer, Some(update.copy.number));
-        let transfer = |pair: &[Layer]| Transfer { since: pair[0], until: pair[1], goal, replica };
-        layers.windows(2).map(transfer).collect()
+        let can_reuse =
+            [state.instance_of(self.vm).map(|it| it.host), Some(host)].iter().all(|id| {
+                let host = id.and_then(|id| state.hosts.get(&id));
+                host.is_some_and(|host| host.supports(Capability::ReplicaVolumes))
+            });
+        let (goal, mut transfers) = (update.layer, Vec::new());
+        let mut add = |volume, number, base: Option<&Checkpoint>, snapshots: &[Layer]| {
+            let (replica, reuse) = (Some(number), can_reuse && base.is_none());
+            let mut since = base.map_or(Layer::FIRST, |it| it.layer);
+            for until in snapshots.iter().copied().chain([goal]) {
+                if until > since {
+                    transfers.push(Transfer { since, until, goal, replica, volume, reuse });
+                    since = until;
+                }
+            }
+        };
+        add(None, update.copy.number, base, &update.snapshots);
+        for new in &update.volumes {
+            let has_copy = |base: &&Checkpoint| {
+                base.volumes.iter().any(|old| (old.volume, old.copy) == (new.volume, new.copy))
+            };
+            add(Some(new.volume), new.copy, base.filter(has_copy), &new.snapshots);
+        }
+        transfers
+    }
+
+    /// Whether `host` has yet to make orphaned disks of what the last failover has left there.
+    #[must_use]
+    pub fn awaits_orphans_on(&self, state: &State, host: HostId) -> bool {
+        self.old_host == Some(host)
+            && (state.secondary_of(self.vm).is_some_and(|it| it.host == host && it.keep_disks)
+                || self.unused_volumes.iter().any(|it| it.host == host))
     }
 }
 
@@ -59,15 +86,17 @@ impl State {
     /// Returns why the VM cannot have a replica on any host, with the remedy.
     #[must_use]
     pub fn replica_obstacle(&self, vm: &Vm) -> Option<String> {
-        if let Some(volume) = self.volumes_of(vm.id).find(|volume| !volume.read_only) {
+        let mut writable = self.volumes_of(vm.id).filter(|volume| !volume.read_only);
+        if let Some(volume) = writable.find(|volume| !self.can_replicate_volume(volume)) {
+            let kind = if self.has(Feature::ReplicaVolumes) { " in pools" } else { "" };
             return Some(format!(
-                "volumes are not replicated; detach volume {}, or keep all disks in a pool",
+                "volumes{kind} are not replicated; detach volume {}, or keep all disks in a pool",
                 volume.name
             ));
         }
         let reason = if vm.spec.pool.is_some() {
             "its disks are in a pool, so it needs no replica"
-        } else if vm.spec.failover == Failover::Rebuild {
+        } else if vm.keeps_no_data(self) {
             "its failover is rebuild, which uses no replica; set restart or stay"
         } else if vm.spec.rent.is_some() {
             "VMs that may be rented are not replicated"
@@ -81,10 +110,29 @@ impl State {
             let host = self.host_of(vm)?;
             // The replica's layer must not keep the VM from leaving its host in a drain.
             let layers = host.supports(Capability::Migrate).then_some(Capability::MigrateLayers);
-            let mut needed = [Capability::Replicas, Capability::Disks].into_iter().chain(layers);
+            let needed = [Capability::Replicas, Capability::Disks].into_iter().chain(layers);
+            let mut needed = needed.chain(self.volume_capability(vm));
             return needed.find_map(|it| host.require(it).err()).map(|error| error.message);
         };
         Some(reason.to_owned())
+    }
+
+    /// The capability that both hosts need for the VM's volumes.
+    fn volume_capability(&self, vm: &Vm) -> Option<Capability> {
+        self.replicated_volumes(vm.id).next().map(|_| Capability::ReplicaVolumes)
+    }
+
+    /// Whether the first copy after a failover waits for the old host. It does for as long as the policy allows a
+    /// replica to be missing, unless a user requests an update.
+    #[must_use]
+    pub fn awaits_old_host(&self, vm: &Vm) -> bool {
+        let Some(row) = self.replicas.get(&vm.id) else { return false };
+        let is_away = row.old_host.and_then(|id| self.hosts.get(&id)).is_some_and(|host| {
+            host.schedule == Schedule::Open
+                && host.supports(Capability::ReplicaVolumes)
+                && (!host.is_reachable() || row.awaits_orphans_on(self, host.id))
+        });
+        is_away && row.update.is_none() && !row.requested && !self.is_replica_too_old(vm)
     }
 
     /// Whether `host` can receive the VM's replica now, and its kind and place allow it to run the VM.
@@ -93,6 +141,7 @@ impl State {
         self.host_of(vm).is_some_and(|own| own.id != host.id && own.driver == host.driver)
             && host.is_reachable()
             && host.supports(Capability::Replicas)
+            && self.volume_capability(vm).is_none_or(|it| host.supports(it))
             && label_refusal(&vm.spec.placement, host).is_none()
             && vm_demand_refusal(self, vm, host).is_none()
             && hardware_refusal(&vm.spec, None, host).is_none()
@@ -134,9 +183,11 @@ impl State {
                 || row.problem.is_some()
                 || row.update.is_some()
                 || base.layer <= row.superseded
+                || base.missing_volumes(self, vm.id).next().is_some()
                 || base.age_ms(Moment::now(self)) >= due_ms
         });
         is_due
+            && row.unused_volumes.len() < UNUSED_MAX * limit::VOLUMES_PER_VM_MAX
             && row.update_for(self, host).is_none()
             && self.can_change_layers(vm)
             && self.replica_obstacle(vm).is_none()
@@ -177,6 +228,7 @@ pub(super) fn begin(draft: &mut Draft, id: VmId, host: HostId) {
             change: vm.changes + 1,
             taken: Moment::now(state),
             is_unchanged: is_stopped(state, &vm),
+            volumes: volumes::of_update(state, id, base, layer),
         });
         row.requested = false;
     });
@@ -187,7 +239,7 @@ pub(super) fn complete(draft: &mut Draft, id: VmId, goal: Layer, sent_bytes: u64
     change(draft, id, |state, row| {
         let Some(update) = row.update.take_if(|it| it.layer == goal) else { return };
         row.took_ms = update.taken.ms_until(Moment::now(state));
-        row.sent_bytes = row.sent_bytes.saturating_add(sent_bytes);
+        (row.sent_bytes, row.old_host) = (row.sent_bytes.saturating_add(sent_bytes), None);
         (row.complete, row.problem, row.full_host, row.lacks_base) =
             (Some(update), None, None, false);
     });

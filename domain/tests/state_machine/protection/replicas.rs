@@ -3,22 +3,27 @@
 
 mod failovers;
 mod random;
+mod volumes;
 
 use novacron_domain::{
     disk::Layer,
     instance::PlacementProposal,
     replica::{Replica, ReplicaCommand, ReplicaState, TransferFailure},
     vm::{Failover, SpecPatch, Vm},
+    volume::VolumeCommand,
 };
 
 use super::backups::*;
 use crate::{
     compute::{
-        disks::{attach, roll_back, snapshot, volume},
+        disks::{attach, detach, roll_back, snapshot, volume},
         undelete::set_opt_ins,
     },
     world::grant,
 };
+
+const CAPABLE: &[Capability] =
+    &[Capability::Replicas, Capability::MigrateLayers, Capability::ReplicaVolumes];
 
 fn every_minute() -> Rules {
     Rules {
@@ -34,7 +39,7 @@ fn every_minute() -> Rules {
 fn with_policy(failover: Failover) -> World {
     let mut world = World::new();
     for host in [1, 2, 3] {
-        set_opt_ins(&mut world, host, &[Capability::Replicas, Capability::MigrateLayers]);
+        set_opt_ins(&mut world, host, CAPABLE);
     }
     set_policy(&mut world, every_minute());
     let mut world = add_running_vms(world, &[(1, 1)], &VmSpec { failover, ..vm_spec() });
@@ -125,7 +130,7 @@ fn reboot(world: &mut World, host: u128) {
     let Command::Host(HostCommand::Grant(mut grant)) = grant(host) else { unreachable!() };
     grant.boot = new_id();
     send(world, Command::Host(HostCommand::Grant(grant))).unwrap();
-    set_opt_ins(world, host, &[Capability::Replicas, Capability::MigrateLayers]);
+    set_opt_ins(world, host, CAPABLE);
 }
 
 fn confirm_dead(world: &mut World, host: u128) {
@@ -283,11 +288,22 @@ fn what_is_not_replicated_is_refused_by_name() {
         assert!(format!("{result:?}").contains(text), "{result:?}");
     }
     let mut world = replicated();
-    volume(&mut world, 1, None).unwrap();
-    check(attach(&mut world, 1, 1), "volumes are not replicated");
-    set_failover(&mut world, Failover::Stay).unwrap();
+    let (host, pools) = (id(1), [(name("fast"), id(9))].into());
+    let fence = world.state.hosts[&host].fence;
+    send(&mut world, Command::Host(HostCommand::Pools { host, fence, pools })).unwrap();
+    volume(&mut world, 1, Some("fast")).unwrap();
+    check(attach(&mut world, 1, 1), "volumes in pools are not replicated");
+    volumes::add_volume(&mut world, 2);
+    let (pool, operation) = (Some(name("fast")), new_id());
+    let to_pool = VolumeCommand::Move { volume: id(2), pool, operation };
+    check(send(&mut world, Command::Volume(to_pool)), "set its failover to stay");
+    for failover in [Failover::Stay, Failover::Restart, Failover::Stay] {
+        set_failover(&mut world, failover).unwrap();
+    }
     attach(&mut world, 1, 1).unwrap();
+    run_hosts(&mut world);
     check(command(&mut world, ReplicaCommand::Update(id(1))), "detach volume data1");
+    check(set_failover(&mut world, Failover::Restart), "not replicated");
 
     let mut world = with_policy(Failover::Stay);
     let with_tpm = Vm { spec: VmSpec { tpm: true, ..vm_spec() }.into(), ..vm(&world).clone() };

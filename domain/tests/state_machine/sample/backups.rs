@@ -13,7 +13,7 @@ use novacron_domain::{
     host::{Capability, HostCommand},
     image::{File, FileKind},
     operation::Progress,
-    replica::{ReplicaCommand, ReplicaCopy, TransferFailure},
+    replica::{ReplicaCommand, ReplicaCopy, TransferFailure, VolumeCopy},
     restore::{RestoreCommand, RestoreRequest, RestoreTarget},
     sealed::Sealed,
     snapshot::SnapshotCommand,
@@ -211,7 +211,7 @@ fn others() -> Vec<Command> {
     ]
 }
 
-fn replica() -> [ReplicaCommand; 7] {
+fn replica() -> [ReplicaCommand; 8] {
     let (vm, host, goal) = (id(2), id(1), Layer::from_u64(8));
     let (cause, message) = (TransferFailure::ReceiverFull, "full".to_owned());
     [
@@ -222,5 +222,6 @@ fn replica() -> [ReplicaCommand; 7] {
         ReplicaCommand::Complete { vm, instance: id(4), goal, sent_bytes: 5 },
         ReplicaCommand::Failed { vm, goal: Some(goal), cause, message },
         ReplicaCommand::Removed(vm, ReplicaCopy { host, number: 8 }),
+        ReplicaCommand::Released(vm, VolumeCopy { host, volume: id(3), copy: 4, keep: true }),
     ]
 }

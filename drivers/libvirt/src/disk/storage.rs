@@ -177,7 +177,7 @@ impl VmMetadata {
 
 /// Writes the orphan's description and the guest's definition into `directory`. Paths in the definition point to
 /// `destination`.
-fn write_description(
+pub(crate) fn write_description(
     request: &ReleaseRequest,
     domain: Option<&Domain>,
     directory: &Path,

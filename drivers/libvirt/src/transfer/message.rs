@@ -1,18 +1,24 @@
 //! The messages of a transfer: a line of JSON, followed by data.
 
+use std::collections::BTreeMap;
+
 use domain::replica::Transfer;
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 /// The part that the receiver needs next.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Cursor {
-    /// The position among the VM's own disks. The one after the last means the UEFI variables.
+    /// The position among the transfer's disks. The one after the last means the UEFI variables.
     pub(super) disk: usize,
     pub(super) offset: u64,
     /// The checksum of the UEFI variables that the receiver has.
     pub(super) firmware: Option<u128>,
+    /// Set if the receiver has orphaned disks: it wants the data of the extents at these offsets, and digests of the
+    /// others.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) wanted: Option<Vec<u64>>,
 }
 
 /// All differences in one range of a disk.
@@ -26,6 +32,9 @@ pub(super) struct Chunk {
     /// The disk's size, bytes.
     pub(super) size: u64,
     pub(super) extents: Vec<Extent>,
+    /// The SHA-256 of the extents whose data is not in the message, by offset.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) digests: BTreeMap<u64, String>,
 }
 
 /// Offset, length, and whether it is all zeros. Only other extents have data in the message.

@@ -22,10 +22,12 @@ use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::{Deserialize, Serialize};
 
 use super::{
+    disks_in,
     export::{Access, Export},
-    image_of,
+    firmware_name, image_of,
     message::{self, Chunk, Cursor, Extent, malformed},
     missing_layer,
+    orphans::{complete_data, similar_file},
 };
 use crate::{
     disk::{
@@ -35,7 +37,6 @@ use crate::{
         qcow2,
         reconcile::{remove_synced, sync},
     },
-    guest::firmware::nvram_name,
     libvirt::error::io,
 };
 
@@ -56,7 +57,11 @@ struct Progress {
 
 /// An open incoming file.
 pub(super) struct Writer {
+    transfer: Transfer,
     export: Export,
+    /// The orphaned disk from which it takes blocks, and the offsets in the next chunk that this lacks.
+    orphan: Option<Export>,
+    wanted: Vec<u64>,
     /// Includes what is not synced yet.
     progress: Progress,
     unsynced_bytes: usize,
@@ -69,6 +74,8 @@ pub(super) struct Receiver<'a> {
     /// The replica's directory, or that of the VM's disks for a rescue.
     pub(super) directory: PathBuf,
     pub(super) sockets: PathBuf,
+    /// The directory of the host's orphaned disks.
+    pub(super) orphans: PathBuf,
     /// The file that the previous call has left open. Drop it after an error.
     pub(super) writer: Option<Writer>,
 }
@@ -76,7 +83,7 @@ pub(super) struct Receiver<'a> {
 impl Receiver<'_> {
     /// Stores a chunk if it is the next one. Returns the next cursor, or `None` if the transfer is complete.
     pub(super) fn receive(&mut self, message: &[u8]) -> Result<Option<Cursor>, DriverError> {
-        let disks = disk::own_disks(self.launch, &self.directory);
+        let disks = disks_in(self.launch, self.transfer.volume, &self.directory)?;
         let mut progress = self.resume(&disks)?;
         let until = self.transfer.until;
         let is_complete =
@@ -95,22 +102,33 @@ impl Receiver<'_> {
         let firmware = self.firmware_file().filter(|_| progress.disk == disks.len());
         let firmware =
             firmware.and_then(|file| std::fs::read(file).ok()).map(|it| message::checksum(&it));
-        Ok((!is_complete(progress)).then_some(Cursor {
-            disk: progress.disk,
-            offset: progress.offset,
-            firmware,
-        }))
+        let wanted = match &self.writer {
+            Some(writer) => writer.orphan.as_ref().map(|_| writer.wanted.clone()),
+            None => self.similar_file(progress).map(|_| Vec::new()),
+        };
+        let Progress { disk, offset, .. } = progress;
+        Ok((!is_complete(progress)).then_some(Cursor { disk, offset, firmware, wanted }))
+    }
+
+    fn similar_file(&self, progress: Progress) -> Option<PathBuf> {
+        similar_file(self.launch, self.transfer, progress.disk, &self.orphans)
     }
 
     /// Returns the transfer's progress, and begins the transfer if it is new.
     fn resume(&mut self, disks: &[Disk]) -> Result<Progress, DriverError> {
-        let Transfer { since, until, goal, replica } = self.transfer;
-        self.writer.take_if(|it| (it.progress.goal, it.progress.until) != (goal, until));
+        let Transfer { since, until, goal, replica, .. } = self.transfer;
+        self.writer.take_if(|it| it.transfer != self.transfer);
         if let Some(writer) = &self.writer {
             return Ok(writer.progress);
         }
         let stored: Progress = match std::fs::read(self.directory.join(PROGRESS_FILE)) {
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Progress::default(),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
+                // Only a promotion removes the file, and a guest may write these disks now.
+                if replica.is_some() && disks.iter().any(|disk| disk.first.exists()) {
+                    return Err(DriverError::new(ErrorKind::NotFound, "the disks are no replica"));
+                }
+                Progress::default()
+            }
             read => serde_json::from_slice(&read.map_err(io(REPLICA))?).map_err(malformed)?,
         };
         if goal < stored.goal {
@@ -128,10 +146,12 @@ impl Receiver<'_> {
             disks.iter().try_for_each(|disk| base_layer(disk, since).map(drop))?;
         }
         if since != Layer::FIRST && replica.is_some() {
-            let kept = [&self.launch.disks.kept_layers[..], &[since]].concat();
             for disk in disks {
                 remove_above(disk, since)?;
-                merge(disk, &kept)?;
+                merge(
+                    disk,
+                    &[disk.kept_layers(&self.launch.disks.kept_layers), vec![since]].concat(),
+                )?;
             }
         }
         self.store(Progress { goal, until, disk: 0, offset: 0 })
@@ -153,10 +173,22 @@ impl Receiver<'_> {
             Some(writer) => writer,
             None => self.open(disk, progress, chunk.size)?,
         };
-        let (connection, mut rest) = (&mut writer.export.connection, data);
-        if chunk.size != connection.size || chunk.end <= chunk.offset {
+        let connection = &mut writer.export.connection;
+        let is_inside = |Extent(offset, length, _): &Extent| {
+            *offset >= chunk.offset && offset.saturating_add(*length as u64) <= chunk.end
+        };
+        if chunk.size != connection.size
+            || !(chunk.offset + 1..=chunk.size).contains(&chunk.end)
+            || !chunk.extents.iter().all(is_inside)
+        {
             return Err(malformed("its range does not match the disk"));
         }
+        let data = match complete_data(chunk, data, &mut writer.orphan)? {
+            Ok(data) => data,
+            Err(wanted) => return Ok(self.writer.insert(Writer { wanted, ..writer }).progress),
+        };
+        let mut rest = &data[..];
+        writer.wanted.clear();
         for Extent(offset, length, is_zero) in chunk.extents.iter().copied() {
             let written = match is_zero {
                 true => connection.write_zeros(offset, length),
@@ -190,14 +222,19 @@ impl Receiver<'_> {
             // The stored offset must not outlive the file that it describes.
             self.store(progress)?;
             let backing = match self.transfer.since {
+                Layer::FIRST if self.transfer.volume.is_some() => None,
                 Layer::FIRST => image_of(self.launch, progress.disk)?
                     .map(|(path, kind)| (path.to_owned(), kind)),
                 since => Some((disk.name(base_layer(disk, since)?).into(), FileKind::Qcow2)),
             };
             create(&file, backing, Some(size))?;
         }
-        let export = Export::open((&file, FileKind::Qcow2), Access::Write, &self.sockets);
-        Ok(Writer { export: export.map_err(io(REPLICA))?, progress, unsynced_bytes: 0 })
+        let open =
+            |file: &Path, access| Export::open((file, FileKind::Qcow2), access, &self.sockets);
+        let export = open(&file, Access::Write).map_err(io(REPLICA))?;
+        let orphan = self.similar_file(progress).and_then(|file| open(&file, Access::Read).ok());
+        let (transfer, wanted) = (self.transfer, Vec::new());
+        Ok(Writer { transfer, export, orphan, wanted, progress, unsynced_bytes: 0 })
     }
 
     /// Makes the complete incoming file the layer `since`.
@@ -221,8 +258,7 @@ impl Receiver<'_> {
     }
 
     fn firmware_file(&self) -> Option<PathBuf> {
-        self.transfer.replica?;
-        Some(self.directory.join(nvram_name(self.launch.spec.firmware)?))
+        Some(self.directory.join(firmware_name(self.launch, self.transfer)?))
     }
 
     fn finish(&self, progress: Progress, firmware: &[u8]) -> Result<Progress, DriverError> {
@@ -238,11 +274,10 @@ impl Receiver<'_> {
 
 /// Removes all that a replica has received after a checkpoint. Changes nothing if a disk lacks the checkpoint.
 pub(super) fn reset_to(
-    launch: &LaunchSpec,
+    disks: &[Disk],
     directory: &Path,
     checkpoint: Layer,
 ) -> Result<(), DriverError> {
-    let disks = disk::own_disks(launch, directory);
     disks.iter().try_for_each(|disk| base_layer(disk, checkpoint).map(drop))?;
     remove_synced(&directory.join(PROGRESS_FILE))?;
     disks.iter().try_for_each(|disk| {
@@ -276,6 +311,7 @@ fn merge(disk: &Disk, kept: &[Layer]) -> Result<(), DriverError> {
         let unused = match step {
             LayerCleanup::Remove(layer) => layer,
             LayerCleanup::Merge { top, base, above } => {
+                shrink_to(&disk.file(base), &disk.file(top))?;
                 let mut commit = Command::new("qemu-img");
                 commit.args([
                     "commit",
@@ -299,6 +335,20 @@ fn merge(disk: &Disk, kept: &[Layer]) -> Result<(), DriverError> {
         remove_synced(&disk.file(unused))?;
     }
     Ok(())
+}
+
+/// Cuts off the part of `base` beyond the end of `top`. A rollback can make a disk smaller, and after the merge that
+/// data would show in place of zeros once the disk grows again.
+fn shrink_to(base: &Path, top: &Path) -> Result<(), DriverError> {
+    let size = |file| File::open(file).and_then(|it| qcow2::size_bytes(&it)).map_err(io(REPLICA));
+    let bytes = size(top)?;
+    if size(base)? <= bytes {
+        return Ok(());
+    }
+    let mut resize = Command::new("qemu-img");
+    resize.args(["resize", "-q", "--shrink", "-f", "qcow2"]).arg(base).arg(bytes.to_string());
+    die_with_parent(&mut resize);
+    disk::run_command(resize)
 }
 
 fn create(

@@ -1,18 +1,19 @@
 //! Reads differences for all kinds of transfers, and wraps them in the chunks of replicas.
 
-use std::{path::Path, time::Instant};
+use std::{collections::BTreeMap, path::Path, time::Instant};
 
 use domain::{disk::DiskId, replica::Transfer};
 use drivers::{DriverError, LaunchSpec};
 
 use super::{
     differences::{Differences, New, Old, Range, States},
+    firmware_name,
     message::{self, Chunk, Cursor},
+    orphans::replace_with_digests,
 };
 use crate::{
     calls::CallKind,
     disk::{self, layer::Disk},
-    guest::firmware::nvram_name,
     host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
 };
@@ -24,6 +25,11 @@ pub(super) const CHUNK_BYTES: usize = 2 << 20;
 fn own_disk_ids(launch: &LaunchSpec) -> impl Iterator<Item = DiskId> {
     let root = disk::has_root_disk(launch).then_some(DiskId::Root);
     root.into_iter().chain((0..=u8::MAX).take(launch.spec.disks.len()).map(DiskId::Data))
+}
+
+/// The disks of a transfer, in the same order.
+fn disk_ids(launch: &LaunchSpec, transfer: Transfer) -> Vec<DiskId> {
+    transfer.volume.map_or_else(|| own_disk_ids(launch).collect(), |id| vec![DiskId::Volume(id)])
 }
 
 impl States {
@@ -74,16 +80,16 @@ impl LibvirtHost {
         transfer: Transfer,
         cursor: Cursor,
     ) -> Result<Vec<u8>, DriverError> {
-        let Some(disk) = own_disk_ids(&launch).nth(cursor.disk) else {
+        let Some(disk) = disk_ids(&launch, transfer).get(cursor.disk).copied() else {
             return self
-                .run_read_only(move |ctx| ctx.read_firmware(&launch, transfer, cursor))
+                .run_read_only(move |ctx| ctx.read_firmware(&launch, transfer, &cursor))
                 .await;
         };
         let states = States::for_replica(transfer, disk);
         chunk(
             self.read_differences(launch, states, cursor.offset, CHUNK_BYTES).await?,
             transfer,
-            cursor,
+            &cursor,
         )
     }
 }
@@ -99,7 +105,9 @@ impl CallContext {
             |disks: Vec<Disk>| own_disk_ids(launch).zip(disks).find(|it| it.0 == states.disk);
         let disk = if let New::Orphan(transfer) = states.new {
             self.stop_merging(launch.vm)?;
-            find(disk::own_disks(launch, &self.orphan_with_layer(launch, transfer)?))
+            let mut disks =
+                disk_ids(launch, transfer).into_iter().zip(self.disks_to_rescue(launch, transfer)?);
+            disks.find(|it| it.0 == states.disk)
         } else {
             self.settle_for_transfer(launch)?;
             // Only a volume has to wait for its pool.
@@ -117,9 +125,9 @@ impl CallContext {
         &self,
         launch: &LaunchSpec,
         transfer: Transfer,
-        cursor: Cursor,
+        cursor: &Cursor,
     ) -> Result<Vec<u8>, DriverError> {
-        let name = nvram_name(launch.spec.firmware).filter(|_| transfer.replica.is_some());
+        let name = firmware_name(launch, transfer);
         let file = match name {
             Some(name) => self.firmware_files(launch, &Default::default())?.remove(name),
             None => None,
@@ -131,23 +139,27 @@ impl CallContext {
 pub(super) fn chunk(
     range: Range,
     transfer: Transfer,
-    cursor: Cursor,
+    cursor: &Cursor,
 ) -> Result<Vec<u8>, DriverError> {
-    let (Range { extents, data, end, size }, Cursor { disk, offset, .. }) = (range, cursor);
-    message::encode(&Chunk { transfer, disk, offset, end, size, extents }, &data)
+    let (Range { extents, mut data, end, size }, &Cursor { disk, offset, .. }) = (range, cursor);
+    let mut chunk = Chunk { transfer, disk, offset, end, size, extents, digests: BTreeMap::new() };
+    if let Some(wanted) = &cursor.wanted {
+        data = replace_with_digests(&mut chunk, &data, wanted);
+    }
+    message::encode(&chunk, &data)
 }
 
 /// The last chunk of a transfer. It has the UEFI variables in `file`, unless the receiver has the same.
 pub(super) fn firmware_chunk(
     file: Option<&Path>,
     transfer: Transfer,
-    cursor: Cursor,
+    cursor: &Cursor,
 ) -> Result<Vec<u8>, DriverError> {
     let data = file.map(std::fs::read).transpose().map_err(io("the VM's UEFI variables"))?;
     let data =
         data.filter(|data| Some(message::checksum(data)) != cursor.firmware).unwrap_or_default();
     let size = data.len() as u64;
-    let chunk =
-        Chunk { transfer, disk: cursor.disk, offset: 0, end: size, size, extents: Vec::new() };
+    let (extents, digests) = Default::default();
+    let chunk = Chunk { transfer, disk: cursor.disk, offset: 0, end: size, size, extents, digests };
     message::encode(&chunk, &data)
 }

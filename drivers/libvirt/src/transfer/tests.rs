@@ -21,7 +21,7 @@ struct Fixture {
 
 fn update(since: u64, until: u64) -> Transfer {
     let [since, until] = [since, until].map(Layer::from_u64);
-    Transfer { since, until, goal: until, replica: Some(1) }
+    Transfer { since, until, goal: until, replica: Some(1), volume: None, reuse: false }
 }
 
 impl Fixture {
@@ -75,7 +75,12 @@ impl Fixture {
 
     fn receiver(&self, transfer: Transfer) -> Receiver<'_> {
         let (directory, sockets) = (self.path("to"), self.path("nbd"));
-        Receiver { launch: &self.launch, transfer, directory, sockets, writer: None }
+        let orphans = self.path("orphans");
+        Receiver { launch: &self.launch, transfer, directory, sockets, orphans, writer: None }
+    }
+
+    fn promote(&self, layer: u64) {
+        receive::reset_to(&[self.disk("to")], &self.path("to"), Layer::from_u64(layer)).unwrap();
     }
 
     /// Sends at most `chunks` chunks, each twice, and then kills both sides. Returns their size.
@@ -87,10 +92,10 @@ impl Fixture {
         let mut differences = Differences::open(&self.launch, &disk, &self.path("nbd"), states)?;
         let firmware = Some(self.path("from/uefi.nvram")).filter(|file| file.exists());
         for _ in 0..chunks {
-            let chunk = match next {
+            let chunk = match &next {
                 None => break,
                 Some(cursor @ Cursor { disk: 0, offset, .. }) => {
-                    send::chunk(differences.read(offset, send::CHUNK_BYTES)?, transfer, cursor)?
+                    send::chunk(differences.read(*offset, send::CHUNK_BYTES)?, transfer, cursor)?
                 }
                 Some(cursor) => send::firmware_chunk(firmware.as_deref(), transfer, cursor)?,
             };
@@ -158,6 +163,60 @@ fn rollback_sends_the_differences_and_snapshots_are_kept() {
 }
 
 #[test]
+fn disk_that_shrinks_and_grows_again_shows_no_old_data() {
+    // The second case keeps a snapshot of the large disk.
+    for kept in [vec![], vec![4]] {
+        let Some(mut fixture) = Fixture::new() else { return };
+        fixture.launch.disks.kept_layers = kept.into_iter().map(Layer::from_u64).collect();
+        fixture.add_layer("from", 2, 0);
+        fixture.write("truncate 32M; write -P 1 20M 1M");
+        fixture.add_layer("from", 4, 2);
+        fixture.check_update(0, 4, 1_024);
+        fixture.add_layer("from", 5, 0);
+        let mut since = 4;
+        let rounds =
+            [(6, "flush"), (8, "flush"), (10, "truncate 32M"), (12, "flush"), (14, "flush")];
+        for (layer, commands) in rounds {
+            fixture.write(commands);
+            fixture.add_layer("from", layer, since.max(5));
+            fixture.check_update(since, layer, 0);
+            since = layer;
+        }
+    }
+}
+
+#[test]
+fn first_copy_takes_only_equal_blocks_from_orphaned_disks_and_never_changes_them() {
+    // A command of `qemu-io` for the orphan, whether it may be used, and the KiB that are sent.
+    for (commands, reuse, kib) in [
+        ("flush", true, 64..96),
+        ("write -P 9 5M 4k; write -z 7M 1M; write -P 9 12M 1M", true, 1_152..1_184),
+        ("write -P 9 0 16M", true, 6_144..6_176),
+        ("flush", false, 6_144..6_145),
+    ] {
+        let Some(fixture) = Fixture::new() else { return };
+        fixture.write("write -P 1 4M 6M");
+        let orphan = format!("orphans/{}.7", fixture.launch.vm);
+        std::fs::create_dir_all(fixture.path(&orphan)).unwrap();
+        let file = fixture.disk(&orphan).first;
+        std::fs::copy(fixture.disk("from").first, &file).unwrap();
+        let mut change = Command::new("qemu-io");
+        change.args(commands.split("; ").flat_map(|it| ["-c", it])).arg(&file);
+        disk::run_command(change).unwrap();
+        fixture.write("write -P 2 9M 4k");
+        fixture.add_layer("from", 2, 0);
+
+        let (before, transfer) =
+            (std::fs::read(&file).unwrap(), Transfer { reuse, ..update(0, 2) });
+        let sent = fixture.send(transfer, 99).unwrap() >> 10;
+        assert!(kib.contains(&sent), "{commands}: {sent} KiB");
+        assert!(std::fs::read(&file).unwrap() == before);
+        std::fs::remove_dir_all(fixture.path("orphans")).unwrap();
+        fixture.check_equal(2);
+    }
+}
+
+#[test]
 fn disks_without_a_backing_image_are_sent_in_any_layout() {
     for options in ["compat=0.10", "cluster_size=512", "cluster_size=2M", "extended_l2=on"] {
         let Some(fixture) = Fixture::new() else { return };
@@ -187,7 +246,11 @@ fn interrupted_update_keeps_the_previous_checkpoint_and_resumes() {
         fixture.add_layer("from", 6, 4);
         fixture.send(update(2, 6), chunks).unwrap();
         assert_eq!(fixture.send(update(0, 2), 99).unwrap_err().kind, ErrorKind::Fenced);
-        receive::reset_to(&fixture.launch, &fixture.path("to"), Layer::from_u64(2)).unwrap();
+        fixture.promote(2);
+        // A guest may use the disks now, so a delayed update changes nothing.
+        for late in [update(0, 2), update(2, 6)] {
+            assert_eq!(fixture.send(late, 99).unwrap_err().kind, ErrorKind::NotFound);
+        }
         fixture.qemu_img("compare from/root.qcow2 to/root.2.qcow2");
         assert_eq!(fixture.disk("to").stack().unwrap().layers().count(), 2);
     }
@@ -199,7 +262,7 @@ fn rescue_fills_the_side_branch_and_leaves_both_guests_disks_alone() {
     fixture.add_layer("from", 2, 0);
     fixture.check_update(0, 2, 0);
     fixture.write("write -P 2 0 1M");
-    receive::reset_to(&fixture.launch, &fixture.path("to"), Layer::from_u64(2)).unwrap();
+    fixture.promote(2);
     fixture.add_layer("to", 8, 2);
     fixture.add_layer("to", 9, 0);
     assert_eq!(fixture.send(Transfer { replica: None, ..update(2, 8) }, 99).unwrap() >> 10, 1_024);
@@ -231,8 +294,13 @@ fn missing_layers_and_invalid_chunks_are_refused() {
         end: 512,
         size: 1 << 20,
         extents,
+        digests: BTreeMap::new(),
     };
-    for invalid in [b"{}\n".to_vec(), b"x".to_vec(), message::encode(&chunk, &[1]).unwrap()] {
+    let outside =
+        message::Chunk { extents: vec![message::Extent(512, 512, true)], ..chunk.clone() };
+    let too_long = message::Chunk { extents: Vec::new(), end: 2 << 20, ..chunk.clone() };
+    let chunks = [chunk, outside, too_long].map(|it| message::encode(&it, &[1]).unwrap());
+    for invalid in [b"{}\n".to_vec(), b"x".to_vec()].into_iter().chain(chunks) {
         let refused = fixture.receiver(update(0, 2)).receive(&invalid).unwrap_err();
         assert_eq!(refused.kind, ErrorKind::Protocol);
     }

@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use domain::{
     Fence,
     disk::{CopyTask, DiskFiles, DiskId, Layer},
-    id::VmId,
+    id::{VmId, VolumeId},
     instance::MigrationEndpoint,
     operation::Progress,
     replica::Transfer,
@@ -16,7 +16,7 @@ use proto::driver as pb;
 use super::RemoteDriver;
 use crate::{
     Backup, Blocks, Console, DriverError, LaunchSpec, Migration, OutgoingMigration, Part, Pause,
-    Reconfigure, RestoreFiles, Screen, SnapshotFiles, Transfers, Undelete,
+    Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Transfers, Undelete,
     guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
     protocol::{
         backup::{read_restore_files, read_snapshot_files},
@@ -221,5 +221,17 @@ impl Transfers for RemoteDriver {
     async fn remove_replica(&self, vm: VmId, number: u64) -> Result<(), DriverError> {
         let request = pb::RemoveReplicaRequest { vm: vm.to_string(), replica: number };
         call!(self.remove_replica(request)).map(drop)
+    }
+
+    async fn release_volume(
+        &self,
+        request: &ReleaseRequest,
+        (volume, copy): (VolumeId, u64),
+        keep: bool,
+    ) -> Result<(), DriverError> {
+        let ReleaseRequest { vm, project, name, reason } = request.clone();
+        let (vm, volume) = (vm.to_string(), volume.to_string());
+        let request = pb::ReleaseVolumeRequest { vm, project, name, reason, volume, copy, keep };
+        call!(self.release_volume(request)).map(drop)
     }
 }

@@ -79,6 +79,8 @@ async fn replica_follows_its_vm_and_an_old_one_waits_for_a_user() {
     run(&cluster, "image create none");
     run(&cluster, "backup-policy set mirror --replica --max-age 1m");
     create_db(&cluster, "--image none --disk 8");
+    run(&cluster, "volume create data --size 8M");
+    run(&cluster, "vm attach db data");
     run(&cluster, "snapshot create db before");
     run(&cluster, "vm migrate db --to h2");
     await_replica(&cluster, |it| it.state == "ok" && it.host != "h2");
@@ -239,6 +241,72 @@ async fn guest_continues_from_its_replica_and_the_lost_numbers_are_rescued() {
         run(&cluster, "replica update db");
     }
     check_migration_and_deletion(&cluster, &id);
+}
+
+/// Runs a command in the guest once, and returns the checksums of its data disk and of its volume.
+fn checksums(cluster: &Cluster, command: &str) -> String {
+    let mark = fastrand::u32(..);
+    let line = format!(
+        "test -b /dev/vdc && mkdir /m{mark} && {command} && sync && echo sum{mark}=$(cat /dev/vdb /dev/vdc | md5sum)\n"
+    );
+    until(|| {
+        type_at_console(cluster, "db", &line);
+        let log = try_run(cluster, "vm logs db")?;
+        let sums = log
+            .split(&format!("sum{mark}="))
+            .skip(1)
+            .filter_map(|rest| rest.get(..32))
+            .collect::<Vec<_>>();
+        let sum = sums.into_iter().find(|it| it.bytes().all(|byte| byte.is_ascii_hexdigit()));
+        sum.map(str::to_owned).ok_or_else(|| log.clone())
+    })
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn volume_fails_over_and_the_old_host_gets_only_what_it_lacks() {
+    if !can_run("a failover of a volume") {
+        return;
+    }
+    let mut cluster = real_cluster(Fencing::Guards, InjectedBug::Nothing).await;
+    let fill = |disk: &str, mib: u32| {
+        format!("dd if=/dev/urandom of=/dev/{disk} bs=64k count={} conv=fsync", mib * 16)
+    };
+    run(&cluster, &format!("image create disk --raw {}", guest().disk.display()));
+    run(&cluster, "backup-policy set mirror --replica --every 10m");
+    create_db(&cluster, "--image disk --disk 8");
+    await_output(&cluster, "vm logs db", "GUEST-UP");
+    run(&cluster, "volume create data --size 8M");
+    run(&cluster, "vm attach db data");
+    let replicated = checksums(&cluster, &format!("{} && {}", fill("vdb", 8), fill("vdc", 8)));
+    await_replica(&cluster, |it| it.state == "ok");
+    run(&cluster, "replica update db");
+    let lost = checksums(&cluster, &fill("vdc", 1));
+    let before = replicas(&cluster)[0].sent_bytes;
+    cluster.power_off_host(0).unwrap();
+
+    await_output(&cluster, PLACE, "running,h2");
+    assert_eq!(checksums(&cluster, "true"), replicated);
+    await_replica(&cluster, |it| it.message.contains("waits for the VM's old host"));
+    cluster.boot_host(0).unwrap();
+    let replica = await_replica(&cluster, |it| it.state == "ok");
+    let sent = replica.sent_bytes - before;
+    println!("{before} bytes sent before the failover, and {sent} for the new replica");
+    // The orphan differs by the lost MiB.
+    assert!(replica.host == "h1" && before > 16 << 20 && sent < 5 << 18, "{replica:?}");
+
+    let rescued = await_output(&cluster, SNAPSHOTS, "rescued-");
+    run(&cluster, &format!("vm rollback db {rescued}"));
+    assert_eq!(checksums(&cluster, "true"), lost);
+    run(&cluster, "replica update db");
+    assert!(run(&cluster, "host orphans h1").contains("volume data"));
+    let orphans = run(&cluster, "host orphans h1 -o csv --no-headers --columns orphan");
+    assert_eq!(orphans.lines().count(), 2);
+    for orphan in orphans.lines() {
+        run(&cluster, &format!("host delete-orphan h1 {orphan}"));
+    }
+    cluster.power_off_host(1).unwrap();
+    await_output(&cluster, PLACE, "running,h1");
+    assert_eq!(checksums(&cluster, "true"), lost);
 }
 
 /// After a migration only differences are sent, and a deleted VM leaves no replica.

@@ -10,7 +10,7 @@ use domain::{
     limit,
     replica::{ReplicaCommand, ReplicaCopy, Transfer, TransferFailure},
 };
-use drivers::{DriverError, ErrorKind, LaunchSpec};
+use drivers::{DriverError, ErrorKind, LaunchSpec, ReleaseRequest};
 use raft_store::{Consistency, Store};
 use tokio::time::Instant;
 
@@ -31,6 +31,8 @@ pub(super) const NO_HOST: &str = "no other host can take the replica; it must be
 /// The time in which the VM's host must begin the layer of an update.
 const LAYER_TIMEOUT: Duration = Duration::from_millis(limit::DRIVER_CALL_MS_MAX);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// An attempt fails once the receiver has asked for the same chunk this many times in a row.
+const REPEATS_MAX: u32 = 3;
 
 pub(super) struct Sender {
     pub(super) store: Store,
@@ -56,6 +58,7 @@ impl Sender {
             Job::ReportNoHost => Err(interrupted(NO_HOST)),
             Job::Rescue => self.rescue(&mut goal).await,
             Job::Remove(number) => self.remove(number).await,
+            Job::ReleaseVolumes => self.release_volumes().await,
         };
         let Err((cause, message)) = result else { return Ok(()) };
         let (vm, message) = (self.vm, limit::truncate(&message));
@@ -63,7 +66,7 @@ impl Sender {
         let known = match job {
             Job::Rescue => row.rescue.as_ref().and_then(|it| it.problem.as_ref()),
             Job::Update(_) | Job::ReportNoHost => row.problem.as_ref(),
-            Job::Remove(_) => {
+            Job::Remove(_) | Job::ReleaseVolumes => {
                 tracing::warn!(%vm, host = %self.host.name, error = message, "cannot remove an unused replica; retrying");
                 return Err(());
             }
@@ -130,9 +133,9 @@ impl Sender {
 
     async fn rescue(&self, goal: &mut Option<Layer>) -> Result<(), Failure> {
         let view = self.store.view();
-        let Some((transfer, to)) = view.state.rescue_transfer(self.vm) else { return Ok(()) };
-        *goal = Some(transfer.goal);
-        self.send_all(&view.state, to, &[transfer]).await
+        let Some((transfers, to)) = view.state.rescue_transfers(self.vm) else { return Ok(()) };
+        *goal = transfers.first().map(|it| it.goal);
+        self.send_all(&view.state, to, &transfers).await
     }
 
     async fn remove(&self, number: u64) -> Result<(), Failure> {
@@ -141,6 +144,29 @@ impl Sender {
             .map_err(driver_failure)?;
         self.propose(ReplicaCommand::Removed(self.vm, ReplicaCopy { host: self.host.id, number }))
             .await
+    }
+
+    async fn release_volumes(&self) -> Result<(), Failure> {
+        let (view, vm) = (self.store.view(), self.vm);
+        let (state, row) = (&view.state, view.state.vms.get(&vm));
+        let all = state.replicas.get(&vm).map(|it| it.unused_volumes.clone()).unwrap_or_default();
+        for files in all.into_iter().filter(|it| it.host == self.host.id) {
+            let volume = state.volumes.get(&files.volume);
+            let volume = volume.map_or_else(|| files.volume.to_string(), |it| it.name.to_string());
+            let request = ReleaseRequest {
+                vm,
+                project: row.map(|it| it.project.to_string()).unwrap_or_default(),
+                name: row.map(|it| it.name.to_string()).unwrap_or_default(),
+                reason: format!(
+                    "a copy of volume {volume} that may have data which the volume lacks"
+                ),
+            };
+            let copy = (files.volume, files.copy);
+            let release = self.driver()?.release_volume(&request, copy, files.is_kept(state));
+            with_timeout(release).await.map_err(driver_failure)?;
+            self.propose(ReplicaCommand::Released(vm, files)).await?;
+        }
+        Ok(())
     }
 
     /// Runs the transfers of one update or rescue, and reports that it is complete.
@@ -158,13 +184,18 @@ impl Sender {
         };
         for transfer in transfers.iter().copied() {
             let header = Header { vm, to, transfer, revision: state.revision() };
-            let mut chunk = Vec::new();
+            let (mut chunk, mut last_cursor, mut repeats) = (Vec::new(), Vec::new(), 0);
             loop {
                 let next_at = Instant::now() + self.time_for(chunk.len() as u64);
                 sent_bytes += chunk.len() as u64;
                 let response =
                     self.store.send_layer::<Response>(receiver.node, &header, chunk).await;
                 let Some(cursor) = response.map_err(interrupted)?? else { break };
+                repeats = if cursor == last_cursor { repeats + 1 } else { 1 };
+                if repeats > REPEATS_MAX {
+                    return Err(interrupted("the receiving driver does not accept the data"));
+                }
+                last_cursor.clone_from(&cursor);
                 let read = self.driver()?.read_changes(&launch, transfer, cursor);
                 chunk = with_timeout(read).await.map_err(driver_failure)?;
                 tokio::time::sleep_until(next_at).await;

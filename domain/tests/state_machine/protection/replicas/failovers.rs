@@ -5,7 +5,7 @@ use novacron_domain::vm::why_unknown;
 use super::*;
 use crate::compute::duplicate::after_restore;
 
-fn failed_over(mut world: World) -> World {
+pub(super) fn failed_over(mut world: World) -> World {
     lose(&mut world, 1);
     assert!(!fail_over(&mut world), "there is no evidence yet");
     command(&mut world, ReplicaCommand::Accept(id(1))).unwrap_err();
@@ -125,9 +125,9 @@ fn restored_cluster_sends_no_differences_against_an_old_checkpoint() {
 #[test]
 fn newer_disks_of_the_lost_host_become_a_snapshot_that_does_not_expire() {
     let mut world = failed_over(replicated());
-    assert_eq!(world.state.rescue_transfer(id(1)), None);
+    assert_eq!(world.state.rescue_transfers(id(1)), None);
     run_hosts(&mut world);
-    let (rescue, to) = world.state.rescue_transfer(id(1)).unwrap();
+    let (rescue, to) = world.state.rescue_transfers(id(1)).map(|(all, to)| (all[0], to)).unwrap();
     assert_eq!((kept(&world), to), (vec![rescue.since, rescue.until], id(2)));
     assert!(world.state.holds_replica(id(1)));
     reboot(&mut world, 1);
