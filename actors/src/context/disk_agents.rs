@@ -7,9 +7,9 @@ use std::{
     time::Duration,
 };
 
-use disk_agent::{Hello, Request, Response, Segments, script};
+use disk_agent::{HELLO_BYTES_MAX, Hello, MESSAGE_BYTES_MAX, Request, Response, Segments, script};
 use domain::{
-    State,
+    Feature, State,
     cloud_migration::{BootDisk, CloudMigration, Role},
     id::{Digest, OperationId},
 };
@@ -79,10 +79,21 @@ impl DiskAgents {
     pub fn script(&self, state: &State, row: &CloudMigration, role: Role) -> String {
         let (DiskAgents { server_name, ca_pem, .. }, key) = (self, &self.key((row.id, role)));
         let access = script::Access { address: &row.options.via, server_name, ca_pem, key };
-        match role == Role::Target {
-            true => script::target(access),
-            false => script::source(state.kind_at(&row.options.to), Some(access)),
+        if role == Role::Target {
+            return script::target(access);
         }
+        let ips = state.instance_of(row.source).into_iter().flat_map(|it| &it.addresses);
+        // A provider chooses the MAC addresses of its machines.
+        let macs =
+            state.vms.get(&row.source).filter(|_| !row.is_from_cloud).map(|vm| vm.nic_macs());
+        let macs = macs.iter().flatten().map(ToString::to_string);
+        let addresses = &ips.map(ToString::to_string).chain(macs).collect::<Vec<_>>().join(" ");
+        let guest = script::Guest { addresses, is_rented: row.is_from_cloud };
+        script::source(guest, DiskAgents::place(state, row), access)
+    }
+
+    pub(crate) fn place<'a>(state: &'a State, row: &CloudMigration) -> script::Place<'a> {
+        script::Place { kind: state.kind_at(&row.options.to), is_uefi: row.options.is_target_uefi }
     }
 
     /// Keeps an authenticated connection for its job. That of a second machine with the target's user data is closed.
@@ -92,7 +103,8 @@ impl DiskAgents {
         role: Role,
         mut connection: Box<dyn Connection>,
     ) {
-        let Ok(Ok(hello)) = timeout(TIMEOUT, read::<Hello>(&mut connection)).await else { return };
+        let hello = timeout(TIMEOUT, read::<Hello>(&mut connection, HELLO_BYTES_MAX));
+        let Ok(Ok(hello)) = hello.await else { return };
         if role == Role::Source || row.receiver.is_none_or(|session| session == hello.session) {
             self.waiting().insert((row.id, role), DiskAgent { hello, connection });
         }
@@ -103,22 +115,24 @@ impl DiskAgents {
     }
 }
 
-async fn read<T: DeserializeOwned>(from: &mut impl Connection) -> io::Result<T> {
-    let mut body = disk_agent::buffer_for(from.read_u32().await?.to_be_bytes())?;
+async fn read<T: DeserializeOwned>(from: &mut impl Connection, bytes_max: usize) -> io::Result<T> {
+    let mut body = disk_agent::buffer_for(from.read_u32().await?.to_be_bytes(), bytes_max)?;
     from.read_exact(&mut body).await?;
     disk_agent::decode(&body)
 }
 
 impl DiskAgent {
-    pub(crate) const fn disk(&self) -> BootDisk {
-        BootDisk { size_bytes: self.hello.size_bytes, is_uefi: self.hello.is_uefi }
+    pub(crate) const fn disk(&self, state: &State) -> BootDisk {
+        let Hello { size_bytes, is_uefi, has_both_loaders, .. } = self.hello;
+        let has_both_loaders = has_both_loaders && state.has(Feature::BootLoaders);
+        BootDisk { size_bytes, is_uefi, has_both_loaders }
     }
 
     pub(crate) async fn call(&mut self, request: &Request) -> Result<Segments, AgentError> {
         let exchange = async {
             self.connection.write_all(&disk_agent::encode(request)?).await?;
             self.connection.flush().await?;
-            read::<Response>(&mut self.connection).await
+            read::<Response>(&mut self.connection, MESSAGE_BYTES_MAX).await
         };
         let Ok(Ok(response)) = timeout(TIMEOUT, exchange).await else {
             return Err(AgentError::Disconnected);

@@ -96,6 +96,9 @@ pub struct Options {
     pub bandwidth_mib_s: u32,
     /// The longest round after which the guest is shut down, milliseconds. The last round takes about as long.
     pub round_ms_max: u32,
+    /// Whether the rented target will boot by UEFI, if its provider reports that. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub is_target_uefi: Option<bool>,
 }
 
 impl Options {
@@ -144,6 +147,15 @@ pub struct BootDisk {
     pub size_bytes: u64,
     /// Whether the machine boots by UEFI.
     pub is_uefi: bool,
+    /// Whether the disk has a boot loader for the other firmware too. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_both_loaders: bool,
+}
+
+impl BootDisk {
+    const fn boots_by(self, is_uefi: bool) -> bool {
+        self.has_both_loaders || self.is_uefi == is_uefi
+    }
 }
 
 /// The state of the copying.

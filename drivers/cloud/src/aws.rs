@@ -38,7 +38,9 @@ use tokio::{
 pub(crate) use self::credentials::read;
 use self::{
     query::Query,
-    response::{Console, Credits, Identity, Image, Images, Reservation, Reservations, Zones},
+    response::{
+        Console, Credits, Identity, Image, Images, Reservation, Reservations, Types, Zones,
+    },
     session::Session,
 };
 use crate::{
@@ -205,6 +207,21 @@ impl Cloud for Aws {
         };
         self.for_each_page(&query::images(owner, name), on_page).await?;
         newest.map(|(_, id)| id).ok_or_else(|| filter.no_match())
+    }
+
+    /// An image without a boot mode gets the type's default, which is BIOS on x86-64.
+    async fn boots_by_uefi(
+        &self,
+        image: &str,
+        machine_type: &str,
+    ) -> Result<Option<bool>, DriverError> {
+        let mode = self.image(image).await?.boot_mode;
+        if mode != "uefi-preferred" {
+            return Ok(Some(mode == "uefi"));
+        }
+        let types: Types = self.call(&query::instance_types(&[machine_type])).await?;
+        let modes = types.instance_type_set.item.into_iter().find_map(|it| it.supported_boot_modes);
+        Ok(modes.map(|modes| modes.item.iter().any(|mode| mode == "uefi")))
     }
 
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {

@@ -9,6 +9,7 @@ mod adoption;
 mod attached;
 mod credentials;
 mod delete;
+mod generation;
 mod image;
 mod login;
 mod machine;
@@ -368,6 +369,10 @@ impl Cloud for Azure {
             200 => Ok(response.body),
             _ => Err(response.to_error(false, &[], "", "the console log cannot be read")),
         }
+    }
+
+    async fn boots_by_uefi(&self, image: &str, _: &str) -> Result<Option<bool>, DriverError> {
+        Ok(self.generation(image).await?.map(|generation| generation == "V2"))
     }
 
     fn lacks(&self) -> BTreeSet<Capability> {

@@ -205,6 +205,11 @@ impl Cloud for Google {
         Ok(machine)
     }
 
+    async fn boots_by_uefi(&self, image: &str, _: &str) -> Result<Option<bool>, DriverError> {
+        let found: Image = self.session.send(&request::image(image)?).await?;
+        Ok(Some(found.guest_os_features.iter().any(|it| it["type"] == "UEFI_COMPATIBLE")))
+    }
+
     async fn create(&self, wanted: &MachineRequest) -> Result<Machine, DriverError> {
         let begun = Instant::now();
         let image = self.source_image(&wanted.image).await?;

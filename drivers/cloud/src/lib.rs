@@ -114,6 +114,15 @@ pub trait Cloud: Send + Sync + 'static {
         Err(filter.refusal("this kind of cloud has no filters; map an image or a family"))
     }
 
+    /// Returns whether a machine of this type boots this image by UEFI. `None`: unknown. Changes nothing.
+    async fn boots_by_uefi(
+        &self,
+        _image: &str,
+        _machine_type: &str,
+    ) -> Result<Option<bool>, DriverError> {
+        Ok(None)
+    }
+
     /// Rents a machine. The API call depends only on the argument, so a retry is identical.
     async fn create(&self, request: &MachineRequest) -> Result<Machine, DriverError>;
 

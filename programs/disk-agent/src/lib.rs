@@ -1,8 +1,8 @@
 //! The disk agent, and its protocol. The agent runs in a rented machine, connects to a node's API port, and upgrades the
 //! connection. It sends a [`Hello`], and then responds to one [`Request`] at a time.
 //!
-//! Each message is its length in four bytes, followed by MessagePack. A machine downloads the agent from the node, so
-//! both are of one release.
+//! Each message is its length in four bytes, followed by MessagePack. A machine downloads the agent from the node,
+//! which may be upgraded while the agent runs.
 
 mod disk;
 pub mod script;
@@ -25,6 +25,11 @@ pub const SEGMENT_BYTES: usize = 256 << 10;
 /// A batch of blocks ends once it has this much data.
 pub const BATCH_BYTES: usize = 4 << 20;
 
+/// The most bytes in a message.
+pub const MESSAGE_BYTES_MAX: usize = 4 * BATCH_BYTES;
+/// The most bytes in a [`Hello`].
+pub const HELLO_BYTES_MAX: usize = 256;
+
 /// The hash of a segment. 0: unknown.
 pub type Fingerprint = u128;
 
@@ -39,6 +44,9 @@ pub struct Hello {
     pub is_uefi: bool,
     /// Whether the machine's system has shut down, so that only the agent uses the disk.
     pub is_halted: bool,
+    /// Whether the disk has boot loaders for BIOS and for UEFI.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_both_loaders: bool,
 }
 
 /// A range of a disk, with its content.
@@ -93,10 +101,10 @@ pub fn encode(message: &impl Serialize) -> io::Result<Vec<u8>> {
 /// Returns the buffer for a message with this length.
 ///
 /// # Errors
-/// If no message is that large.
-pub fn buffer_for(length: [u8; 4]) -> io::Result<Vec<u8>> {
+/// If the length is above `bytes_max`.
+pub fn buffer_for(length: [u8; 4], bytes_max: usize) -> io::Result<Vec<u8>> {
     let length = u32::from_be_bytes(length) as usize;
-    (length <= 4 * BATCH_BYTES)
+    (length <= bytes_max)
         .then(|| vec![0; length])
         .ok_or_else(|| io::Error::other("a message is too large"))
 }

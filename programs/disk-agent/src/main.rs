@@ -22,7 +22,9 @@ fn main() -> ExitCode {
     let is_init = std::process::id() == 1;
     let exit = read_options(is_init).and_then(|agent| agent.run(log)).inspect_err(log);
     if is_init {
-        let is_reboot = matches!(exit, Ok(Exit::Run));
+        // A source that has failed has sent nothing, so its guest may run again.
+        let is_source = std::env::args().nth(1).is_some_and(|side| side == "source");
+        let is_reboot = exit.as_ref().map_or(is_source, |exit| *exit == Exit::Run);
         let _ = reboot(if is_reboot { RebootCommand::Restart } else { RebootCommand::PowerOff });
     }
     match exit {
@@ -51,6 +53,7 @@ fn read_options(is_halted: bool) -> Result<Agent> {
         is_target: side == "target",
         is_halted,
         is_uefi: Path::new("/sys/firmware/efi").exists(),
+        has_both_loaders: std::fs::read_to_string("loaders").is_ok_and(|it| it.contains(" or ")),
         address: address.parse().map_err(Error::other)?,
         server_name: server_name.clone(),
         ca_pem: std::fs::read_to_string("ca.pem")?,

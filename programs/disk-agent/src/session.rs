@@ -15,8 +15,8 @@ use rustls::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Hello, KEY_HEADER, PATH, PROGRAM, Request, Response, Segments, buffer_for, decode, disk::Disk,
-    encode,
+    Hello, KEY_HEADER, MESSAGE_BYTES_MAX, PATH, PROGRAM, Request, Response, Segments, buffer_for,
+    decode, disk::Disk, encode,
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -38,6 +38,7 @@ pub enum Exit {
 
 /// The agent of one side of a migration.
 #[derive(Clone, Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts about the machine")]
 pub struct Agent {
     /// The device of the whole disk.
     pub disk: PathBuf,
@@ -47,6 +48,8 @@ pub struct Agent {
     pub is_halted: bool,
     /// See [`Hello::is_uefi`].
     pub is_uefi: bool,
+    /// See [`Hello::has_both_loaders`].
+    pub has_both_loaders: bool,
     /// The node's API.
     pub address: SocketAddr,
     /// The name in the node's certificate.
@@ -66,8 +69,14 @@ impl Agent {
     /// If the disk cannot be opened.
     pub fn run(&self, log: impl Fn(&Error)) -> Result<Exit> {
         let mut disk = Disk::open(&self.disk, self.is_target && self.is_halted)?;
-        let Agent { is_uefi, is_halted, .. } = *self;
-        let hello = Hello { session: fastrand::u64(..), size_bytes: disk.size, is_uefi, is_halted };
+        let Agent { is_uefi, is_halted, has_both_loaders, .. } = *self;
+        let hello = Hello {
+            session: fastrand::u64(..),
+            size_bytes: disk.size,
+            is_uefi,
+            is_halted,
+            has_both_loaders,
+        };
         let mut heard_at = Instant::now();
         loop {
             match self.connect() {
@@ -137,7 +146,7 @@ fn serve(
     loop {
         let mut length = [0; 4];
         node.read_exact(&mut length)?;
-        let mut body = buffer_for(length)?;
+        let mut body = buffer_for(length, MESSAGE_BYTES_MAX)?;
         node.read_exact(&mut body)?;
         let (request, done) = (decode(&body)?, |()| Segments::default());
         let result = match &request {

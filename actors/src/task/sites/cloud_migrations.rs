@@ -8,6 +8,7 @@ use std::{sync::Arc, time::Duration};
 
 use disk_agent::script;
 use domain::{
+    Feature,
     cloud_migration::{BootDisk, CloudCommand, CloudMigration, CloudReport, Step},
     envelope::Command,
     id::OperationId,
@@ -20,7 +21,7 @@ use drivers::{
 use raft_store::Store;
 
 use crate::{
-    context::{LocalHost, NodeContext},
+    context::{DiskAgents, LocalHost, NodeContext},
     host::{host_guard::host_if_leased, with_timeout},
     periodic::PeriodicTask,
     remote,
@@ -70,7 +71,7 @@ impl PeriodicTask for CloudMigrations {
             if row.step == Step::Prepare
                 && let Some(host) = local_host(row.source)
             {
-                let script = script::source(state.kind_at(&row.options.to), None);
+                let script = script::prepare(DiskAgents::place(state, row));
                 self.jobs.start((row.id, false), no_limit, |()| {
                     prepare(store.clone(), host, row.clone(), script)
                 });
@@ -130,7 +131,10 @@ async fn prepare(
     };
     let disk = script::read_check(&String::from_utf8_lossy(&output.stdout));
     let result = match disk.filter(|_| output.exit_code == 0 && !output.timed_out) {
-        Some((size_bytes, is_uefi)) => CloudReport::Prepared(BootDisk { size_bytes, is_uefi }),
+        Some((size_bytes, is_uefi, has_both)) => {
+            let has_both_loaders = has_both && store.view().state.has(Feature::BootLoaders);
+            CloudReport::Prepared(BootDisk { size_bytes, is_uefi, has_both_loaders })
+        }
         None => CloudReport::Failed(format!(
             "the guest cannot migrate: {}",
             from_guest(&String::from_utf8_lossy(&output.stderr))

@@ -8,7 +8,7 @@ use crate::{
     admission::{self, Admitted},
     conflicts::Act,
     health_check::HealthCheck,
-    host::Host,
+    host::{Capability, Host},
     id::{HostId, OperationId, VmId},
     image::{FileKind, Image},
     instance::{self, Phase},
@@ -167,7 +167,7 @@ impl State {
             mib => mib,
         };
         let disk_mib = disk_mib.max(machine.map_or(0, |it| it.disk_mib));
-        let disk = BootDisk { size_bytes: u64::from(disk_mib) << 20, is_uefi: false };
+        let disk = BootDisk { size_bytes: u64::from(disk_mib) << 20, ..BootDisk::default() };
         let spec = Arc::new(self.target_spec(vm, to, image, disk));
         let image = admission::admit(self, &vm.project, None, &spec, Admitted::Nothing)?;
         if to.rent().is_none() && self.images.get(&image).is_none_or(|it| !boots_from_disk(it)) {
@@ -298,14 +298,12 @@ impl State {
         let least = self.hosts_at(to).filter_map(|host| Some(self.tariff_at(host)?.image_disk_mib));
         let least = least.chain(self.image_in(&vm.project, &image).map(|it| it.disk_mib));
         let disk_mib = u32::try_from(disk.size_bytes.div_ceil(1 << 20)).unwrap_or(u32::MAX);
+        let has_uefi = self.hosts_at(to).any(|host| host.supports(Capability::Uefi));
+        let is_uefi = disk.is_uefi && to.rent().is_none() && (has_uefi || !disk.boots_by(false));
         VmSpec {
             root_disk_mib: least.fold(disk_mib, u32::max),
             nics: old.nics.iter().take(1).map(|_| Nic::on(Network::Nat)).collect(),
-            firmware: if disk.is_uefi && to.rent().is_none() {
-                Firmware::Uefi
-            } else {
-                Firmware::Bios
-            },
+            firmware: if is_uefi { Firmware::Uefi } else { Firmware::Bios },
             rent: to.rent().cloned(),
             run_policy: old.run_policy,
             deletion_protection: old.deletion_protection,

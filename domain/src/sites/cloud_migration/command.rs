@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{BootDisk, Options, begin, steps};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     id::{OperationId, VmId},
     operation::Progress,
     rejected::Rejected,
@@ -75,7 +75,14 @@ pub enum CloudReport {
 impl ResourceCommand for CloudCommand {
     fn facts(&self) -> Facts {
         match self {
-            CloudCommand::Begin { .. } => Facts::OPERATOR.grows(),
+            CloudCommand::Begin { options, .. } => Facts::OPERATOR
+                .grows()
+                .needs_if(options.is_target_uefi.is_some(), Feature::BootLoaders),
+            CloudCommand::Report(
+                _,
+                CloudReport::Prepared(disk)
+                | CloudReport::Attached { receiver: Some((_, disk)), .. },
+            ) => Facts::NODE.needs_if(disk.has_both_loaders, Feature::BootLoaders),
             CloudCommand::Report(..) => Facts::NODE,
         }
     }

@@ -6,7 +6,7 @@ use super::{
     finish::{self, fail},
 };
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     disk::Layer,
     id::{OperationId, VmId},
     instance::Phase,
@@ -71,6 +71,9 @@ pub(super) fn record(draft: &mut Draft, id: OperationId, report: CloudReport) {
     match (report, row.step.clone()) {
         (CloudReport::Prepared(disk), Step::Prepare) => {
             row.disk = disk;
+            if row.options.is_target_uefi.is_some_and(|is_uefi| !disk.boots_by(is_uefi)) {
+                return refuse_firmware(draft, row);
+            }
             match create_target(draft, &row) {
                 Ok(()) => enter(draft, row, Step::Connect),
                 Err(refusal) => fail(draft, row, &refusal.message),
@@ -109,17 +112,26 @@ pub(super) fn record(draft: &mut Draft, id: OperationId, report: CloudReport) {
     advance(draft, id);
 }
 
+/// Ends a migration whose guest has no boot loader for the target's firmware.
+fn refuse_firmware(draft: &mut Draft, row: CloudMigration) {
+    let [guest, machine] = if row.disk.is_uefi { ["UEFI", "BIOS"] } else { ["BIOS", "UEFI"] };
+    let remedy = match draft.state().has(Feature::BootLoaders) {
+        true => format!(
+            ", or install a boot loader for {machine} (on an own host, `vm update --firmware {}` tries it)",
+            machine.to_lowercase()
+        ),
+        false => String::new(),
+    };
+    let reason = format!(
+        "the guest boots by {guest}, and the rented machine by {machine}; choose another --image or --machine{remedy}"
+    );
+    fail(draft, row, &reason);
+}
+
 fn attach(draft: &mut Draft, mut row: CloudMigration, receiver: Option<(u64, BootDisk)>) {
-    let firmware = |disk: BootDisk| if disk.is_uefi { "UEFI" } else { "BIOS" };
     match receiver {
         Some((session, _)) if row.receiver.is_some_and(|known| known != session) => return,
-        Some((_, disk)) if disk.is_uefi != row.disk.is_uefi => {
-            let [guest, machine] = [row.disk, disk].map(firmware);
-            let reason = format!(
-                "the guest boots by {guest}, and the rented machine by {machine}; choose another --image or --machine"
-            );
-            return fail(draft, row, &reason);
-        }
+        Some((_, disk)) if !row.disk.boots_by(disk.is_uefi) => return refuse_firmware(draft, row),
         Some((_, disk)) if disk.size_bytes < row.disk.size_bytes => {
             return fail(
                 draft,

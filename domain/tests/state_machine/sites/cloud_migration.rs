@@ -18,7 +18,7 @@ use crate::{
     sample::remote::cloud_options,
 };
 
-const DISK: BootDisk = BootDisk { size_bytes: 8 << 20, is_uefi: false };
+const DISK: BootDisk = BootDisk { size_bytes: 8 << 20, is_uefi: false, has_both_loaders: false };
 
 #[derive(Clone)]
 struct Migration {
@@ -237,5 +237,45 @@ fn cut_over_waits_for_short_rounds_and_for_its_time() {
         }
         assert_eq!(migration.row().map(|it| it.step.clone()), step, "{seconds:?}");
         assert!(migration.operation().message.contains(message), "{:?}", migration.operation());
+    }
+}
+
+#[test]
+fn guest_needs_a_loader_for_the_firmware_of_its_target() {
+    let (uefi, both) =
+        (BootDisk { is_uefi: true, ..DISK }, BootDisk { has_both_loaders: true, ..DISK });
+    // The guest's disk, the provider's word, the machine's firmware, whether it is rented, and the remedy.
+    for (disk, is_target_uefi, is_uefi, is_rented, remedy) in [
+        (DISK, Some(false), false, true, None),
+        (DISK, Some(true), true, false, Some("--firmware uefi")),
+        (uefi, Some(false), false, false, Some("--firmware bios")),
+        (DISK, None, true, true, Some("--firmware uefi")),
+        (DISK, Some(false), true, true, Some("--firmware uefi")),
+        (both, Some(true), true, true, None),
+        (BootDisk { is_uefi: true, ..both }, None, false, true, None),
+    ] {
+        let mut migration = Migration::begin(at_home(), Options { is_target_uefi, ..to_cloud() });
+        migration.report(CloudReport::Prepared(disk));
+        assert_eq!(migration.world.state.vms.len() == 2, is_rented, "{disk:?}");
+        migration.run_hosts();
+        let receiver = Some((7, BootDisk { is_uefi, ..DISK }));
+        migration.report(CloudReport::Attached { previous: 0, job: 1, receiver });
+        migration.finish();
+        let Operation { status, message, .. } = migration.operation();
+        assert_eq!(*status == Status::Done, remedy.is_none(), "{disk:?}: {message}");
+        assert!(message.contains(remedy.unwrap_or_default()), "{message}");
+    }
+}
+
+#[test]
+fn boot_loaders_need_protocol_7() {
+    let both = BootDisk { has_both_loaders: true, ..DISK };
+    let options = Options { is_target_uefi: Some(false), ..to_cloud() }.into();
+    for command in [
+        CloudCommand::Begin { vm: id(1), options, operation: id(2), target: (id(3), id(4)) },
+        CloudCommand::Report(id(2), CloudReport::Prepared(both)),
+    ] {
+        let refusal = send(&mut World::at_protocol(6), Command::CloudMigration(command));
+        assert_eq!(refusal.unwrap_err().reason, Reason::UpgradeFirst);
     }
 }

@@ -48,6 +48,7 @@ pub(super) struct Types {
 #[serde(rename_all = "camelCase")]
 pub(super) struct Type {
     pub instance_type: String,
+    pub supported_boot_modes: Option<List<String>>,
     processor_info: Processor,
     v_cpu_info: Cpus,
     memory_info: Memory,
@@ -117,6 +118,9 @@ pub(super) struct Image {
     /// Always UTC in one format, so string order is time order.
     #[serde(default)]
     pub creation_date: String,
+    /// `uefi`, `uefi-preferred`, `legacy-bios`, or empty.
+    #[serde(default)]
+    pub boot_mode: String,
     #[serde(default)]
     root_device_name: String,
     block_device_mapping: List<Disk>,

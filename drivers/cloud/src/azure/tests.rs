@@ -82,6 +82,10 @@ async fn handle(
         json!({ "id": id, "name": name, "location": "westeurope", "tags": tags(vm), "properties": properties })
     };
     let end = path.rsplit('/').next().unwrap_or_default();
+    if end == "versions" {
+        mock.requests.lock().unwrap().push((method, uri, body));
+        return (StatusCode::OK, json!([{ "name": "1.2.3" }]).to_string());
+    }
     let value = match end {
         "token" => json!({ "access_token": "t", "expires_in": 3599 }),
         "subscriptions" => json!([{ "subscriptionId": "s", "displayName": "Test" }]),
@@ -231,6 +235,11 @@ async fn every_request_agrees_with_the_vendors_description() {
     let machine = cloud.create(&wanted(DEBIAN)).await.unwrap().id;
     for image in ["/subscriptions/s/images/a", "/CommunityGalleries/a", "/SharedGalleries/a"] {
         assert_eq!(cloud.create(&wanted(image)).await.unwrap().id, machine);
+    }
+    let gallery = format!("{GROUP}/microsoft.compute/galleries/a/images/b/versions/1.2.3");
+    for image in [DEBIAN, &gallery, "/CommunityGalleries/a/Images/b", "/SharedGalleries/a/Images/b"]
+    {
+        cloud.boots_by_uefi(image, "").await.unwrap();
     }
     let spot = MachineRequest { spot_max_micros: Some(100_000), ..wanted(DEBIAN) };
     assert_eq!(cloud.create(&spot).await.unwrap().id, machine);

@@ -145,7 +145,7 @@ pub(super) fn image(id: &str) -> Result<Call, DriverError> {
         );
         DriverError::new(ErrorKind::Permanent, message)
     })?;
-    Ok(Call::get("images.get", path).with_query("fields", "name,diskSizeGb"))
+    Ok(Call::get("images.get", path).with_query("fields", "name,diskSizeGb,guestOsFeatures"))
 }
 
 /// One image, never a family.

@@ -125,6 +125,8 @@ pub(super) struct Image {
     pub name: String,
     /// GiB, as a string.
     pub disk_size_gb: String,
+    #[serde(default)]
+    pub guest_os_features: Vec<serde_json::Value>,
 }
 
 #[derive(Deserialize)]

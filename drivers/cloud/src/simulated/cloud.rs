@@ -102,6 +102,12 @@ impl Cloud for Simulated {
         Ok(self.authorize()?.entry(id)?.machine.clone())
     }
 
+    /// Only an image whose name ends with `-bios` or `-uefi` has a known firmware.
+    async fn boots_by_uefi(&self, image: &str, _: &str) -> Result<Option<bool>, DriverError> {
+        let is_uefi = image.ends_with("-uefi");
+        Ok((is_uefi || image.ends_with("-bios")).then_some(is_uefi))
+    }
+
     async fn create(&self, request: &MachineRequest) -> Result<Machine, DriverError> {
         lock(&self.world).prices.check_type(&request.machine_type)?;
         if !self.zones.contains(&request.zone) {

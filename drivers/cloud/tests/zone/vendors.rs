@@ -239,3 +239,53 @@ async fn azure_subscription_that_cannot_rent_is_refused() {
     let error = china.unwrap().account().await.unwrap_err();
     assert!(error.kind == ErrorKind::Permanent && error.message.contains("China"), "{error}");
 }
+
+#[tokio::test]
+async fn firmware_is_read_from_the_image_without_renting() {
+    let ami = |mode: &str| {
+        ("=DescribeImages", list("imagesSet", &[format!("{mode}<blockDeviceMapping/>")]))
+    };
+    let mode = |mode: &str| ami(&format!("<bootMode>{mode}</bootMode>"));
+    let preferred = |modes: &str| {
+        let item = format!(
+            "<instanceType>small-1</instanceType><processorInfo><supportedArchitectures/></processorInfo>\
+             <vCpuInfo><defaultVCpus>1</defaultVCpus></vCpuInfo><memoryInfo><sizeInMiB>1</sizeInMiB></memoryInfo>\
+             <supportedBootModes><item>legacy-bios</item>{modes}</supportedBootModes>"
+        );
+        vec![mode("uefi-preferred"), ("=DescribeInstanceTypes", list("instanceTypeSet", &[item]))]
+    };
+    let features = json!([{ "type": "GVNIC" }, { "type": "UEFI_COMPATIBLE" }]);
+    let google = json!({ "name": "a", "diskSizeGb": "10", "guestOsFeatures": features });
+    let azure = |path, it: &str| {
+        (path, (200, json!({ "properties": { "hyperVGeneration": it } }).to_string()))
+    };
+    let newest = ("/skus/c/versions?", (200, json!([{ "name": "1.2" }]).to_string()));
+    for (kind, image, rules, expected) in [
+        (Kind::Aws, "ami-1", vec![ami("")], Some(false)),
+        (Kind::Aws, "ami-1", vec![mode("legacy-bios")], Some(false)),
+        (Kind::Aws, "ami-1", vec![mode("uefi")], Some(true)),
+        (Kind::Aws, "ami-1", preferred("<item>uefi</item>"), Some(true)),
+        (Kind::Aws, "ami-1", preferred(""), Some(false)),
+        (Kind::Google, "a", vec![], Some(false)),
+        (
+            Kind::Google,
+            "family/a",
+            vec![("guestOsFeatures", (200, google.to_string()))],
+            Some(true),
+        ),
+        (Kind::Azure, "a:b:c:latest", vec![newest, azure("/versions/1.2?", "V2")], Some(true)),
+        (Kind::Azure, "a:b:c:1.1", vec![azure("/skus/c/versions/1.1?", "V1")], Some(false)),
+        (Kind::Azure, "/subscriptions/s/images/a", vec![azure("/images/a?", "V2")], Some(true)),
+        (
+            Kind::Azure,
+            "/SharedGalleries/a/Images/b/Versions/1",
+            vec![azure("westeurope/SharedGalleries/a/Images/b?", "V2")],
+            Some(true),
+        ),
+        (Kind::Azure, "/subscriptions/s/images/a", vec![], None),
+    ] {
+        let (api, cloud) = open(kind, Options::default(), &rules).await;
+        assert_eq!(cloud.boots_by_uefi(image, "small-1").await.unwrap(), expected, "{rules:?}");
+        assert!(!api.requests("").iter().any(|it| is_launch(it)));
+    }
+}

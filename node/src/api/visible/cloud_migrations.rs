@@ -1,7 +1,12 @@
 //! Migrations to and from clouds.
 
+use std::time::Duration;
+
 use actors::DiskAgents;
+use cloud::ImageFilter;
+use disk_agent::script;
 use domain::{
+    Feature,
     cloud_migration::{Place, Role},
     name::Name,
     rejected::{Reason, Rejected},
@@ -11,7 +16,14 @@ use domain::{
 use proto::{convert, v1};
 
 use super::CallerView;
-use crate::api::{change::not_found, errors::Refused};
+use crate::{
+    api::{change::not_found, errors::Refused},
+    clouds,
+    sealing::Sealer,
+};
+
+/// A user waits for the provider.
+const PROVIDER_TIMEOUT: Duration = Duration::from_secs(8);
 
 impl CallerView {
     /// Resolves the target of a migration. `None` unless it is a cloud, or takes a rented VM to an own host.
@@ -59,8 +71,36 @@ impl CallerView {
         }
     }
 
-    pub(in crate::api) fn estimate(
+    /// Asks the provider whether the machine that a migration would rent boots by UEFI. `None` if that is unknown; the
+    /// machine itself reports it later.
+    pub(in crate::api) async fn is_target_uefi(
         &self,
+        sealer: &Sealer,
+        vm: &Vm,
+        to: &Place,
+        image: Option<&Name>,
+    ) -> Option<bool> {
+        let state = Some(self.state()).filter(|state| state.has(Feature::BootLoaders))?;
+        let estimate = state.estimate(vm, to, image).ok()?;
+        let (zone, rental) = (state.hosts.get(&estimate.host)?.zone()?, estimate.rental?);
+        let provider = state.providers.get(&zone.provider)?;
+        let cloud = clouds::open(sealer, state, provider, &zone.region).ok()?;
+        let call = async {
+            let image = match ImageFilter::parse(&rental.image)? {
+                Some(filter) => cloud.newest_image(&filter).await?,
+                None => rental.image.clone(),
+            };
+            cloud.boots_by_uefi(&image, &rental.machine_type).await
+        };
+        let result = tokio::time::timeout(PROVIDER_TIMEOUT, call).await.ok()?;
+        result
+            .inspect_err(|error| tracing::warn!(%error, "cannot read an image's firmware"))
+            .ok()?
+    }
+
+    pub(in crate::api) async fn estimate(
+        &self,
+        sealer: &Sealer,
         message: &v1::EstimateMigrationRequest,
     ) -> Result<v1::MigrationEstimate, Refused> {
         let (state, vm, options) =
@@ -70,6 +110,7 @@ impl CallerView {
         };
         let image = options.map(convert::vm::read_cloud_image).transpose()?.flatten();
         let estimate = state.estimate(vm, &to, image.as_ref())?;
+        let is_uefi = self.is_target_uefi(sealer, vm, &to, image.as_ref()).await;
         let zone = state.hosts.get(&estimate.host).and_then(|host| host.zone());
         Ok(v1::MigrationEstimate {
             region: zone.map(|zone| zone.region.clone()).unwrap_or_default(),
@@ -80,7 +121,10 @@ impl CallerView {
             machine: estimate.rental.map(|it| it.machine_type).unwrap_or_default(),
             disk_mib: estimate.disk_mib,
             egress_micros: estimate.egress_micros,
-            check_script: disk_agent::script::check(state.kind_at(&to)),
+            check_script: script::check(script::Place { kind: state.kind_at(&to), is_uefi }),
+            firmware: is_uefi
+                .map_or("", |is_uefi| if is_uefi { "uefi" } else { "bios" })
+                .to_owned(),
         })
     }
 

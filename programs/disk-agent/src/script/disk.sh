@@ -11,5 +11,5 @@ disks_under() { lsblk -nrspo NAME,TYPE "$@" | awk '$2 == "disk" { print $1 }' | 
 [ -d /run/systemd/system ] || fail "the guest does not run systemd"
 systemd-detect-virt --quiet --vm || fail "this is no virtual machine; run the script in the guest"
 disk=$(disks_under "$(findmnt -nvo SOURCE /)")
-[ -b "$disk" ] || fail "the root file system is not on exactly one disk"
+[ -e "$disk" ] || fail "the root file system is not on exactly one disk"
 [ "$(blockdev --getss "$disk")" = 512 ] || fail "the sectors of $disk do not have 512 bytes"

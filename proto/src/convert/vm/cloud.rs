@@ -85,6 +85,7 @@ pub fn read_cloud_options(
         keep_s: remote.keep_seconds.unwrap_or(Destination::DEFAULT_KEEP_S),
         bandwidth_mib_s: message.bandwidth_mib_per_second,
         round_ms_max: or(message.downtime_ms, Options::DEFAULT_ROUND_MS_MAX),
+        is_target_uefi: None,
     })
 }
 

@@ -31,6 +31,10 @@ pub(super) struct Job {
     /// The number under which it has last copied.
     copied_as: Option<u64>,
     pub(super) cursor: Cursor,
+    /// The session of the source's agent, and the one that it has replaced.
+    sources: [Option<u64>; 2],
+    /// Whether a replaced session has returned. A guest that runs the script again ends its old agent first.
+    has_two_sources: bool,
 }
 
 /// The result of an attempt. `Err` has the report about a setback.
@@ -47,7 +51,16 @@ pub(super) enum Outcome {
 impl Job {
     pub(super) fn new(store: Store, registry: Arc<DiskAgents>) -> Job {
         let (agents, cursor) = (BTreeMap::new(), Cursor::default());
-        Job { store, registry, agents, number: fastrand::u64(1..), copied_as: None, cursor }
+        Job {
+            store,
+            registry,
+            agents,
+            number: fastrand::u64(1..),
+            copied_as: None,
+            cursor,
+            sources: [None; 2],
+            has_two_sources: false,
+        }
     }
 
     /// Runs until no agent is needed. Cancellation is safe at any point.
@@ -59,10 +72,7 @@ impl Job {
                 sleep(RETRY_DELAY).await;
                 continue;
             };
-            for role in SIDES {
-                self.agents
-                    .extend(self.registry.waiting().remove(&(id, role)).map(|agent| (role, agent)));
-            }
+            self.take_agents(id);
             let Some(row) = view.state.cloud_migrations.get(&id) else { return };
             if !SIDES.iter().any(|role| row.needs_agent(*role)) {
                 return;
@@ -95,6 +105,18 @@ impl Job {
         }
     }
 
+    fn take_agents(&mut self, id: OperationId) {
+        for role in SIDES {
+            let Some(agent) = self.registry.waiting().remove(&(id, role)) else { continue };
+            let (session, [current, replaced]) = (Some(agent.hello.session), self.sources);
+            if role == Role::Source && session != current {
+                self.has_two_sources |= session == replaced;
+                self.sources = [session, current];
+            }
+            self.agents.insert(role, agent);
+        }
+    }
+
     /// Sends a request to an agent. The connection is closed after an error, or if the agent exits.
     pub(super) async fn call(
         &mut self,
@@ -118,10 +140,14 @@ impl Job {
 
     async fn attempt(&mut self, state: &State, row: &CloudMigration) -> Attempt {
         let source =
-            self.agents.get(&Role::Source).map(|agent| (agent.disk(), agent.hello.is_halted));
+            self.agents.get(&Role::Source).map(|agent| (agent.disk(state), agent.hello.is_halted));
         match (&row.step, source) {
+            // The copy would mix their disks, and both would shut down.
+            (step, _) if self.has_two_sources && step.is_before_boot() => Err(CloudReport::Failed(
+                "the script runs in two machines; run it only in the VM's guest".to_owned(),
+            )),
             (Step::Prepare, Some((disk, _))) => Ok(Outcome::Report(CloudReport::Prepared(disk))),
-            (_, Some((disk, _))) if disk != row.disk => {
+            (_, Some((disk, _))) if disk.size_bytes != row.disk.size_bytes => {
                 Err(CloudReport::Failed("the guest's disk has changed its size".to_owned()))
             }
             (Step::Stop, Some((_, true))) => Ok(Outcome::Report(CloudReport::Halted)),
@@ -162,7 +188,7 @@ impl Job {
             }
         }
         let receiver =
-            self.agents.get(&Role::Target).map(|agent| (agent.hello.session, agent.disk()));
+            self.agents.get(&Role::Target).map(|agent| (agent.hello.session, agent.disk(state)));
         Ok(Outcome::Report(CloudReport::Attached { previous: row.job, job: self.number, receiver }))
     }
 

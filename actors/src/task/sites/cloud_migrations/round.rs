@@ -52,7 +52,8 @@ impl Job {
         if self.cursor.round.number != number {
             self.cursor.round = Round { number, ..Round::default() };
         }
-        if self.cursor.round.offset >= total_bytes {
+        // An own host reports the disk's end itself, in case the guest has seen less of it.
+        if self.cursor.round.offset >= if row.is_from_cloud { total_bytes } else { u64::MAX } {
             return self.close_round(state, row).await;
         }
         if row.is_from_cloud {
@@ -150,6 +151,12 @@ impl Job {
         mut blocks: Vec<Block>,
         begun: Instant,
     ) -> Result<(), CloudReport> {
+        if blocks.iter().any(|it| it.offset.saturating_add(it.length.into()) > row.disk.size_bytes)
+        {
+            return Err(CloudReport::Failed(
+                "the disk is larger than its guest has reported; reboot the guest, and migrate it again".to_owned(),
+            ));
+        }
         let (changed, sent) =
             (blocks.iter().map(|it| u64::from(it.length)).sum::<u64>(), data_bytes(&blocks) as u64);
         if row.options.to.rent().is_some() && !blocks.is_empty() {

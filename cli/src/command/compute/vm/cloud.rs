@@ -113,6 +113,12 @@ pub(super) async fn explain(
     session.output.note(&format!(
         "It would reboot on {target}. Sending its disk of {disk} costs up to {egress}."
     ));
+    if !estimate.machine.is_empty() {
+        session.output.note(&match estimate.firmware.to_uppercase().as_str() {
+            "" => "The machine's firmware is unknown until it is rented.".to_owned(),
+            firmware => format!("The guest needs a boot loader for {firmware} there."),
+        });
+    }
     let (command, stdin) = (vec!["sh".to_owned()], estimate.check_script.into());
     let request = v1::RunGuestCommandRequest { project, vm, command, stdin, ..Default::default() };
     match call!(session, GuestsClient, run_guest_command, request).await {

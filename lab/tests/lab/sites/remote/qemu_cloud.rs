@@ -141,11 +141,16 @@ impl QemuCloud {
             assert!(create.current_dir(&directory).status().unwrap().success());
         }
         let (directory, [high, low]) = (directory.display(), port.to_be_bytes());
+        // The guest gets the address that the cloud lists.
+        let address =
+            self.api.billed_machines().iter().find(|it| it.id == id).unwrap().addresses[0];
+        let network =
+            format!("net=198.19.0.0/24,host=198.19.0.254,dns=198.19.0.253,dhcpstart={address}");
         let arguments = format!(
             "-accel tcg -machine q35 -cpu Westmere -m 512 -display none \
              -chardev file,id=log,append=on,path={directory}/console -serial chardev:log \
              -drive file={directory}/disk,if=virtio,discard=unmap -drive file={directory}/seed,if=virtio,format=raw,readonly=on \
-             -nic user,model=virtio-net-pci,ipv6=off,mac=52:54:01:00:{high:02x}:{low:02x},hostfwd=tcp:127.0.0.1:{port}-:22"
+             -nic user,model=virtio-net-pci,ipv6=off,{network},mac=52:54:01:00:{high:02x}:{low:02x},hostfwd=tcp:127.0.0.1:{port}-:22"
         );
         Qemu(
             self.cluster

@@ -86,6 +86,7 @@ impl Rented {
             is_target,
             is_halted: is_target,
             is_uefi: false,
+            has_both_loaders: false,
             address: self.site.lab.cluster.access.endpoints[0].parse().unwrap(),
             server_name: value("name"),
             ca_pem: value("ca"),
@@ -199,5 +200,42 @@ async fn vm_stays_if_the_target_is_taken_back_and_returns_if_it_fails_its_check(
             2,
         )
         .await;
+    rented.site.lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn guest_is_refused_for_its_firmware_and_for_a_script_in_two_machines() {
+    let rented = Rented::start("refusals").await;
+    let (shell, dry_run) = (&rented.site.shell, "vm migrate web -p shop --to sky --dry-run");
+    let script = || shell.ok("vm migration-script web -p shop").out;
+    let migration = rented.begin("--at 2h").await;
+    rented.site.await_output(&migration.get, "round 1: ").await;
+    let other = rented.site.lab.directory().join("other");
+    std::fs::write(&other, vec![1; 8 * MIB]).unwrap();
+    let second = spawn(rented.agent(&script(), &other));
+    rented.check_end(migration, "runs in two machines", [Exit::Run, Exit::PowerOff], 1).await;
+    assert_eq!(second.await.unwrap(), Exit::Run);
+
+    shell.check(&[
+        (dry_run, 0, "firmware is unknown"),
+        ("provider map-image sky tiny --region sim-1 --id tiny-uefi", 0, ""),
+        (dry_run, 0, "needs a boot loader for UEFI"),
+    ]);
+    let known = rented.cloud.log().len();
+    let operation = shell.ok("vm migrate web -p shop --to sky --async").out;
+    let script = script();
+    assert!(
+        script.contains("\nfirmware='UEFI'") && script.contains("\nmarks='198.19."),
+        "{script}"
+    );
+    let source = spawn(rented.agent(&script, &rented.disk));
+    rented
+        .site
+        .await_output(&format!("operation get {}", operation.trim()), "--firmware uefi")
+        .await;
+    assert_eq!(source.await.unwrap(), Exit::Run);
+    assert!(
+        !rented.cloud.log()[known..].iter().any(|it| matches!(it.change, Change::Created { .. }))
+    );
     rented.site.lab.cluster.stop().await;
 }
