@@ -8,10 +8,11 @@ use std::{
 
 use cloud::{PeerCluster, PeerError, PeerVm};
 use domain::{
-    Revision, State,
+    State,
     envelope::Command,
     id::{OperationId, ProviderId},
     name::Name,
+    provider::Provider,
     remote::{Destination, RemoteCommand},
     vm::Vm,
 };
@@ -23,15 +24,15 @@ use crate::context::Clouds;
 /// Timeout of a call to the other cluster.
 const CALL_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// By provider and project there: the provider's revision, and the connection.
-type Connections = BTreeMap<(ProviderId, Name), (Revision, PeerCluster)>;
+/// By provider and project there: the provider's row, and the connection that was opened from it.
+type Connections = BTreeMap<(ProviderId, Name), (Arc<Provider>, PeerCluster)>;
 
 /// Connections to other clusters, which the jobs of one task share.
 #[derive(Clone, Default)]
 pub(crate) struct Peers(Arc<Mutex<Connections>>);
 
 impl Peers {
-    /// Returns the connection to a target. It is opened again when the provider changes.
+    /// Returns the connection to a target. It is opened again when the provider's credentials or options change.
     pub(crate) async fn connect(
         &self,
         clouds: &dyn Clouds,
@@ -54,7 +55,7 @@ impl Peers {
         let (key, open) =
             ((id, project.clone()), || self.0.lock().unwrap_or_else(PoisonError::into_inner));
         let known = open().get(&key).cloned();
-        if let Some((_, peer)) = known.filter(|(revision, _)| *revision == provider.revision) {
+        if let Some((_, peer)) = known.filter(|(row, _)| row.has_same_access(provider)) {
             return Ok(peer);
         }
         let peer = clouds.peer_cluster(state, provider, project, CALL_TIMEOUT);
@@ -62,7 +63,7 @@ impl Peers {
         peer.discover().await?;
         let mut open = open();
         open.retain(|(provider, _), _| state.providers.contains_key(provider));
-        open.insert(key, (provider.revision, peer.clone()));
+        open.insert(key, (provider.clone(), peer.clone()));
         Ok(peer)
     }
 }

@@ -151,9 +151,9 @@ impl Store {
             members: view.members.clone(),
             members_at: view.members_at,
         };
-        let file = snapshot::write(directory, header, &view.state)?;
-        let state = read_backup(&file.path)?;
-        if state != view.state {
+        let state = view.state.without_past_secrets();
+        let file = snapshot::write(directory, header, &state)?;
+        if read_backup(&file.path)? != state {
             let what = "the file differs from what was written".to_owned();
             return Err(DataDirError::Damaged { file: file.path, offset: 0, what });
         }

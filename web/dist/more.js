@@ -1545,6 +1545,7 @@ var own = {
     unlock: "Unlock secrets",
     unlockEffect: "The cluster was restored from a backup. The recovery key makes its secrets usable.",
     recovery: "Recovery key",
+    lost: "The key was created, but its recovery key is lost. Replace the key to get another.",
     recoveryHint: "Keep it outside of the cluster: without it, the secrets in a backup cannot be used. It is not shown again."
   }
 };
@@ -8769,6 +8770,7 @@ function Places2() {
 
 // src/pages/settings/secrets.tsx
 var t97 = text2.secrets;
+var Lost = () => a(ActionDialog, { title: t97.recovery, verb: "", children: a("p", { class: "wrong", children: t97.lost }) });
 function create4(key) {
   const first = !key.version;
   openDialog(
@@ -8780,7 +8782,8 @@ function create4(key) {
         command: () => novacron(first ? "secret init" : "secret rotate"),
         run: async () => {
           const created = await change("POST", "/v1/data-key", { replaces: key.version ?? 0 });
-          return a(Secret, { title: t97.recovery, hint: t97.recoveryHint, secret: created.recoveryKey ?? "" });
+          if (!created.recoveryKey) return a(Lost, {});
+          return a(Secret, { title: t97.recovery, hint: t97.recoveryHint, secret: created.recoveryKey });
         },
         children: a("p", { children: first ? t97.createEffect : t97.rotateEffect })
       }

@@ -40,6 +40,20 @@ test("secrets are unlocked with the recovery key, and with no other", async () =
   await page.getByText("ready", { exact: true }).waitFor();
 });
 
+test("a recovery key whose response is lost is reported as lost", async () => {
+  const page = await browser.visit("/settings/secrets");
+  let lost = 0;
+  await page.route("**/v1/data-key", async (route) => {
+    if (route.request().method() !== "POST" || lost++) return route.continue();
+    await route.fetch();
+    await route.abort();
+  });
+  await page.getByRole("button", { name: "Replace key" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByRole("button", { name: "Replace key" }).click();
+  await dialog.getByText("its recovery key is lost").waitFor();
+});
+
 test("an account is used again once an admin confirms that no other cluster does", async () => {
   const page = await browser.visit("/providers/burst");
   await page.locator(".about").getByText("on hold").waitFor();

@@ -90,7 +90,10 @@ impl Provider {
     /// Whether a driver that was created from `other` is also right for this version of the provider.
     #[must_use]
     pub fn has_same_access(&self, other: &Provider) -> bool {
-        self.credentials == other.credentials && self.options == other.options
+        // A new data key seals the same credentials again.
+        let is_resealed = self.credentials.key != other.credentials.key
+            && self.credentials_wall_ms == other.credentials_wall_ms;
+        (is_resealed || self.credentials == other.credentials) && self.options == other.options
     }
 
     /// Whether it is on hold: nothing may be done at the cloud until an admin confirms that no other cluster uses the

@@ -140,6 +140,18 @@ impl EventRing {
         self.events.len() > limit::EVENTS_MAX || self.weight_bytes > bytes_max
     }
 
+    /// Replaces each change for which `replace` returns another.
+    pub(crate) fn replace_changes(&mut self, replace: fn(&Change) -> Option<Change>) {
+        for event in self.events.iter_mut() {
+            for index in 0..event.changes.len() {
+                let Some(new) = replace(&event.changes[index]) else { continue };
+                let old = &mut Arc::make_mut(event).changes[index];
+                self.weight_bytes = self.weight_bytes - old.weight_bytes() + new.weight_bytes();
+                *old = new;
+            }
+        }
+    }
+
     /// Sets the revision of the newest dropped event, when a ring is restored.
     pub(crate) fn set_floor(&mut self, floor: Revision) {
         self.floor = floor;

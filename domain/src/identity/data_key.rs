@@ -1,19 +1,23 @@
 //! The data key, which seals (encrypts) secrets. The state holds it only wrapped, that is, encrypted with other keys.
 //! So the log or a backup alone reveals no secret: see [`Sealed`].
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{collections::BTreeMap, fmt, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Feature, Revision, State,
+    backup_store::BackupStore,
+    event::Change,
     id::ProviderId,
+    issuer::Issuer,
     name::Name,
+    provider::Provider,
     reconcile::Effect,
     rejected::{Reason, Rejected},
     resource::{Facts, ResourceCommand},
     sealed::Sealed,
-    table::{Resource, identify},
+    table::{Resource, Row, identify},
 };
 
 /// The data key. There is one at a time.
@@ -50,6 +54,58 @@ pub struct Resealed {
     /// Passwords and credentials of backup stores. Since protocol 6.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub stores: BTreeMap<Name, Sealed>,
+}
+
+impl Resealed {
+    /// Adds the secret of `owner`.
+    pub fn insert(&mut self, owner: Owner<'_>, secret: Sealed) {
+        match owner {
+            Owner::Provider(row) => self.providers.insert(row.id, secret),
+            Owner::Issuer(row) => self.issuers.insert(row.name.clone(), secret),
+            Owner::Store(row) => self.stores.insert(row.name.clone(), secret),
+        };
+    }
+
+    /// Whether it has the secret that `owner` has now.
+    fn is_current(&self, owner: Owner<'_>) -> bool {
+        let (is_included, revision) = match owner {
+            Owner::Provider(row) => (self.providers.contains_key(&row.id), row.revision),
+            Owner::Issuer(row) => (self.issuers.contains_key(&row.name), row.revision),
+            Owner::Store(row) => (self.stores.contains_key(&row.name), row.revision),
+        };
+        is_included && revision <= self.seen
+    }
+}
+
+/// A row that has a secret. It is displayed with its kind and name.
+#[derive(Clone, Copy, Debug)]
+#[allow(missing_docs, reason = "the rows' types are documented")]
+pub enum Owner<'a> {
+    Provider(&'a Provider),
+    Issuer(&'a Issuer),
+    Store(&'a BackupStore),
+}
+
+impl Owner<'_> {
+    /// The text to which its secret is bound.
+    #[must_use]
+    pub fn binding(self) -> String {
+        match self {
+            Owner::Provider(row) => row.id.to_string(),
+            Owner::Issuer(row) => Issuer::secret_context(&row.name),
+            Owner::Store(row) => BackupStore::secret_owner(&row.name),
+        }
+    }
+}
+
+impl fmt::Display for Owner<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Owner::Provider(row) => write!(f, "{} {}", Provider::KIND, row.name),
+            Owner::Issuer(row) => write!(f, "{} {}", Issuer::KIND, row.name),
+            Owner::Store(row) => write!(f, "{} {}", BackupStore::KIND, row.name),
+        }
+    }
 }
 
 /// A command for the data key. Since protocol 5.
@@ -93,6 +149,45 @@ impl State {
     pub fn data_key(&self) -> Option<&Arc<DataKey>> {
         self.data_keys.get_max().map(|(_, key)| key)
     }
+
+    /// All secrets. Those that are sealed with an older key were discarded.
+    pub fn secrets(&self) -> impl Iterator<Item = (Owner<'_>, &Sealed)> {
+        let providers = self.providers.values().map(|row| (Owner::Provider(row), &row.credentials));
+        let issuers = self.issuers.values();
+        let issuers =
+            issuers.filter_map(|row| Some((Owner::Issuer(row), row.client_secret.as_ref()?)));
+        let stores = self.backup_stores.values().map(|row| (Owner::Store(row), &row.secret));
+        providers.chain(issuers).chain(stores)
+    }
+
+    /// Returns the state for a backup: its events have neither keys nor secrets. Events keep old versions of rows, so a
+    /// replaced recovery key would open the secrets in later backups.
+    #[must_use]
+    pub fn without_past_secrets(&self) -> State {
+        let mut state = self.clone();
+        state.events.replace_changes(without_secret);
+        state
+    }
+}
+
+/// Returns a changed row with its key or secret emptied. `None` if it has neither.
+fn without_secret(change: &Change) -> Option<Change> {
+    let empty = |secret: &Sealed| Sealed { key: secret.key, bytes: Vec::new() };
+    if let Change::DataKey(Row::Put(row)) = change {
+        let row = DataKey { by_authority: Vec::new(), by_recovery: Vec::new(), ..**row };
+        Some(Change::DataKey(Row::Put(row.into())))
+    } else if let Change::Provider(Row::Put(row)) = change {
+        let row = Provider { credentials: empty(&row.credentials), ..Provider::clone(row) };
+        Some(Change::Provider(Row::Put(row.into())))
+    } else if let Change::Issuer(Row::Put(row)) = change {
+        let client_secret = row.client_secret.as_ref().map(empty);
+        Some(Change::Issuer(Row::Put(Issuer { client_secret, ..Issuer::clone(row) }.into())))
+    } else if let Change::BackupStore(Row::Put(row)) = change {
+        let row = BackupStore { secret: empty(&row.secret), ..BackupStore::clone(row) };
+        Some(Change::BackupStore(Row::Put(row.into())))
+    } else {
+        None
+    }
 }
 
 impl ResourceCommand for DataKeyCommand {
@@ -132,10 +227,16 @@ fn create(draft: &mut Draft, new: DataKey, resealed: Option<Resealed>) -> Result
     if new.version.checked_sub(1) != Some(old) {
         return Err(wrong_version_error(state));
     }
-    if let Some(resealed) = resealed {
-        if let Some(missed) = find_unresealed(state, &resealed, old) {
+    if let Some(mut resealed) = resealed {
+        // Secrets under an older key were discarded earlier.
+        let is_missed = |owner, secret: &Sealed| secret.key == old && !resealed.is_current(owner);
+        if let Some((missed, _)) = state.secrets().find(|(owner, it)| is_missed(*owner, it)) {
             let message = format!("{missed} has changed in the meantime; try again");
             return Err(Rejected::new(Reason::EtagMismatch, message));
+        }
+        if state.has(Feature::RemovedSecrets) {
+            let has_secret = |row: &Arc<Issuer>| row.client_secret.is_some();
+            resealed.issuers.retain(|name, _| state.issuers.get(name).is_some_and(has_secret));
         }
         draft.add_effect(Effect::Resealed(resealed));
     }
@@ -145,29 +246,6 @@ fn create(draft: &mut Draft, new: DataKey, resealed: Option<Resealed>) -> Result
     draft.reply_object(DataKey::KIND, new.version);
     draft.put(new);
     Ok(())
-}
-
-/// Names a provider, issuer or store whose current secret is not in `resealed`. Secrets sealed with a key older than `old`
-/// were abandoned earlier and are ignored.
-fn find_unresealed(state: &State, resealed: &Resealed, old: u32) -> Option<String> {
-    let is_missed = |secret: &Sealed, is_resealed: bool, revision: Revision| {
-        secret.key == old && !(is_resealed && revision <= resealed.seen)
-    };
-    let provider = state.providers.values().find(|row| {
-        is_missed(&row.credentials, resealed.providers.contains_key(&row.id), row.revision)
-    });
-    let issuer = state.issuers.values().find(|row| {
-        let secret = row.client_secret.as_ref();
-        let is_resealed = resealed.issuers.contains_key(&row.name);
-        secret.is_some_and(|secret| is_missed(secret, is_resealed, row.revision))
-    });
-    let provider = provider.map(|row| format!("provider {}", row.name));
-    let mut stores = state.backup_stores.values();
-    let store = stores
-        .find(|row| is_missed(&row.secret, resealed.stores.contains_key(&row.name), row.revision));
-    provider
-        .or_else(|| issuer.map(|row| format!("issuer {}", row.name)))
-        .or_else(|| store.map(|row| format!("store {}", row.name)))
 }
 
 /// Builds the error for a command that names the wrong key version.

@@ -38,6 +38,26 @@ fn stored_formats() {
     });
 }
 
+/// A secret that a new data key does not reseal can never be opened again.
+#[test]
+fn every_stored_secret_is_known_to_the_data_key() {
+    let schema = Schema::of(&[("record", shape_at::<Record>)]);
+    let sections = || schema.split("\n\n").map(|text| text.split_once('\n').unwrap());
+    let (title, _) = sections().find(|(_, parts)| *parts == "  key: u32\n  bytes: bytes").unwrap();
+    let sealed = title.trim_start_matches("struct ");
+    let mut found = Vec::new();
+    for (title, parts) in sections() {
+        let parts = parts.lines().filter(|line| line.contains(sealed));
+        found.extend(parts.map(|line| (title, line.trim().split(':').next().unwrap())));
+    }
+    let known = [
+        ("struct record.Row.BackupStore.Put", "secret"),
+        ("struct record.Row.Issuer.Put", "client_secret"),
+        ("struct record.Row.Provider.Put", "credentials"),
+    ];
+    assert_eq!(found, known, "add it to `State::secrets` and `without_secret` in data_key.rs");
+}
+
 /// Returns the shape at a path in one root type. A path lists the index of the part to enter at each level.
 type RootProbe = fn(&[usize]) -> Shape;
 

@@ -234,15 +234,21 @@ async fn check_providers(client: &Client) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Reports secrets that are locked until the recovery key is entered. Needs an admin credential.
+/// Reports secrets that are locked or were discarded. Needs an admin credential.
 async fn check_secrets(client: &Client) -> Option<Finding> {
     let call = client.call(v1::GetDataKeyRequest::default(), async |channel, request| {
         SecretsClient::new(channel).get_data_key(request).await
     });
     let key = call.await.ok()?;
-    (key.status == "locked").then(|| {
+    if key.status == "locked" {
         let found = "secrets are locked, since the cluster was restored from a backup";
         let remedy = "run `novacron secret unlock --recovery-key FILE`";
+        return Some(Finding::bad("cluster.secrets", found, remedy));
+    }
+    (!key.discarded.is_empty()).then(|| {
+        let found = format!("these secrets were discarded: {}", key.discarded.join(", "));
+        let remedy =
+            "enter them with `novacron provider update`, `issuer update` or `store update`";
         Finding::bad("cluster.secrets", found, remedy)
     })
 }

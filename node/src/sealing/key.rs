@@ -3,9 +3,7 @@
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{
     State,
-    backup_store::BackupStore,
     data_key::{DataKeyCommand, Resealed},
-    issuer::Issuer,
     rejected::Rejected,
 };
 use proto::convert::{format_time, invalid};
@@ -50,27 +48,11 @@ impl Sealer {
         let mut resealed = Resealed { seen: state.revision(), providers, issuers, stores };
         // Secrets under an older key were discarded earlier.
         let old = state.data_key().map(|key| key.version);
-        for provider in state.providers.values().filter(|row| Some(row.credentials.key) == old) {
-            let id = provider.id.to_string();
-            let text = self.open(state, &provider.credentials, &id);
-            let text = text
-                .map_err(|reason| locked_error(format!("provider {}: {reason}", provider.name)))?;
-            resealed.providers.insert(provider.id, seal(&new, version, &text, &id));
-        }
-        for issuer in state.issuers.values() {
-            let secret = issuer.client_secret.as_ref();
-            let Some(secret) = secret.filter(|secret| Some(secret.key) == old) else { continue };
-            let binding = Issuer::secret_context(&issuer.name);
+        for (owner, secret) in state.secrets().filter(|(_, secret)| Some(secret.key) == old) {
+            let binding = owner.binding();
             let text = self.open(state, secret, &binding);
-            let text =
-                text.map_err(|reason| locked_error(format!("issuer {}: {reason}", issuer.name)))?;
-            resealed.issuers.insert(issuer.name.clone(), seal(&new, version, &text, &binding));
-        }
-        for store in state.backup_stores.values().filter(|row| Some(row.secret.key) == old) {
-            let owner = BackupStore::secret_owner(&store.name);
-            let text = self.open(state, &store.secret, &owner);
             let text = text.map_err(|reason| locked_error(format!("{owner}: {reason}")))?;
-            resealed.stores.insert(store.name.clone(), seal(&new, version, &text, &owner));
+            resealed.insert(owner, seal(&new, version, &text, &binding));
         }
         Ok(resealed)
     }

@@ -235,6 +235,7 @@ const own = {
     unlock: "Unlock secrets",
     unlockEffect: "The cluster was restored from a backup. The recovery key makes its secrets usable.",
     recovery: "Recovery key",
+    lost: "The key was created, but its recovery key is lost. Replace the key to get another.",
     recoveryHint: "Keep it outside of the cluster: without it, the secrets in a backup cannot be used. It is not shown again.",
   },
 };

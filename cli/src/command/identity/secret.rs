@@ -1,6 +1,9 @@
 //! The key that encrypts secrets, and its recovery key.
 
-use std::path::{Path, PathBuf};
+use std::{
+    io::Write,
+    path::{Path, PathBuf},
+};
 
 use anyhow::{Context, Result, ensure};
 use clap::Subcommand;
@@ -8,7 +11,7 @@ use client::v1::{self, secrets_client::SecretsClient};
 
 use crate::{
     Session, call,
-    output::{Column, at, column, number},
+    output::{Column, Format, at, column, number},
     text::read_text,
 };
 
@@ -37,6 +40,9 @@ pub enum Verb {
         recovery_key: PathBuf,
     },
 }
+
+const LOST: &str =
+    "the key was created, but its recovery key is lost; run `novacron secret rotate` for another";
 
 const COLUMNS: &[Column] = &[
     column("STATUS", |row| at(row, "status")),
@@ -74,21 +80,43 @@ async fn data_key(session: &Session) -> Result<v1::DataKey> {
 async fn create_key(session: &Session, replaces: u32, discard_secrets: bool) -> Result<()> {
     let mutation = session.client.new_mutation().await?;
     let request = v1::CreateDataKeyRequest { mutation, replaces, discard_secrets };
-    let response = call!(session, SecretsClient, create_data_key, request).await?;
-    ensure!(
-        !response.recovery_key.is_empty(),
-        "the key was created, but its recovery key is lost; run `novacron secret rotate` for another"
-    );
-    if session.output.is_structured() {
-        return session.report("", response);
+    let response = match call!(session, SecretsClient, create_data_key, request).await {
+        Err(error @ client::Error::Unreachable(_)) => Err(error).context(
+            "the key may have been created, and its recovery key lost; if `novacron secret status` shows a new key, run \
+             `novacron secret rotate`",
+        )?,
+        response => response?,
+    };
+    ensure!(!response.recovery_key.is_empty(), LOST);
+    print_recovery_key(session.output.format, &response).context(LOST)?;
+    if !session.output.is_structured() {
+        eprintln!(
+            "This is the recovery key of data key {}. It is shown only once: keep it outside of the cluster, and apart from \
+             its backups. Without it the secrets in them cannot be used.",
+            replaces + 1
+        );
     }
-    println!("{}", response.recovery_key);
-    eprintln!(
-        "This is the recovery key of data key {}. It is shown only once: keep it outside of the cluster, and apart from its \
-         backups. Without it the secrets in them cannot be used.",
-        replaces + 1
-    );
+    if replaces > 0 {
+        session.hint("Older backups still need the old recovery key. Make a new backup with `novacron cluster backup`.");
+    }
     Ok(())
+}
+
+/// Prints the recovery key, or fails. With `println!`, a closed pipe would end the command successfully.
+fn print_recovery_key(format: Format, response: &v1::CreateDataKeyResponse) -> Result<()> {
+    let value = serde_json::to_value(response)?;
+    let text = match format {
+        Format::Json => format!("{value:#}"),
+        Format::Ndjson => value.to_string(),
+        Format::Yaml => serde_saphyr::to_string(&value)?,
+        Format::Table
+        | Format::Wide
+        | Format::Csv
+        | Format::Name
+        | Format::Manifest
+        | Format::Focus => response.recovery_key.clone(),
+    };
+    Ok(writeln!(std::io::stdout(), "{}", text.trim_end())?)
 }
 
 /// Reads the recovery key from a file or standard input. It is never an argument, since all local users can read those.

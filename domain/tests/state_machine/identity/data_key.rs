@@ -2,21 +2,29 @@
 //! every secret.
 //!
 //! The key is stored twice: wrapped for the certificate authority (`by_authority`) and for the admins' recovery key
-//! (`by_recovery`). The secrets here are providers' credentials. `World::new()` has no key and no provider.
+//! (`by_recovery`). `World::new()` has no key and no secret.
 //! `EtagMismatch` is the refusal for a command that is based on an outdated state.
 
 use novacron_domain::{
-    Revision,
+    Feature, Revision,
+    backup_store::{NewStore, StoreCommand},
+    codec,
     data_key::{DataKeyCommand, Resealed},
     envelope::{Command, Outcome},
     id::ProviderId,
+    issuer::{Issuer, IssuerCommand},
+    limit,
+    name::Name,
     provider::{NewZone, ProviderCommand},
     rejected::{Reason, Rejected},
     rental::Spend,
     sealed::Sealed,
 };
 
-use crate::world::{World, id, name};
+use crate::{
+    protection::backups::new_store,
+    world::{World, id, name},
+};
 
 /// A stand-in for a secret that is sealed with key version `key`. `text` tells the secrets apart.
 fn sealed(key: u32, text: u8) -> Sealed {
@@ -158,4 +166,170 @@ fn rotation_must_reseal_every_secret() {
     let none = resealed_now(&world, []);
     create(&mut world, 4, Some(none)).unwrap();
     assert_eq!(key_versions(&world), [4]);
+}
+
+fn issuer(client_secret: Option<Sealed>) -> Issuer {
+    Issuer {
+        name: name("corp"),
+        url: "https://id.example".to_owned(),
+        client_id: "novacron".to_owned(),
+        client_secret,
+        groups_claim: "groups".to_owned(),
+        scopes: String::new(),
+        revision: Revision::ZERO,
+    }
+}
+
+/// A cluster with data key 1, and one provider, issuer and store that have `secret`.
+fn world_with(protocol: u32, secret: &Sealed) -> World {
+    let mut world = World::at_protocol(protocol);
+    create(&mut world, 1, None).unwrap();
+    provider(&mut world, 1, secret.clone()).unwrap();
+    let issuer = IssuerCommand::Create(issuer(Some(secret.clone())).into());
+    world.apply_as_admin(Command::Issuer(issuer)).unwrap();
+    let store =
+        StoreCommand::Create(NewStore { secret: secret.clone(), ..new_store("nas") }.into());
+    world.apply_as_admin(Command::BackupStore(store)).unwrap();
+    world
+}
+
+/// Replaces every secret with `secret`, as a node reseals them.
+fn reseal_all(world: &World, secret: &Sealed) -> Resealed {
+    let mut resealed = resealed_now(world, []);
+    world.state.secrets().for_each(|(owner, _)| resealed.insert(owner, secret.clone()));
+    resealed
+}
+
+#[test]
+fn rotation_never_undoes_a_concurrent_change() {
+    let update = |secret| {
+        let revision = world_with(7, &sealed(1, 1)).state.issuers[&name("corp")].revision;
+        Command::Issuer(IssuerCommand::Update(Issuer { revision, ..issuer(secret) }.into()))
+    };
+    let delete = || Command::Issuer(IssuerCommand::Delete { name: name("corp") });
+    let recreate = |secret| Command::Issuer(IssuerCommand::Create(issuer(secret).into()));
+    let update_store = Command::BackupStore(StoreCommand::Update {
+        store: name("nas"),
+        access: Some(("/srv/nas".to_owned(), sealed(1, 9))),
+        append_only: None,
+        labels: None,
+        cluster_backups: None,
+    });
+    let (new, old) = (Feature::RemovedSecrets.protocol(), Feature::RemovedSecrets.protocol() - 1);
+    let (all, others) = ("provider p1, issuer corp, store nas", "provider p1, store nas");
+    // The changes between reading the secrets and the new key. Then the owners of secrets, or the one that refuses it.
+    for (protocol, changes, expected) in [
+        (new, vec![], Ok(all)),
+        (new, vec![update(None)], Ok(others)),
+        (new, vec![delete()], Ok(others)),
+        (new, vec![delete(), recreate(None)], Ok(others)),
+        (old, vec![delete(), recreate(None)], Ok(all)),
+        (new, vec![update(Some(sealed(1, 9)))], Err("issuer corp")),
+        (new, vec![delete(), recreate(Some(sealed(1, 9)))], Err("issuer corp")),
+        (new, vec![update_store], Err("store nas")),
+    ] {
+        let mut world = world_with(protocol, &sealed(1, 1));
+        let resealed = reseal_all(&world, &sealed(2, 2));
+        for change in changes.clone() {
+            world.apply_as_admin(change).unwrap();
+        }
+        match (create(&mut world, 2, Some(resealed)), expected) {
+            (Ok(_), Ok(expected)) => {
+                let owners = world.state.secrets().map(|(owner, _)| owner.to_string());
+                assert_eq!(owners.collect::<Vec<_>>().join(", "), expected, "{changes:?}");
+                assert!(world.state.secrets().all(|(_, secret)| *secret == sealed(2, 2)));
+            }
+            (Err(refused), Err(owner)) => {
+                assert!(refused.message.starts_with(owner), "{refused:?}")
+            }
+            (result, _) => panic!("{changes:?}: {result:?}"),
+        }
+    }
+}
+
+#[test]
+fn backup_has_only_the_current_key_and_secrets() {
+    let secret = |key, text: &str| Sealed { key, bytes: text.into() };
+    let mut world = world_with(Feature::Backups.protocol(), &secret(1, "first secret"));
+    for (version, text) in [(2, "second"), (3, "third")] {
+        let create = DataKeyCommand::Create {
+            version,
+            by_authority: format!("{text} key for the authority").into(),
+            by_recovery: format!("{text} key for recovery").into(),
+            resealed: Some(reseal_all(&world, &secret(version, &format!("{text} secret")))),
+        };
+        world.apply_as_admin(Command::DataKey(create)).unwrap();
+    }
+    let backup = world.state.without_past_secrets();
+    assert!(backup.rows().eq(world.state.rows()));
+    assert_eq!(backup.events.len(), world.state.events.len());
+    let bytes: Vec<u8> = backup.records().flat_map(|record| codec::encode(&record)).collect();
+    let text = String::from_utf8_lossy(&bytes);
+    for (part, count) in [
+        ("first secret", 0),
+        ("second secret", 0),
+        ("second key", 0),
+        ("third secret", 3),
+        ("third key", 2),
+    ] {
+        assert_eq!(text.matches(part).count(), count, "{part}");
+    }
+}
+
+/// A driver that is created again loses its calls in flight and its lease.
+#[test]
+fn drivers_are_kept_after_a_rotation_but_not_after_new_credentials() {
+    #[derive(Clone, Copy, Debug)]
+    enum Step {
+        Rotate,
+        Update,
+    }
+    use Step::{Rotate, Update};
+    for (steps, is_kept) in [
+        (&[Rotate][..], true),
+        (&[Rotate, Rotate], true),
+        (&[Update], false),
+        (&[Rotate, Update], false),
+        (&[Update, Rotate], false),
+    ] {
+        let mut world = world_with(Feature::Backups.protocol(), &sealed(1, 1));
+        let before = world.state.providers[&id(1)].clone();
+        for step in steps {
+            world.tick(1);
+            let key = world.state.data_key().unwrap().version;
+            match step {
+                Rotate => {
+                    let resealed = reseal_all(&world, &sealed(key + 1, 2));
+                    create(&mut world, key + 1, Some(resealed))
+                }
+                Update => world.apply_as_admin(Command::Provider(ProviderCommand::Update {
+                    provider: id(1),
+                    credentials: Some(sealed(key, 3)),
+                    limit: None,
+                    etag: None,
+                    budget_micros: Default::default(),
+                    options: None,
+                })),
+            }
+            .unwrap();
+        }
+        assert_eq!(world.state.providers[&id(1)].has_same_access(&before), is_kept, "{steps:?}");
+    }
+}
+
+#[test]
+fn largest_rotation_fits_into_a_command() {
+    const NONCE_AND_TAG_BYTES: usize = 28;
+    let bytes = vec![0xff; limit::SECRET_BYTES_MAX + NONCE_AND_TAG_BYTES];
+    let secret = Sealed { key: u32::MAX, bytes };
+    let named = |count: usize| {
+        (0..count).map(|n| (Name::new(&format!("n{n:062}")).unwrap(), secret.clone())).collect()
+    };
+    let resealed = Resealed {
+        seen: Revision::ZERO,
+        providers: (0..).take(limit::PROVIDERS_MAX).map(|n| (id(n), secret.clone())).collect(),
+        issuers: named(limit::ISSUERS_MAX),
+        stores: named(limit::BACKUP_STORES_MAX),
+    };
+    assert!(codec::encode(&resealed).len() + 4096 < limit::COMMAND_BYTES_MAX);
 }

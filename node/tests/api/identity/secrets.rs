@@ -7,19 +7,20 @@
 use std::{
     io::Write,
     path::Path,
+    process::Stdio,
     sync::{Arc, Mutex},
 };
 
 use clap::Parser;
 use client::{Client, Error, v1};
-use domain::{codec, data_key::DataKeyCommand};
+use domain::{codec, data_key::DataKeyCommand, event::Change, table::Row};
 use novacron::{bundle, sealing::Sealer};
 use raft_store::{identity::CertAuthority, offline};
 use v1::{
     events_client::EventsClient, providers_client::ProvidersClient, secrets_client::SecretsClient,
 };
 
-use crate::harness::Lab;
+use crate::{compute::clouds::Shell, harness::Lab};
 
 /// The provider's credentials, which must not appear anywhere in plain text.
 const MARKER: &str = "planted-4c1dd5";
@@ -132,6 +133,7 @@ async fn secret_never_appears_in_plain_text() {
     let [backup, access_file] = ["backup", "access.json"].map(|name| directory.path().join(name));
     client.back_up(&backup, |_, _| ()).await.unwrap();
     let state = offline::read_backup(&backup).unwrap();
+    let live = lab.cluster.daemons[0].as_ref().unwrap().store.view().state.clone();
     let access = &lab.cluster.access;
     let text = serde_json::json!({
         "endpoints": access.endpoints, "authority": access.authority,
@@ -165,6 +167,14 @@ async fn secret_never_appears_in_plain_text() {
     else {
         panic!("unlocking must not create a key");
     };
+    // Nor do the backup's events have the first data key.
+    let first_key = live.events.iter().flat_map(|event| &event.changes).find_map(|change| {
+        let Change::DataKey(Row::Put(key)) = change else { return None };
+        Some(key.by_recovery.clone())
+    });
+    let first_key = first_key.unwrap();
+    let bytes: Vec<u8> = state.records().flat_map(|record| codec::encode(&record)).collect();
+    assert!(!bytes.windows(first_key.len()).any(|part| part == first_key));
     // Applies the unlock command by hand, as a restored cluster would.
     let mut state = state;
     let mut key = domain::data_key::DataKey::clone(&state.data_keys[&version]);
@@ -174,6 +184,34 @@ async fn secret_never_appears_in_plain_text() {
     for provider in state.providers.values() {
         let text = sealer.open(&state, &provider.credentials, &provider.id.to_string()).unwrap();
         assert!(String::from_utf8_lossy(&text).contains(MARKER));
+    }
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn recovery_key_is_printed_or_reported_as_lost() {
+    let lab = Lab::start(1, 1, 0).await;
+    create_key(&lab.client(), 0).await.unwrap();
+    let shell = Shell::of(&lab);
+    let full = || Stdio::from(std::fs::File::options().write(true).open("/dev/full").unwrap());
+    let closed = || Stdio::from(std::io::pipe().unwrap().1);
+    for (format, printed) in [
+        ("table", "ncr."),
+        ("json", "\"recoveryKey\": \"ncr."),
+        ("ndjson", "\"recoveryKey\":\"ncr."),
+        ("yaml", "recoveryKey: ncr."),
+    ] {
+        shell.check(&format!("secret rotate -o {format}"), 0, printed).await;
+        for stdout in [full(), closed()] {
+            let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_novacron"));
+            command.args(["secret", "rotate", "-o", format]);
+            command.env("NOVACRON_ACCESS", shell.file("access.json"));
+            let child = command.stdout(stdout).stderr(Stdio::piped()).spawn().unwrap();
+            let output = child.wait_with_output().await.unwrap();
+            let message = String::from_utf8_lossy(&output.stderr);
+            assert_eq!(output.status.code(), Some(1), "{format}: {message}");
+            assert!(message.contains("its recovery key is lost"), "{format}: {message}");
+        }
     }
     lab.cluster.stop().await;
 }

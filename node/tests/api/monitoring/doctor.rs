@@ -29,6 +29,7 @@ use novacron::{
 };
 
 use crate::{
+    compute::clouds::Shell,
     harness::{Lab, client, create_vm, spec, wait_done},
     identity::secrets::{create_key, create_provider},
     scripted::until,
@@ -336,6 +337,8 @@ async fn problems_that_block_renting_are_found() {
     store.propose(admin, None, Command::DataKey(locked)).await.unwrap();
     check(&lab, "provider.cloud", "expired", "novacron provider update cloud").await;
     check(&lab, "cluster.secrets", "are locked", "novacron secret unlock").await;
+    Shell::of(&lab).check("secret rotate --discard-secrets", 0, "ncr.").await;
+    check(&lab, "cluster.secrets", "discarded: provider cloud", "novacron provider update").await;
 
     lab.cluster.stop_node(0).await;
     let data = lab.directory().join("n1");

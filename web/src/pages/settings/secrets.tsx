@@ -15,6 +15,12 @@ import { errorMessage } from "../../ui/errors";
 
 const t = text.secrets;
 
+const Lost = () => (
+  <ActionDialog title={t.recovery} verb="">
+    <p class="wrong">{t.lost}</p>
+  </ActionDialog>
+);
+
 function create(key: DataKey): void {
   const first = !key.version;
   openDialog(
@@ -24,7 +30,9 @@ function create(key: DataKey): void {
       command={() => novacron(first ? "secret init" : "secret rotate")}
       run={async () => {
         const created = await change<CreateDataKeyResponse>("POST", "/v1/data-key", { replaces: key.version ?? 0 });
-        return <Secret title={t.recovery} hint={t.recoveryHint} secret={created.recoveryKey ?? ""} />;
+        // The response to a retry has no recovery key.
+        if (!created.recoveryKey) return <Lost />;
+        return <Secret title={t.recovery} hint={t.recoveryHint} secret={created.recoveryKey} />;
       }}
     >
       <p>{first ? t.createEffect : t.rotateEffect}</p>
