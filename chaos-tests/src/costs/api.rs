@@ -40,6 +40,7 @@ pub(super) fn offers(providers: &[&str]) -> v1::Offers {
         provider: (*provider).to_owned(),
         vm_price_max_micros_per_hour: PRICE_MAX,
         price_max_micros_per_hour: 1_000 * PRICE_MAX,
+        regions: None,
     };
     v1::Offers { providers: providers.iter().map(offer).collect(), ..Default::default() }
 }

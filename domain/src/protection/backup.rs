@@ -160,6 +160,12 @@ impl Resource for Backup {
         };
         let [before, after] = [old, new].map(|row| row.map(copies).unwrap_or_default());
         if before != after {
+            let counts = &mut indexes.backups_by_vm_and_store;
+            let stores = |row: &Backup| {
+                row.copies.keys().map(|it| ((row.manifest.vm, it.clone()), 1)).collect::<Vec<_>>()
+            };
+            old.into_iter().flat_map(stores).for_each(|it| counts.shift(Some(it), None));
+            new.into_iter().flat_map(stores).for_each(|it| counts.shift(None, Some(it)));
             before.iter().for_each(|copy| _ = indexes.backup_copies.remove(copy));
             indexes.backup_copies.extend(after);
         }
@@ -183,6 +189,12 @@ impl State {
     ) -> impl DoubleEndedIterator<Item = &Arc<Backup>> {
         let all = (vm, wall_ms, FIRST_ID)..=(vm, u64::MAX, LAST_ID);
         self.indexes.backups_by_vm.range(all).filter_map(|(_, _, id)| self.backups.get(id))
+    }
+
+    /// The stores that have backups of a VM, in any state.
+    pub(crate) fn stores_with_backups(&self, vm: VmId) -> impl Iterator<Item = &Name> {
+        let found = self.indexes.backups_by_vm_and_store.range((vm, Name::first())..);
+        found.take_while(move |((id, _), _)| *id == vm).map(|((_, store), _)| store)
     }
 
     /// All backups, by VM and then oldest first.

@@ -24,7 +24,7 @@ use crate::{
     name::Name,
     project::canary_name,
     table::{Resource, identify},
-    vm::{Failover, Selector, Vm, VmSpec},
+    vm::{Selector, Vm, VmSpec},
 };
 
 /// A schedule of backups or snapshots for the VMs that match a project and labels.
@@ -171,10 +171,11 @@ impl State {
     pub fn replica_policy_of(&self, vm: &Vm) -> Option<&Arc<BackupPolicy>> {
         // A VM whose failover needs a replica is never exempt.
         let is_exempt = || vm.backup_exemption().is_some() && !vm.spec.restarts_from_replica();
-        self.replica_policy_for(&vm.project, &vm.spec).filter(|_| !is_exempt() && !vm.is_passive())
+        let policy = self.replica_policy_for(&vm.project, &vm.spec);
+        policy.filter(|_| !vm.keeps_no_data(self) && !is_exempt() && !vm.is_passive())
     }
 
-    /// Whether a replica policy selects a VM with this project and spec.
+    /// Whether a replica policy selects a VM with this project, this spec and failover `restart`.
     pub(crate) fn would_replicate(&self, project: &Name, spec: &VmSpec) -> bool {
         self.replica_policy_for(project, spec).is_some()
     }
@@ -189,8 +190,7 @@ impl State {
         let policies = self.backup_policies.values().filter(|policy| policy.rules.replica);
         let matching = policies.filter(|policy| policy.selector().matches(project, &spec.labels));
         let best = matching.max_by_key(|policy| policy.selector().rank(&policy.name));
-        let has_local_data =
-            spec.pool.is_none() && spec.rent.is_none() && spec.failover != Failover::Rebuild;
+        let has_local_data = spec.pool.is_none() && spec.rent.is_none();
         best.filter(|_| has_local_data && *project != canary_name())
     }
 

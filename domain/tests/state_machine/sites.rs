@@ -2,4 +2,5 @@
 
 pub(crate) mod cloud_migration;
 pub(crate) mod remote;
+mod rights;
 pub(crate) mod standby;

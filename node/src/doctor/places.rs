@@ -1,4 +1,5 @@
-//! Checks the VMs' rules for places: misplaced VMs, nodes in other countries, and agreements that end soon.
+//! Checks where VMs' data is: misplaced VMs, nodes in other countries, agreements that end soon, and standbys beyond
+//! their projects' offers.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -6,7 +7,10 @@ use cli::Finding;
 use client::{Client, Code, Error, v1};
 use domain::{host::COUNTRY_LABEL, territory::country_code, vm::agreement_last_day};
 use jiff::{Timestamp, ToSpan, civil::Date, tz::Offset};
-use v1::{hosts_client::HostsClient, places_client::PlacesClient, vms_client::VmsClient};
+use v1::{
+    deleted_vms_client::DeletedVmsClient, hosts_client::HostsClient, places_client::PlacesClient,
+    standbys_client::StandbysClient, vms_client::VmsClient,
+};
 
 /// Timeout for listing all hosts and VMs.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -19,13 +23,17 @@ struct Places {
     hosts: Vec<v1::Host>,
     /// The VMs that have rules for places.
     vms: Vec<RestrictedVm>,
+    /// The deleted VMs that are misplaced.
+    deleted: Vec<v1::DeletedVm>,
+    /// The standbys that use something which is not offered.
+    standbys: Vec<v1::Standby>,
 }
 
 struct RestrictedVm {
     /// `PROJECT/NAME`.
     name: String,
     rules: v1::PlacementRules,
-    /// Empty if its host meets the rules.
+    /// Empty if all places with its data meet the rules.
     misplacement: String,
 }
 
@@ -46,6 +54,7 @@ pub(super) async fn check(client: &Client, nodes: &[v1::Node]) -> Vec<Finding> {
         }
     };
     let mut findings = Vec::from_iter(places.check_vms());
+    findings.extend(places.standbys.iter().map(check_standby));
     findings.extend(nodes.iter().filter_map(|node| places.check_node(&node.name)));
     findings.extend(places.check_agreements(Offset::UTC.to_datetime(Timestamp::now()).date()));
     findings
@@ -78,13 +87,46 @@ impl Places {
             places.vms.extend(response.vms.into_iter().filter_map(restricted));
             page = next_page(response.next_page_token);
         }
+        places.read_copies(client).await?;
         Ok(places)
+    }
+
+    async fn read_copies(&mut self, client: &Client) -> Result<(), Error> {
+        let mut page = Some(page_at(String::new()));
+        while page.is_some() {
+            let request =
+                v1::ListDeletedVmsRequest { project: "-".to_owned(), page, freshness: None };
+            let call = client.call(request, async |channel, request| {
+                DeletedVmsClient::new(channel).list_deleted_vms(request).await
+            });
+            let response = call.await?;
+            self.deleted
+                .extend(response.deleted_vms.into_iter().filter(|it| !it.misplacement.is_empty()));
+            page = next_page(response.next_page_token);
+        }
+        let mut page = Some(page_at(String::new()));
+        while page.is_some() {
+            let request = v1::ListStandbysRequest { page, freshness: None };
+            let call = client.call(request, async |channel, request| {
+                StandbysClient::new(channel).list_standbys(request).await
+            });
+            let response = call.await?;
+            self.standbys
+                .extend(response.standbys.into_iter().filter(|it| !it.unoffered.is_empty()));
+            page = next_page(response.next_page_token);
+        }
+        Ok(())
     }
 
     fn check_vms(&self) -> Option<Finding> {
         let misplaced = self.vms.iter().filter(|vm| !vm.misplacement.is_empty());
-        let misplaced = some_of(misplaced.map(|vm| format!("{} ({})", vm.name, vm.misplacement)))?;
-        let remedy = "migrate them, correct the labels of their hosts, or change their rules";
+        let misplaced = misplaced.map(|vm| format!("{} ({})", vm.name, vm.misplacement));
+        let deleted = self
+            .deleted
+            .iter()
+            .map(|vm| format!("{}/{} (deleted; {})", vm.project, vm.name, vm.misplacement));
+        let misplaced = some_of(misplaced.chain(deleted))?;
+        let remedy = "migrate them, delete those copies, correct the labels of their hosts and stores, or change their rules";
         Some(Finding::bad("cluster.places", format!("misplaced VMs: {misplaced}"), remedy))
     }
 
@@ -141,6 +183,13 @@ impl Places {
         };
         required.into_iter().filter_map(check).collect()
     }
+}
+
+fn check_standby(v1::Standby { project, unoffered, .. }: &v1::Standby) -> Finding {
+    let found = format!("it uses {unoffered}, which is not offered to project {project}");
+    let remedy =
+        format!("offer that with `novacron project update {project}`, or delete the standby");
+    Finding::warning(&format!("standby.{project}"), found, remedy)
 }
 
 fn restricted(vm: v1::Vm) -> Option<RestrictedVm> {

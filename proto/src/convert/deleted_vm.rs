@@ -21,6 +21,7 @@ pub fn deleted_vm(state: &State, row: &DeletedVm) -> v1::DeletedVm {
         deleted_at: format_time(row.deleted_wall_ms),
         expires_in_seconds: left_ms.div_ceil(1_000),
         size_mib: row.size_mib(),
+        misplacement: state.misplacement(&row.vm).unwrap_or_default(),
         snapshots: u32::try_from(row.snapshots.len()).unwrap_or(u32::MAX),
     }
 }

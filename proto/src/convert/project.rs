@@ -1,5 +1,7 @@
 //! Projects.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use domain::{
     State,
     cost::Payer,
@@ -28,7 +30,12 @@ pub fn project(state: &State, project: &Project) -> v1::Project {
             bridges: project.offers.bridges.iter().map(ToString::to_string).collect(),
             pools: project.offers.pools.iter().map(ToString::to_string).collect(),
             host_labels: project.offers.host_labels.iter().map(ToString::to_string).collect(),
-            providers: project.offers.providers.iter().map(rent_offer).collect(),
+            providers: project
+                .offers
+                .providers
+                .iter()
+                .map(|it| rent_offer(&project.offers, it))
+                .collect(),
         }),
         isolated: project.isolated,
         budget: cost::budget(state, &Payer::Project(project.name.clone())),
@@ -39,9 +46,11 @@ pub fn project(state: &State, project: &Project) -> v1::Project {
     }
 }
 
-fn rent_offer((provider, allowance): (&Name, &Allowance)) -> v1::RentOffer {
+fn rent_offer(offers: &Offers, (provider, allowance): (&Name, &Allowance)) -> v1::RentOffer {
+    let regions = offers.regions.get(provider).map(|it| it.iter().cloned().collect());
     v1::RentOffer {
         provider: provider.to_string(),
+        regions: regions.map(|names| v1::OfferedRegions { names }),
         vm_price_max_micros_per_hour: allowance.vm_price_micros_per_hour,
         price_max_micros_per_hour: allowance.price_micros_per_hour,
     }
@@ -64,11 +73,11 @@ pub fn read_quota(quota: v1::Quota) -> Quota {
     Quota { vms, vcpus, memory_mib, disk_mib, operations }
 }
 
-/// Reads a project's offers.
+/// Reads a project's offers. An offer without the field `regions` keeps those in `old`: older clients drop the field.
 ///
 /// # Errors
 /// If a name or a label key is invalid.
-pub fn read_offers(offers: &v1::Offers) -> Result<Offers, Rejected> {
+pub fn read_offers(offers: &v1::Offers, old: Option<&Offers>) -> Result<Offers, Rejected> {
     let names = |field: &str, names: &[String]| {
         names.iter().map(|text| name(field, text)).collect::<Result<_, _>>()
     };
@@ -83,7 +92,19 @@ pub fn read_offers(offers: &v1::Offers) -> Result<Offers, Rejected> {
         };
         Ok((name("offers.providers", &offer.provider)?, allowance))
     });
+    let mut regions = BTreeMap::<Name, BTreeSet<String>>::new();
+    for offer in &offers.providers {
+        let provider = name("offers.providers", &offer.provider)?;
+        let kept =
+            old.and_then(|old| old.regions.get(&provider)).filter(|_| offer.regions.is_none());
+        for region in
+            offer.regions.iter().flat_map(|it| &it.names).chain(kept.into_iter().flatten())
+        {
+            regions.entry(provider.clone()).or_default().insert(region.clone());
+        }
+    }
     Ok(Offers {
+        regions,
         providers: providers.collect::<Result<_, _>>()?,
         bridges: bridges.collect::<Result<_, _>>()?,
         pools: names("offers.pools", &offers.pools)?,

@@ -9,11 +9,15 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 use client::v1::{self, vm_groups_client::VmGroupsClient};
+use domain::Feature;
 use indicatif::ProgressBar;
 
 use crate::{
     Session, call,
-    command::{apply::Change, compute::vm::create::new_spec},
+    command::{
+        apply::Change,
+        compute::{self, vm::create::new_spec},
+    },
     confirm::Confirm,
     exit::Exit,
     output::{count, plain, time_text},
@@ -213,9 +217,18 @@ async fn scale(session: &Session, target: Target, vms: Count, until: String) -> 
 async fn protect(session: &Session, Member { vm, project }: Member, protected: bool) -> Result<()> {
     let what = format!("VM {vm} {}", if protected { "protected" } else { "no longer protected" });
     let (mutation, project) = (session.mutation(false).await?, project.resolve(session));
-    let request = v1::ProtectVmRequest { mutation, project, vm, protected };
+    let request =
+        v1::ProtectVmRequest { mutation, project: project.clone(), vm: vm.clone(), protected };
     let outcome = call!(session, VmGroupsClient, protect_vm, request).await?;
-    session.finish(&what, Some(outcome)).await
+    session.finish(&what, Some(outcome)).await?;
+    // This only adds a warning, so errors are ignored.
+    let row = if protected { compute::vm::get(session, &project, &vm).await.ok() } else { None };
+    if row.and_then(|row| row.spec?.rent).is_some() {
+        eprintln!(
+            "warning: backup policies cannot read the disks of a rented machine; use a backup tool in the guest"
+        );
+    }
+    Ok(())
 }
 
 async fn delete(
@@ -224,7 +237,7 @@ async fn delete(
     keep_vms: bool,
     confirm: Confirm,
 ) -> Result<()> {
-    let v1::VmGroup { project, name, etag, counts, .. } = target.get(session).await?;
+    let v1::VmGroup { project, name, etag, counts, spec, .. } = target.get(session).await?;
     let vms = count(counts.unwrap_or_default().vms as usize, "VM");
     let verb = if keep_vms { "keep" } else { "delete" };
     confirm
@@ -233,5 +246,13 @@ async fn delete(
     let (what, mutation) = (format!("VM group {name} deleted"), session.mutation(false).await?);
     let request = v1::DeleteVmGroupRequest { mutation, project, vm_group: name, keep_vms, etag };
     let outcome = call!(session, VmGroupsClient, delete_vm_group, request).await?;
-    session.finish(&what, Some(outcome)).await
+    session.finish(&what, Some(outcome)).await?;
+    if keep_vms && spec.and_then(|it| it.template).is_some_and(|it| it.failover == "rebuild") {
+        let since = Feature::DataConsent.protocol();
+        session.hint(match session.ensure_protocol("--keep-vms", since).await {
+            Ok(()) => "its VMs now have failover stay instead of rebuild, so that they keep their disks",
+            Err(_) => "its VMs may still have failover rebuild; `novacron vm update VM --failover stay` keeps their disks",
+        });
+    }
+    Ok(())
 }

@@ -3,6 +3,7 @@
 use anyhow::{Context, Error, Result};
 use clap::{Arg, Args, Subcommand};
 use client::v1::{self, projects_client::ProjectsClient};
+use domain::Feature;
 use indicatif::BinaryBytes;
 use serde_json::Value;
 use tonic::Code;
@@ -106,7 +107,8 @@ pub struct UpdateFlags {
     #[arg(long = "host-label", value_name = "KEY", help_heading = "Permissions")]
     host_labels: Vec<String>,
     /// Offer a provider to the project, with the most that the machine of one VM may cost, and all of them together:
-    /// `aws=0.10/h,1.00/h`; repeat for more. `none` for no provider.
+    /// `aws=0.10/h,1.00/h`; repeat for more. `none` for no provider. `muc/red,blue=…` offers only these regions, or these
+    /// projects of another cluster.
     #[arg(long = "rent", value_name = "PROVIDER=VM,ALL", value_parser = rent_offer, help_heading = "Costs")]
     rents: Vec<RentOfferFlag>,
     /// The most that its rented machines may cost in a calendar month (UTC), with their disks and addresses; `none` for
@@ -162,7 +164,12 @@ fn rent_offer(text: &str) -> Result<RentOfferFlag, String> {
             "use a provider and two prices, such as aws=0.10/h,1.00/h, or `none`".to_owned()
         );
     };
+    let (provider, names) = match provider.split_once('/') {
+        Some((provider, regions)) => (provider, regions.split(',').map(str::to_owned).collect()),
+        None => (provider, Vec::new()),
+    };
     Ok(RentOfferFlag(Some(v1::RentOffer {
+        regions: Some(v1::OfferedRegions { names }),
         provider: provider.to_owned(),
         vm_price_max_micros_per_hour: price::parse(vm)?,
         price_max_micros_per_hour: price::parse(all)?,
@@ -233,9 +240,13 @@ const COLUMNS: &[Column] = &[
         let offers = row["offers"]["providers"].as_array().into_iter().flatten();
         let offers = offers.map(|offer| {
             let [vm, all] = ["vmPriceMaxMicrosPerHour", "priceMaxMicrosPerHour"];
+            let regions = offer["regions"]["names"].as_array().into_iter().flatten();
+            let regions: Vec<_> = regions.filter_map(Value::as_str).collect();
             format!(
-                "{}={},{}",
+                "{}{}{}={},{}",
                 at(offer, "provider"),
+                if regions.is_empty() { "" } else { "/" },
+                regions.join(","),
                 price::format_at(offer, vm),
                 price::format_at(offer, all)
             )
@@ -299,6 +310,10 @@ async fn update(session: &Session, name: String, change: UpdateFlags, done: &str
     ];
     if let Some((option, _)) = newer.into_iter().find(|(_, is_given)| *is_given) {
         session.ensure_protocol(option, protocol::COSTS).await?;
+    }
+    let mut regions = change.rents.iter().filter_map(|it| it.0.as_ref()?.regions.as_ref());
+    if regions.any(|it| !it.names.is_empty()) {
+        session.ensure_protocol("--rent with regions", Feature::PeerRights.protocol()).await?;
     }
     let mutation = session.client.new_mutation().await?;
     let request = change.into_request(get(session, name.clone()).await?);

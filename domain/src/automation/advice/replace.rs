@@ -23,12 +23,12 @@ use crate::{
     operation::Status,
     reconcile::Effect,
     rental::Rental,
-    vm::{self, Failover, Vm, VmCommand},
+    vm::{self, Vm, VmCommand},
 };
 
 /// Refuses unless the VM's image and user data are all that it needs.
 pub(super) fn check_disposable(state: &State, vm: &Vm) -> Result<(), String> {
-    require(vm.spec.failover == Failover::Rebuild, "the VM's failover is not rebuild")?;
+    require(vm.keeps_no_data(state), "the VM's failover is not rebuild")?;
     require(!vm.spec.deletion_protection, "the VM has deletion protection")?;
     require(vm.spec.host.is_none(), "the VM is pinned to its host")?;
     let has_data = vm.adopted

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{ManualCount, Rules, Template, VmGroup, budget, member, scale, template};
+use super::{ManualCount, Rules, Template, VmGroup, budget, kept, member, scale, template};
 use crate::{
     Draft, Revision,
     id::{VmGroupId, VmId},
@@ -13,7 +13,7 @@ use crate::{
     rejected::{Reason, Rejected, Violation},
     table::Resource,
     time::DAY_MS,
-    vm::{self, Vm, VmSpec},
+    vm::{self, VmSpec},
 };
 
 pub(super) fn find(
@@ -236,7 +236,7 @@ pub(super) fn delete(
         if keep_vms && stays {
             budget::extend(draft, vm, None)?;
             let row = vm::find_vm(draft, vm, None)?;
-            draft.put(Vm { group: None, ..row });
+            kept::keep(draft, &row);
         } else {
             scale::delete(draft, vm, !stays)?;
         }

@@ -109,6 +109,11 @@ fn dry_run_ids() -> (VmId, OperationId) {
     (VmId::max(), OperationId::max())
 }
 
+/// The end of the name of the member with this id.
+pub(super) fn name_suffix(id: VmId) -> String {
+    Digest::fast_hash(&[id.as_untyped_uuid().as_bytes()]).to_string()[..SUFFIX_LEN].to_owned()
+}
+
 /// Creates and starts a member.
 pub(super) fn create_member(
     draft: &mut Draft,
@@ -122,8 +127,7 @@ pub(super) fn create_member(
         admission::admit(state, project, offers, &template.spec, Admitted::Nothing)?;
         project::check_share::<Vm>(state, project, "VMs", limit::VMS_MAX)?;
     }
-    let hash = Digest::fast_hash(&[id.as_untyped_uuid().as_bytes()]).to_string();
-    let wanted = format!("{}-{}", group.name, &hash[..SUFFIX_LEN]);
+    let wanted = format!("{}-{}", group.name, name_suffix(id));
     let name = Name::unused(&wanted, |name| state.vm_named(project, name).is_some());
     let (project, spec) = (project.clone(), template.spec.clone());
     let origin = Origin::Member(Membership::new(group.id, template.version));

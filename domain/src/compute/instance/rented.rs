@@ -12,7 +12,7 @@ use crate::{
     reconcile::Effect,
     rejected::{Reason, Rejected},
     rental::{Rental, Spend},
-    vm::{Failover, Vm, VmSpec},
+    vm::{Vm, VmSpec},
 };
 
 /// Handles a report that the machine is missing. Returns true if the report needs no further handling.
@@ -45,10 +45,10 @@ pub(super) fn handle_missing_machine(
     }
     let preempted =
         report.preempted.map(|operation| (operation, preemption_message(draft, rental)));
-    // A machine that was terminated on purpose is replaced only if the VM's failover is `Rebuild`. A spot machine also
+    // A machine that was terminated on purpose is replaced only if the VM keeps no data. A spot machine also
     // ends when its guest shuts down, perhaps because its work is done, so it is replaced only if it was preempted.
     let can_recreate = rental.spot.is_none() || preempted.is_some();
-    if vm.spec.failover == Failover::Rebuild && can_recreate {
+    if vm.keeps_no_data(draft.state()) && can_recreate {
         super::remove(draft, old.id, RemovalProof::Absent);
         if let Some((operation, reason)) = preempted {
             // The provider has no spare machines of this type for now.

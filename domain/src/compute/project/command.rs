@@ -75,6 +75,7 @@ impl ResourceCommand for ProjectCommand {
                     .needs_if(description.is_some(), Feature::Descriptions)
                     .needs_if(advice.is_some(), Feature::Advice)
                     .needs_if(bridges.any(BridgeName::needs_protocol_6), Feature::Bridges)
+                    .needs_if(offers.iter().any(|it| !it.regions.is_empty()), Feature::PeerRights)
             }
             ProjectCommand::Delete { .. } => Facts::ADMIN,
         }

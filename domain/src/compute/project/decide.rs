@@ -37,6 +37,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
             if let Some(unknown) = providers.find(|name| !known.contains_key(*name)) {
                 return Err(Rejected::not_found(Provider::KIND, unknown));
             }
+            offers.iter().try_for_each(|offers| offers.check_regions(draft.state()))?;
             let description = description.unwrap_or_else(|| old.description.clone());
             let violation = Violation::check_description("description", &description);
             Rejected::check_violations(violation.into_iter().collect())?;

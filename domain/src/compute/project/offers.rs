@@ -9,8 +9,15 @@ use serde::{Deserialize, Serialize};
 
 use super::Project;
 use crate::{
-    Draft, label::LabelKey, name::Name, principal::Principal, rejected::Rejected,
-    rental::Allowance, table::Resource, vm::BridgeName,
+    Draft, Feature, State,
+    label::LabelKey,
+    name::Name,
+    principal::Principal,
+    provider::Provider,
+    rejected::{Rejected, Violation},
+    rental::Allowance,
+    table::Resource,
+    vm::BridgeName,
 };
 
 /// The infrastructure that callers with only a project role may name in a spec. Callers with a cluster role may name
@@ -28,14 +35,54 @@ pub struct Offers {
     /// Providers that machines may be rented from, and for how much.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub providers: BTreeMap<Name, Allowance>,
+    /// The regions to which some of these providers are limited; see [`State::is_region_offered`]. Since protocol 7.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub regions: BTreeMap<Name, BTreeSet<String>>,
 }
 
 impl Offers {
     /// Whether nothing is offered.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        let Offers { bridges, pools, host_labels, providers } = self;
+        let Offers { bridges, pools, host_labels, providers, regions: _ } = self;
         bridges.is_empty() && pools.is_empty() && host_labels.is_empty() && providers.is_empty()
+    }
+
+    /// Refuses regions that are not those of an offered provider.
+    pub(super) fn check_regions(&self, state: &State) -> Result<(), Rejected> {
+        let violations = self.regions.iter().filter_map(|(name, regions)| {
+            let provider = state.provider_named(name).filter(|_| self.providers.contains_key(name));
+            let known: BTreeSet<_> =
+                provider.into_iter().flat_map(|it| state.zone_regions(it)).collect();
+            let is_valid =
+                !regions.is_empty() && regions.iter().all(|it| known.contains(it.as_str()));
+            let known = Vec::from_iter(known).join(", ");
+            let message = format!("must be regions of provider {name}; it has {known}");
+            (!is_valid).then(|| Violation::new("offers.providers.regions", message))
+        });
+        Rejected::check_violations(violations.collect())
+    }
+}
+
+impl State {
+    /// Whether an offer of the provider to the project includes this region. An offer that names no regions includes
+    /// all of a cloud. The regions of another cluster are its projects, which one credential may open for several of
+    /// ours. There it includes only the provider's single project, or else the one with the same name.
+    #[must_use]
+    pub fn is_region_offered(&self, project: &Name, provider: &Provider, region: &str) -> bool {
+        let named = self.projects.get(project).and_then(|it| it.offers.regions.get(&provider.name));
+        let is_default = || {
+            !self.has(Feature::PeerRights)
+                || provider.kind.as_str() != "novacron"
+                || region == project.as_str()
+                || self.zone_regions(provider).all(|it| it == region)
+        };
+        named.map_or_else(is_default, |regions| regions.contains(region))
+    }
+
+    /// The region of each of a provider's zones.
+    fn zone_regions(&self, provider: &Provider) -> impl Iterator<Item = &str> {
+        self.zones_of(provider.id).filter_map(|host| Some(host.zone()?.region.as_str()))
     }
 }
 
@@ -57,16 +104,17 @@ pub(crate) fn forget_provider(draft: &mut Draft, provider: &Name) {
     for project in projects {
         let mut project = Project::clone(&project);
         project.offers.providers.remove(provider);
+        project.offers.regions.remove(provider);
         draft.put(project);
     }
 }
 
-/// Whether the command's author has a role in one project only.
+/// Whether the command's author has a role in one project only, or is another cluster.
 pub(crate) fn is_project_scoped(draft: &Draft) -> bool {
     match draft.principal() {
         Principal::Credential(id) => {
             let author = draft.state().credentials.get(id);
-            author.is_none_or(|author| !author.scope.is_cluster())
+            draft.is_restricted() || author.is_none_or(|author| !author.scope.is_cluster())
         }
         Principal::Node(_) | Principal::Joiner | Principal::Founder => false,
     }

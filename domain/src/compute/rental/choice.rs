@@ -51,6 +51,10 @@ impl State {
         let allowance = *allowance.ok_or_else(|| {
             format!("at provider {}, which project {} may not use", provider.name, vm.project)
         })?;
+        if !self.is_region_offered(&vm.project, provider, &zone.region) {
+            let (name, region, project) = (&provider.name, &zone.region, &vm.project);
+            return Err(format!("in {name}/{region}, which is not offered to project {project}"));
+        }
         let image = self.provider_image(vm, host, provider, &zone.region)?;
         let region = self.regions.get(&(provider.id, zone.region.clone()));
         let region = region.filter(|region| region.failure.is_none() || !region.offers.is_empty());

@@ -16,7 +16,7 @@ use crate::{
     reconcile::Effect,
     rejected::{Reason, Rejected},
     table::Resource,
-    vm::{self, Failover, Vm},
+    vm::{self, Vm},
 };
 
 pub(super) fn decide(draft: &mut Draft, command: SnapshotCommand) -> Result<(), Rejected> {
@@ -50,15 +50,15 @@ fn create(
         let message = format!("VM {} has a snapshot {name} already; choose another name", vm.name);
         return Err(Rejected::new(Reason::NameTaken, message));
     }
-    ensure_not_rebuilt(&vm)?;
+    ensure_not_rebuilt(state, &vm)?;
     take(draft, &vm, name.clone(), must_freeze, None, operation)?;
     draft.reply_operation(operation);
     draft.reply_object("snapshot", name);
     Ok(())
 }
 
-fn ensure_not_rebuilt(vm: &Vm) -> Result<(), Rejected> {
-    if vm.spec.failover == Failover::Rebuild {
+fn ensure_not_rebuilt(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    if vm.keeps_no_data(state) {
         let message = format!(
             "VM {} is recreated from its image when its host is lost, which would lose its snapshots; set its \
              failover to stay, or to restart with its disks in a pool",
@@ -74,7 +74,7 @@ fn ensure_not_rebuilt(vm: &Vm) -> Result<(), Rejected> {
 /// # Errors
 /// If the VM is busy, has too many snapshots, or would lose them in a failover, or if its host cannot take any.
 pub fn ensure_can_take(state: &State, vm: &Vm, is_automatic: bool) -> Result<(), Rejected> {
-    ensure_not_rebuilt(vm)?;
+    ensure_not_rebuilt(state, vm)?;
     check_vm_limits(state, vm)?;
     if is_automatic {
         automatic::ensure_stays_migratable(state, vm)?;
@@ -184,7 +184,7 @@ impl Snapshot {
             must_freeze: false,
             purpose: None,
             origin: None,
-            spec: vm.spec.clone(),
+            spec: vm.spec_for_copy(draft.state()),
             until_ms: 0,
             created_wall_ms: draft.wall_ms(),
             revision: Revision::ZERO,

@@ -54,7 +54,9 @@ pub(crate) fn ensure_disks_allowed(
     vm: &Vm,
     place: DiskPlace,
 ) -> Result<(), Rejected> {
-    let Some(reason) = place_refusal(state, &vm.spec.placement, place) else { return Ok(()) };
+    let Some(reason) = state.place_refusal(&vm.spec.placement, place, "its host") else {
+        return Ok(());
+    };
     let message = format!(
         "the rules of VM {} do not allow its data there: {reason}; use another place, or change the rules",
         vm.name
@@ -88,32 +90,30 @@ impl State {
         self.indexes.vms_with_demands.iter().filter_map(|id| self.vms.get(id))
     }
 
-    /// Returns why a VM's host, or a pool with its disks or volumes, no longer meets its demands: "its host is in US
-    /// instead of eu". It names no host, so members of the project may read it.
-    #[must_use]
-    pub fn misplacement(&self, vm: &Vm) -> Option<String> {
-        let rules = Some(&vm.spec.placement).filter(|rules| rules.has_demands() && !vm.deleting)?;
-        let host = self.host_of(vm).and_then(|host| demand_refusal(self, rules, host));
-        host.map(|reason| format!("its host is {reason}")).or_else(|| {
-            let volumes = self.volumes_of(vm.id).filter_map(|volume| volume.place);
-            let mut places = vm.pool.map(DiskPlace::Pool).into_iter().chain(volumes);
-            places.find_map(|place| place_refusal(self, rules, place))
-        })
+    /// Returns why disks may not be in a place, as a clause. `host` is the clause's subject if the place is a host.
+    pub(crate) fn place_refusal(
+        &self,
+        rules: &PlacementRules,
+        place: DiskPlace,
+        host: &str,
+    ) -> Option<String> {
+        match place {
+            DiskPlace::Host(id) => {
+                let row = self.hosts.get(&id)?;
+                let reason = data_refusal(self, rules, |key| [row.label(key)])?;
+                Some(format!("{host} is {reason}"))
+            }
+            DiskPlace::Pool(id) => {
+                let reason = pool_refusal(self, rules, id)?;
+                Some(format!("pool {} is shared with a host {reason}", self.name_of_pool(id)?))
+            }
+        }
     }
-}
 
-/// Returns why disks may not be in a place, as a clause.
-fn place_refusal(state: &State, rules: &PlacementRules, place: DiskPlace) -> Option<String> {
-    match place {
-        DiskPlace::Host(id) => {
-            let host = state.hosts.get(&id)?;
-            let reason = data_refusal(state, rules, |key| [host.label(key)])?;
-            Some(format!("its host is {reason}"))
-        }
-        DiskPlace::Pool(id) => {
-            let reason = pool_refusal(state, rules, id)?;
-            Some(format!("pool {} is shared with a host {reason}", state.name_of_pool(id)?))
-        }
+    /// Returns why a zone that is another cluster may not hold a VM's data, as a phrase. A missing label is no reason:
+    /// that cluster checks the rules against its own hosts.
+    pub(crate) fn cluster_refusal(&self, rules: &PlacementRules, zone: &Host) -> Option<String> {
+        data_refusal(self, rules, |key| zone.label(key).map(Some))
     }
 }
 

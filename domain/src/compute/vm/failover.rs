@@ -31,6 +31,7 @@ pub fn awaits_failover(state: &State, vm: &Vm) -> bool {
     let awaits_old_disks = vm.undeleted_on.is_some() && vm.pool.is_none();
     should_run
         && vm.spec.failover.is_enabled()
+        && !vm.is_spared_rebuild(state)
         && !awaits_old_disks
         && has_ended(state, instance)
         && !state.may_run_elsewhere(instance)
@@ -302,6 +303,11 @@ pub fn why_unknown(state: &State, vm: &Vm) -> Option<String> {
         }
         let stay_message = match vm.spec.failover {
             Failover::Stay => stay_message(state, vm),
+            Failover::Rebuild if vm.is_spared_rebuild(state) => format!(
+                "the VM waits for its host, since it is protected. To give up its disks: novacron vm-group \
+                 unprotect {} --project {}",
+                vm.name, vm.project
+            ),
             Failover::Rebuild | Failover::Restart => {
                 "if the VM should be running, it starts on another host in its turn".to_owned()
             }

@@ -143,7 +143,9 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             sample_providers(state, |provider| doubts(state, provider.id).next().is_some())
         }
         Signal::VmMisplaced => {
-            let vms = state.vms_with_demands().filter(|vm| selector.selects(vm));
+            let deleted = state.deleted_vms.keys().filter_map(|id| state.retained_vm(*id));
+            let deleted = deleted.filter(|vm| vm.spec.placement.has_demands());
+            let vms = state.vms_with_demands().chain(deleted).filter(|vm| selector.selects(vm));
             vms.map(|vm| (Subject::Vm(vm.id), state.misplacement(vm).is_some().into())).collect()
         }
         Signal::VmReplicaOverdue => {
@@ -259,7 +261,7 @@ pub(super) fn project_and_name(state: &State, subject: &Subject) -> (Option<Name
         Subject::Node(id) => (None, name(state.nodes.get(&id).map(|it| &it.name))),
         Subject::Host(id) => (None, name(state.hosts.get(&id).map(|it| &it.name))),
         Subject::Vm(id) => {
-            let vm = state.vms.get(&id);
+            let vm = state.vms.get(&id).or_else(|| state.retained_vm(id));
             (vm.map(|vm| vm.project.clone()), name(vm.map(|vm| &vm.name)))
         }
         Subject::VmGroup(id) => {

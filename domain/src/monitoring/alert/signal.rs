@@ -237,7 +237,7 @@ impl Signal {
             ),
             Signal::VmMisplaced => vm_signal(
                 "vm-misplaced",
-                "1 for a VM whose host breaks its `--where`, `--attested` or `--latency`, else 0; only for VMs with such rules",
+                "1 for a VM whose host, or a place with a copy of its disks, breaks its `--where`, `--attested` or `--latency`, else 0; only for VMs with such rules",
             ),
             Signal::VmBackupOverdue => vm_signal(
                 "vm-backup-overdue",

@@ -35,7 +35,9 @@ fn detail(state: &State, signal: Signal, subject: &Subject) -> Option<String> {
             Some(format!("provider {name}: {}", budget(state, &Payer::Provider(name.clone()))?))
         }
         (Signal::PricesDoubted, Subject::Provider(id)) => doubt(state, *id),
-        (Signal::VmMisplaced, Subject::Vm(id)) => state.misplacement(state.vms.get(id)?),
+        (Signal::VmMisplaced, Subject::Vm(id)) => {
+            state.misplacement(state.vms.get(id).or_else(|| state.retained_vm(*id))?)
+        }
         (Signal::VmBackupOverdue, Subject::Vm(id)) => {
             Some(state.backup_status(state.vms.get(id)?).message).filter(|it| !it.is_empty())
         }

@@ -84,12 +84,11 @@ impl Manifest {
     /// Describes a VM as it is now, without the disks and volumes that `skip` names. Time and layer are not set.
     pub(super) fn of(state: &State, id: BackupId, vm: &Vm, skip: &BTreeSet<Name>) -> Manifest {
         let image = state.images.get(&vm.image);
+        let spec = vm.spec_for_copy(state);
         // After a rebuild the spec names another image than the one whose files the backup has.
         let spec = match image.filter(|image| image.name != vm.spec.image) {
-            Some(image) => {
-                Arc::new(VmSpec { image: image.name.clone(), ..VmSpec::clone(&vm.spec) })
-            }
-            None => vm.spec.clone(),
+            Some(image) => Arc::new(VmSpec { image: image.name.clone(), ..VmSpec::clone(&spec) }),
+            None => spec,
         };
         let attached = state.disks_of(vm).volumes.into_iter();
         let volumes = attached.filter_map(|attached| state.volumes.get(&attached.volume));

@@ -14,7 +14,7 @@ use crate::{
     rejected::Reason,
     time::{DAY_MS, DAY_S, HOUR_MS, local_s},
     variants::variants,
-    vm::{Failover, Vm},
+    vm::Vm,
 };
 
 /// The number of days in [`State::backup_days`]. Failed backups are kept for as long.
@@ -78,7 +78,7 @@ impl State {
     #[must_use]
     pub fn backup_status(&self, vm: &Vm) -> BackupStatus {
         let (policy, newest) = (self.backup_policy_of(vm), self.newest_backup(vm.id));
-        let (state, message) = match exemption(vm) {
+        let (state, message) = match exemption(self, vm) {
             Some(reason) => (Coverage::Exempt, reason),
             None => coverage(self, vm, policy.map(Arc::as_ref), newest.map(Arc::as_ref)),
         };
@@ -110,7 +110,7 @@ impl State {
 
     /// Whether a VM's newest backup is older than its policy allows. `None` if it has no policy.
     pub(crate) fn is_backup_overdue(&self, vm: &Vm) -> Option<bool> {
-        let policy = self.backup_policy_of(vm).filter(|_| vm.spec.failover != Failover::Rebuild)?;
+        let policy = self.backup_policy_of(vm).filter(|_| !vm.keeps_no_data(self))?;
         Some(is_overdue(self, vm, policy, self.newest_backup(vm.id).map(Arc::as_ref)))
     }
 
@@ -132,13 +132,13 @@ fn mark(row: &Backup) -> DayMark {
     }
 }
 
-fn exemption(vm: &Vm) -> Option<String> {
+fn exemption(state: &State, vm: &Vm) -> Option<String> {
     let reason = match vm.backup_exemption() {
         Some("") => return Some(format!("it has the label {EXEMPT_LABEL}")),
         Some(reason) => reason,
         None if vm.deleting => "it is being deleted",
         None if vm.project == canary_name() => "it is a canary",
-        None if vm.spec.failover == Failover::Rebuild => {
+        None if vm.keeps_no_data(state) => {
             "it is recreated from its image when its host is lost, so it keeps no data"
         }
         None => return None,

@@ -5,6 +5,7 @@
 
 mod budgets;
 mod commands;
+mod disks;
 mod random;
 mod rollouts;
 mod scaling;

@@ -60,7 +60,7 @@ fn pooled(words: &str) -> VmSpec {
 }
 
 /// Sets labels, written `KEY=VALUE`. A key without a value is removed.
-fn label(world: &mut World, host: u128, labels: &str) {
+pub(crate) fn label(world: &mut World, host: u128, labels: &str) {
     let labels = labels.split_whitespace().map(|word| match word.split_once('=') {
         Some((key, value)) => (name(key).into(), Some(value.to_owned())),
         None => (name(word).into(), None),

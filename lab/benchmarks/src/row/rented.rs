@@ -165,6 +165,7 @@ async fn allow_providers(client: &Client) -> Result<()> {
         provider: provider.to_owned(),
         vm_price_max_micros_per_hour: PRICE_LIMITS.0,
         price_max_micros_per_hour: PRICE_LIMITS.1,
+        regions: None,
     });
     let asked = v1::UpdateProjectRequest {
         mutation: client.new_mutation().await?,

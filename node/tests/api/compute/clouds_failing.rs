@@ -56,6 +56,7 @@ pub async fn add_providers(client: &Client, accounts: &[(&str, String)]) {
         provider: (*provider).to_owned(),
         vm_price_max_micros_per_hour: 100_000,
         price_max_micros_per_hour: 1_000_000,
+        regions: None,
     });
     let request = v1::UpdateProjectRequest {
         mutation: client.new_mutation().await.unwrap(),

@@ -88,7 +88,7 @@ pub enum Verb {
     Pause(Target),
     /// End the pause of a group.
     Resume(Target),
-    /// Protect a VM from being deleted or replaced by its group.
+    /// Protect a VM from being deleted or replaced by its group. It keeps its disks, and backup policies apply to it.
     Protect(Member),
     /// End the protection of a VM.
     Unprotect(Member),
@@ -97,7 +97,7 @@ pub enum Verb {
     Delete {
         #[command(flatten)]
         target: Target,
-        /// Keep its VMs as single VMs.
+        /// Keep its VMs as single VMs. Those with failover `rebuild` get `stay`.
         #[arg(long)]
         keep_vms: bool,
         #[command(flatten)]

@@ -23,9 +23,14 @@ fn update_changes_only_the_given_limits() {
         provider: "aws".to_owned(),
         vm_price_max_micros_per_hour: 100_000,
         price_max_micros_per_hour: 1_000_000,
+        regions: Some(v1::OfferedRegions::default()),
     };
+    let regions = Some(v1::OfferedRegions { names: vec!["a".to_owned(), "b".to_owned()] });
+    let in_regions =
+        v1::Offers { providers: vec![v1::RentOffer { regions, ..aws.clone() }], ..offers.clone() };
     let rented = v1::Offers { providers: vec![aws], ..offers.clone() };
-    let table: [(&[&str], v1::Quota, &v1::Offers); 8] = [
+    let table: [(&[&str], v1::Quota, &v1::Offers); 9] = [
+        (&["--rent", "aws/a,b=0.10/h,1.00/h"], quota, &in_regions),
         (&["--rent", "aws=0.10/h,1.00/h"], quota, &rented),
         (&["--rent", "none"], quota, &offers),
         (&["--host-label", "zone"], quota, &labelled),

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use clap::{ArgGroup, Args};
 use domain::Feature;
+use serde_json::Value;
 
 use crate::Session;
 
@@ -45,11 +46,22 @@ fn read(path: Option<&Path>) -> Result<Vec<u8>> {
 
 impl AccessFlags {
     pub(super) fn credentials(&self) -> Result<Vec<u8>> {
-        read(self.credentials.as_deref())
+        read(self.credentials.as_deref()).inspect(|file| AccessFlags::warn_if_too_wide(file))
     }
 
     pub(super) fn proxy_password(&self) -> Result<Vec<u8>> {
         read(self.proxy_password_file.as_deref())
+    }
+
+    /// Warns of an access file of another cluster that is not limited to one project there.
+    fn warn_if_too_wide(credentials: &[u8]) {
+        let file: Value = serde_json::from_slice(credentials).unwrap_or_default();
+        if file["bearer"].is_string() && file["project"].is_null() {
+            eprintln!(
+                "warning: the credential has a role in the whole other cluster; use one for each project there: `novacron \
+                 credential create NAME --role operator --project PROJECT --access-out FILE`"
+            );
+        }
     }
 
     /// Refuses flags that an older node would ignore.

@@ -44,16 +44,16 @@ impl Projects for Api {
     async fn update_project(&self, request: Request<v1::UpdateProjectRequest>) -> Reply {
         let message = request.get_ref();
         let name = convert::name("project", &message.project).map_err(errors::rejected)?;
-        let offers = message.offers.as_ref().map(convert::project::read_offers).transpose();
-        let offers = offers.map_err(errors::rejected)?;
         let read_policy = |policy| convert::advice::read_policy(policy, crate::clock::wall_ms());
         let advice = message.advice.as_ref().map(read_policy).transpose();
         let advice = advice.map_err(errors::rejected)?;
-        self.change(request, |message, _, _| {
+        self.change(request, |message, view, _| {
+            let old = view.full_state()?.projects.get(&name).map(|project| &project.offers);
+            let offers = message.offers.as_ref().map(|it| convert::project::read_offers(it, old));
             Ok(Command::Project(ProjectCommand::Update {
                 name: name.clone(),
                 quota: message.quota.map(convert::project::read_quota),
-                offers: offers.clone(),
+                offers: offers.transpose()?,
                 isolated: message.isolated,
                 etag: etag(message.etag),
                 budget_micros: convert::cost::read_budget(message.budget),
