@@ -2,6 +2,7 @@
 //! the project `shop` of the other.
 
 mod clouds;
+mod rights;
 mod standby;
 
 use std::{
