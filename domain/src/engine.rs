@@ -10,6 +10,7 @@ pub mod event;
 pub(crate) mod hooks;
 pub mod invariant;
 pub(crate) mod reconcile;
+pub mod reference;
 pub mod request;
 pub(crate) mod resource;
 pub mod state;

@@ -3,3 +3,4 @@
 pub mod cloud_migration;
 pub mod remote;
 pub mod standby;
+pub mod wait;

@@ -138,8 +138,7 @@ pub(super) async fn await_vm_deadline(local: &LocalHost, vm: VmId) -> Result<(),
     if matches!(tokio::time::timeout(TIMEOUT, valid).await, Ok(Ok(_))) {
         return Ok(());
     }
-    let message = "it waits for the site lease of its project; see `novacron standby get`";
-    Err(DriverError::new(ErrorKind::Locked, message))
+    Err(DriverError::new(ErrorKind::Locked, domain::wait::NO_SITE_LEASE))
 }
 
 /// Whether a claim was refused because the host was confirmed to be off. Its guests may be running elsewhere by now.

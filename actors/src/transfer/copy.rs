@@ -2,7 +2,7 @@
 
 mod live;
 
-use std::{pin::pin, sync::Arc, time::Duration};
+use std::{ops::Range, pin::pin, sync::Arc, time::Duration};
 
 use cloud::{PeerCluster, PeerError, PeerVm};
 use domain::{
@@ -11,10 +11,10 @@ use domain::{
     envelope::Command,
     id::OperationId,
     operation::Progress,
-    remote::{Destination, Order, RemoteCommand, SnapshotTransfer, SourceReport},
+    remote::{Destination, Offer, Order, RemoteCommand, SnapshotTransfer, SourceReport},
     vm::{Firmware, Vm},
 };
-use drivers::{Blocks, DriverError, LaunchSpec, Part, Transfers};
+use drivers::{Blocks, DriverError, Extent, LaunchSpec, Part, Transfers};
 use futures_util::{TryStreamExt, stream};
 use raft_store::Store;
 use tokio::time::Instant;
@@ -127,29 +127,43 @@ impl Copier {
         Ok(launch)
     }
 
-    /// Uploads the image if the target lacks it. Otherwise offers the VM.
+    /// Uploads an image that the target lacks. Otherwise offers the VM.
     async fn offer(&self, round: &Round<'_>) -> Result<CopyState, PeerError> {
-        let LaunchSpec { image, image_paths, .. } = self.launch(round).await?;
-        let (name, exists) = round.peer.image_name(&image).await?;
-        if exists {
-            let offer = round.state.offer(round.vm, round.to, name);
-            return round.order(Order::Offer(Box::new(offer))).await;
+        let Round { state, vm, to, peer, .. } = *round;
+        let mut names = Vec::new();
+        for image in [vm.image].iter().chain(&vm.rebuilt_from).filter_map(|id| state.images.get(id))
+        {
+            let (name, exists) = peer.image_name(image).await?;
+            if !exists {
+                self.images.fetch_all(&self.store, image).await.map_err(local_error)?;
+                self.show(round, None, format!("uploading image {name}")).await;
+                let paths = self.images.paths(image).unwrap_or_default();
+                let path_of = |file| paths.get(&file).cloned().unwrap_or_default();
+                return peer
+                    .upload_image(image, &name, path_of)
+                    .await
+                    .map(|()| CopyState::Advanced);
+            }
+            names.push(name);
         }
-        self.show(round, None, format!("uploading image {name}")).await;
-        let path_of = |file| image_paths.get(&file).cloned().unwrap_or_default();
-        round.peer.upload_image(&image, &name, path_of).await.map(|()| CopyState::Advanced)
+        let mut names = names.into_iter();
+        let base =
+            names.next().ok_or_else(|| PeerError::Transient("the VM has no image".to_owned()))?;
+        let offer = Offer { rebuilt_from: names.next(), ..state.offer(vm, to, base) };
+        round.order(Order::Offer(Box::new(offer))).await
     }
 
     async fn send_snapshot(
         &self,
         round: &Round<'_>,
         there: &PeerVm,
-        SnapshotTransfer { snapshot, layer, base, disks }: SnapshotTransfer,
+        transfer: SnapshotTransfer,
         cursor: &mut Cursor,
     ) -> Result<CopyState, PeerError> {
-        let Some((_, fence)) = there.receiving.filter(|(id, _)| *id == snapshot.id) else {
-            return round.order(Order::Begin { snapshot, base }).await;
+        let Some((_, fence)) = there.receiving.filter(|(id, _)| *id == transfer.snapshot.id) else {
+            return round.order(transfer.begin()).await;
         };
+        let SnapshotTransfer { snapshot, layer, overwrites, disks, .. } = transfer;
         if cursor.fence.replace(fence) != Some(fence) {
             (cursor.part, cursor.offset) = (0, 0);
         }
@@ -166,8 +180,11 @@ impl Copier {
         let driver = self.host.driver.transfers().map_err(local_error)?;
         let (mut reported_at, begun) = (None, Instant::now());
         while let Some(&(part, since)) = parts.get(cursor.part) {
+            let is_overwritten = overwrites && matches!(part, Part::Disk(_));
+            let layers = (if is_overwritten { layer } else { since }, layer);
+            let zeros_until = is_overwritten.then_some(sizes[cursor.part]);
             let sender =
-                PartSender { round, driver, launch: &launch, part, layers: (since, layer), fence };
+                PartSender { round, driver, launch: &launch, part, layers, fence, zeros_until };
             let mut offsets = pin!(sender.send_from(cursor.offset));
             while let Some(offset) = offsets.try_next().await? {
                 (cursor.offset, cursor.advanced_at) = (offset, Some(Instant::now()));
@@ -193,7 +210,7 @@ impl Copier {
     }
 }
 
-/// The size of a part, for showing the progress.
+/// The size of a part, rounded up to MiB.
 fn size_bytes(launch: &LaunchSpec, part: Part) -> u64 {
     let mib = match part {
         Part::Disk(DiskId::Root) => Some(launch.spec.root_disk_mib.max(launch.image.disk_mib)),
@@ -208,6 +225,23 @@ fn size_bytes(launch: &LaunchSpec, part: Part) -> u64 {
     u64::from(mib.unwrap_or(0)) << 20
 }
 
+/// Adds extents of zeros, so that these ascending extents cover the whole range.
+fn with_zeros(extents: &[Extent], range: Range<u64>) -> Vec<Extent> {
+    const LENGTH_MAX: u32 = 1 << 30;
+    let (mut all, mut offset) = (Vec::new(), range.start);
+    for next in extents.iter().map(Some).chain([None]) {
+        let end = next.map_or(range.end, |it| it.offset);
+        while offset < end {
+            let length = u32::try_from(end - offset).unwrap_or(LENGTH_MAX).min(LENGTH_MAX);
+            all.push(Extent { offset, length, is_zero: true });
+            offset += u64::from(length);
+        }
+        all.extend(next);
+        offset = end + next.map_or(0, |it| u64::from(it.length));
+    }
+    all
+}
+
 #[derive(Clone, Copy)]
 struct PartSender<'a> {
     round: &'a Round<'a>,
@@ -216,6 +250,8 @@ struct PartSender<'a> {
     part: Part,
     layers: (Layer, Layer),
     fence: Fence,
+    /// The part's size, if the target's old content must be zeroed wherever there is no data.
+    zeros_until: Option<u64>,
 }
 
 impl<'a> PartSender<'a> {
@@ -235,7 +271,10 @@ impl<'a> PartSender<'a> {
     ) -> Result<Option<((u64, Blocks), Option<u64>)>, PeerError> {
         let (Some(offset), begun) = (offset, Instant::now()) else { return Ok(None) };
         let read = self.driver.read_blocks(self.launch, self.part, self.layers, offset);
-        let blocks = with_timeout(read).await.map_err(local_error)?;
+        let mut blocks = with_timeout(read).await.map_err(local_error)?;
+        if let Some(size) = self.zeros_until {
+            blocks.extents = with_zeros(&blocks.extents, offset..blocks.next.unwrap_or(size));
+        }
         let time = super::time_for(blocks.data.len() as u64, self.round.to.bandwidth_mib_s);
         tokio::time::sleep_until(begun + time).await;
         let next = blocks.next;
@@ -250,5 +289,29 @@ impl<'a> PartSender<'a> {
             self.round.peer.write((self.round.vm.id, self.fence), self.part, blocks).await?;
         }
         Ok(end)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn zeros_fill_every_gap() {
+        const GIB: u64 = 1 << 30;
+        let extent = |(offset, length, is_zero): (u64, u64, bool)| Extent {
+            offset,
+            length: length.try_into().unwrap(),
+            is_zero,
+        };
+        let check = |data: &[_], range, expected: &[_]| {
+            let [data, expected] =
+                [data, expected].map(|it| Vec::from_iter(it.iter().copied().map(extent)));
+            assert_eq!(with_zeros(&data, range), expected);
+        };
+        check(&[(4, 2, false)], 4..6, &[(4, 2, false)]);
+        check(&[(4, 2, false)], 1..9, &[(1, 3, true), (4, 2, false), (6, 3, true)]);
+        check(&[], 0..GIB + 5, &[(0, GIB, true), (GIB, 5, true)]);
+        check(&[], 8..4, &[]);
     }
 }

@@ -28,6 +28,7 @@ use crate::{
     id::{Digest, VmId, VolumeId},
     name::Name,
     reconcile::{Recheck, RecheckQueue},
+    reference::Target,
     table::{Resource, identify, shift},
     vm::VmSpec,
 };
@@ -100,6 +101,10 @@ impl Resource for Snapshot {
         // Its backup may have failed before it was taken.
         let kept = new.filter(|row| row.taken && row.until_ms == 0 && row.backup().is_some());
         queue.extend(kept.map(|row| Recheck::Vm(row.vm)));
+    }
+
+    fn target(&self) -> Option<Target> {
+        Some(Target::Snapshot(self.vm, self.layer))
     }
 
     fn reindex(state: &mut State, old: Option<&Snapshot>, new: Option<&Snapshot>) {

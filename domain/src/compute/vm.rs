@@ -44,7 +44,7 @@ pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
 pub(crate) use decide::{NewVm, Origin, Predecessor, ensure_not_cloned, find_vm};
 pub use defaults::VmDefaults;
-pub(crate) use deletion::{continue_deletion, delete, discard};
+pub(crate) use deletion::{Spare, continue_deletion, delete, discard};
 pub use demand::{agreement_last_day, demand_refusal, vm_demand_refusal};
 pub(crate) use demand::{ensure_disks_allowed, ensure_not_demanded, store_refusal};
 pub use evacuate::ensure_migratable;
@@ -89,6 +89,7 @@ use crate::{
     network::NicAddress,
     project,
     reconcile::{Recheck, RecheckQueue},
+    reference::References,
     remote::Remote,
     restore::Restore,
     schedule::VmSchedule,
@@ -284,6 +285,10 @@ impl Resource for Vm {
     fn rechecks(old: Option<&Vm>, new: Option<&Vm>, queue: &mut RecheckQueue) {
         queue.extend(new.or(old).map(|vm| Recheck::Vm(vm.id)));
         queue.extend(new.filter(|vm| vm.spec.rent.is_some()).map(|vm| Recheck::Charges(vm.id)));
+    }
+
+    fn references(&self) -> References {
+        self.remote.as_ref().map_or(Vec::new(), |remote| remote.references(self))
     }
 
     fn reindex(state: &mut State, old: Option<&Vm>, new: Option<&Vm>) {

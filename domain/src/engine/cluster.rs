@@ -16,6 +16,7 @@ use crate::{
     principal::Role,
     project::Project,
     reconcile::{Effect, reconcile},
+    reference,
     rejected::{Reason, Rejected, Violation},
     resource::{Facts, ResourceCommand},
     scope::Scope,
@@ -220,7 +221,12 @@ fn raise_protocol(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
     let had_costs = draft.state().has(Feature::Costs);
     let had_place_rules = draft.state().has(Feature::PlaceRules);
     let had_advice = draft.state().has(Feature::Advice);
+    let had_consent = draft.state().has(Feature::DataConsent);
     draft.raise_protocol(to);
+    if !had_consent && draft.state().has(Feature::DataConsent) {
+        draft.add_effect(Effect::UpgradeKeptVms);
+    }
+    reference::repair_all(draft);
     if !had_advice && draft.state().has(Feature::Advice) {
         draft.add_effect(Effect::BeginAdvice);
     }

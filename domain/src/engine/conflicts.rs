@@ -3,6 +3,8 @@
 //! A handler names its [`Act`], and knows none of the features that may block it. Each [`Condition`] has its check and
 //! its message in its own feature.
 
+use std::sync::Arc;
+
 use crate::{
     Feature, State,
     advice::AdviceSubject,
@@ -12,7 +14,7 @@ use crate::{
     rejected::{Reason, Rejected},
     remote, restore, snapshot, standby,
     variants::variants,
-    vm::Vm,
+    vm::{Failover, Vm, VmSpec},
     vm_group,
 };
 
@@ -206,11 +208,42 @@ impl State {
     }
 }
 
+impl State {
+    /// Whether the cluster has created the VM for a boot test or as a canary, and deletes it by itself.
+    pub(crate) fn is_temporary(&self, vm: &Vm) -> bool {
+        let canary = self.host_of(vm).and_then(|host| self.canaries.get(&host.id)?.vm);
+        let mut tested = self.backups_under_test().filter_map(|backup| backup.test_vm());
+        canary == Some(vm.id) || tested.any(|(id, _)| id == vm.id)
+    }
+}
+
 // The roles of a VM, for rules that do not care which feature has given it the role.
 impl Vm {
     /// Whether it is a copy of a VM that is active elsewhere.
     pub(crate) fn is_passive(&self) -> bool {
         self.passive().is_some()
+    }
+
+    /// Whether its image can replace its disks at any time, so that they need no copy. Failover `rebuild` says so,
+    /// except for a protected member: that failover is the default of groups, and a default is no consent.
+    #[must_use]
+    pub fn keeps_no_data(&self, state: &State) -> bool {
+        let is_protected = self.group.as_ref().is_some_and(|member| member.protected);
+        self.spec.failover == Failover::Rebuild
+            && !(is_protected && state.has(Feature::DataConsent))
+    }
+
+    /// Whether it has failover `rebuild`, but keeps data. It then waits for its host as with `stay`.
+    pub(crate) fn is_spared_rebuild(&self, state: &State) -> bool {
+        self.spec.failover == Failover::Rebuild && !self.keeps_no_data(state)
+    }
+
+    /// Its spec for a snapshot or a backup. A clone or a restored VM needs a failover that keeps its disks.
+    pub(crate) fn spec_for_copy(&self, state: &State) -> Arc<VmSpec> {
+        match self.is_spared_rebuild(state) {
+            true => Arc::new(VmSpec { failover: Failover::Stay, ..VmSpec::clone(&self.spec) }),
+            false => self.spec.clone(),
+        }
     }
 
     /// Whether its disks are being written from a backup or from another cluster.

@@ -19,9 +19,10 @@ use crate::{
     operation::{Class, ScaledWorkers},
     principal::Principal,
     reconcile::{Effect, Recheck, RecheckQueue},
+    reference::{self, Target},
     rejected::{Reason, Rejected},
     resource::{KINDS, Registered},
-    table::Row,
+    table::{Row, reindex},
     trace::Trace,
 };
 
@@ -30,6 +31,8 @@ use crate::{
 pub struct Draft {
     state: State,
     principal: Principal,
+    /// Whether the principal acts with the rights of one project, whatever its credential allows.
+    is_restricted: bool,
     wall_ms: u64,
     trace: Option<Trace>,
     /// The latest version of each changed row.
@@ -54,6 +57,7 @@ impl Draft {
         Draft {
             state,
             principal,
+            is_restricted: false,
             wall_ms,
             trace: None,
             changed_rows: BTreeMap::new(),
@@ -94,6 +98,16 @@ impl Draft {
         &self.principal
     }
 
+    /// Gives the rest of the command only the offers and shares of its project. Another cluster sends it for users
+    /// who may have fewer rights than its credential.
+    pub(crate) const fn restrict_to_project(&mut self) {
+        self.is_restricted = self.state.has(Feature::PeerRights);
+    }
+
+    pub(crate) const fn is_restricted(&self) -> bool {
+        self.is_restricted
+    }
+
     /// Wall time of the entry, Unix milliseconds. For display and expiry dates, never for leases.
     #[must_use]
     pub fn wall_ms(&self) -> u64 {
@@ -125,7 +139,8 @@ impl Draft {
         let row = Arc::new(row);
         let key = row.key();
         let old = R::table_mut(self.state_mut()).insert(key.clone(), row.clone());
-        R::reindex(self.state_mut(), old.as_deref(), Some(&row));
+        reindex(self.state_mut(), old.as_deref(), Some(&*row));
+        self.replace_target(old.as_deref().and_then(R::target), row.target().as_ref());
         R::rechecks(old.as_deref(), Some(&row), &mut self.rechecks);
         self.record_change(R::change(Row::Put(row)));
     }
@@ -134,7 +149,8 @@ impl Draft {
     pub fn delete<R: Registered>(&mut self, key: R::Key) {
         self.assert_writable::<R>();
         let Some(old) = R::table_mut(self.state_mut()).remove(&key) else { return };
-        R::reindex(self.state_mut(), Some(&old), None);
+        reindex(self.state_mut(), Some(&*old), None);
+        self.replace_target(old.target(), None);
         R::rechecks(Some(&old), None, &mut self.rechecks);
         let removed = R::change(Row::Delete(key));
         if self.state.has(Feature::EventProjects)
@@ -144,6 +160,12 @@ impl Draft {
             self.removed_row_projects.push((removed.key(), project.clone()));
         }
         self.record_change(removed);
+    }
+
+    fn replace_target(&mut self, old: Option<Target>, new: Option<&Target>) {
+        if let Some(target) = old.filter(|old| Some(old) != new) {
+            reference::target_removed(self, &target);
+        }
     }
 
     /// Asserts, in debug builds, that a handler writes only rows of its own resource.

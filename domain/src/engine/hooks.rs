@@ -2,6 +2,8 @@
 //!
 //! Each function is one list. Its order is part of the protocol, so a new feature goes at the end.
 
+mod data_places;
+
 use crate::{
     Draft, State,
     advice::{self, AdviceSubject},
@@ -126,6 +128,11 @@ pub(crate) fn operation_ended(draft: &mut Draft, ended: &Operation) {
     }
 }
 
+/// Returns a VM that is being undeleted, without the knowledge that its deletion has outdated.
+pub(crate) fn undeleted(state: &State, vm: Vm) -> Vm {
+    standby::undeleted(state, vm)
+}
+
 /// Follows the deletion of a VM's row.
 pub(crate) fn vm_deleted(draft: &mut Draft, vm: &Vm) {
     deleted_vm::record(draft, vm);
@@ -133,6 +140,7 @@ pub(crate) fn vm_deleted(draft: &mut Draft, vm: &Vm) {
     volume::vm_deleted(draft, vm.id);
     network::vm_deleted(draft, vm.id);
     operation::vm_deleted(draft, vm.id, vm.operation);
+    remote::vm_deleted(draft, vm);
 }
 
 /// Precedes a change of the prices of own hosts or of power.

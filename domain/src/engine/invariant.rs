@@ -11,6 +11,7 @@ mod member_has_group;
 mod networks_apart;
 mod one_instance;
 mod operation_has_vm;
+mod references_kept;
 mod revision_bounded;
 
 use crate::State;
@@ -40,6 +41,7 @@ pub const ALL: &[(&str, Check)] = &[
     ("addresses-unique", addresses_unique::check),
     ("member-has-group", member_has_group::check),
     ("advice-consistent", advice_consistent::check),
+    ("references-kept", references_kept::check),
 ];
 
 /// Checks all invariants. Takes time in proportion to the size of the state.

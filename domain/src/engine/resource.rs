@@ -199,6 +199,7 @@ resources! {
     commitments: Commitment(advice::Commitment) = 46,
     standbys: Standby(standby::Standby) = 47,
     cloud_migrations: CloudMigration(cloud_migration::CloudMigration) = 48,
+    takeovers: Takeover(remote::Takeover) = 49,
 }
 
 // `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.

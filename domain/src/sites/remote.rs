@@ -9,16 +9,20 @@
 //! Both clusters have a row for the VM, and at most one is active. The source becomes passive in its own log before it
 //! orders the target to become active. See docs/adr/0054-a-remote-migration-hands-the-vm-over.md.
 
+mod clash;
 mod command;
+mod destination;
 mod live;
 mod offer;
 mod order;
 mod passive;
+mod peer_vm;
 mod source;
 mod target;
 mod term;
 
 pub use command::{RemoteCommand, SourceReport};
+pub(crate) use destination::{check_destination, check_planned_witness, check_standby_site};
 pub use live::Live;
 pub(crate) use live::next_action;
 pub use order::{Offer, Order, SnapshotOffer, SnapshotTransfer};
@@ -26,9 +30,10 @@ pub(crate) use passive::{
     discard_copy, hold_all, host_refusal, load_checkpoint, make_active, make_passive,
     release_checkpoints, take_over,
 };
+pub use peer_vm::{PeerVm, Right, Takeover};
+pub(crate) use peer_vm::{project_deleted, vm_deleted};
 pub(crate) use source::{
-    check_destination, end_operation, has_guest_ended, show_step, take_checkpoint, unfinished,
-    unfit_reason,
+    end_operation, has_guest_ended, show_step, take_checkpoint, unfinished, unfit_reason,
 };
 pub use term::{Standing, Term};
 
@@ -43,6 +48,7 @@ use crate::{
     id::{Digest, OperationId, ProviderId, VmId, VolumeId},
     name::Name,
     provider::Provider,
+    reference::{OnDelete, References, Target},
     rejected::{Reason, Rejected},
     standby::{self, Isolation, Replication},
     vm::{Network, Vm},
@@ -67,6 +73,24 @@ pub struct Remote {
     pub isolation: Option<Isolation>,
     /// Its part in a migration to or from a cloud.
     pub cloud: Option<(OperationId, Role)>,
+}
+
+impl Remote {
+    /// See [`Resource::references`](crate::table::Resource::references).
+    pub(crate) fn references(&self, vm: &Vm) -> References {
+        let Remote { outgoing, replication, term: _, passive: _, isolation: _, cloud: _ } = self;
+        let mut references = replication.as_ref().map_or(Vec::new(), |it| it.references(vm));
+        let is_unfinished =
+            |it: &&Outgoing| it.step.is_before_switch() || it.step == Step::Activate;
+        if let Some(outgoing) = outgoing.as_ref().filter(is_unfinished) {
+            let (name, project) = (&vm.name, &vm.project);
+            let user = format!(
+                "is the target of VM {name} in project {project}; wait for that migration, or cancel it"
+            );
+            references.push((Target::Provider(outgoing.to.provider), OnDelete::Refuse(user)));
+        }
+        references
+    }
 }
 
 /// A remote migration at its source.
@@ -259,6 +283,16 @@ impl State {
         let is_held = |it: &&Arc<Provider>| it.kind.as_str() == CLUSTER_KIND && it.is_on_hold(self);
         self.providers.values().find(is_held)
     }
+
+    /// The provider for a project of the cluster with this id.
+    #[must_use]
+    pub fn provider_for(&self, cluster: &str, project: &Name) -> Option<&Arc<Provider>> {
+        self.providers.values().find(|provider| {
+            let mut zones = self.zones_of(provider.id).filter_map(|host| host.zone());
+            (provider.kind.as_str(), provider.account.as_str()) == (CLUSTER_KIND, cluster)
+                && zones.any(|zone| zone.region == project.as_str())
+        })
+    }
 }
 
 /// Refuses a passive copy.
@@ -297,6 +331,7 @@ pub(crate) fn ensure_deletable(vm: &Vm) -> Result<(), Rejected> {
 
 /// Takes the steps that follow from a change of the VM, its instance or its operation.
 pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
+    standby::repair_references(draft, id);
     source::reconcile(draft, id);
     passive::reconcile(draft, id);
     standby::reconcile(draft, id);

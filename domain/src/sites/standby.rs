@@ -14,6 +14,7 @@ mod isolation;
 mod lease;
 mod plan;
 mod replication;
+mod response;
 mod run;
 mod start;
 mod status;
@@ -25,9 +26,10 @@ pub use isolation::Isolation;
 pub(crate) use isolation::ensure_connected;
 pub use lease::{LeaseReport, SiteLease};
 pub use plan::{Plan, PlannedVm};
-pub(crate) use replication::ensure_not_needed;
 pub use replication::{CopyReport, Replication};
+pub(crate) use replication::{ensure_not_needed, repair_references, undeleted};
 pub use run::{Notification, Run, RunKind, RunVm, VmProgress};
+pub(crate) use start::ensure_source_is_silent;
 pub use status::CopyStatus;
 pub use switchover::{Handover, Switchover};
 pub use witness::{Claim, Grantor, Locks, Witness, WitnessReport};
@@ -42,6 +44,7 @@ use crate::{
     id::VmId,
     limit,
     name::Name,
+    reference::{OnDelete, References, Target},
     rejected::{Rejected, Violation},
     remote::Destination,
     table::{Resource, identify},
@@ -168,6 +171,27 @@ impl Resource for Standby {
     }
     fn deletion_refusal(&self, project: &Name, _: usize) -> String {
         format!("project {project} has a standby; delete it first")
+    }
+
+    fn references(&self) -> References {
+        let site =
+            self.outbound.as_ref().map(|it| (Target::Provider(it.to.provider), "standby site"));
+        let witness = self.lease().map(|it| Target::Provider(it.provider));
+        let claim = self.inbound.as_ref().and_then(|it| it.plan.claim.as_ref());
+        let claimed = claim.map(|it| Target::Region(it.cluster.clone(), it.project.to_string()));
+        let all =
+            site.into_iter().chain(witness.into_iter().chain(claimed).map(|it| (it, "witness")));
+        let user = |role| {
+            format!(
+                "is the {role} of project {}; change or delete that standby first",
+                self.project
+            )
+        };
+        all.map(|(target, role)| (target, OnDelete::Refuse(user(role)))).collect()
+    }
+
+    fn target(&self) -> Option<Target> {
+        self.outbound.as_ref().map(|_| Target::Outbound(self.project.clone()))
     }
 }
 

@@ -12,7 +12,12 @@ use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    State, event::RowKey, name::Name, reconcile::RecheckQueue, resource::Registered,
+    State,
+    event::RowKey,
+    name::Name,
+    reconcile::RecheckQueue,
+    reference::{References, Target},
+    resource::Registered,
     state::RecordError,
 };
 
@@ -61,6 +66,26 @@ pub trait Resource: Clone + Sized + 'static {
     fn reindex(_state: &mut State, _old: Option<&Self>, _new: Option<&Self>) {}
     /// Queues the rechecks that a changed row needs; `old` and `new` are the row before and after.
     fn rechecks(_old: Option<&Self>, _new: Option<&Self>, _queue: &mut RecheckQueue) {}
+    /// The rows that it needs, each with the result of deleting it.
+    fn references(&self) -> References {
+        Vec::new()
+    }
+    /// The target whose references are rechecked when the row is deleted, or no longer returns it.
+    fn target(&self) -> Option<Target> {
+        None
+    }
+}
+
+/// Updates all secondary indexes; `old` and `new` are the row before and after.
+pub(crate) fn reindex<R: Registered>(state: &mut State, old: Option<&R>, new: Option<&R>) {
+    R::reindex(state, old, new);
+    let before = old.map_or(Vec::new(), R::references);
+    let after = new.map_or(Vec::new(), R::references);
+    if let Some(row) = new.or(old)
+        && before != after
+    {
+        state.indexes.references.update(&R::row_key(row.key()), before, after);
+    }
 }
 
 /// One changed row, as it is after the change.
@@ -145,7 +170,7 @@ impl<R: Registered> AnyRow for Row<R> {
         if R::table_mut(state).insert(row.key(), row.clone()).is_some() {
             return Err(RecordError::Duplicate(self.key()));
         }
-        R::reindex(state, None, Some(row));
+        reindex(state, None, Some(&**row));
         Ok(())
     }
 }

@@ -258,6 +258,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("ConfirmStandby", json!({"project": "both"}), 404),
         ("SendPlan", json!({"project": "both", "plan": "{}"}), 400),
         ("GetIncomingVm", vm(), 200),
+        ("CheckTerms", json!({"project": "both"}), 200),
         ("SendOrder", json!({"project": "both", "vm": "web", "order": "\"cancel\""}), 400),
         ("WriteBlocks", json!({"project": "both", "vm": "web", "part": "nothing"}), 400),
         ("GetBackupPolicy", json!({"backupPolicy": "daily"}), 200),

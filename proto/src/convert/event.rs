@@ -11,6 +11,7 @@ use domain::{
     event::{Change, Event, KINDS, RowKey},
     instance::Instance,
     principal::Principal,
+    remote::Takeover,
     table::{Resource, Row},
     vm::Vm,
 };
@@ -62,7 +63,8 @@ fn author(principal: &Principal) -> String {
 /// them.
 #[must_use]
 pub fn is_bookkeeping(kind: &str) -> bool {
-    [Charge::KIND, Bill::KIND, Saving::KIND, VmNeeds::KIND, CpuUse::KIND].contains(&kind)
+    [Charge::KIND, Bill::KIND, Saving::KIND, VmNeeds::KIND, CpuUse::KIND, Takeover::KIND]
+        .contains(&kind)
 }
 
 /// The kinds of objects in events. A change of an instance is shown as a change of its VM.

@@ -47,6 +47,7 @@ pub fn standby(state: &State, row: &Standby) -> v1::Standby {
         message,
         outbound,
         inbound,
+        unoffered: state.unoffered_in_standby(row).unwrap_or_default(),
         runs: row.runs.iter().rev().map(|it| run(it)).collect(),
     }
 }
@@ -59,7 +60,8 @@ fn status(state: &State, row: &Standby) -> (&'static str, String) {
     };
     let problem = row.outbound.as_ref().and_then(|it| it.problem.clone()).unwrap_or_default();
     if row.switchover().is_some() {
-        ("switchover", problem)
+        let wait = state.standby_wait(row).filter(|_| !problem.is_empty());
+        ("switchover", wait.map(|wait| format!("{problem}; {wait}")).unwrap_or(problem))
     } else if let Some(run) = row.current_run() {
         (run.kind.as_str(), String::new())
     } else if let Some(message) = summary(state.standby_faults(row)) {

@@ -51,7 +51,7 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         message: problem(state, vm)
             .or_else(|| restore_note(state, vm))
             .or_else(|| remote::passive_note(state, vm))
-            .or_else(|| expiry_hold(vm))
+            .or_else(|| expiry_hold(state, vm))
             .unwrap_or_default(),
         restarts: vm.restarts.count,
         restart_needed: instance.is_some_and(|instance| {
@@ -95,7 +95,14 @@ fn restore_note(state: &State, vm: &Vm) -> Option<String> {
 }
 
 /// Explains that a VM will not be deleted at its end.
-fn expiry_hold(vm: &Vm) -> Option<String> {
+fn expiry_hold(state: &State, vm: &Vm) -> Option<String> {
+    let has_ended = vm.expires_wall_ms().is_some_and(|end| end <= state.last_wall_ms);
+    if let Some(row) = state.diverged_snapshots(vm.id).next().filter(|_| has_ended) {
+        return Some(format!(
+            "its end has passed; it stays until you delete snapshot {}",
+            row.name
+        ));
+    }
     let message = "its end is on hold, because the cluster was recovered or restored; delete it, or give it another \
                    end with `novacron vm update --until`";
     (vm.expiry_on_hold && vm.spec.until_wall_ms.is_some()).then(|| message.to_owned())
@@ -144,7 +151,7 @@ pub fn problem(state: &State, vm: &Vm) -> Option<String> {
             None => reason,
         })
         .or_else(shutdown_reason)
-        .or_else(|| remote::held_restart(state, vm))
+        .or_else(|| Some(state.wait_of(vm).filter(|_| vm.passive().is_none())?.to_string()))
         .or_else(|| instance.and_then(|instance| instance.failure.clone()))
         .or_else(|| vm.placement_failure.clone())
 }

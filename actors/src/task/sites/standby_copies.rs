@@ -1,4 +1,4 @@
-//! Sends the checkpoints of this node's VMs to their standby sites. It also asks there whether a guest may start.
+//! Sends the checkpoints of this node's VMs to their standby sites.
 
 use std::{sync::Arc, time::Duration};
 
@@ -7,7 +7,7 @@ use domain::{
     State,
     envelope::Command,
     id::VmId,
-    remote::{Destination, Standing},
+    remote::{Destination, Right},
     standby::{CopyReport, StandbyCommand},
     vm::Vm,
 };
@@ -24,8 +24,6 @@ use crate::{
 
 /// The VMs that one node copies at a time. They take turns, so that a large one does not delay the others.
 const COPIES_MAX: usize = 8;
-/// The same for VMs whose guests wait for the standby site's response.
-const QUESTIONS_MAX: usize = 32;
 const TURN: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(15);
@@ -50,8 +48,7 @@ impl PeriodicTask for StandbyCopies {
             (self.jobs.ready_at(&vm.id), vm.replication().map(|it| it.begun_ms))
         });
         for (vm, host) in due {
-            let max = if view.state.awaits_standby(vm) { QUESTIONS_MAX } else { COPIES_MAX };
-            self.jobs.start(vm.id, (max, |_: &VmId| true), |cursor| {
+            self.jobs.start(vm.id, (COPIES_MAX, |_: &VmId| true), |cursor| {
                 let job = Job {
                     store: context.store.clone(),
                     clouds: clouds.clone(),
@@ -84,7 +81,8 @@ fn due_vms<'a>(
 
 fn is_due(state: &State, vm: &Vm) -> bool {
     !vm.deleting
-        && (vm.replication().is_some_and(|it| it.sending.is_some()) || state.awaits_standby(vm))
+        && vm.replication().is_some_and(|it| it.sending.is_some())
+        && !state.awaits_standby(vm)
 }
 
 struct Job {
@@ -100,7 +98,7 @@ struct Job {
 enum Step {
     /// The next one follows at once.
     Advanced,
-    /// A host is not ready.
+    /// A host is not ready, or the VM was taken over.
     Waiting,
     /// It has something to report.
     Report(CopyReport),
@@ -145,22 +143,12 @@ impl Job {
         to: &Destination,
         cursor: &mut Cursor,
     ) -> Result<Step, PeerError> {
-        let (peer, term) = (&self.peers.connect(&*self.clouds, state, to).await?, vm.remote_term());
-        let there = match peer.vm(vm.id).await?.map(|there| (there.standing(term), there)) {
-            Some((Standing::Replaced, there)) => {
-                remote::yield_to(&self.store, state, vm, to, there).await;
-                return Ok(Step::Advanced);
-            }
-            Some((Standing::Disputed, _)) => {
-                return Err(PeerError::Refused(
-                    "the VM is active there too; delete one of the two".to_owned(),
-                ));
-            }
-            there => there.map(|(_, there)| there),
-        };
-        let sending =
-            vm.replication().and_then(|it| it.sending).filter(|_| !state.awaits_standby(vm));
-        let Some(checkpoint) = sending else { return Ok(Step::Report(CopyReport::Confirmed)) };
+        let peer = &self.peers.connect(&*self.clouds, state, to).await?;
+        let there = peer.vm(vm.id).await?;
+        // The leader acts on any other right.
+        let is_owner = state.right_to_run(vm, to, there.as_ref()) == Right::Kept;
+        let sending = vm.replication().and_then(|it| it.sending).filter(|_| is_owner);
+        let Some(checkpoint) = sending else { return Ok(Step::Waiting) };
         if state.providers.get(&to.provider).is_some_and(|it| it.is_on_hold(state)) {
             return Err(PeerError::Transient(
                 "it is on hold; see `novacron provider confirm`".to_owned(),

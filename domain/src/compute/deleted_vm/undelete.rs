@@ -6,6 +6,7 @@ use super::{DeletedVm, Stage};
 use crate::{
     Draft, State,
     disk::{Copies, DiskOwner, DiskPlace, Layer},
+    hooks,
     host::{Capability, Host},
     id::{InstanceId, OperationId, VolumeId},
     instance::{self, Instance, PlacementProposal, placement_refusal},
@@ -50,7 +51,7 @@ pub(super) fn begin(
     let (project, spec, origin) =
         (old.project.clone(), spec_for_undelete(draft, old), Origin::Undeleted(old));
     let vm = NewVm { id: old.id, project, name, spec, start, operation, origin }.create(draft)?;
-    let vm = with_old_disks(vm, row);
+    let vm = hooks::undeleted(draft.state(), with_old_disks(vm, row));
     // The row stays until here, so that its own disks count as free space.
     restore_volumes(draft, row, &vm, &host)?;
     draft.delete::<DeletedVm>(old.id);

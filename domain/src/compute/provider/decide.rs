@@ -317,6 +317,7 @@ fn delete(draft: &mut Draft, id: ProviderId, abandon: bool) -> Result<(), Reject
     if state.has(Feature::CheckedProviderDeletion) && !abandon {
         state.ensure_released(provider)?;
     }
+    state.ensure_provider_unused(provider)?;
     let name = provider.name.clone();
     let regions = state.regions.keys().filter(|(provider, _)| *provider == id).cloned();
     for region in regions.collect::<Vec<_>>() {

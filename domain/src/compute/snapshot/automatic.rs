@@ -57,6 +57,13 @@ impl Snapshot {
     }
 }
 
+impl State {
+    /// The snapshots with data that was left here when another cluster took over.
+    pub fn diverged_snapshots(&self, vm: VmId) -> impl Iterator<Item = &Arc<Snapshot>> {
+        self.snapshots_of(vm).filter(|row| row.purpose == Some(Purpose::Diverged))
+    }
+}
+
 /// Returns an unused name with the time in UTC, such as `backup-20261226-0300`.
 pub(crate) fn dated_name(draft: &Draft, vm: VmId, prefix: &str) -> Name {
     let now =

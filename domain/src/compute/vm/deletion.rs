@@ -64,8 +64,25 @@ pub(super) fn mark_deleting(vm: &mut Vm) {
     vm.deleting = true;
 }
 
-/// Deletes a VM that holds no data of a user, without an operation.
-pub(crate) fn discard(draft: &mut Draft, id: VmId) {
+/// The proof that a VM has nothing that only a user may delete.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Spare(VmId);
+
+impl State {
+    /// Whether a VM has writes that another cluster never got, or is being cloned.
+    pub(crate) fn is_irreplaceable(&self, vm: VmId) -> bool {
+        self.diverged_snapshots(vm).next().is_some() || self.pending_clone_of(vm, None).is_some()
+    }
+
+    /// Proves that the cluster may delete a VM by itself. The caller knows that its disks are temporary, or that its
+    /// successor has them.
+    pub(crate) fn spare(&self, vm: VmId) -> Option<Spare> {
+        (!self.has(Feature::SpareProofs) || !self.is_irreplaceable(vm)).then_some(Spare(vm))
+    }
+}
+
+/// Deletes a VM without an operation. It cannot be undeleted.
+pub(crate) fn discard(draft: &mut Draft, Spare(id): Spare) {
     let Some(vm) = draft.state().vms.get(&id).filter(|vm| !vm.deleting) else { return };
     let (mut vm, operation) = (Vm::clone(vm), vm.operation);
     mark_deleting(&mut vm);

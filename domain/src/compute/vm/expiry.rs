@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::{Vm, deletion};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     id::{OperationId, VmId},
     reconcile::Effect,
     rejected::Rejected,
@@ -26,7 +26,14 @@ impl State {
     pub fn expired_vms(&self) -> impl Iterator<Item = &Arc<Vm>> {
         let due = self.indexes.vms_by_expiry.iter().take_while(|(at, _)| *at <= self.last_wall_ms);
         let vms = due.filter_map(|(_, id)| self.vms.get(id));
-        vms.filter(|vm| deletion::ensure_deletable(self, vm).is_ok())
+        vms.filter(|vm| deletion::ensure_deletable(self, vm).is_ok() && self.may_expire(vm))
+    }
+
+    /// Whether a VM's end may delete it. The active VM may have got a later end than its passive copy knows. A rented
+    /// machine always ends, because budgets count on that.
+    fn may_expire(&self, vm: &Vm) -> bool {
+        let is_copy = vm.is_passive() && self.has(Feature::SpareProofs);
+        vm.spec.rent.is_some() || !is_copy && self.spare(vm.id).is_some()
     }
 }
 
@@ -40,7 +47,8 @@ pub(super) fn expire_all(draft: &mut Draft, vms: Vec<(VmId, OperationId)>) -> Re
 /// Deletes a VM, unless its end was changed after the leader read it.
 pub(crate) fn expire(draft: &mut Draft, id: VmId, operation: OperationId) {
     let state = draft.state();
-    let end = state.vms.get(&id).and_then(|vm| vm.expires_wall_ms());
+    let end =
+        state.vms.get(&id).filter(|vm| state.may_expire(vm)).and_then(|vm| vm.expires_wall_ms());
     if end.is_some_and(|end| end <= state.last_wall_ms) {
         // The leader proposes a refused deletion again.
         let _ = deletion::delete(draft, id, None, operation, false);

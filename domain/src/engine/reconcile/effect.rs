@@ -21,6 +21,7 @@ use crate::{
     operation::{self, Operation, Progress},
     project,
     provider::{self, NewZone},
+    remote,
     rental::Rental,
     setting, snapshot, token, vm, volume,
 };
@@ -36,6 +37,8 @@ pub(crate) enum Effect {
     BeginCharges,
     /// Protocol 6 has come into force in a cluster that had no advice.
     BeginAdvice,
+    /// Protocol 7 has come into force, so the VMs that were kept from groups get failover `stay`.
+    UpgradeKeptVms,
     /// A node joined with this token.
     TokenUsed(TokenId, NodeId),
     /// A node was removed: no node drives its hosts, and its copies of images are lost.
@@ -168,8 +171,8 @@ pub(crate) enum Effect {
     ExtendDeadline(OperationId),
     /// This backup of a VM is complete, so the snapshots of earlier backups are no longer needed.
     ReleaseBackupSnapshots(VmId, BackupId),
-    /// A VM that the cluster created for its own purposes is no longer needed.
-    DiscardVm(VmId),
+    /// A temporary VM or a passive copy is no longer needed.
+    DiscardVm(vm::Spare),
 }
 
 impl Effect {
@@ -180,6 +183,7 @@ impl Effect {
             Effect::UpgradeDisks => disk::protocol5::upgrade(draft),
             Effect::BeginCharges => cost::recheck_charges(draft, None),
             Effect::BeginAdvice => setting::keep_rebalancing_manual(draft),
+            Effect::UpgradeKeptVms => crate::vm_group::upgrade_kept(draft),
             Effect::TokenUsed(id, by) => token::mark_used(draft, id, by),
             Effect::NodeRemoved(id) => {
                 host::node_removed(draft, id);
@@ -195,6 +199,7 @@ impl Effect {
                 advice::project_deleted(draft, &name);
                 deleted_vm::project_deleted(draft, &name);
                 network::project_deleted(draft, &name);
+                remote::project_deleted(draft, &name);
             }
             Effect::ImageDeleted(id) => {
                 provider::forget_image(draft, id);

@@ -19,6 +19,7 @@ use crate::{
     operation::{Class, Queue},
     pool,
     project::Usage,
+    reference::ReferenceIndex,
     rental::Spend,
     snapshot::SnapshotKey,
     table::{ByName, Sums},
@@ -68,6 +69,8 @@ pub(crate) struct Indexes {
     pub(crate) backups_by_name: OrdSet<(Name, Name, u64, BackupId)>,
     /// Backups by store.
     pub(crate) backup_copies: OrdSet<(Name, CopyState, BackupId)>,
+    /// The number of each VM's backups in each store.
+    pub(crate) backups_by_vm_and_store: Sums<(VmId, Name), u64>,
     pub(crate) backup_uploads: OrdSet<(VmId, BackupId)>,
     /// Backups whose boot test is running.
     pub(crate) backup_tests: OrdSet<BackupId>,
@@ -75,6 +78,7 @@ pub(crate) struct Indexes {
     pub(crate) tested_backups: OrdSet<(VmId, u64, BackupId)>,
     pub(crate) restoring_vms: OrdSet<VmId>,
     pub(crate) outgoing_vms: OrdSet<VmId>,
+    pub(crate) references: ReferenceIndex,
     pub(crate) deleted_vms: DeletedVmIndex,
     pub(crate) replicas_by_host: OrdSet<(HostId, VmId)>,
     pub(crate) instances_by_vm: OrdMap<VmId, InstanceId>,

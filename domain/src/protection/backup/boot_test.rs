@@ -212,7 +212,7 @@ fn finish(draft: &mut Draft, row: &Backup, result: TestResult) {
 
 /// Deletes the VM of the backup's running test.
 pub(super) fn discard_vm(draft: &mut Draft, row: &Backup) {
-    if let Some((vm, _)) = row.test_vm() {
-        draft.add_effect(Effect::DiscardVm(vm));
+    if let Some(spare) = row.test_vm().and_then(|(vm, _)| draft.state().spare(vm)) {
+        draft.add_effect(Effect::DiscardVm(spare));
     }
 }

@@ -167,7 +167,7 @@ fn undo(draft: &mut Draft, vm: &Vm, restore: &Restore) {
     pending_volumes(draft.state(), vm.id).iter().for_each(|row| volume::mark_deleting(draft, row));
     draft.put(Vm { restore: None, ..vm.clone() });
     match &restore.mode {
-        Mode::NewVm => vm::discard(draft, vm.id),
+        Mode::NewVm => draft.state().spare(vm.id).into_iter().for_each(|it| vm::discard(draft, it)),
         Mode::Attach => {}
         Mode::InPlace(name) => {
             let Some(kept) = draft.state().snapshots.get(&(vm.id, name.clone())).cloned() else {

@@ -73,7 +73,7 @@ fn discard(draft: &mut Draft, row: &CloudMigration, status: Status, message: &st
     draft.delete::<CloudMigration>(row.id);
     set_role(draft, row, row.source, None);
     release_checkpoints(draft, row);
-    vm::discard(draft, row.target);
+    draft.state().spare(row.target).into_iter().for_each(|it| vm::discard(draft, it));
     remote::end_operation(draft, row.id, status, message);
 }
 
@@ -169,15 +169,15 @@ pub(super) fn advance(draft: &mut Draft, row: CloudMigration) {
     }
     let Step::Keep(id, until_ms) = row.step else { return };
     // If the successor has lost its disk, this one is all that is left.
-    let is_spare = || {
+    let is_replaced = || {
         let instance = successor(state, &row).and_then(|vm| state.instance_of(vm.id));
         instance.is_some_and(|it| it.phase.has_disks() && state.is_state_known(it))
             && state.pending_clone_of(id, None).is_none()
     };
     if state.vms.get(&id).is_none_or(|vm| vm.deleting) {
         draft.delete::<CloudMigration>(row.id);
-    } else if draft.wall_ms() >= until_ms && state.is_wall_time_confirmed() && is_spare() {
-        vm::discard(draft, id);
+    } else if draft.wall_ms() >= until_ms && state.is_wall_time_confirmed() && is_replaced() {
+        state.spare(id).into_iter().for_each(|it| vm::discard(draft, it));
     }
 }
 

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Destination, Order, Term, passive, source, target};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     disk::Layer,
     id::{Digest, ImageId, OperationId, VmId},
     name::Name,
@@ -96,8 +96,12 @@ impl ResourceCommand for RemoteCommand {
     fn facts(&self) -> Facts {
         match self {
             RemoteCommand::Migrate { .. } => Facts::OPERATOR.grows(),
-            RemoteCommand::Receive { order, .. } => match **order {
-                Order::Offer(_) | Order::Commit { .. } => Facts::OPERATOR.grows(),
+            RemoteCommand::Receive { order, .. } => match &**order {
+                Order::Offer(offer) => Facts::OPERATOR
+                    .grows()
+                    .needs_if(offer.rebuilt_from.is_some(), Feature::References),
+                Order::Commit { .. } => Facts::OPERATOR.grows(),
+                Order::Overwrite(_) => Facts::OPERATOR.needs(Feature::References),
                 Order::Begin { .. } | Order::Expect(_) | Order::Activate { .. } | Order::Cancel => {
                     Facts::OPERATOR
                 }

@@ -3,12 +3,12 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
-    Content, Incoming, Offer, Passive, live,
-    passive::{discard_copy, drop_volumes},
+    Content, Incoming, Offer, Passive, clash, live,
+    passive::{discard_copy, drop_volumes, yield_to},
     target::{Receiver, busy, is_volume_ready, refusal},
 };
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     backup::VolumeManifest,
     image::Image,
     limit,
@@ -19,10 +19,37 @@ use crate::{
     restore,
     snapshot::{self, Snapshot},
     vm::{self, NewVm, Origin, Predecessor, SpecPatch, Vm, VmCommand, VmSpec},
-    volume::VolumeCommand,
+    volume::{Volume, VolumeCommand},
 };
 
 impl Receiver {
+    /// Brings this cluster in line with a standby's source, which runs the VM. Returns whether the source must repeat
+    /// the offer.
+    pub(super) fn resolve_clashes(
+        &self,
+        draft: &mut Draft,
+        vm: Option<&Vm>,
+        offer: &Offer,
+    ) -> Result<bool, Rejected> {
+        let state = draft.state();
+        if !offer.is_standby || !state.has(Feature::Takeovers) {
+            return Ok(false);
+        }
+        let known = state.peer_vm(&self.project, self.id).map(|it| it.term).unwrap_or_default();
+        match vm {
+            None if known.takeover() > self.term.takeover() => {
+                Err(refusal(format!("a later transfer of VM {} has replaced this one", offer.name)))
+            }
+            Some(vm) if vm.deleting => Ok(false),
+            Some(vm) if vm.passive().is_none() && self.term.takeover() > known.takeover() => {
+                let peer = (offer.cluster.clone(), self.term);
+                yield_to(draft, self.id, peer, &offer.snapshots, self.operation).map(|()| true)
+            }
+            Some(vm) if vm.passive().is_none() || self.term <= known => Ok(false),
+            Some(_) | None => clash::make_room(draft, (&self.project, self.id), offer),
+        }
+    }
+
     /// Creates a passive copy. It is admitted like any other VM.
     pub(super) fn create(&self, draft: &mut Draft, offer: &Offer) -> Result<(), Rejected> {
         if draft.state().vms.contains_key(&self.id) {
@@ -93,7 +120,11 @@ impl Receiver {
         }
         let is_offered = |row: &&Arc<Snapshot>| offer.snapshots.contains(&state.snapshot_id(row));
         let base = state.shared_snapshots(vm).into_iter().rfind(is_offered).cloned();
-        if base.is_none() && passive.content != Content::Image {
+        let is_overwritten = base.is_none()
+            && offer.is_standby
+            && state.snapshots_of(vm.id).any(|row| row.taken)
+            && state.has(Feature::References);
+        if base.is_none() && passive.content != Content::Image && !is_overwritten {
             let is_empty =
                 passive.content != Content::Own && state.newest_checkpoint(vm.id).is_none();
             let is_discarded = is_empty && discard_copy(draft, vm.id);
@@ -101,7 +132,13 @@ impl Receiver {
                 .then_some(())
                 .ok_or_else(|| obstacle("has no snapshot in common with it"));
         }
-        if drop_volumes(draft, vm, |row| !is_volume_ready(row, base.as_deref())) {
+        // An old checkpoint needs its volumes. Only now is it known that a guest has written them here.
+        let is_own = passive.content == Content::Own;
+        let is_spare = |row: &Volume| match is_overwritten {
+            true => is_own && offer.volumes.iter().all(|it| it.id != row.id),
+            false => !is_volume_ready(row, base.as_deref()),
+        };
+        if drop_volumes(draft, vm, is_spare) {
             draft.add_effect(Effect::Reconfigure(vm.id, None));
             return Ok(());
         }
@@ -149,6 +186,7 @@ impl Receiver {
             incoming: Some(Incoming { is_new, is_standby, snapshots }),
             lasting_volumes: lasting.map(|volume| volume.id).collect(),
         };
+        let vm = with_rebuild(state, vm, offer);
         draft.put(vm.with_remote(|remote| {
             (remote.term, remote.passive) = (self.term, Some(passive));
             // A standby copy does not expire.
@@ -158,10 +196,30 @@ impl Receiver {
     }
 }
 
+/// Returns a copy whose spec names the image of the VM's last rebuild. Its disks stay on their base.
+fn with_rebuild(state: &State, vm: &Vm, offer: &Offer) -> Vm {
+    let rebuilt = offer.rebuilt_from.as_ref().and_then(|name| state.image_in(&vm.project, name));
+    let image = rebuilt.or_else(|| state.images.get(&vm.image));
+    let Some(image) = image.filter(|it| it.name != vm.spec.image && state.has(Feature::References))
+    else {
+        return vm.clone();
+    };
+    let spec = Arc::new(VmSpec { image: image.name.clone(), ..VmSpec::clone(&vm.spec) });
+    Vm { spec, rebuilt_from: Some(image.id).filter(|id| *id != vm.image), ..vm.clone() }
+}
+
 /// Gives a copy the offered name, spec and volumes, and returns it.
 fn update(draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<Vm, Rejected> {
     let VmSpec { image, pool, host, .. } = VmSpec::clone(&vm.spec);
     let spec = VmSpec { image, pool, host, ..offer.spec.clone() };
+    set_spec(draft, vm, spec)?;
+    VmCommand::Rename { vm: vm.id, name: offer.name.clone() }.decide(draft)?;
+    update_volumes(draft, vm, offer)?;
+    Ok(Vm { remote: vm.remote.clone(), ..vm::find_vm(draft, vm.id, None)? })
+}
+
+/// Stores a copy with another spec and without `remote`, and returns it. The caller must restore that field.
+pub(super) fn set_spec(draft: &mut Draft, vm: &Vm, spec: VmSpec) -> Result<Vm, Rejected> {
     // Only an active VM can be updated, and only a rebuild changes these two fields.
     let (user_data, network_config) = (spec.user_data.clone(), spec.network_config.clone());
     let rebuilt = Arc::new(VmSpec { user_data, network_config, ..VmSpec::clone(&vm.spec) });
@@ -170,9 +228,7 @@ fn update(draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<Vm, Rejected> {
         let patch = Box::new(SpecPatch { full_spec: Some(Box::new(spec)), ..SpecPatch::default() });
         VmCommand::Update { vm: vm.id, patch, etag: None }.decide(draft)?;
     }
-    VmCommand::Rename { vm: vm.id, name: offer.name.clone() }.decide(draft)?;
-    update_volumes(draft, vm, offer)?;
-    Ok(Vm { remote: vm.remote.clone(), ..vm::find_vm(draft, vm.id, None)? })
+    vm::find_vm(draft, vm.id, None)
 }
 
 /// Reserves the offered volumes that a copy lacks, and grows the others.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Destination;
 use crate::{
-    Fence, State,
+    Feature, Fence, State,
     backup::{ImageManifest, VolumeManifest},
     disk::{DiskId, Layer},
     id::{Digest, VolumeId},
@@ -52,6 +52,9 @@ pub enum Order {
     },
     /// Ends the migration, and deletes the copy if it is new.
     Cancel,
+    /// Like `Begin`, for a copy that has no snapshot in common with the VM. Every block is written, also zeros. Since
+    /// protocol 7.
+    Overwrite(SnapshotOffer),
 }
 
 /// A VM as the target is to have it.
@@ -86,6 +89,9 @@ pub struct Offer {
     pub firewalls: Vec<Name>,
     /// The ids of its snapshots.
     pub snapshots: Vec<Digest>,
+    /// The target's name for the image of its last rebuild. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rebuilt_from: Option<Name>,
 }
 
 /// A snapshot as the target is to have it.
@@ -115,8 +121,23 @@ pub struct SnapshotTransfer {
     pub layer: Layer,
     /// The id of the newest snapshot that both clusters have.
     pub base: Option<Digest>,
+    /// Whether the target has other content than the image, although there is no `base`.
+    pub overwrites: bool,
     /// Its disks, each with the layer of `base` if that has the disk.
     pub disks: Vec<(DiskId, Option<Layer>)>,
+}
+
+impl SnapshotTransfer {
+    /// The order that prepares the target for its blocks.
+    #[must_use]
+    pub fn begin(&self) -> Order {
+        let snapshot = self.snapshot.clone();
+        if self.overwrites {
+            Order::Overwrite(snapshot)
+        } else {
+            Order::Begin { snapshot, base: self.base }
+        }
+    }
 }
 
 impl State {
@@ -161,6 +182,7 @@ impl State {
             volumes: volumes.collect(),
             firewalls: self.firewalls_of(vm).map(|firewall| firewall.name.clone()).collect(),
             snapshots: self.shared_snapshots(vm).iter().map(|it| self.snapshot_id(it)).collect(),
+            rebuilt_from: None,
         }
     }
 
@@ -201,7 +223,8 @@ impl State {
             volumes,
         };
         let base = base.map(|it| self.snapshot_id(it));
-        Some(SnapshotTransfer { snapshot, layer: row.layer, base, disks })
+        let overwrites = base.is_none() && !received.is_empty() && self.has(Feature::References);
+        Some(SnapshotTransfer { snapshot, layer: row.layer, base, overwrites, disks })
     }
 
     /// The snapshots that go along with a VM, oldest first.

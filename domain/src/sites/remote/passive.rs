@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Content, Outgoing, Passive, Step, Term, source};
 use crate::{
-    Draft, State, cloud_migration,
+    Draft, Feature, State, cloud_migration,
     disk::{Layer, Rollback},
     host::{Capability, Fencing, Host},
     id::{Digest, OperationId, VmId, VolumeId},
@@ -15,7 +15,7 @@ use crate::{
     rejected::{Reason, Rejected},
     resource::ResourceCommand,
     snapshot::{self, Purpose, Snapshot},
-    standby::Replication,
+    standby::{self, Replication},
     vm::{self, Desired, Vm, VmCommand},
     volume::{self, Attachment, Volume},
 };
@@ -81,13 +81,8 @@ pub(super) fn drop_volumes(draft: &mut Draft, vm: &Vm, is_spare: impl Fn(&Volume
 
 /// Deletes a passive copy, unless it has data that only this cluster has. Returns whether it did.
 pub(crate) fn discard_copy(draft: &mut Draft, vm: VmId) -> bool {
-    let state = draft.state();
-    let is_spare =
-        state.diverged_snapshots(vm).next().is_none() && state.pending_clone_of(vm, None).is_none();
-    if is_spare {
-        draft.add_effect(Effect::DiscardVm(vm));
-    }
-    is_spare
+    let spare = draft.state().spare(vm).filter(|_| !draft.state().is_irreplaceable(vm));
+    spare.inspect(|spare| draft.add_effect(Effect::DiscardVm(*spare))).is_some()
 }
 
 /// Gives the VM a volume that was reserved for it, unless it has it. Returns whether it was missing.
@@ -125,11 +120,6 @@ impl Vm {
 }
 
 impl State {
-    /// The snapshots with data that was left here when another cluster took over.
-    pub fn diverged_snapshots(&self, vm: VmId) -> impl Iterator<Item = &Arc<Snapshot>> {
-        self.snapshots_of(vm).filter(|row| row.purpose == Some(Purpose::Diverged))
-    }
-
     /// The instance of a VM whose disks no guest has open, and for which no change is pending.
     #[must_use]
     pub fn idle_instance(&self, vm: &Vm) -> Option<&Arc<Instance>> {
@@ -156,6 +146,9 @@ pub(super) fn activate_by_user(draft: &mut Draft, id: VmId) -> Result<(), Reject
     let vm = vm::find_vm(draft, id, None)?;
     if vm.cloud_role().is_some() {
         return cloud_migration::activate(draft, &vm);
+    }
+    if vm.passive().is_some() && draft.state().has(Feature::Takeovers) {
+        standby::ensure_source_is_silent(draft.state(), &vm.project, Some(id))?;
     }
     take_over(draft, &vm, vm.remote_term().after_takeover()).map_err(|reason| {
         Rejected::new(Reason::VmState, format!("VM {} cannot be activated: {reason}", vm.name))

@@ -4,22 +4,20 @@
 use std::sync::Arc;
 
 use super::{
-    CLUSTER_KIND, Content, Destination, Outgoing, SourceReport, Step, Term, live,
+    Content, Destination, Outgoing, SourceReport, Step, Term, check_destination, live,
     passive::{make_passive, release_checkpoints},
 };
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     conflicts::Act,
     disk::Layer,
     host::Capability,
     id::{OperationId, VmId},
     instance::{EndReason, Phase},
     limit,
-    name::Name,
     operation::{self, Kind, Operation, Status, StepName},
-    project,
     reconcile::Effect,
-    rejected::{Reason, Rejected, Violation},
+    rejected::{Reason, Rejected},
     setting::Key,
     snapshot::{self, Purpose},
     standby::EXEMPT_LABEL,
@@ -70,26 +68,6 @@ pub(super) fn begin(
     draft.reply_operation(operation);
     draft.reply_object("vm", id);
     Ok(())
-}
-
-pub(crate) fn check_destination(
-    draft: &Draft,
-    project: &Name,
-    to: &Destination,
-) -> Result<(), Rejected> {
-    let (state, offers) = (draft.state(), project::offers_for_caller(draft, project)?);
-    let provider = state.providers.get(&to.provider).filter(|provider| {
-        provider.kind.as_str() == CLUSTER_KIND
-            && offers.is_none_or(|offers| offers.providers.contains_key(&provider.name))
-    });
-    let provider = provider.ok_or_else(|| Rejected::not_found("cluster", to.provider))?;
-    let name = &provider.name;
-    if provider.is_on_hold(state) {
-        let message = format!("provider {name} is on hold; see `novacron provider confirm`");
-        return Err(Rejected::new(Reason::VmState, message));
-    }
-    let keep = Violation::check_range("remote.keep_seconds", to.keep_s, 0..=limit::KEEP_S_MAX);
-    Rejected::check_violations(keep.into_iter().collect())
 }
 
 fn check_vm(state: &State, vm: &Vm) -> Result<(), Rejected> {
@@ -212,7 +190,7 @@ pub(super) fn record(draft: &mut Draft, id: VmId, operation: OperationId, report
         SourceReport::Activated if step == Step::Activate => {
             let until_ms = draft.wall_ms() + u64::from(outgoing.to.keep_s) * 1_000;
             store(draft, &vm, Outgoing { step: Step::Keep(Some(until_ms)), ..outgoing });
-            end_operation(draft, operation, Status::Done, "");
+            end_operation(draft, operation, Status::Done, &left_behind(draft.state(), id));
         }
         SourceReport::Failed(reason) if step == Step::Activate => {
             store(draft, &vm, Outgoing { step: Step::Keep(None), ..outgoing });
@@ -224,7 +202,9 @@ pub(super) fn record(draft: &mut Draft, id: VmId, operation: OperationId, report
         {
             end_operation(draft, operation, Status::RolledBack, &reason);
         }
-        SourceReport::Expired if draft.state().is_copy_expired(&vm) => vm::discard(draft, id),
+        SourceReport::Expired if draft.state().is_copy_expired(&vm) => {
+            draft.state().spare(id).into_iter().for_each(|it| vm::discard(draft, it));
+        }
         SourceReport::Finished if matches!(step, Step::Keep(_) | Step::Cancel) => {
             draft.put(vm.with_remote(|remote| remote.outgoing = None));
         }
@@ -237,6 +217,15 @@ pub(super) fn record(draft: &mut Draft, id: VmId, operation: OperationId, report
     }
 }
 
+/// Names the snapshots that keep the passive copy from expiring; can be empty.
+fn left_behind(state: &State, vm: VmId) -> String {
+    let names: Vec<_> = state.diverged_snapshots(vm).map(|it| it.name.as_str()).collect();
+    if names.is_empty() || !state.has(Feature::SpareProofs) {
+        return String::new();
+    }
+    format!("the passive copy stays until you delete its snapshots {}", names.join(", "))
+}
+
 impl State {
     /// Whether the time to keep a passive copy is over, and nothing needs the copy.
     #[must_use]
@@ -246,6 +235,7 @@ impl State {
             && !vm.deleting
             && vm.incoming().is_none()
             && self.pending_clone_of(vm.id, None).is_none()
+            && self.spare(vm.id).is_some()
     }
 }
 

@@ -43,7 +43,16 @@ fn snapshot_with_id(state: &State, vm: &Vm, id: Digest) -> Option<Arc<Snapshot>>
 
 impl Receiver {
     pub(super) fn run(self, draft: &mut Draft, order: Order) -> Result<(), Rejected> {
+        if matches!(order, Order::Offer(_)) {
+            draft.restrict_to_project();
+        }
         let vm = draft.state().vms.get(&self.id).filter(|vm| vm.project == self.project).cloned();
+        if let Order::Offer(offer) = &order
+            && self.resolve_clashes(draft, vm.as_deref(), offer)?
+        {
+            draft.reply_object("vm", self.id);
+            return Ok(());
+        }
         let is_current = |vm: &Vm| vm.remote_term() == self.term && vm.incoming().is_some();
         match (order, vm.as_deref()) {
             (Order::Offer(offer), None) => self.create(draft, &offer),
@@ -76,6 +85,7 @@ impl Receiver {
                 Err(refusal(format!("the copy of VM {} does not expect this transfer", vm.name)))
             }
             (Order::Begin { snapshot, base }, Some(vm)) => begin(draft, vm, snapshot, base),
+            (Order::Overwrite(snapshot), Some(vm)) => overwrite(draft, vm, snapshot),
             (Order::Expect(snapshot), Some(vm)) => live::expect(draft, vm, snapshot),
             (Order::Commit { snapshot, fence }, Some(vm)) => commit(draft, vm, snapshot, fence),
             (Order::Activate { snapshot, start, keep_s }, Some(vm)) => {
@@ -128,6 +138,18 @@ fn begin(
             break;
         }
     }
+    Ok(())
+}
+
+/// Prepares a standby copy for every block of a snapshot. Its snapshots stay, so a failover is still possible.
+fn overwrite(draft: &mut Draft, vm: &Vm, snapshot: SnapshotOffer) -> Result<(), Rejected> {
+    let state = draft.state();
+    if snapshot_with_id(state, vm, snapshot.id).is_some() {
+        return Ok(());
+    }
+    let receiving = vm.with_content(Content::Receiving { snapshot: snapshot.clone(), base: None });
+    begin(draft, &receiving, snapshot, None)?;
+    draft.put(receiving);
     Ok(())
 }
 

@@ -9,7 +9,7 @@ use super::{
     find_or_new, lease, plan, replication, run, start, switchover, witness,
 };
 use crate::{
-    Draft, Fence, State,
+    Draft, Feature, Fence, State,
     id::VmId,
     name::Name,
     rejected::{Reason, Rejected},
@@ -88,6 +88,9 @@ impl ResourceCommand for StandbyCommand {
             | StandbyCommand::SwitchOver(_)
             | StandbyCommand::FailOver { .. }
             | StandbyCommand::Cancel(_) => Facts::OPERATOR,
+            StandbyCommand::Report { report: CopyReport::Unlisted, .. } => {
+                Facts::NODE.needs(Feature::Takeovers)
+            }
             StandbyCommand::RehearseBySchedule(_)
             | StandbyCommand::Sent(..)
             | StandbyCommand::Lease(..)
@@ -163,10 +166,10 @@ fn set(
     rules: Rules,
     witness: Option<Witness>,
 ) -> Result<(), Rejected> {
-    remote::check_destination(draft, project, &to)?;
+    remote::check_standby_site(draft, project, &to)?;
     rules.validate()?;
     let mut row = find_or_new(draft.state(), project);
-    row.ensure_no_switchover()?;
+    row.ensure_no_switchover(draft.state())?;
     let site = |it: &Destination| (it.provider, it.project.clone());
     if row.outbound.as_ref().is_some_and(|old| site(&old.to) != site(&to)) {
         let message = format!("project {project} has a standby at another site; delete that first");
@@ -182,11 +185,13 @@ fn set(
 fn delete(draft: &mut Draft, project: &Name) -> Result<(), Rejected> {
     let row = find(draft.state(), project)?;
     if row.lease().is_some() {
-        let message = "the standby site would fail over; set the standby without a witness first";
+        let wait = draft.state().standby_wait(&row).map(|wait| wait.to_string());
+        let message =
+            wait.unwrap_or_else(|| "the standby has a witness; remove that first".to_owned());
         return Err(Rejected::new(Reason::VmState, message));
     }
     row.ensure_no_run(draft.state())?;
-    row.ensure_no_switchover()?;
+    row.ensure_no_switchover(draft.state())?;
     for vm in draft.state().vms_in(project).cloned().collect::<Vec<_>>() {
         replication::stop(draft, &vm);
     }

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Claim, Grantor, Locks, Standby, Witness, find};
 use crate::{
-    Draft, Fence, Revision, State,
+    Draft, Feature, Fence, Revision, State,
     host::Fencing,
     id::{HostId, ProviderId, VmId},
     limit,
@@ -84,12 +84,20 @@ impl State {
         lease.is_some_and(|lease| lease.guarded.contains(&vm.id))
     }
 
+    /// Whether a user's confirmation ends the site lease: its witness was removed, or protocol 6 has allowed the
+    /// deletion of the standby site's provider.
+    pub(crate) fn can_end_lease(&self, row: &Standby) -> bool {
+        let is_deleted = |(id, _)| self.has(Feature::Remedies) && !self.providers.contains_key(&id);
+        row.lease().is_some_and(|lease| lease.is_withdrawn)
+            || row.grantor(Grantor::Standby).is_some_and(is_deleted)
+    }
+
     /// Whether the VM belongs in its project's claim.
     #[must_use]
     pub fn is_claimable(&self, vm: &Vm) -> bool {
         let lease = self.standbys.get(&vm.project).and_then(|row| row.lease());
         lease.is_some_and(|lease| !lease.is_withdrawn && lease.locks.is_complete())
-            && vm.belongs_in_standby()
+            && self.belongs_in_standby(vm)
             && vm.replication().is_some()
             && vm.outgoing().is_none()
             && self.host_of(vm).is_none_or(|it| !it.is_reachable() || it.fencing() != Fencing::None)
@@ -110,7 +118,8 @@ pub(super) fn with_witness(
     let Some(Witness { provider, project, ttl_s }) = witness else {
         return Ok(row.lease().map(|old| updated(old, true)));
     };
-    remote::check_destination(draft, &row.project, &Destination { provider, ..to.clone() })?;
+    let site = Destination { provider, project: project.clone(), ..to.clone() };
+    remote::check_standby_site(draft, &row.project, &site)?;
     let state = draft.state();
     let account = |id| state.providers.get(&id).map(|it| it.account.clone()).unwrap_or_default();
     let cluster = account(provider);
@@ -171,7 +180,8 @@ pub(super) fn record(
             }
             let is_released = |vm: &&VmId| lease.is_withdrawn || !lease.claim.vms.contains(vm);
             ask_standby_again(draft, lease.guarded.iter().filter(is_released));
-            if end_withdrawn(draft, &row) {
+            if lease.is_withdrawn {
+                end(draft, &row);
                 return Ok(());
             }
             (lease.locks, lease.guarded) = (lease.claim.locks, lease.claim.vms.clone());
@@ -202,13 +212,8 @@ fn ask_standby_again<'a>(draft: &mut Draft, vms: impl IntoIterator<Item = &'a Vm
     }
 }
 
-/// Ends a lease whose witness was removed. Returns whether there was one.
-pub(super) fn end_withdrawn(draft: &mut Draft, row: &Standby) -> bool {
-    let is_withdrawn = row.lease().is_some_and(|lease| lease.is_withdrawn);
-    if is_withdrawn {
-        draft.put(row.with_outbound(|it| it.lease = None));
-    }
-    is_withdrawn
+pub(super) fn end(draft: &mut Draft, row: &Standby) {
+    draft.put(row.with_outbound(|it| it.lease = None));
 }
 
 /// Removes the VMs from the claim that no longer belong in it.

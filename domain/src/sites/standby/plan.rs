@@ -82,7 +82,7 @@ impl State {
             is_copied: vm.replication().is_some_and(|it| it.delivered.is_some()),
             problem: limit::truncate_to(&self.copy_problem(vm), PROBLEM_BYTES_MAX),
         };
-        let vms = self.vms_in(&row.project).filter(|vm| vm.belongs_in_standby());
+        let vms = self.vms_in(&row.project).filter(|vm| self.belongs_in_standby(vm));
         let is_committed = outbound.switchover == Some(Switchover::Committed);
         let handed_over = is_committed.then(|| switchover::handed_over(self, &row.project));
         Some(Plan {
@@ -117,6 +117,7 @@ pub(super) fn receive(draft: &mut Draft, project: &Name, plan: Plan) -> Result<(
         return Ok(());
     }
     witness::check_claim(draft.state(), project, &plan)?;
+    remote::check_planned_witness(draft.state(), project, plan.claim.as_ref())?;
     let unlisted = expire_unlisted(draft, project, &plan, old.as_deref());
     let inbound = Inbound {
         plan,

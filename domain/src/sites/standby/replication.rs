@@ -1,18 +1,22 @@
 //! The copying of each VM at the source, in rounds. Every round has a new term and sends one checkpoint.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::{EXEMPT_LABEL, Handover, find, lease};
 use crate::{
-    Draft, Fence, State,
+    Draft, Feature, Fence, State,
     disk::Layer,
     id::VmId,
     limit,
     name::Name,
+    reconcile::Recheck,
+    reference::{OnDelete, References, Target},
     rejected::{Reason, Rejected},
     remote::{self, Term},
     snapshot::{self, Purpose, Snapshot},
-    vm::{self, Failover, Vm},
+    vm::{self, Vm},
 };
 
 /// The copying of a VM to its project's standby site.
@@ -21,9 +25,10 @@ use crate::{
 pub struct Replication {
     /// The layer of the checkpoint that is being sent.
     pub sending: Option<Layer>,
-    /// When the last round began: lease time, milliseconds.
+    /// When the last round began: lease time, milliseconds. 0: the next one is due.
     pub begun_ms: u64,
-    /// The layer of the newest checkpoint that the standby site has, and its time in Unix milliseconds.
+    /// The layer of the newest checkpoint that the standby site has, and its time in Unix milliseconds. The layer is
+    /// [`Layer::FIRST`] once this cluster has lost that checkpoint.
     pub delivered: Option<(Layer, u64)>,
     /// The host's lease under which the standby site was last seen not to have taken over.
     pub confirmed: Fence,
@@ -45,6 +50,19 @@ pub enum CopyReport {
     Refused(Term, String),
     /// The round continues after this error.
     Stalled(String),
+    /// The standby site has a plan without the VM, so no failover starts it. Since protocol 7.
+    Unlisted,
+}
+
+impl Replication {
+    /// The references of the VM that is being copied.
+    pub(crate) fn references(&self, vm: &Vm) -> References {
+        let delivered = self.delivered.map(|(layer, _)| layer).filter(|it| *it != Layer::FIRST);
+        let checkpoints = self.sending.into_iter().chain(delivered);
+        let targets = checkpoints.map(|layer| Target::Snapshot(vm.id, layer));
+        let targets = targets.chain([Target::Outbound(vm.project.clone())]);
+        targets.map(|target| (target, OnDelete::Recheck(Recheck::Vm(vm.id)))).collect()
+    }
 }
 
 impl Vm {
@@ -54,20 +72,13 @@ impl Vm {
         self.remote.as_ref()?.replication.as_ref()
     }
 
-    /// Whether its project's standby should have a copy of it.
-    pub(super) fn belongs_in_standby(&self) -> bool {
-        !self.deleting
-            && (self.passive().is_none() || self.handover().is_some())
-            && self.spec.labels.keys().all(|key| key.as_str() != EXEMPT_LABEL)
-    }
-
     /// Returns why it can never be copied.
-    pub(super) fn standby_obstacle(&self) -> Option<String> {
+    pub(super) fn standby_obstacle(&self, state: &State) -> Option<String> {
         let reason = if self.group.is_some() {
             "members of VM groups are not copied"
         } else if self.spec.rent.is_some() {
             "VMs that may be rented are not copied"
-        } else if self.spec.failover == Failover::Rebuild {
+        } else if self.keeps_no_data(state) {
             "VMs whose failover is rebuild are not copied"
         } else {
             return None;
@@ -81,6 +92,22 @@ impl Vm {
 }
 
 impl State {
+    /// Whether its project's standby should have a copy of the VM.
+    pub(super) fn belongs_in_standby(&self, vm: &Vm) -> bool {
+        !vm.deleting
+            && (vm.passive().is_none() || vm.handover().is_some())
+            && vm.spec.labels.keys().all(|key| key.as_str() != EXEMPT_LABEL)
+            && !(self.has(Feature::SpareProofs) && self.is_temporary(vm))
+    }
+
+    /// Whether the copying of a VM ends as soon as the standby site is known not to start it.
+    pub(super) fn is_leaving_standby(&self, vm: &Vm) -> bool {
+        vm.replication().is_some()
+            && !self.belongs_in_standby(vm)
+            && !self.needs_site_lease(vm)
+            && !vm.is_in_transit()
+    }
+
     /// Whether the VM's guest must not start until the standby site has responded. If a user has failed over there, this
     /// site was off, so each of its hosts has a new lease.
     #[must_use]
@@ -93,7 +120,7 @@ impl State {
     /// Returns why no round of the VM can begin now.
     pub(super) fn round_obstacle(&self, vm: &Vm) -> Option<String> {
         let instance = self.instance_of(vm.id).filter(|it| it.phase.has_disks());
-        if let Some(reason) = vm.standby_obstacle().or_else(|| remote::unfit_reason(self, vm)) {
+        if let Some(reason) = vm.standby_obstacle(self).or_else(|| remote::unfit_reason(self, vm)) {
             Some(reason)
         } else if instance.is_none_or(|it| !self.is_reachable(it)) {
             Some(format!("it is {}", self.phase(vm).as_str()))
@@ -125,9 +152,10 @@ pub(super) fn begin_due_rounds(draft: &mut Draft, project: &Name) {
     };
     let interval_ms = u64::from(outbound.rules.rpo_s) * 500;
     let (wanted, others): (Vec<_>, Vec<_>) =
-        state.vms_in(project).cloned().partition(|vm| vm.belongs_in_standby());
-    let is_due =
-        |it: &Replication| it.sending.is_none() && state.now_ms >= it.begun_ms + interval_ms;
+        state.vms_in(project).cloned().partition(|vm| state.belongs_in_standby(vm));
+    let is_due = |it: &Replication| {
+        it.sending.is_none() && (it.begun_ms == 0 || state.now_ms >= it.begun_ms + interval_ms)
+    };
     let due = wanted.into_iter().take(limit::STANDBY_VMS_MAX);
     let due =
         due.filter(|vm| vm.replication().is_none_or(is_due) && state.round_obstacle(vm).is_none());
@@ -137,10 +165,11 @@ pub(super) fn begin_due_rounds(draft: &mut Draft, project: &Name) {
         }
     }
     for vm in others {
-        // The standby site may have taken over, and only the copying finds that out.
-        let must_ask = vm
-            .replication()
-            .is_some_and(|it| it.delivered.is_some() && it.confirmed == Fence::ZERO);
+        // The standby site may have taken over, or may yet do so with an older plan.
+        let must_ask = vm.replication().is_some_and(|it| {
+            it.delivered.is_some()
+                && (it.confirmed == Fence::ZERO || draft.state().has(Feature::Takeovers))
+        });
         if !must_ask && !draft.state().needs_site_lease(&vm) {
             stop(draft, &vm);
         }
@@ -162,8 +191,55 @@ pub(super) fn stop(draft: &mut Draft, vm: &Vm) {
     }
 }
 
+/// Ends the copying of a VM whose standby was deleted. Begins another round if the VM has lost a checkpoint, as in a
+/// failover from its replica.
+pub(crate) fn repair_references(draft: &mut Draft, id: VmId) {
+    let state = draft.state();
+    let Some(vm) = state.vms.get(&id).filter(|_| state.has(Feature::References)).cloned() else {
+        return;
+    };
+    let Some(old) = vm.replication() else { return };
+    if state.outbound(&vm.project).is_none() {
+        draft.put(vm.with_remote(|remote| remote.replication = None));
+        // A migration releases its own checkpoints.
+        let first = vm.outgoing().filter(|_| vm.is_in_transit()).and(old.delivered);
+        let is_spare = |layer| !vm.is_in_transit() || first.is_some_and(|it| layer <= it.0);
+        return remote::release_checkpoints(draft, id, is_spare);
+    }
+    let is_lost = |layer: Layer| {
+        layer != Layer::FIRST && state.snapshots_of(id).all(|row| row.layer != layer)
+    };
+    let mut new = old.clone();
+    if new.sending.take_if(|layer| is_lost(*layer)).is_some() {
+        new.begun_ms = 0;
+        new.handover.iter_mut().for_each(|it| it.is_final = false);
+    }
+    if let Some((layer, _)) = new.delivered.as_mut().filter(|(layer, _)| is_lost(*layer)) {
+        (*layer, new.begun_ms) = (Layer::FIRST, 0);
+    }
+    if new != *old {
+        draft.put(vm.with_replication(|it| *it = new));
+    }
+}
+
+/// Makes an undeleted VM ask the standby site again, which may have taken over meanwhile.
+pub(crate) fn undeleted(state: &State, vm: Vm) -> Vm {
+    match vm.replication().filter(|_| state.has(Feature::Takeovers)) {
+        Some(_) => vm.with_replication(|it| it.confirmed = Fence::ZERO),
+        None => vm,
+    }
+}
+
 pub(super) fn confirm_all(draft: &mut Draft, project: &Name) -> Result<(), Rejected> {
-    lease::end_withdrawn(draft, &find(draft.state(), project)?);
+    let row = find(draft.state(), project)?;
+    if draft.state().can_end_lease(&row) {
+        lease::end(draft, &row);
+    }
+    let state = draft.state();
+    let is_leaving = |vm: &&Arc<Vm>| state.has(Feature::Takeovers) && state.is_leaving_standby(vm);
+    for vm in state.vms_in(project).filter(is_leaving).cloned().collect::<Vec<_>>() {
+        stop(draft, &vm);
+    }
     let state = draft.state();
     let held = state.vms_in(project).filter(|vm| state.awaits_standby(vm));
     let held = held.filter_map(|vm| Some((vm.clone(), state.host_of(vm)?.fence)));
@@ -190,6 +266,11 @@ pub(super) fn record(
         CopyReport::Confirmed => {
             confirmed.with_replication(|it| _ = it.problem.take_if(|_| sending.is_none()))
         }
+        CopyReport::Unlisted if draft.state().is_leaving_standby(&old) => {
+            stop(draft, &old);
+            return Ok(());
+        }
+        CopyReport::Unlisted => confirmed,
         CopyReport::Stalled(reason) => {
             old.with_replication(|it| it.problem = Some(limit::truncate(&reason)))
         }

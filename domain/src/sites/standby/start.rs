@@ -6,7 +6,9 @@ use super::{
     Inbound, Notification, PlannedVm, Run, RunKind, RunVm, Standby, VmProgress, find, isolation,
 };
 use crate::{
-    Draft, State, limit,
+    Draft, State,
+    id::VmId,
+    limit,
     name::Name,
     rejected::{Reason, Rejected},
     remote::{self, Content},
@@ -79,17 +81,32 @@ pub(super) fn rehearsal(draft: &mut Draft, project: &Name) -> Result<(), Rejecte
 }
 
 pub(super) fn failover(draft: &mut Draft, project: &Name, force: bool) -> Result<(), Rejected> {
-    let (row, inbound) = find_inbound(draft.state(), project)?;
-    let silent_ms = draft.state().now_ms.saturating_sub(inbound.received_ms);
-    if silent_ms < SILENCE_MS && !force {
-        let (cluster, seconds) = (&inbound.plan.cluster, silent_ms / 1_000);
-        let message = format!(
-            "cluster {cluster} was running {seconds} s ago; run `novacron standby switchover` there, which loses nothing"
-        );
-        return Err(Rejected::new(Reason::VmState, message));
+    let (row, _) = find_inbound(draft.state(), project)?;
+    if !force {
+        ensure_source_is_silent(draft.state(), project, None)?;
     }
     take_over(draft, row, 0);
     Ok(())
+}
+
+/// Refuses a user's takeover of a project, or of one of its VMs, while the source says that it runs them.
+pub(crate) fn ensure_source_is_silent(
+    state: &State,
+    project: &Name,
+    vm: Option<VmId>,
+) -> Result<(), Rejected> {
+    let inbound = state.standbys.get(project).and_then(|row| row.inbound.as_ref());
+    let lists = |it: &&Arc<Inbound>| vm.is_none_or(|id| it.plan.vms.iter().any(|vm| vm.id == id));
+    let Some(inbound) = inbound.filter(lists) else { return Ok(()) };
+    let silent_ms = state.now_ms.saturating_sub(inbound.received_ms);
+    if silent_ms >= SILENCE_MS {
+        return Ok(());
+    }
+    let (cluster, seconds) = (&inbound.plan.cluster, silent_ms / 1_000);
+    let message = format!(
+        "cluster {cluster} was running {seconds} s ago; run `novacron standby switchover` there, which loses nothing"
+    );
+    Err(Rejected::new(Reason::VmState, message))
 }
 
 /// Begins a failover. The source's guests have ended.

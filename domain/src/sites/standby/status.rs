@@ -127,7 +127,7 @@ impl State {
             }
         };
         self.vms_in(&row.project)
-            .filter(|vm| vm.belongs_in_standby())
+            .filter(|vm| self.belongs_in_standby(vm))
             .enumerate()
             .map(status)
             .collect()

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Outbound, Standby, find, replication::begin_round};
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     id::VmId,
     limit,
     name::Name,
@@ -55,9 +55,13 @@ impl Standby {
         self.outbound.as_ref()?.switchover
     }
 
-    pub(super) fn ensure_no_switchover(&self) -> Result<(), Rejected> {
-        let message = || format!("project {} is switching over; wait for that", self.project);
-        self.switchover().map_or(Ok(()), |_| Err(Rejected::new(Reason::VmBusy, message())))
+    pub(super) fn ensure_no_switchover(&self, state: &State) -> Result<(), Rejected> {
+        let Some(_) = self.switchover() else { return Ok(()) };
+        let message = state.standby_wait(self).map_or_else(
+            || format!("project {} is switching over; wait for that", self.project),
+            |wait| wait.to_string(),
+        );
+        Err(Rejected::new(Reason::VmBusy, message))
     }
 
     pub(super) fn with_outbound(&self, edit: impl FnOnce(&mut Outbound)) -> Standby {
@@ -73,16 +77,17 @@ pub(super) fn handed_over(state: &State, project: &Name) -> Vec<Arc<Vm>> {
 
 pub(super) fn begin(draft: &mut Draft, project: &Name) -> Result<(), Rejected> {
     let (state, row) = (draft.state(), find(draft.state(), project)?);
-    row.ensure_no_switchover()?;
+    row.ensure_no_switchover(state)?;
     row.ensure_no_run(state)?;
     let refusal = |reason: String| {
         Rejected::new(Reason::VmState, format!("project {project} cannot switch over: {reason}"))
     };
-    let vms: Vec<_> = state.vms_in(project).filter(|vm| vm.belongs_in_standby()).cloned().collect();
+    let vms: Vec<_> =
+        state.vms_in(project).filter(|vm| state.belongs_in_standby(vm)).cloned().collect();
     let outbound = row.outbound.as_ref().filter(|_| !vms.is_empty()).ok_or_else(|| {
         refusal("this cluster sends no copies; switch over in the one that runs the VMs".to_owned())
     })?;
-    remote::check_destination(draft, project, &outbound.to)?;
+    remote::check_standby_site(draft, project, &outbound.to)?;
     let mut statuses = state.outbound_copies(&row).into_iter();
     let stale = statuses.find_map(|it| Some((it.fault()?, it.name)));
     let unfit = || vms.iter().find_map(|vm| Some((state.round_obstacle(vm)?, vm.name.clone())));
@@ -122,10 +127,17 @@ pub(super) fn reconcile(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// Commits a switchover whose disks have all arrived, or rolls back one that is late.
+/// Commits a switchover whose disks have all arrived, rolls back one that is late, and ends one that has no VM left.
 pub(super) fn advance(draft: &mut Draft, project: &Name) {
     let state = draft.state();
     let Some(row) = state.standbys.get(project).cloned() else { return };
+    if row.switchover().is_some()
+        && state.has(Feature::Remedies)
+        && handed_over(state, project).is_empty()
+    {
+        let reason = Some("a user has activated its VMs".to_owned());
+        return draft.put(row.with_outbound(|it| (it.switchover, it.rolled_back) = (None, reason)));
+    }
     let Some(Switchover::Sending(until_ms)) = row.switchover() else { return };
     let is_pending = |vm: &&Arc<Vm>| {
         vm.handover().is_some_and(|it| !it.is_final)

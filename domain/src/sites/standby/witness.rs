@@ -16,7 +16,6 @@ use crate::{
     name::Name,
     provider::Provider,
     rejected::{Reason, Rejected},
-    remote::CLUSTER_KIND,
 };
 
 /// A third cluster that lets the standby site fail over without a user.
@@ -127,11 +126,7 @@ impl State {
     /// This cluster's provider for the witness of a claim.
     #[must_use]
     pub fn witness_of(&self, claim: &Claim) -> Option<&Arc<Provider>> {
-        self.providers.values().find(|provider| {
-            let mut zones = self.zones_of(provider.id).filter_map(|host| host.zone());
-            (provider.kind.as_str(), &provider.account) == (CLUSTER_KIND, &claim.cluster)
-                && zones.any(|zone| zone.region == claim.project.as_str())
-        })
+        self.provider_for(&claim.cluster, &claim.project)
     }
 
     /// Whether only the lock at the witness keeps this standby site from taking over.
@@ -174,8 +169,8 @@ pub(super) fn check_claim(state: &State, project: &Name, plan: &Plan) -> Result<
         return Err(Rejected::new(Reason::VmState, message));
     }
     let replaced = plan.vms.iter().find_map(|planned| {
-        let vm = state.vms.get(&planned.id).filter(|vm| vm.project == *project)?;
-        (vm.remote_term().takeover() > planned.takeover).then_some(&vm.name)
+        let here = state.peer_vm(project, planned.id)?;
+        (here.term.takeover() > planned.takeover).then_some(&planned.name)
     });
     replaced.map_or(Ok(()), |name| {
         Err(Rejected::new(Reason::VmState, format!("it has taken over VM {name}")))

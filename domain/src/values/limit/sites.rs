@@ -4,6 +4,8 @@
 pub const KEEP_S_MAX: u32 = 365 * 86_400;
 /// VMs in the standby of one project.
 pub const STANDBY_VMS_MAX: usize = 500;
+/// The takeovers of deleted VMs that a project remembers.
+pub const TAKEOVERS_PER_PROJECT_MAX: usize = 2 * STANDBY_VMS_MAX;
 /// The rehearsals and failovers whose reports a standby keeps.
 pub const STANDBY_RUNS_MAX: usize = 8;
 /// The shortest recovery point objective, seconds.

@@ -54,6 +54,7 @@ pub fn commands() -> impl Iterator<Item = Command> {
         volumes: vec![volume],
         firewalls: vec![name("web")],
         snapshots: vec![snapshot],
+        rebuilt_from: None,
     };
     let offered = SnapshotOffer {
         id: snapshot,
@@ -104,12 +105,15 @@ pub fn cloud_options() -> Options {
         keep_s: 60,
         bandwidth_mib_s: 5,
         round_ms_max: 60_000,
+        is_target_uefi: None,
     }
 }
 
 fn cloud() -> [CloudCommand; 2] {
-    let (options, receiver) =
-        (cloud_options().into(), Some((3, BootDisk { size_bytes: 4, is_uefi: true })));
+    let (options, receiver) = (
+        cloud_options().into(),
+        Some((3, BootDisk { size_bytes: 4, is_uefi: true, has_both_loaders: false })),
+    );
     [
         CloudCommand::Begin { vm: id(2), options, operation: id(3), target: (id(4), id(5)) },
         CloudCommand::Report(id(3), CloudReport::Attached { previous: 1, job: 2, receiver }),

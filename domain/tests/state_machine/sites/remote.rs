@@ -85,7 +85,7 @@ pub(crate) fn next_copy_order(
     let transfer = here.next_transfer(own, checkpoint, &received)?;
     Some(Ok(match there.receiving(copy).filter(|(it, _)| it.id == transfer.snapshot.id) {
         Some((it, fence)) => Order::Commit { snapshot: it.id, fence },
-        None => Order::Begin { snapshot: transfer.snapshot, base: transfer.base },
+        None => transfer.begin(),
     }))
 }
 

@@ -2,7 +2,9 @@
 
 mod locks;
 
-use std::{path::PathBuf, time::Duration};
+pub use domain::remote::PeerVm;
+
+use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
 use client::{
     Client, Error, Upload,
@@ -15,14 +17,15 @@ use domain::{
     Fence,
     id::{Digest, VmId},
     image::{File, Image},
+    limit,
     name::Name,
-    remote::{Order, Standing, Term},
+    remote::{Order, Term},
     standby::Plan,
     vm::Phase,
 };
 use drivers::{Blocks, DriverError, Part};
 use futures_util::{
-    FutureExt, StreamExt,
+    FutureExt, StreamExt, TryStreamExt,
     stream::{self, BoxStream},
 };
 
@@ -57,43 +60,6 @@ pub enum PeerError {
     Refused(String),
 }
 
-/// A VM in another cluster.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PeerVm {
-    /// See [`Remote::term`](domain::remote::Remote::term).
-    pub term: Term,
-    /// `None`: a phase from a later release.
-    pub phase: Option<Phase>,
-    /// Whether it has its disks, and no change or operation is pending.
-    pub is_idle: bool,
-    /// Why it is not in its desired state; can be empty.
-    pub message: String,
-    /// The ids of its snapshots.
-    pub snapshots: Vec<Digest>,
-    /// The snapshot whose blocks it accepts now, and the fence for them.
-    pub receiving: Option<(Digest, Fence)>,
-}
-
-impl PeerVm {
-    /// Whether that cluster may run the guest.
-    #[must_use]
-    pub fn is_active(&self) -> bool {
-        !matches!(self.phase, Some(Phase::Passive | Phase::Deleting))
-    }
-
-    /// Whether that cluster has taken over the VM in this term, even if the VM has left it again.
-    #[must_use]
-    pub fn has_taken_over(&self, term: Term) -> bool {
-        self.is_active() || self.term > term
-    }
-
-    /// The right of this cluster to run the VM, which is active here in `term`.
-    #[must_use]
-    pub fn standing(&self, term: Term) -> Standing {
-        term.standing(self.term, self.is_active())
-    }
-}
-
 impl From<Error> for PeerError {
     fn from(error: Error) -> PeerError {
         let Error::Refused(status) = &error else { return PeerError::Transient(error.to_string()) };
@@ -116,6 +82,18 @@ fn found<T>(response: Result<T, Error>) -> Result<Option<T>, PeerError> {
     match response {
         Err(error) if error.reason() == "NOT_FOUND" => Ok(None),
         response => Ok(Some(response?)),
+    }
+}
+
+fn read_vm(vm: v1::IncomingVm) -> PeerVm {
+    PeerVm {
+        term: Term::from_u64(vm.term),
+        phase: Phase::ALL.into_iter().find(|known| known.as_str() == vm.phase),
+        active_in: vm.active_in.parse().ok(),
+        is_idle: vm.idle,
+        snapshots: vm.snapshots.iter().filter_map(|id| Digest::from_hex(id)).collect(),
+        receiving: Digest::from_hex(&vm.receiving).map(|id| (id, Fence::from_u64(vm.fence))),
+        message: vm.message,
     }
 }
 
@@ -152,14 +130,41 @@ impl PeerCluster {
         let response = self.client.call(request, async |channel, request| {
             RemoteMigrationsClient::new(channel).get_incoming_vm(request).await
         });
-        Ok(found(response.await)?.map(|vm| PeerVm {
-            term: Term::from_u64(vm.term),
-            phase: Phase::ALL.into_iter().find(|known| known.as_str() == vm.phase),
-            is_idle: vm.idle,
-            snapshots: vm.snapshots.iter().filter_map(|id| Digest::from_hex(id)).collect(),
-            receiving: Digest::from_hex(&vm.receiving).map(|id| (id, Fence::from_u64(vm.fence))),
-            message: vm.message,
-        }))
+        Ok(found(response.await)?.map(read_vm))
+    }
+
+    /// Returns at least those VMs that are active there too, or were taken over there in a later term.
+    pub async fn check_terms(
+        &self,
+        terms: &[(VmId, Term)],
+    ) -> Result<BTreeMap<VmId, PeerVm>, PeerError> {
+        let mut vms = BTreeMap::new();
+        for chunk in terms.chunks(limit::BATCH_MAX) {
+            let request = v1::CheckTermsRequest {
+                project: self.project.clone(),
+                terms: chunk.iter().map(|(id, term)| (id.to_string(), term.as_u64())).collect(),
+            };
+            let response = self.client.call(request, async |channel, request| {
+                RemoteMigrationsClient::new(channel).check_terms(request).await
+            });
+            let contested = match response.await {
+                Err(Error::Refused(status)) if status.code() == client::Code::Unimplemented => {
+                    return self.each_vm(terms.iter().map(|(id, _)| *id).collect()).await;
+                }
+                response => response?.vms.into_iter(),
+            };
+            vms.extend(contested.filter_map(|(id, vm)| Some((id.parse().ok()?, read_vm(vm)))));
+        }
+        Ok(vms)
+    }
+
+    /// Asks a cluster of protocol 6 about one VM at a time.
+    async fn each_vm(&self, ids: Vec<VmId>) -> Result<BTreeMap<VmId, PeerVm>, PeerError> {
+        const CALLS_MAX: usize = 8;
+        let ask = async |id| Ok::<_, PeerError>(self.vm(id).await?.map(|vm| (id, vm)));
+        let calls: Vec<_> = ids.into_iter().map(|id| ask(id).boxed()).collect();
+        let found: Vec<_> = stream::iter(calls).buffered(CALLS_MAX).try_collect().await?;
+        Ok(found.into_iter().flatten().collect())
     }
 
     /// Sends an order. With `is_dry_run` the cluster only checks it.
@@ -169,11 +174,23 @@ impl PeerCluster {
         order: &Order,
         is_dry_run: bool,
     ) -> Result<(), PeerError> {
+        // A target of protocol 6 would refuse this field in the JSON.
+        let (mut order, mut rebuilt_from) = (order.clone(), String::new());
+        if let Order::Offer(offer) = &mut order {
+            rebuilt_from.extend(offer.rebuilt_from.take().map(|name| name.to_string()));
+        }
         let order =
-            serde_json::to_string(order).map_err(|it| PeerError::Refused(it.to_string()))?;
+            serde_json::to_string(&order).map_err(|it| PeerError::Refused(it.to_string()))?;
         let mutation = Some(v1::Mutation { validate_only: is_dry_run, ..Default::default() });
         let (project, vm) = (self.project.clone(), vm.to_string());
-        let request = v1::SendOrderRequest { mutation, project, vm, term: term.as_u64(), order };
+        let request = v1::SendOrderRequest {
+            mutation,
+            project,
+            vm,
+            term: term.as_u64(),
+            order,
+            rebuilt_from,
+        };
         let response = self.client.call(request, async |channel, request| {
             RemoteMigrationsClient::new(channel).send_order(request).await
         });

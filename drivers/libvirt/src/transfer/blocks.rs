@@ -103,11 +103,14 @@ impl CallContext {
         ensure_free_space(open.file.parent().unwrap_or(&open.file))?;
         let (connection, mut rest) = (&mut open.export.connection, &blocks.data[..]);
         for drivers::Extent { offset, length, is_zero } in blocks.extents.iter().copied() {
-            if offset.saturating_add(length.into()) > connection.size {
+            let room = u32::try_from(connection.size.saturating_sub(offset)).unwrap_or(u32::MAX);
+            if length > room && !is_zero {
                 return Err(invalid("an extent is beyond the disk's end"));
             }
             let written = match is_zero {
-                true => connection.write_zeros(offset, length as usize),
+                // The sender's node knows the disk's size only in MiB.
+                true if room == 0 => Ok(()),
+                true => connection.write_zeros(offset, length.min(room) as usize),
                 false => {
                     let data = rest.split_off(..length as usize);
                     connection.write(offset, data.ok_or_else(|| invalid("data is missing"))?)

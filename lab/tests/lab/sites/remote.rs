@@ -222,6 +222,17 @@ async fn project_survives_a_lost_site_as_rehearsed_and_returns() {
             age.filter(|it| number(it) + 1 < begun.elapsed().as_secs()).map(drop).ok_or(standby)
         });
     };
+    // A copy without a snapshot in common is overwritten. `check_numbers` would find this text in it.
+    let write = "dd of=/dev/vdb bs=1M seek=20 count=1 conv=fsync 2>/dev/null; echo 1";
+    ask(&ber, &format!("echo stale | {write}"));
+    await_update(&muc);
+    run(&ber, "standby delete default");
+    ask(&ber, &format!("head -c 512 /dev/zero | {write}"));
+    until(|| {
+        let left = run(&ber, "snapshot list db -o csv --no-headers --columns name");
+        if left.contains("standby-") { Err(left) } else { Ok(()) }
+    });
+    run(&ber, "standby set default --to muc --rpo 40s --check tcp:7");
     await_update(&muc);
     let rehearsal = report(&muc, "rehearse default");
 

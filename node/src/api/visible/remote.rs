@@ -5,13 +5,13 @@ use std::{sync::Arc, time::Duration};
 use actors::ImageFiles;
 use cloud::PeerCluster;
 use domain::{
-    Fence,
+    Feature, Fence,
     id::{HostId, VmId},
     image::Image,
     name::Name,
     provider::Provider,
     rejected::{Reason, Rejected},
-    remote::{CLUSTER_KIND, Destination, Offer},
+    remote::{CLUSTER_KIND, Destination, Offer, Order, PeerVm, Standing, Term},
     standby::{Plan, Standby},
     vm::Vm,
 };
@@ -42,7 +42,7 @@ impl CallerView {
         (provider.kind.as_str() == CLUSTER_KIND && is_offered).then_some(provider)
     }
 
-    /// Resolves `[cluster:]NAME[/PROJECT]`. The default is the provider's only project, or `own`.
+    /// Resolves `[cluster:]NAME[/PROJECT]`. The default is the only project there that is offered to `own`, or else `own`.
     pub(in crate::api) fn cluster_target(
         &self,
         text: &str,
@@ -57,15 +57,22 @@ impl CallerView {
         })?;
         let zones = self.state().zones_of(provider.id).filter_map(|host| host.zone());
         let projects: Vec<&str> = zones.map(|zone| zone.region.as_str()).collect();
-        let wanted = match (project, &projects[..]) {
+        let is_offered = |it: &&str| self.state().is_region_offered(own, provider, it);
+        let offered: Vec<&str> = projects.iter().copied().filter(is_offered).collect();
+        let wanted = match (project, &offered[..]) {
             (Some(wanted), _) | (None, &[wanted]) => wanted,
             (None, _) => own.as_str(),
         };
         let project = Name::new(wanted).ok().filter(|_| projects.contains(&wanted));
         let project = project.ok_or_else(|| {
+            let visible = if self.caller_project().is_some() { &offered } else { &projects };
             let message = format!(
                 "choose a project as in cluster:{name}/PROJECT; it has {}",
-                projects.join(", ")
+                if visible.is_empty() {
+                    "none for this project".to_owned()
+                } else {
+                    visible.join(", ")
+                }
             );
             Rejected::new(Reason::NotFound, message)
         })?;
@@ -113,24 +120,61 @@ impl CallerView {
         shown
     }
 
-    pub(in crate::api) fn show_incoming(&self, vm: &Vm) -> v1::IncomingVm {
+    /// Describes a VM of the caller's project, or its takeover, for another cluster.
+    pub(in crate::api) fn show_incoming(&self, project: &Name, id: VmId) -> Option<v1::IncomingVm> {
         let state = self.state();
-        let (receiving, taken) =
-            (state.receiving(vm), state.snapshots_of(vm.id).filter(|it| it.taken));
-        let mut shown = self.show_vm(vm);
+        let there = state.peer_vm(project, id)?;
         // The note about a passive copy would hide that nothing is wrong.
-        if convert::vm::problem(state, vm).is_none() {
-            shown.message.clear();
+        let troubled = self
+            .vm_by_id(id)
+            .filter(|vm| vm.project == *project && convert::vm::problem(state, vm).is_some());
+        Some(v1::IncomingVm {
+            term: there.term.as_u64(),
+            phase: there.phase?.as_str().to_owned(),
+            idle: there.is_idle,
+            message: troubled.map(|vm| self.show_vm(vm).message).unwrap_or_default(),
+            snapshots: there.snapshots.iter().map(ToString::to_string).collect(),
+            receiving: there.receiving.map(|(id, _)| id.to_string()).unwrap_or_default(),
+            fence: there.receiving.map_or(0, |(_, fence)| fence.as_u64()),
+            active_in: there.active_in.map(|id| id.to_string()).unwrap_or_default(),
+        })
+    }
+
+    /// Whether another cluster, in which a VM is active in `term`, must learn of this cluster's row.
+    pub(in crate::api) fn is_contested(&self, project: &Name, id: VmId, term: Term) -> bool {
+        self.state().peer_vm(project, id).is_some_and(|it| it.standing(term) != Standing::Owner)
+    }
+
+    /// Opens the clusters that may run a passive copy's VM, each with its name.
+    pub(in crate::api) fn possible_sites(
+        &self,
+        sealer: &Sealer,
+        vm: &Vm,
+    ) -> Vec<(Name, PeerCluster)> {
+        let state = self.state();
+        let open = |(id, project)| {
+            let provider = state.providers.get(&id)?;
+            let peer = clouds::open_peer(sealer, state, provider, &project, CALL_TIMEOUT).ok()?;
+            Some((provider.name.clone(), peer))
+        };
+        state.possible_sites(vm).into_iter().filter_map(open).collect()
+    }
+
+    pub(in crate::api) fn forbids_activation(&self, vm: &Vm, there: &PeerVm) -> bool {
+        self.state().forbids_activation(vm, there)
+    }
+
+    /// Adds the image of a rebuild to an offer, unless an older node would stop at it.
+    pub(in crate::api) fn with_rebuild(
+        &self,
+        order: Order,
+        image: &str,
+    ) -> Result<Order, Rejected> {
+        let Order::Offer(mut offer) = order else { return Ok(order) };
+        if !image.is_empty() && self.state().has(Feature::References) {
+            offer.rebuilt_from = Some(convert::name("rebuilt_from", image)?);
         }
-        v1::IncomingVm {
-            term: vm.remote_term().as_u64(),
-            phase: shown.phase,
-            idle: state.idle_instance(vm).is_some(),
-            message: shown.message,
-            snapshots: taken.map(|row| state.snapshot_id(row).to_string()).collect(),
-            receiving: receiving.map(|(it, _)| it.id.to_string()).unwrap_or_default(),
-            fence: receiving.map_or(0, |(_, fence)| fence.as_u64()),
-        }
+        Ok(Order::Offer(offer))
     }
 
     /// Returns the launch spec of a passive copy that expects a live migration.

@@ -6,8 +6,8 @@ use domain::{
     limit,
     name::Name,
     rejected::Rejected,
-    remote::{Content, Destination, Live, Step},
-    vm::{Desired, Vm},
+    remote::{Destination, Live, Step},
+    vm::Vm,
 };
 
 use super::read_network;
@@ -82,20 +82,16 @@ pub(super) fn passive_note(state: &State, vm: &Vm) -> Option<String> {
         return Some(super::cloud::passive_note(row, vm));
     }
     let peer = &passive.peer;
-    if passive.content == Content::Unknown {
-        return Some(format!(
-            "this cluster was restored, and the VM may be active elsewhere ({peer}); activate or delete this copy"
-        ));
+    if let Some(wait) = state.wait_of(vm) {
+        return Some(wait.to_string());
     }
     let status = match vm.outgoing().map(|outgoing| outgoing.step) {
         _ if vm.isolation().is_some() => "it is in a rehearsal".to_owned(),
-        _ if vm.handover().is_some() => format!("it is being handed over to cluster {peer}"),
         _ if vm.incoming().is_some_and(|it| it.is_standby) => {
             format!("it is a standby copy from cluster {peer}")
         }
         _ if passive.incoming.is_some() => format!("it is arriving from cluster {peer}"),
-        Some(Step::Activate) => format!("it is being handed over to cluster {peer}"),
-        Some(Step::Keep(Some(until_ms))) => {
+        Some(Step::Keep(Some(until_ms))) if state.diverged_snapshots(vm.id).next().is_none() => {
             format!(
                 "it is active in cluster {peer}, and this copy is kept until {}",
                 format_time(until_ms)
@@ -115,21 +111,4 @@ pub(super) fn passive_note(state: &State, vm: &Vm) -> Option<String> {
         }
         None => status,
     })
-}
-
-/// Explains that a guest is not restarted, because another cluster may have it.
-pub(super) fn held_restart(state: &State, vm: &Vm) -> Option<String> {
-    let is_waiting = || state.instance_of(vm.id).is_some_and(|it| it.phase.is_powered_off());
-    if vm.desired == Desired::Running && state.awaits_standby(vm) && is_waiting() {
-        let (name, project) = (state.peer_name(&state.outbound(&vm.project)?.to), &vm.project);
-        return Some(format!(
-            "it starts when cluster {name} responds that it has not taken over; if you know that, run \
-             `novacron standby confirm {project}`"
-        ));
-    }
-    let name = &state.possible_owner(vm)?.name;
-    Some(format!(
-        "it may have migrated to cluster {name} before this one was restored; delete it, start it, or run \
-         `novacron provider confirm {name}`"
-    ))
 }

@@ -119,12 +119,15 @@ impl Job {
             Step::Stream => self.stream(input).await,
             Step::Activate => activate(input).await,
             // If the target has lost the VM, the copy here is all that is left.
-            Step::Keep(_) => Ok(Attempt::Ended(match input.peer.vm(self.vm).await? {
-                Some(there) if there.has_taken_over(input.vm.remote_term()) => {
-                    SourceReport::Expired
-                }
-                Some(_) | None => SourceReport::Finished,
-            })),
+            Step::Keep(_) => {
+                let there = input.peer.vm(self.vm).await?;
+                let there = there.filter(|it| it.phase != Some(Phase::Deleting));
+                Ok(match there.filter(|it| it.has_taken_over(input.vm.remote_term())) {
+                    Some(there) if there.has_disks() => Attempt::Ended(SourceReport::Expired),
+                    Some(_) => Attempt::Waiting(String::new()),
+                    None => Attempt::Ended(SourceReport::Finished),
+                })
+            }
             Step::Cancel => {
                 input.order(Order::Cancel).await.map(|_| Attempt::Ended(SourceReport::Finished))
             }

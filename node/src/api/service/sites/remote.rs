@@ -3,8 +3,9 @@
 use cloud::{PeerCluster, PeerError};
 use domain::{
     Fence,
-    cloud_migration::{CloudCommand, Place},
+    cloud_migration::{CloudCommand, Options, Place},
     envelope::Command,
+    limit,
     name::Name,
     rejected::{Reason, Rejected},
     remote::{Destination, Order, RemoteCommand, Term},
@@ -68,10 +69,18 @@ impl Api {
         request: Request<v1::MigrateVmRequest>,
         to: Place,
     ) -> Reply {
+        let (message, view) = (request.get_ref(), self.view(None).await?);
+        let image = message.cloud.as_ref().and_then(|it| convert::vm::read_cloud_image(it).ok()?);
+        let sealer = Sealer::new(&self.files.authority);
+        let is_target_uefi = match view.vm(&message.project, &message.vm).ok() {
+            Some(vm) => view.is_target_uefi(&sealer, vm, &to, image.as_ref()).await,
+            None => None,
+        };
         self.change(request, |message, view, operation| {
             let vm = view.vm(&message.project, &message.vm)?.id;
             let address = view.node(self.store.node()).map_or("", |node| &node.api_address);
-            let options = Box::new(convert::vm::read_cloud_options(message, to.clone(), address)?);
+            let options = convert::vm::read_cloud_options(message, to.clone(), address)?;
+            let options = Box::new(Options { is_target_uefi, ..options });
             Ok(Command::CloudMigration(CloudCommand::Begin {
                 vm,
                 options,
@@ -82,23 +91,20 @@ impl Api {
         .await
     }
 
-    /// Refuses if the cluster to which the VM went responds, and has the VM.
+    /// Refuses if another cluster responds that it has the VM.
     async fn ensure_not_taken_over(&self, view: &CallerView, vm: &Vm) -> Result<(), Status> {
-        let Some(outgoing) = vm.outgoing().filter(|_| vm.passive().is_some()) else {
-            return Ok(());
-        };
-        let opened = view.peer_cluster(&Sealer::new(&self.files.authority), &outgoing.to);
-        let Ok((name, peer)) = opened else { return Ok(()) };
-        match peer.vm(vm.id).await {
-            Ok(Some(there)) if there.has_taken_over(vm.remote_term()) => {
+        for (name, peer) in view.possible_sites(&Sealer::new(&self.files.authority), vm) {
+            if let Ok(Some(there)) = peer.vm(vm.id).await
+                && view.forbids_activation(vm, &there)
+            {
                 let message = format!(
-                    "cluster {name} has taken over VM {}; migrate it back from there, or delete it there first",
+                    "cluster {name} has VM {}; migrate it or switch over from there, or delete it there first",
                     vm.name
                 );
-                Err(errors::rejected(Rejected::new(Reason::VmState, message)))
+                return Err(errors::rejected(Rejected::new(Reason::VmState, message)));
             }
-            Ok(_) | Err(_) => Ok(()),
         }
+        Ok(())
     }
 }
 
@@ -116,7 +122,7 @@ pub(crate) fn peer_failed(name: &Name, subject: &str, error: PeerError) -> Statu
 /// Reads the JSON in a field that another cluster has sent.
 pub(crate) fn read_json<T: DeserializeOwned>(field: &str, text: &str) -> Result<T, Rejected> {
     serde_json::from_str(text).map_err(|error| {
-        let reason = domain::limit::truncate(&error.to_string());
+        let reason = limit::truncate(&error.to_string());
         convert::invalid(field, format!("is invalid, or needs a later release: {reason}"))
     })
 }
@@ -148,7 +154,8 @@ impl RemoteMigrations for Api {
         &self,
         request: Request<v1::EstimateMigrationRequest>,
     ) -> Reply<v1::MigrationEstimate> {
-        Ok(Response::new(self.view(None).await?.estimate(request.get_ref())?))
+        let (view, sealer) = (self.view(None).await?, Sealer::new(&self.files.authority));
+        Ok(Response::new(view.estimate(&sealer, request.get_ref()).await?))
     }
 
     async fn get_migration_script(
@@ -178,7 +185,9 @@ impl RemoteMigrations for Api {
                 project,
                 vm: convert::id("vm", &message.vm)?,
                 term: Term::from_u64(message.term),
-                order: read_json("order", &message.order)?,
+                order: view
+                    .with_rebuild(read_json("order", &message.order)?, &message.rebuilt_from)?
+                    .into(),
                 operation,
                 trial_image: is_dry_run.then(new_id),
             }))
@@ -191,7 +200,34 @@ impl RemoteMigrations for Api {
         request: Request<v1::GetIncomingVmRequest>,
     ) -> Reply<v1::IncomingVm> {
         let (message, view) = (request.into_inner(), self.view(None).await?);
-        Ok(Response::new(view.show_incoming(view.vm(&message.project, &message.vm)?)))
+        let project = view.project(&message.project)?;
+        let found = view.vm(&message.project, &message.vm).map(|vm| vm.id);
+        let id = found.as_ref().ok().copied().or_else(|| message.vm.parse().ok());
+        match id.and_then(|id| view.show_incoming(&project, id)) {
+            Some(shown) => Ok(Response::new(shown)),
+            None => Err(found
+                .err()
+                .map_or_else(|| Status::not_found("there is no such VM"), Into::into)),
+        }
+    }
+
+    async fn check_terms(
+        &self,
+        request: Request<v1::CheckTermsRequest>,
+    ) -> Reply<v1::CheckTermsResponse> {
+        let (message, view) = (request.into_inner(), self.view(None).await?);
+        let project = view.existing_project(&message.project)?;
+        if message.terms.len() > limit::BATCH_MAX {
+            return Err(errors::rejected(convert::invalid("terms", "names too many VMs")));
+        }
+        let mut response = v1::CheckTermsResponse::default();
+        for (text, term) in message.terms {
+            let id = convert::id("terms", &text).map_err(errors::rejected)?;
+            if view.is_contested(&project, id, Term::from_u64(term)) {
+                response.vms.extend(view.show_incoming(&project, id).map(|vm| (text, vm)));
+            }
+        }
+        Ok(Response::new(response))
     }
 
     async fn write_blocks(

@@ -99,6 +99,40 @@ async fn project_survives_its_site_as_rehearsed_and_returns() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn source_yields_with_its_next_plan_and_copies_give_way_to_successors() {
+    let (ber, muc) = super::sites(1).await;
+    ber.lab.create_image("newer").await;
+    ber.shell.check(&[
+        ("vm create db -p shop --image tiny", 0, ""),
+        ("volume create data --size 8 -p shop", 0, ""),
+        ("vm attach db data -p shop", 0, ""),
+        ("standby set shop --to muc --rpo 1d", 0, ""),
+    ]);
+    muc.await_output(STATE, "shop,ok,1").await;
+    muc.shell.check(&[("vm activate db -p shop", 1, "cluster ber has VM db")]);
+    ber.shell.check(&[
+        ("provider delete muc", 1, "is the standby site of project shop"),
+        ("standby delete shop", 0, ""),
+        ("vm delete db -p shop", 0, ""),
+        ("vm create db -p shop --image tiny", 0, ""),
+        ("vm rebuild db -p shop --image newer", 0, ""),
+        ("vm attach db data -p shop", 0, ""),
+        ("standby set shop --to muc --rpo 1d", 0, ""),
+    ]);
+    ber.await_output(STATE, "shop,ok,1").await;
+    muc.await_output(STATE, "shop,ok,1").await;
+    muc.shell.check(&[
+        (PHASE, 0, "db,passive\ndb-old,passive"),
+        ("vm get db -p shop -o json", 0, "newer"),
+        ("standby failover shop --source-is-off --force", 0, ""),
+        ("vm delete db -p shop", 0, ""),
+    ]);
+    // The next round is half a day away.
+    ber.await_output(PHASE, "db,passive").await;
+    tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn scheduled_rehearsal_names_a_broken_guest_and_an_old_copy() {
     let dns = tempfile::NamedTempFile::new().unwrap();
     let (ber, muc) = sites(dns.path()).await;
