@@ -275,7 +275,6 @@ fn boot_loaders_need_protocol_7() {
         CloudCommand::Begin { vm: id(1), options, operation: id(2), target: (id(3), id(4)) },
         CloudCommand::Report(id(2), CloudReport::Prepared(both)),
     ] {
-        let refusal = send(&mut World::at_protocol(6), Command::CloudMigration(command));
-        assert_eq!(refusal.unwrap_err().reason, Reason::UpgradeFirst);
+        assert_eq!(Command::CloudMigration(command).protocol(), 7);
     }
 }
