@@ -13,8 +13,8 @@ use anyhow::{Context, Result, bail};
 use clap::{Args, Parser, Subcommand};
 use lab::InjectedBug;
 use novacron_chaos_tests::{
-    CostTest, Plan, RentingPlan, SimulationPlan, Soak, Summary, check_file, is_detected,
-    is_possible, rent, run, simulate,
+    CostTest, Everything, Plan, RentingPlan, SimulationPlan, Soak, Summary, check_file,
+    is_detected, is_possible, rent, run, simulate,
 };
 
 /// Runs clusters of real processes under faults, and checks their invariants.
@@ -42,6 +42,8 @@ enum Command {
     Rent(RentArgs),
     #[command(flatten)]
     Costs(CostTest),
+    /// Run two sites and a witness with every feature, under every call and faults.
+    Everything(Everything),
     /// Simulate clusters deterministically, one for each seed.
     Simulate(Simulate),
     /// Repeat runs up to a total time under faults. Resumes an interrupted series.
@@ -213,6 +215,7 @@ async fn execute(command: Command) -> Result<ExitCode> {
         }
         Command::Rent(renting) => run_renting(renting).await,
         Command::Costs(test) => test.run(programs()?, &|line| println!("{line}")).await,
+        Command::Everything(test) => test.run(programs()?, &|line| println!("{line}")).await,
         Command::Simulate(args) if args.inside => simulate_all(&args),
         Command::Simulate(args) => simulate_in_child(&args),
         Command::Soak(soaking) => soak(soaking).await,

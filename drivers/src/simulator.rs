@@ -23,7 +23,9 @@ mod world;
 
 pub use faults::{Call, Faults};
 pub use link::{ByteStream, PeerConnector, receive_guest};
-pub use record::{Execution, Record, StateDirectories, lose_power, records};
+pub use record::{
+    DiskRole, Execution, Record, StateDirectories, StoredDisks, lose_power, records, stored_disks,
+};
 pub use workload::{Rates, Workload};
 
 use std::{
@@ -137,7 +139,7 @@ impl Simulator {
     ) -> io::Result<Simulator> {
         let LoadedState { records, domains, retained, fences, guard_lease, orphans } =
             Records::open(directories)?;
-        let replicas = records.read_replicas()?;
+        let (replicas, vm_deadlines) = (records.read_replicas()?, records.read_vm_deadlines()?);
         let records = Some(records);
         // An external guard admits no guest before it has received a lease.
         let guard_lease =
@@ -148,6 +150,7 @@ impl Simulator {
             retained,
             fences,
             guard_lease,
+            vm_deadlines,
             orphans,
             records,
             ..HostState::default()

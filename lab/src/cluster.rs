@@ -183,8 +183,9 @@ impl Cluster {
         let has_watchdog = real && self.options.fencing == Fencing::Watchdogs;
         let host_process = (hosts == Hosts::Processes)
             .then(|| HostProcess::new(&directory, &programs, Network::address(number)));
+        let can_reboot = real || (host_process.is_some() && self.options.fencing != Fencing::None);
         let mut node = Node {
-            boot_id: real.then(|| BootId::create(&directory)).transpose()?,
+            boot_id: can_reboot.then(|| BootId::create(&directory)).transpose()?,
             has_slow_clock: self.options.slow_clock_host == Some(number),
             has_guard: real && self.options.fencing != Fencing::None,
             watchdog: has_watchdog.then(|| Watchdog::create(&directory)).transpose()?,
@@ -208,7 +209,7 @@ impl Cluster {
         };
         node.create_data()?;
         node.start_guard()?;
-        node.start_net(real && self.options.networks)?;
+        node.start_net(self.options.networks && !extra_node)?;
         let driver =
             real_too.then(|| hypervisor::write_driver_wrapper(&node.directory, &node.programs));
         let driver = driver.transpose()?;

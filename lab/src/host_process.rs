@@ -11,6 +11,8 @@ use drivers::simulator;
 
 /// The port for incoming migrations.
 const MIGRATION_PORT: u16 = 7300;
+/// The name and directory of the pool that all simulated hosts see. The directory is not used.
+const POOL: (&str, &str) = ("simulated", "/nonexistent");
 
 pub(crate) struct HostProcess {
     program: PathBuf,
@@ -19,6 +21,8 @@ pub(crate) struct HostProcess {
     durable: PathBuf,
     migration_address: SocketAddr,
     guard: PathBuf,
+    /// The socket of the host's `novacron-net`, if it has one.
+    pub(crate) network_socket: Option<PathBuf>,
     /// The driver that the lab started. The node starts any later ones.
     process: Option<Child>,
 }
@@ -35,20 +39,24 @@ impl HostProcess {
             durable: directory.join("data/fences"),
             migration_address: (address, MIGRATION_PORT).into(),
             guard: crate::guard::socket(directory),
+            network_socket: None,
             process: None,
         }
     }
 
     /// Returns the host's settings for cluster.toml.
     pub(crate) fn config_text(&self) -> String {
+        let ((pool, directory), net) = (POOL, self.network_socket.as_ref());
+        let net = net.map(|socket| format!("network_socket = \"{}\"\n", socket.display()));
         format!(
             "driver = \"libvirt\"\nprogram = \"{}\"\nstate_directory = \"{}\"\nuri = \"{}\"\n\
-             migration_uri = \"{}\"\nguard = \"{}\"\n",
+             migration_uri = \"{}\"\nguard = \"{}\"\npools = {{ {pool} = \"{directory}\" }}\n{}",
             self.program.display(),
             self.state.display(),
             self.uri(),
             self.migration_uri(),
             self.guard.display(),
+            net.unwrap_or_default(),
         )
     }
 
@@ -70,7 +78,11 @@ impl HostProcess {
         command.arg("--state").arg(&self.state);
         command.args(["--uri", &self.uri(), "--virt-type", "kvm"]);
         command.args(["--migration-uri", &self.migration_uri()]);
+        command.arg("--pool").arg(format!("{}={}", POOL.0, POOL.1));
         command.arg("--guard").arg(&self.guard);
+        if let Some(socket) = &self.network_socket {
+            command.arg("--network-socket").arg(socket);
+        }
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         if let Some(mut previous) = self.process.take() {
             // The previous driver has exited or is exiting, or no new one would be needed.

@@ -111,6 +111,12 @@ impl Node {
         command.envs(self.wall_clock.iter().flat_map(WallClock::environment));
         // If this process has a moved clock too, a killed node must not hold libfaketime's lock for both.
         command.env_remove("FAKETIME_SHARED");
+        if self.previous_binary.is_some() {
+            // It may have no `novacron-backup` beside it.
+            let mut path = crate::programs::path();
+            path.extend([OsStr::new(":"), self.programs.as_os_str()]);
+            command.env("PATH", path);
+        }
         command.env("NOVACRON_TEST_PANICS", self.panic_trigger());
         command.env("NOVACRON_TEST_UNWANTED_S", UNWANTED_MACHINE_GRACE_S);
         command.env("NOVACRON_TEST_REFUSED_S", REFUSED_CREDENTIALS_GRACE_S);
@@ -155,7 +161,10 @@ impl Node {
     /// Starts its host's first `novacron-net`, if the host has networks.
     pub(crate) fn start_net(&mut self, has_networks: bool) -> Result<()> {
         if let Some(netns) = self.netns.clone().filter(|_| has_networks) {
-            self.net = Some(NetProcess::start(&self.directory, &self.programs, netns)?);
+            let net = self.net.insert(NetProcess::start(&self.directory, &self.programs, netns)?);
+            if let Some(host_process) = &mut self.host_process {
+                host_process.network_socket = Some(net.socket());
+            }
         }
         Ok(())
     }

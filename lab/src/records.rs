@@ -6,7 +6,7 @@ pub(crate) mod ledger;
 use std::path::PathBuf;
 
 use anyhow::Result;
-use drivers::simulator::{self, Execution};
+use drivers::simulator::{self, Execution, StoredDisks};
 
 use crate::node::Node;
 use execution_history::ExecutionHistory;
@@ -46,6 +46,18 @@ impl HostRecords {
             }
         }
         HostRecords { simulated, real }
+    }
+
+    /// Reads which disks the simulated hosts have.
+    ///
+    /// # Errors
+    /// If their records cannot be read.
+    pub fn stored_disks(&self) -> Result<Vec<StoredDisks>> {
+        let mut all = Vec::new();
+        for (_, state) in &self.simulated {
+            all.extend(simulator::stored_disks(state)?);
+        }
+        Ok(all)
     }
 
     /// Reads the records so far.

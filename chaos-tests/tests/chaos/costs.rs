@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-fn check(arguments: &[&str]) {
+pub fn check(arguments: &[&str]) {
     let test = std::env::current_exe().unwrap();
     let programs = test.ancestors().nth(2).unwrap();
     let mut command = Command::new(programs.join("chaos-tests"));

@@ -4,6 +4,7 @@
 
 mod busy_hosts;
 mod costs;
+mod everything;
 mod fixture;
 mod full_disk;
 mod general;

@@ -74,6 +74,12 @@ impl HostState {
         }
     }
 
+    fn persist_vm_deadlines(&self) {
+        if let Some(records) = &self.records {
+            abort_on_error(records.write_vm_deadlines(&self.vm_deadlines));
+        }
+    }
+
     /// Fails unless a guest may begin to run under this lease. Always succeeds on a host without a guard.
     pub(super) fn check_guard_allows(&self, lease: Fence) -> Result<(), DriverError> {
         match self.guard_lease {
@@ -130,6 +136,7 @@ impl Guard for Simulator {
             let deadline = state.vm_deadlines.entry(*vm).or_default();
             *deadline = until.max(*deadline);
         }
+        state.persist_vm_deadlines();
         Ok(())
     }
 
@@ -137,6 +144,7 @@ impl Guard for Simulator {
         let mut state = lock(&self.shared.state);
         state.enforce_deadline();
         state.vm_deadlines.retain(|vm, _| vms.contains(vm));
+        state.persist_vm_deadlines();
         Ok(())
     }
 

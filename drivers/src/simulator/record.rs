@@ -13,6 +13,7 @@ use std::{
 use ::guard::{InjectedBug, since_boot};
 use domain::{
     Fence,
+    disk::Layer,
     id::VmId,
     instance::{EndReason, ObservedState},
 };
@@ -97,11 +98,66 @@ pub fn records(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
     Ok(all)
 }
 
+/// Disks with data of one VM on a host.
+#[derive(Clone, Debug)]
+pub struct StoredDisks {
+    /// The VM's id.
+    pub vm: String,
+    /// The VM's name. Empty for a replica.
+    pub name: String,
+    /// The reason why the host has them.
+    pub role: DiskRole,
+    /// The layers of their snapshots and checkpoints. Empty for an orphan.
+    pub layers: Vec<Layer>,
+}
+
+/// The reason why a host has a VM's disks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DiskRole {
+    /// They belong to an instance.
+    Instance,
+    /// They are a replica.
+    Replica,
+    /// Their VM was deleted, and can be undeleted.
+    Retained,
+    /// They are the orphan with this id.
+    Orphan(String),
+}
+
+/// Reads from a host's volatile directory which disks it has. Disks that change their role meanwhile can be missing.
+///
+/// # Errors
+/// If the records cannot be read.
+pub fn stored_disks(volatile: &Path) -> io::Result<Vec<StoredDisks>> {
+    let retained: BTreeMap<VmId, Domain> = read_or_default(&volatile.join(RETAINED_FILE))?;
+    let instances = read_instances(volatile)?.into_iter();
+    let domains = instances
+        .filter_map(|(vm, record)| Some((vm, record.domain?, DiskRole::Instance)))
+        .chain(retained.into_iter().map(|(vm, domain)| (vm, domain, DiskRole::Retained)));
+    let mut all = Vec::new();
+    for (vm, domain, role) in domains.filter(|(_, domain, _)| domain.has_data()) {
+        let (vm, name) = (vm.to_string(), domain.name.to_string());
+        all.push(StoredDisks { vm, name, role, layers: domain.layers });
+    }
+    let replicas: StoredReplicas = read_or_default(&volatile.join(REPLICAS_FILE))?;
+    for (vm, replicas) in replicas {
+        let layers = replicas.into_values().flat_map(|replica| replica.layers).collect();
+        let (vm, name) = (vm.to_string(), String::new());
+        all.push(StoredDisks { vm, name, role: DiskRole::Replica, layers });
+    }
+    let orphans: BTreeMap<String, Orphan> = read_or_default(&volatile.join(ORPHANS_FILE))?;
+    for Orphan { id, vm, name, .. } in orphans.into_values() {
+        all.push(StoredDisks { vm, name, role: DiskRole::Orphan(id), layers: Vec::new() });
+    }
+    Ok(all)
+}
+
 const INSTANCES_DIR: &str = "bodies";
 const GUARD_LEASE_FILE: &str = "held.json";
 const ORPHANS_FILE: &str = "orphans.json";
 const REPLICAS_FILE: &str = "replicas.json";
 const RETAINED_FILE: &str = "retained.json";
+const VM_DEADLINES_FILE: &str = "deadlines.json";
 
 fn read_instances(volatile: &Path) -> io::Result<BTreeMap<VmId, Record>> {
     let mut all = BTreeMap::new();
@@ -243,6 +299,14 @@ impl Records {
         replace_file(&self.directories.volatile.join(RETAINED_FILE), &serde_json::to_vec(retained)?)
     }
 
+    pub(super) fn read_vm_deadlines(&self) -> io::Result<BTreeMap<VmId, Duration>> {
+        read_or_default(&self.directories.volatile.join(VM_DEADLINES_FILE))
+    }
+
+    pub(super) fn write_vm_deadlines(&self, all: &BTreeMap<VmId, Duration>) -> io::Result<()> {
+        replace_file(&self.directories.volatile.join(VM_DEADLINES_FILE), &serde_json::to_vec(all)?)
+    }
+
     pub(super) fn write_guard_lease(&self, guard_lease: Option<GuardLease>) -> io::Result<()> {
         replace_file(
             &self.directories.volatile.join(GUARD_LEASE_FILE),
@@ -258,7 +322,7 @@ fn replace_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
     std::fs::rename(temporary, path)
 }
 
-/// Simulates a power loss of a host whose driver is not running: its guests end, and its guard forgets the lease.
+/// Simulates a power loss of a host whose driver is not running: its guests end, and its guard forgets all deadlines.
 ///
 /// # Errors
 /// If the records cannot be read or written.
@@ -284,5 +348,6 @@ pub fn lose_power(volatile: &Path) -> io::Result<()> {
         let at = if domain.failover.is_enabled() { until } else { now };
         records.write_at(vm, Some(&domain), None, at)?;
     }
+    records.write_vm_deadlines(&BTreeMap::new())?;
     records.write_guard_lease(None)
 }

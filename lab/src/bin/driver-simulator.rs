@@ -6,7 +6,12 @@ use std::{net::SocketAddr, path::PathBuf, process::ExitCode, sync::Arc, time::Du
 
 use anyhow::{Context, Result};
 use clap::Parser;
-use domain::{Fence, host::Capacity, id::BootId};
+use domain::{
+    Fence,
+    host::Capacity,
+    id::{BootId, PoolId, VmId},
+    name::Name,
+};
 use drivers::{
     Guard, protocol,
     simulator::{Options, Simulator, StateDirectories},
@@ -41,9 +46,12 @@ struct Arguments {
     /// Ignored; other drivers use it.
     #[arg(long)]
     virt_type: Option<String>,
-    /// Ignored; other drivers use them.
+    /// `NAME=DIRECTORY`. All hosts see the same pool under a name, and the directory is not used.
     #[arg(long = "pool")]
     pools: Vec<String>,
+    /// With it the host has networks. Its guests have no devices to attach there.
+    #[arg(long, value_name = "PATH")]
+    network_socket: Option<PathBuf>,
 }
 
 /// The latency of a normal call, long enough to overlap with faults. A few calls are so slow that the calling node may
@@ -90,6 +98,9 @@ async fn run(arguments: Arguments) -> Result<()> {
         migration_ms: COPY_MS,
         address: Some(address.to_string()),
         guard_socket: Some(arguments.guard.clone()),
+        pools: arguments.pools.iter().map(|it| pool(it)).collect::<Result<_>>()?,
+        has_networks: arguments.network_socket.is_some(),
+        has_foreign_guest: true,
         // Enough for all the VMs that hours of a fault test leave behind.
         capacity: Capacity { cpu_millicores: 4_000_000, ..defaults.capacity },
         ..defaults
@@ -107,6 +118,17 @@ async fn run(arguments: Arguments) -> Result<()> {
         () = enforce_leases(&host) => {}
     }
     Ok(())
+}
+
+/// Parses `NAME=DIRECTORY`. The pool's id is derived from its name.
+fn pool(text: &str) -> Result<(Name, PoolId)> {
+    let (name, _) = text.split_once('=').context("--pool needs NAME=DIRECTORY")?;
+    let id = name.bytes().fold(0_u128, |id, byte| id.rotate_left(8) ^ u128::from(byte));
+    Ok((Name::new(name)?, uuid::Uuid::from_u128(id).to_string().parse()?))
+}
+
+fn vm_ids(vms: &[String]) -> Vec<VmId> {
+    vms.iter().filter_map(|vm| vm.parse().ok()).collect()
 }
 
 /// Ends guests whose lease has expired, as a guard does.
@@ -143,9 +165,15 @@ async fn respond(host: &Simulator, stream: UnixStream) -> std::io::Result<()> {
     let mut line = String::new();
     stream.read_line(&mut line).await?;
     let done = match line.trim_end().parse::<Request>() {
-        Ok(Request::Ready | Request::RetainLimits(_)) => Ok(String::new()),
-        // They would not survive a restart of this process.
-        Ok(Request::LimitVms(..)) => Err("this guard has no deadlines for VMs".to_owned()),
+        Ok(Request::Ready) => Ok(String::new()),
+        Ok(Request::RetainLimits(vms)) => {
+            let retained = host.retain_limits(&vm_ids(&vms)).await;
+            retained.map(|()| String::new()).map_err(|error| error.to_string())
+        }
+        Ok(Request::LimitVms(until, vms)) => {
+            let limited = host.limit_vms(until, &vm_ids(&vms)).await;
+            limited.map(|()| String::new()).map_err(|error| error.to_string())
+        }
         Ok(Request::Hold(warrant)) => {
             let held = host.renew(warrant).await;
             held.map(|level| level.as_str().to_owned()).map_err(|error| error.to_string())

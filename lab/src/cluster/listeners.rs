@@ -23,6 +23,17 @@ impl Cluster {
         self.network.as_ref().context("it has no network of its own")?.listen(port)
     }
 
+    /// Listens at this port of each host's loopback address.
+    ///
+    /// # Errors
+    /// If the cluster has no network of its own.
+    pub fn listen_on_all_hosts(&self, port: u16) -> Result<Vec<TcpListener>> {
+        let network = self.network.as_ref().context("it has no network of its own")?;
+        let listen =
+            |node| network.netns(node).open(move || TcpListener::bind(("127.0.0.1", port)));
+        (0..self.nodes.len()).map(listen).collect()
+    }
+
     /// Listens at a free port of a host's loopback address.
     ///
     /// # Errors

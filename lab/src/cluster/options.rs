@@ -17,7 +17,7 @@ pub struct ClusterOptions {
     pub storage: Storage,
     /// The log entries between two snapshots; `None` for the default of `storage`.
     pub snapshot_entries: Option<u64>,
-    /// How real hosts are fenced.
+    /// How real hosts are fenced. With any fencing, hosts in `Processes` can be rebooted as real ones can.
     pub fencing: Fencing,
     /// The bug to inject on purpose.
     pub bug: InjectedBug,
@@ -35,7 +35,7 @@ pub struct ClusterOptions {
     pub more_hosts: usize,
     /// Whether each node also has a real hypervisor (`r1`, `r2` …) beside its simulated host. These have no guards.
     pub with_hypervisors: bool,
-    /// Whether each real host runs `novacron-net`, and so has networks that span hosts.
+    /// Whether each host runs `novacron-net`, and so has networks that span hosts. Only for `Real` and `Processes`.
     pub networks: bool,
     /// The log level for JSON logs; `None` for text logs at `info`.
     pub json_log: Option<&'static str>,

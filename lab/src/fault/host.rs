@@ -4,7 +4,9 @@
 use anyhow::{Context, Result};
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::{cluster::Cluster, net_process::NetProcess, power, watchdog::Watchdog};
+use crate::{
+    cluster::Cluster, host_process::HostProcess, net_process::NetProcess, power, watchdog::Watchdog,
+};
 
 impl Cluster {
     /// Cuts the power of a node's host, which kills all its processes. Returns their number.
@@ -16,6 +18,7 @@ impl Cluster {
         let killed = power::cut(&host.directory)?;
         host.kill()?;
         host.kill_guard()?;
+        host.host_process.as_ref().map_or(Ok(()), HostProcess::lose_power)?;
         host.net.as_mut().map_or(Ok(()), NetProcess::lose_power)?;
         if let Some(watchdog) = &host.watchdog {
             watchdog.power_off();
