@@ -243,11 +243,11 @@ async fn guest_continues_from_its_replica_and_the_lost_numbers_are_rescued() {
     check_migration_and_deletion(&cluster, &id);
 }
 
-/// Runs a command in the guest once, and returns the checksums of its data disk and of its volume.
+/// Runs a command in the guest once, and returns the checksum of its data disk and its volume. The seed is between them.
 fn checksums(cluster: &Cluster, command: &str) -> String {
     let mark = fastrand::u32(..);
     let line = format!(
-        "test -b /dev/vdc && mkdir /m{mark} && {command} && sync && echo sum{mark}=$(cat /dev/vdb /dev/vdc | md5sum)\n"
+        "test -b /dev/vdd && mkdir /m{mark} && {command} && sync && echo sum{mark}=$(cat /dev/vdb /dev/vdd | md5sum)\n"
     );
     until(|| {
         type_at_console(cluster, "db", &line);
@@ -277,10 +277,10 @@ async fn volume_fails_over_and_the_old_host_gets_only_what_it_lacks() {
     await_output(&cluster, "vm logs db", "GUEST-UP");
     run(&cluster, "volume create data --size 8M");
     run(&cluster, "vm attach db data");
-    let replicated = checksums(&cluster, &format!("{} && {}", fill("vdb", 8), fill("vdc", 8)));
+    let replicated = checksums(&cluster, &format!("{} && {}", fill("vdb", 8), fill("vdd", 8)));
     await_replica(&cluster, |it| it.state == "ok");
     run(&cluster, "replica update db");
-    let lost = checksums(&cluster, &fill("vdc", 1));
+    let lost = checksums(&cluster, &fill("vdd", 1));
     let before = replicas(&cluster)[0].sent_bytes;
     cluster.power_off_host(0).unwrap();
 
