@@ -16,6 +16,7 @@ use super::{
 
 /// The time for each of the two goals.
 const TIMEOUT: Duration = Duration::from_secs(180);
+const FAIL_OVER: &str = r#"FailOverStandby {"sourceIsOff":true}"#;
 
 /// Starts all these VMs at the site. Then deletes its standbys, providers and projects.
 pub(super) async fn find(mut actor: Actor<'_>, site: &str, vms: &BTreeSet<String>) -> Result<()> {
@@ -73,6 +74,13 @@ async fn start_vms(
                 left.push(format!("VM {project}/{name} is {phase}: {message}"));
                 actor.set("vm", &name);
                 follow(actor, &message).await?;
+                // A copy of a VM that the other site ran waits for nothing. The manual has two ways to take it over.
+                if phase == "passive"
+                    && !message.contains('`')
+                    && actor.call(FAIL_OVER, false).await?.is_none()
+                {
+                    actor.call("ActivateVm", false).await?;
+                }
                 actor.call("StartVm &", false).await?;
             }
         }
