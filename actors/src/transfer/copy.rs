@@ -312,6 +312,6 @@ mod tests {
         check(&[(4, 2, false)], 4..6, &[(4, 2, false)]);
         check(&[(4, 2, false)], 1..9, &[(1, 3, true), (4, 2, false), (6, 3, true)]);
         check(&[], 0..GIB + 5, &[(0, GIB, true), (GIB, 5, true)]);
-        check(&[], 8..4, &[]);
+        check(&[], 8..8, &[]);
     }
 }

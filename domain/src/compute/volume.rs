@@ -26,7 +26,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Revision, State,
+    Feature, Revision, State,
     disk::{self, Copies, CopyLocation, DiskPlace, Layer},
     host::{Capacity, Host},
     id::{HostId, PoolId, VmId, VolumeId},
@@ -186,6 +186,11 @@ impl Resource for Volume {
 }
 
 impl State {
+    /// Whether a replica can have this volume: it is on a host, and is not being moved.
+    pub(crate) fn can_replicate_volume(&self, volume: &Volume) -> bool {
+        self.has(Feature::ReplicaVolumes) && volume.pool.is_none() && volume.copies.moving.is_none()
+    }
+
     /// The volume called `name` in `project`.
     #[must_use]
     pub fn volume_named(&self, project: &Name, name: &Name) -> Option<&Arc<Volume>> {

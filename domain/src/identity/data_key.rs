@@ -150,7 +150,7 @@ impl State {
         self.data_keys.get_max().map(|(_, key)| key)
     }
 
-    /// All secrets. Those that are sealed with an older key were discarded.
+    /// All secrets. A secret that is sealed with an older key was discarded.
     pub fn secrets(&self) -> impl Iterator<Item = (Owner<'_>, &Sealed)> {
         let providers = self.providers.values().map(|row| (Owner::Provider(row), &row.credentials));
         let issuers = self.issuers.values();

@@ -29,7 +29,7 @@ use crate::{
 };
 
 /// The name of a command, such as `vm.create`, from the stored names of its two enum variants.
-fn command_name(command: &Command) -> String {
+pub fn command_name(command: &Command) -> String {
     let bytes = encode(command);
     let (resource, rest) = split_variant(&bytes);
     kebab_name(resource, split_variant(rest).0)
@@ -127,15 +127,19 @@ fn variant_names(resource: Option<&str>) -> Vec<String> {
     known.split('`').skip(1).step_by(2).map(str::to_owned).collect()
 }
 
+/// The name of every kind of command.
+pub fn all_command_names() -> Vec<String> {
+    let of_resource = |resource: String| {
+        variant_names(Some(&resource)).into_iter().map(move |verb| kebab_name(&resource, &verb))
+    };
+    variant_names(None).into_iter().flat_map(of_resource).collect()
+}
+
 #[test]
 fn no_command_lacks_its_golden_bytes() {
     let golden: BTreeSet<String> = commands().iter().map(command_name).collect();
-    let mut missing = Vec::new();
-    for resource in variant_names(None) {
-        let all =
-            variant_names(Some(&resource)).into_iter().map(|verb| kebab_name(&resource, &verb));
-        missing.extend(all.filter(|name| !golden.contains(name)));
-    }
+    let mut missing = all_command_names();
+    missing.retain(|name| !golden.contains(name));
     assert!(missing.is_empty(), "add one of each to sample.rs: {missing:?}");
 }
 

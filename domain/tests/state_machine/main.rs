@@ -9,6 +9,7 @@ mod deletion_event;
 mod drafts;
 mod encoding;
 mod event_history;
+mod everything;
 mod fingerprints;
 mod history;
 mod identity;

@@ -39,6 +39,7 @@ mod newer;
 mod vm_changes;
 
 /// A seeded random number generator.
+#[derive(Clone)]
 pub struct Rng(pub u64);
 
 impl Rng {

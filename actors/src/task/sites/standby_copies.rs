@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use cloud::PeerError;
 use domain::{
-    State,
+    Feature, State,
     envelope::Command,
     id::VmId,
     remote::{Destination, Right},
@@ -79,10 +79,13 @@ fn due_vms<'a>(
     vms.filter_map(on_host).collect()
 }
 
+/// Under protocol 6 the leader may be of the previous release, which leaves all questions to the VM's node.
 fn is_due(state: &State, vm: &Vm) -> bool {
-    !vm.deleting
-        && vm.replication().is_some_and(|it| it.sending.is_some())
-        && !state.awaits_standby(vm)
+    let is_due = match state.awaits_standby(vm) {
+        true => !state.has(Feature::Takeovers),
+        false => vm.replication().is_some_and(|it| it.sending.is_some()),
+    };
+    is_due && !vm.deleting
 }
 
 struct Job {
@@ -145,10 +148,18 @@ impl Job {
     ) -> Result<Step, PeerError> {
         let peer = &self.peers.connect(&*self.clouds, state, to).await?;
         let there = peer.vm(vm.id).await?;
-        // The leader acts on any other right.
-        let is_owner = state.right_to_run(vm, to, there.as_ref()) == Right::Kept;
-        let sending = vm.replication().and_then(|it| it.sending).filter(|_| is_owner);
-        let Some(checkpoint) = sending else { return Ok(Step::Waiting) };
+        match (state.right_to_run(vm, to, there.as_ref()), &there) {
+            (Right::Kept, _) => {}
+            (Right::Lost, Some(there)) if !state.has(Feature::Takeovers) => {
+                remote::yield_to(&self.store, state, vm, to, there.clone()).await;
+                return Ok(Step::Advanced);
+            }
+            // The leader follows the response to its next plan.
+            (Right::Lost | Right::Returned | Right::Disputed(_), _) => return Ok(Step::Waiting),
+        }
+        let sending =
+            vm.replication().and_then(|it| it.sending).filter(|_| !state.awaits_standby(vm));
+        let Some(checkpoint) = sending else { return Ok(Step::Report(CopyReport::Confirmed)) };
         if state.providers.get(&to.provider).is_some_and(|it| it.is_on_hold(state)) {
             return Err(PeerError::Transient(
                 "it is on hold; see `novacron provider confirm`".to_owned(),

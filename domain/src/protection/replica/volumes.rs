@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Checkpoint, Replica};
 use crate::{
-    Draft, Feature, Revision, State,
+    Draft, Revision, State,
     disk::{CopyLocation, DiskPlace, Layer},
     id::{HostId, VmId, VolumeId},
     name::Name,
@@ -110,11 +110,6 @@ impl Replica {
 }
 
 impl State {
-    /// Whether a replica can have this volume: it is on a host, and is not being moved.
-    pub(crate) fn can_replicate_volume(&self, volume: &Volume) -> bool {
-        self.has(Feature::ReplicaVolumes) && volume.pool.is_none() && volume.copies.moving.is_none()
-    }
-
     /// The volumes that the VM's replica should have.
     pub fn replicated_volumes(&self, vm: VmId) -> impl Iterator<Item = &Arc<Volume>> {
         let stays = |row: &Volume| row.attached.is_some_and(|it| it.detach_change.is_none());
