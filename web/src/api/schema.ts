@@ -718,6 +718,19 @@ export interface components {
             vmBefore?: components["schemas"]["Vm"];
         };
         CheckGuestAccessResponse: Record<string, never>;
+        CheckTermsRequest: {
+            project?: string;
+            /** @description By the VM's id: its term in the caller's cluster, where it is active. At most 1,000. */
+            terms?: {
+                [key: string]: string;
+            };
+        };
+        CheckTermsResponse: {
+            /** @description By id: the VMs that are active here too, or were taken over here in a later term. */
+            vms?: {
+                [key: string]: components["schemas"]["IncomingVm"];
+            };
+        };
         /** @description The options of a migration to or from a cloud. */
         CloudOptions: {
             /** @description The earliest time for the cut-over, RFC 3339, within 7 days; empty for as soon as the disk is copied. */
@@ -1280,6 +1293,8 @@ export interface components {
         DataKey: {
             /** @description When it was created, RFC 3339. */
             createdAt?: string;
+            /** @description The owners of secrets that were discarded and must be entered again, such as `store nas`. */
+            discarded?: string[];
             /**
              * Format: uint32
              * @description Secrets that are encrypted with it.
@@ -1306,6 +1321,8 @@ export interface components {
             expiresInSeconds?: string;
             /** @description The id that the VM had, and gets again. */
             id?: string;
+            /** @description Why a place with its disks or backups no longer meets its rules for countries or agreements; empty if all do. */
+            misplacement?: string;
             name?: string;
             /** @description Whether it stays until a user purges it, because the cluster was restored or recovered after its deletion. Then expires_in_seconds is 0. */
             onHold?: boolean;
@@ -1588,7 +1605,7 @@ export interface components {
             bridges?: string[];
             /** @description Whether its driver reports its bridges. If not, placement assumes that it has every bridge. */
             bridgesKnown?: boolean;
-            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks or replicas. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks. */
+            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas or replica_volumes. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes. */
             capabilities?: string[];
             /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
             cpu?: string;
@@ -1813,8 +1830,10 @@ export interface components {
             /** Format: uint64 */
             sizeBytes?: string;
         };
-        /** @description A VM, as the source of its migration needs to know it. */
+        /** @description A VM, as the source of its migration or standby needs to know it. */
         IncomingVm: {
+            /** @description The id of the cluster that runs it, if it is passive and that is known. */
+            activeIn?: string;
             /**
              * Format: uint64
              * @description The fence for these blocks. If it changes, all blocks of the snapshot must be written again.
@@ -1824,7 +1843,7 @@ export interface components {
             idle?: boolean;
             /** @description Why it is not in its desired state, if that is known. */
             message?: string;
-            /** @description The VM's phase. It is active in this cluster unless that is `passive`. */
+            /** @description The VM's phase. It is active in this cluster unless that is `passive` or `deleting`. A VM that was deleted after a takeover stays `deleting`. */
             phase: string;
             /** @description The id of the snapshot whose blocks it accepts now; empty if it accepts none. */
             receiving?: string;
@@ -2392,6 +2411,8 @@ export interface components {
              * @description The price of sending the whole disk once, millionths of the cluster's currency.
              */
             egressMicros?: string;
+            /** @description The firmware of the rented machine: bios or uefi. Empty if the provider does not tell it. */
+            firmware?: string;
             machine?: string;
             /**
              * Format: uint64
@@ -2653,6 +2674,11 @@ export interface components {
             spotPriceMicrosPerHour?: string;
             /** Format: uint32 */
             vcpus?: number;
+        };
+        /** @description Regions of a provider. Those of another cluster are its projects. */
+        OfferedRegions: {
+            /** @description Empty: all regions of a cloud. In another cluster: the provider's only project, or else the one with the same name. */
+            names?: string[];
         };
         /** @description The resources that the credentials of a project may use for VMs, besides `nat` and the disks of hosts. Credentials for the whole cluster may use everything. */
         Offers: {
@@ -3271,6 +3297,8 @@ export interface components {
             priceMaxMicrosPerHour?: string;
             /** @description The provider's name. */
             provider?: string;
+            /** @description The regions to which the offer is limited. In a request, absent keeps those that the offer has. */
+            regions?: components["schemas"]["OfferedRegions"];
             /**
              * Format: uint64
              * @description The most that the machine of one VM may cost, millionths of the cluster's currency per hour.
@@ -3708,6 +3736,8 @@ export interface components {
             /** @description JSON, so that a field from a later release is refused by its name. */
             order?: string;
             project?: string;
+            /** @description Only for an offer: this cluster's name for the image of the VM's last rebuild. Older releases ignore it. */
+            rebuiltFrom?: string;
             /**
              * Format: uint64
              * @description The number of the transfer between clusters. An order with a lower one than the last is refused.
@@ -4029,6 +4059,8 @@ export interface components {
              * @enum {string}
              */
             state: "ok" | "overdue" | "degraded" | "failing" | "rehearsal" | "failover" | "switchover";
+            /** @description Something that it uses, although it is not offered to the project, such as `muc/blue` or `bridge br0`; can be empty. */
+            unoffered?: string;
         };
         /** @description The copy of a VM at the standby site. */
         StandbyCopy: {
@@ -4730,7 +4762,7 @@ export interface components {
             membership?: components["schemas"]["VmMembership"];
             /** @description Why it is not in its desired state: why no host can take it, or the error from its host. */
             message?: string;
-            /** @description Why its host, or a pool with its data, no longer meets its rules for countries, agreements or round trips; empty if they do. The VM stays where it is. */
+            /** @description Why its host, or a place with a copy of its disks, no longer meets its rules for countries, agreements or round trips; empty if they do. The VM stays where it is. */
             misplacement?: string;
             /** @description Unique in the project. */
             name: string;
@@ -5347,6 +5379,8 @@ export type CancelStandbyRequest = components['schemas']['CancelStandbyRequest']
 export type CapacityForecast = components['schemas']['CapacityForecast'];
 export type Change = components['schemas']['Change'];
 export type CheckGuestAccessResponse = components['schemas']['CheckGuestAccessResponse'];
+export type CheckTermsRequest = components['schemas']['CheckTermsRequest'];
+export type CheckTermsResponse = components['schemas']['CheckTermsResponse'];
 export type CloudOptions = components['schemas']['CloudOptions'];
 export type Cluster = components['schemas']['Cluster'];
 export type Commitment = components['schemas']['Commitment'];
@@ -5494,6 +5528,7 @@ export type Nic = components['schemas']['Nic'];
 export type NicAddress = components['schemas']['NicAddress'];
 export type Node = components['schemas']['Node'];
 export type Offer = components['schemas']['Offer'];
+export type OfferedRegions = components['schemas']['OfferedRegions'];
 export type Offers = components['schemas']['Offers'];
 export type Operation = components['schemas']['Operation'];
 export type OperationStep = components['schemas']['OperationStep'];
