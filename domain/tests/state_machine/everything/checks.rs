@@ -52,6 +52,8 @@ const CAUSED_BY_USERS: &[&str] = &[
     "is not offered",
     "start or reboot it",
     "undelete it, or purge it",
+    // Only its diverged snapshot keeps such a VM. A later `--until` gives it a copy.
+    "spec.until: has passed",
 ];
 
 fn takeovers(term: Term) -> u64 {

@@ -62,7 +62,6 @@ const EXCEPTIONS: &str = "
     compute/rental/choice           advice         a machine under a commitment is preferred
     compute/rental/choice           cost           a machine must fit the budgets
     compute/snapshot/automatic      backup_policy  a policy says which snapshots are taken and kept
-    compute/snapshot/decide         remote         a passive copy may delete its diverged snapshots
     compute/vm                      network        a stored field's type
     compute/vm                      remote         a stored field's type
     compute/vm                      restore        a stored field's type

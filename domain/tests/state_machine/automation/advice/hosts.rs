@@ -1,6 +1,7 @@
 //! Advice about hosts: relief for busy ones, room for large VMs, and sleep.
 
 use novacron_domain::{
+    cluster::PROTOCOL_VERSION,
     cost::{CostCommand, HostPricePatch},
     host::{HostCommand, PowerCommand, Wakeability},
     principal::Principal,
@@ -134,7 +135,7 @@ fn power(fleet: &mut Fleet, command: PowerCommand) {
 /// Host 4 has VM 1, and draws power for 0.10/h. Advice 1 lets it sleep.
 fn with_sleep_advice() -> Fleet {
     let mut fleet = Fleet::new();
-    let node = crate::protocol::join_node(&mut fleet.world, 2, 6).unwrap();
+    let node = crate::protocol::join_node(&mut fleet.world, 2, PROTOCOL_VERSION).unwrap();
     fleet.world.apply(Principal::Node(node), None, grant(4)).reply.unwrap();
     power(&mut fleet, PowerCommand::OffProgram(true));
     power(&mut fleet, PowerCommand::Wakeability(Wakeability::Wakeable));

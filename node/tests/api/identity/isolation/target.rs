@@ -42,7 +42,7 @@ impl Target {
         match field.name() {
             "project" | "from_project" => text(self.project),
             "vm" => text(vm),
-            "image" => text(image),
+            "image" | "rebuilt_from" => text(image),
             "operation" => text(operation),
             "credential" => text(credential),
             "name" | "lock" | "rule" | "volume" | "snapshot" | "alert_rule"
