@@ -109,7 +109,7 @@ async fn vm_migrates_to_another_cluster_and_back() {
         (PHASE, 0, "web,passive"),
         ("vm get web -p shop", 0, "it is active in cluster muc, and this copy is kept until"),
         ("vm start web -p shop", 1, "is a passive copy"),
-        ("vm activate web -p shop", 1, "cluster muc has taken over VM web"),
+        ("vm activate web -p shop", 1, "cluster muc has VM web"),
     ]);
     muc.shell.check(&[
         (PHASE, 0, "web,running"),
@@ -150,8 +150,10 @@ async fn interrupted_migration_continues_or_is_rolled_back() {
     let (mut ber, mut muc) = sites(1).await;
     ber.create_busy_vm();
     let operation = ber.begin_slow_migration().await;
-    muc.shell
-        .check(&[(PHASE, 0, "web,passive"), ("vm activate web -p shop", 1, "have not arrived")]);
+    muc.shell.check(&[
+        (PHASE, 0, "web,passive"),
+        ("vm activate web -p shop", 1, "cluster ber has VM web"),
+    ]);
     ber.shell.check(&[
         ("vm delete web -p shop", 1, "is migrating between clusters"),
         (&format!("operation cancel {operation}"), 0, ""),
