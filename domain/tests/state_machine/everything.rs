@@ -65,7 +65,7 @@ struct Guest {
 #[derive(Clone)]
 struct Site {
     state: State,
-    /// Its last `cluster backup`.
+    /// The state in the last `cluster backup`.
     saved: Option<State>,
     is_off: bool,
     /// Without a quorum its guests continue, and its nodes renew site leases.
@@ -92,8 +92,9 @@ struct Walk {
     is_careful: bool,
     /// The VMs about which a user has confirmed what NovaCron could not know. They may run twice for a while.
     trusted: BTreeSet<VmId>,
-    /// Each VM's highest term in any cluster, and the steps for which it has run twice over a working link.
+    /// Each VM's highest term in any cluster.
     terms: BTreeMap<VmId, Term>,
+    /// For how many steps each VM has run twice, although the link works.
     steps_twice: BTreeMap<VmId, u32>,
     /// By kind of command: `Ok` once one was accepted, else the last refusal.
     kinds: BTreeMap<String, Result<(), String>>,
@@ -159,7 +160,7 @@ impl Walk {
         let _ = self.send(at, command);
     }
 
-    /// Lets 5 s pass. Each piece of work takes up to `passes` steps.
+    /// Advances the clock by 5 s. Each piece of work takes up to `passes` steps.
     fn step(&mut self, passes: usize) {
         self.now_ms += STEP_MS;
         (0..2).for_each(|at| self.enforce_site_lease(at));

@@ -316,7 +316,7 @@ impl Walk {
         self.try_send(at, command);
     }
 
-    /// On a copy of the walk, one site restarts and never hears from the others again. Its users follow the remedies.
+    /// On a copy of the walk, one site restarts and never reaches the others again. Its users follow the remedies.
     pub(super) fn check_way_out(&mut self) {
         let (at, mut walk) = (self.rng.below(2), self.clone());
         (0..3).for_each(|at| walk.power_off(at));
