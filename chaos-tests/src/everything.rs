@@ -160,7 +160,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Tells a lane's stories one at a time, in shuffled rounds.
+    /// Runs a lane's stories one at a time, in shuffled rounds.
     async fn lane(&self, mut actor: Actor<'_>, stories: &[Story], end: Duration) -> Result<()> {
         let is_needed = |story: &&Story| {
             let accepted = self.accepted.borrow();

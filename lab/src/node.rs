@@ -112,7 +112,7 @@ impl Node {
         // If this process has a moved clock too, a killed node must not hold libfaketime's lock for both.
         command.env_remove("FAKETIME_SHARED");
         if self.previous_binary.is_some() {
-            // It may have no `novacron-backup` beside it.
+            // `scripts/previous` does not build `novacron-backup`.
             let mut path = crate::programs::path();
             path.extend([OsStr::new(":"), self.programs.as_os_str()]);
             command.env("PATH", path);

@@ -82,7 +82,7 @@ pub(super) enum Reply {
         reason: String,
         message: String,
     },
-    /// The call may have taken effect.
+    /// It is unknown whether the call has taken effect.
     Unknown(String),
 }
 

@@ -207,8 +207,8 @@ async fn forward(mut from: TcpStream, target: String) -> std::io::Result<(u64, u
     tokio::io::copy_bidirectional(&mut from, &mut to).await
 }
 
-/// Starts an identity provider that signs nobody in, and returns its address. One document is both its configuration
-/// and its keys.
+/// Starts an identity provider without users, and returns its address. One document is both its configuration and its
+/// keys.
 async fn serve_issuer() -> Result<String> {
     let url = format!("http://127.0.0.1:{ISSUER_PORT}");
     let document = json!({"issuer": url, "authorization_endpoint": url, "token_endpoint": url,

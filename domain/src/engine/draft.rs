@@ -98,8 +98,8 @@ impl Draft {
         &self.principal
     }
 
-    /// Gives the rest of the command only the offers and shares of its project. Another cluster sends it for users
-    /// who may have fewer rights than its credential.
+    /// Limits the rest of the command to the offers and shares of its project. The credential of another cluster can
+    /// have more rights than the users for whom it acts.
     pub(crate) const fn restrict_to_project(&mut self) {
         self.is_restricted = self.state.has(Feature::PeerRights);
     }

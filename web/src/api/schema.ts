@@ -2411,7 +2411,7 @@ export interface components {
              * @description The price of sending the whole disk once, millionths of the cluster's currency.
              */
             egressMicros?: string;
-            /** @description The firmware of the rented machine: bios or uefi. Empty if the provider does not tell it. */
+            /** @description The firmware of the rented machine: bios or uefi. Empty if the provider does not report it. */
             firmware?: string;
             machine?: string;
             /**
@@ -2675,7 +2675,7 @@ export interface components {
             /** Format: uint32 */
             vcpus?: number;
         };
-        /** @description Regions of a provider. Those of another cluster are its projects. */
+        /** @description Regions of a provider. The regions of another cluster are its projects. */
         OfferedRegions: {
             /** @description Empty: all regions of a cloud. In another cluster: the provider's only project, or else the one with the same name. */
             names?: string[];

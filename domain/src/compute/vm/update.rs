@@ -166,7 +166,7 @@ fn check_failover_mode(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Reje
              replica's host if that is gone too".to_owned()
         }
         (Failover::Restart, None) if state.would_replicate(&vm.project, spec) && unreplicated().next().is_some() => {
-            "it has volumes, which are not replicated; detach them, or move its disks to a pool".to_owned()
+            "it has volumes that are not replicated; detach them, or move its disks to a pool".to_owned()
         }
         (Failover::Rebuild, None) if vm.origin.is_some() => {
             "it is a clone, and its image does not have its data".to_owned()

@@ -36,7 +36,7 @@ pub struct ReplicaVolume {
 pub struct VolumeCopy {
     /// The host.
     pub host: HostId,
-    /// The volume. It may have been deleted.
+    /// The volume's id. Its row is missing if it was deleted.
     pub volume: VolumeId,
     /// The copy number.
     pub copy: u64,

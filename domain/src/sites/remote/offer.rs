@@ -240,7 +240,8 @@ fn update_volumes(draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<(), Rejec
     for offered in &offer.volumes {
         match draft.state().volumes.get(&offered.id) {
             None => {
-                let volume = VolumeManifest { delete_with_vm: true, ..offered.clone() };
+                let pool = pool_for(draft.state(), vm, offer, offered);
+                let volume = VolumeManifest { pool, delete_with_vm: true, ..offered.clone() };
                 restore::create_volume(draft, vm, volume, false)?;
             }
             Some(row) if row.deleting => return Err(busy(vm)),
@@ -257,6 +258,15 @@ fn update_volumes(draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<(), Rejec
         }
     }
     Ok(())
+}
+
+/// The pool of a copy's new volume. The copy's disks stay where they are when the source moves its own, and a VM fails
+/// over only if all its disks are in pools, or none is.
+fn pool_for(state: &State, vm: &Vm, offer: &Offer, volume: &VolumeManifest) -> Option<Name> {
+    if !offer.spec.failover.is_enabled() || !state.has(Feature::References) {
+        return volume.pool.clone();
+    }
+    vm.spec.pool.as_ref().map(|own| volume.pool.as_ref().unwrap_or(own).clone())
 }
 
 /// Deletes the snapshots that the source no longer has. The newest checkpoint stays, since a failover needs it.

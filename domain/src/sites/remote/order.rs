@@ -158,6 +158,8 @@ impl State {
         };
         let pool = pool_there(&vm.spec.pool);
         let mut spec = VmSpec { image, pool, host: None, rent: None, ..VmSpec::clone(&vm.spec) };
+        // The other cluster would refuse the VM, which something keeps here beyond its end.
+        spec.until_wall_ms.take_if(|until| *until <= self.last_wall_ms && !vm.is_in_transit());
         for nic in &mut spec.nics {
             if let Some((_, there)) = to.networks.iter().find(|(here, _)| *here == nic.network) {
                 nic.network = there.clone();

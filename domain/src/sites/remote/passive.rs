@@ -220,6 +220,9 @@ pub(super) fn yield_to(
         remote.term = remote.term.max(term.takeover());
         (remote.outgoing, remote.replication) = (None, None);
     });
+    // A restored cluster may still have it in a VM group, which would replace it, and refuse its updates.
+    let group = vm.group.clone().filter(|_| !draft.state().has(Feature::Takeovers));
+    let vm = Vm { group, ..vm };
     draft.put(vm.clone());
     let state = draft.state();
     let shared = state.shared_snapshots(&vm);

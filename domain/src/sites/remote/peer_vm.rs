@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Destination, Standing, Term};
+use super::{CLUSTER_KIND, Destination, Standing, Term};
 use crate::{
     Draft, Feature, Fence, Revision, State,
     id::{ClusterId, Digest, ProviderId, VmId},
@@ -171,6 +171,10 @@ impl State {
     /// The other clusters that may run a passive copy's VM, each as a provider and its project.
     #[must_use]
     pub fn possible_sites(&self, vm: &Vm) -> Vec<(ProviderId, Name)> {
+        // A migration's offer names its source only by a name, which several clusters may have.
+        if vm.incoming().is_some_and(|it| !it.is_standby) {
+            return self.projects_of_other_clusters();
+        }
         let row = self.standbys.get(&vm.project);
         let outbound = row.and_then(|it| it.outbound.as_ref());
         let targets = vm.outgoing().map(|it| &it.to).into_iter().chain(outbound.map(|it| &it.to));
@@ -183,6 +187,12 @@ impl State {
         sites.dedup();
         sites.retain(|_| vm.passive().is_some() && vm.cloud_role().is_none());
         sites
+    }
+
+    fn projects_of_other_clusters(&self) -> Vec<(ProviderId, Name)> {
+        let clusters = self.providers.values().filter(|it| it.kind.as_str() == CLUSTER_KIND);
+        let zones = clusters.flat_map(|it| self.zones_of(it.id).filter_map(|host| host.zone()));
+        zones.filter_map(|zone| Some((zone.provider, zone.region.parse().ok()?))).collect()
     }
 
     /// Whether the response of another cluster forbids a user to activate a passive copy.

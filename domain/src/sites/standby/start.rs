@@ -21,17 +21,21 @@ const SILENCE_MS: u64 = 15_000;
 impl Standby {
     /// Refuses until the last run has ended, and its VMs are back on their networks.
     pub(super) fn ensure_no_run(&self, state: &State) -> Result<(), Rejected> {
-        let is_isolated =
-            || state.vms_in(&self.project).any(|vm| vm.isolation().is_some() && !vm.deleting);
-        let Some(run) = self.runs.last().filter(|run| run.took_ms.is_none() || is_isolated())
-        else {
-            return Ok(());
+        let project = &self.project;
+        let isolated = state.vms_in(project).find(|vm| vm.isolation().is_some() && !vm.deleting);
+        let message = match (self.current_run(), isolated) {
+            (Some(run), _) => {
+                format!(
+                    "the {} of project {project} has not ended; wait for that",
+                    run.kind.as_str()
+                )
+            }
+            (None, Some(vm)) if !self.runs.is_empty() => format!(
+                "VM {} is still leaving a rehearsal; wait until its host has reset it, or delete it",
+                vm.name
+            ),
+            (None, _) => return Ok(()),
         };
-        let message = format!(
-            "the {} of project {} has not ended; wait for that",
-            run.kind.as_str(),
-            self.project
-        );
         Err(Rejected::new(Reason::VmBusy, message))
     }
 

@@ -52,8 +52,6 @@ const CAUSED_BY_USERS: &[&str] = &[
     "is not offered",
     "start or reboot it",
     "undelete it, or purge it",
-    // Only its diverged snapshot keeps such a VM. A later `--until` gives it a copy.
-    "spec.until: has passed",
 ];
 
 fn takeovers(term: Term) -> u64 {
@@ -275,7 +273,9 @@ impl Walk {
         for copy in copies.unwrap_or_default() {
             let vm = state.vm_named(&project(), &copy.name).unwrap();
             let is_explained = |it: &String| {
-                has_rival(&state, vm, &other)
+                // A VM that no host takes has no disks yet.
+                state.instance_of(vm.id).is_none()
+                    || has_rival(&state, vm, &other)
                     || CAUSED_BY_USERS.iter().any(|cause| it.contains(cause))
             };
             if let Some(fault) = copy.fault().filter(|it| !is_explained(it)) {
@@ -354,21 +354,22 @@ impl Walk {
             .standbys
             .get(&project())
             .map(|_| Command::Standby(StandbyCommand::Delete(project())));
-        let copies = state.vms.values().filter(|vm| vm.passive().is_some() && !vm.deleting);
-        let copies = copies.map(|vm| {
-            Command::Vm(VmCommand::Delete {
-                vm: vm.id,
-                etag: None,
-                operation: self.new_id(),
-                now: true,
-            })
-        });
-        let copies: Vec<_> = copies.collect();
+        let mut delete = |is_chosen: fn(&Vm) -> bool| {
+            let vms = state.vms.values().filter(|vm| is_chosen(vm) && !vm.deleting);
+            let commands = vms.map(|vm| {
+                let (vm, operation) = (vm.id, self.new_id());
+                Command::Vm(VmCommand::Delete { vm, etag: None, operation, now: true })
+            });
+            commands.collect::<Vec<_>>()
+        };
+        // The refusal of `standby delete` names this remedy.
+        let isolated = delete(|vm| vm.isolation().is_some());
+        let copies = delete(|vm| vm.passive().is_some() && vm.isolation().is_none());
         let peers = state.providers.values().filter(|it| it.kind == name("novacron"));
         let peers = peers.map(|it| {
             Command::Provider(ProviderCommand::Delete { provider: it.id, abandon: true })
         });
-        for command in standby.into_iter().chain(copies).chain(peers) {
+        for command in isolated.into_iter().chain(standby).chain(copies).chain(peers) {
             self.send(at, command).map_err(|refusal| refusal.message)?;
         }
         Ok(())

@@ -2,7 +2,7 @@
 
 use novacron_domain::{
     disk::Layer,
-    image::ImageCommand,
+    image::{Image, ImageCommand},
     lock::LockCommand,
     remote::{Offer, Order, Outgoing, PeerVm, RemoteCommand, Right, SourceReport, Step},
     standby::{CopyReport, Grantor, LeaseReport, Locks, StandbyCommand, WitnessReport},
@@ -49,31 +49,30 @@ impl Walk {
         let (state, target) = (self.state(at), self.state(1 - at));
         let order = match there.filter(|it| it.term == vm.remote_term() && !it.is_active()) {
             None => {
-                let mut images =
-                    [vm.image].into_iter().chain(vm.rebuilt_from).map(|id| &state.images[&id]);
-                if let Some(it) = images.find(|it| target.image_in(&project(), &it.name).is_none())
-                {
-                    let (image, name, files) = (self.new_id(), it.name.clone(), it.files.clone());
-                    let (project, disk_mib, origin, holder) =
-                        (Some(project()), it.disk_mib, String::new(), Some(1));
+                let name_there = |image| {
+                    let Image { name: own, files, .. } = &*state.images[&image];
+                    let is_taken =
+                        target.image_in(&project(), own).is_some_and(|it| it.files != *files);
+                    if is_taken { own_name(at, own) } else { own.clone() }
+                };
+                let mut images = [vm.image].into_iter().chain(vm.rebuilt_from);
+                let is_missing = |id: &_| target.image_in(&project(), &name_there(*id)).is_none();
+                if let Some(missing) = images.find(is_missing) {
                     let upload = ImageCommand::Create {
-                        image,
-                        name,
-                        project,
-                        files,
-                        disk_mib,
-                        origin,
-                        holder,
+                        image: self.new_id(),
+                        name: name_there(missing),
+                        project: Some(project()),
+                        files: state.images[&missing].files.clone(),
+                        disk_mib: state.images[&missing].disk_mib,
+                        origin: String::new(),
+                        holder: Some(1),
                     };
-                    return self
-                        .send(1 - at, Command::Image(upload))
-                        .err()
-                        .map(|it| Err(it.message));
+                    let refusal = self.send(1 - at, Command::Image(upload)).err();
+                    return refusal.map(|it| Err(it.message));
                 }
-                let image_name = |image| state.images.get(&image).map(|it| it.name.clone());
                 let rebuilt_from =
-                    vm.rebuilt_from.filter(|_| target.protocol_version > 6).and_then(image_name);
-                let offer = state.offer(vm, &destination(at, 0), image_name(vm.image)?);
+                    vm.rebuilt_from.filter(|_| target.protocol_version > 6).map(name_there);
+                let offer = state.offer(vm, &destination(at, 0), name_there(vm.image));
                 Order::Offer(Offer { rebuilt_from, ..offer }.into())
             }
             Some(there) => {

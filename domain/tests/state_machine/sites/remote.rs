@@ -309,6 +309,19 @@ fn passive_copy_changes_only_when_a_user_activates_it() {
 }
 
 #[test]
+fn copy_is_not_activated_before_its_disks_arrive() {
+    let mut sites = Sites::new();
+    sites.migrate(0).unwrap();
+    while vm(&sites.worlds[1]).is_none() {
+        sites.step(0, false);
+    }
+    let target = &mut sites.worlds[1];
+    assert_eq!(target.state.possible_sites(vm(target).unwrap()).len(), 1);
+    let refusal = remote(target, RemoteCommand::Activate(id(1))).unwrap_err();
+    assert!(refusal.message.contains("its disks have not arrived"), "{refusal}");
+}
+
+#[test]
 fn restored_source_does_not_start_a_guest_that_may_have_left() {
     let mut sites = Sites::new();
     sites.migrate(0).unwrap();

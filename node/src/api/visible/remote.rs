@@ -6,7 +6,7 @@ use actors::ImageFiles;
 use cloud::PeerCluster;
 use domain::{
     Feature, Fence,
-    id::{HostId, ProviderId, VmId},
+    id::{HostId, VmId},
     image::Image,
     name::Name,
     provider::Provider,
@@ -157,19 +157,7 @@ impl CallerView {
             let peer = clouds::open_peer(sealer, state, provider, &project, CALL_TIMEOUT).ok()?;
             Some((provider.name.clone(), peer))
         };
-        let mut sites = state.possible_sites(vm);
-        // A migration's offer names its source only by a name, which several clusters may have.
-        if vm.incoming().is_some_and(|it| !it.is_standby) {
-            sites = self.projects_of_other_clusters();
-        }
-        sites.into_iter().filter_map(open).collect()
-    }
-
-    fn projects_of_other_clusters(&self) -> Vec<(ProviderId, Name)> {
-        let state = self.state();
-        let clusters = state.providers.values().filter(|it| it.kind.as_str() == CLUSTER_KIND);
-        let zones = clusters.flat_map(|it| state.zones_of(it.id).filter_map(|host| host.zone()));
-        zones.filter_map(|zone| Some((zone.provider, zone.region.parse().ok()?))).collect()
+        state.possible_sites(vm).into_iter().filter_map(open).collect()
     }
 
     pub(in crate::api) fn forbids_activation(&self, vm: &Vm, there: &PeerVm) -> bool {

@@ -73,7 +73,7 @@ const EXCEPTIONS: &str = "
     compute/vm/evacuate             network        a named target must be able to connect the NICs
     compute/vm/failover             replica        a VM without a pool restarts from its replica
     compute/vm/guest                restore        a guest that ended for a restore has not crashed
-    compute/vm/update               backup_policy  a VM with a replica cannot have volumes
+    compute/vm/update               backup_policy  a VM with a replica cannot have volumes in pools
     compute/vm/update               cost           a later end must fit the budgets
     compute/vm/update               network        changed NICs get their addresses, or are refused
     compute/vm/update               replica        a replica may be the last copy of the disks

@@ -97,7 +97,7 @@ pub enum Verb {
     Delete {
         #[command(flatten)]
         target: Target,
-        /// Keep its VMs as single VMs. Those with failover `rebuild` get `stay`.
+        /// Keep its VMs as single VMs. Their failover changes from `rebuild` to `stay`.
         #[arg(long)]
         keep_vms: bool,
         #[command(flatten)]
