@@ -10,7 +10,7 @@ pub(crate) mod vm_group;
 pub(crate) use space::find_unusual_space;
 pub(crate) use tree::{LineError, document_starts};
 
-use std::{collections::BTreeMap, io::Read, path::Path, slice};
+use std::{collections::BTreeMap, path::Path, slice};
 
 use anyhow::{Context, Result};
 use client::v1;
@@ -49,12 +49,12 @@ pub(crate) struct VmManifest {
 /// Reads and validates a manifest. `project` is the default project.
 pub(crate) fn read(file: &Path, project: &str) -> Result<Manifest> {
     let (name, bytes) = if file.as_os_str() == "-" {
-        let mut bytes = Vec::new();
-        std::io::stdin().read_to_end(&mut bytes)?;
+        let bytes =
+            crate::text::read_limited(std::io::stdin()).context("cannot read standard input")?;
         ("standard input".to_owned(), bytes)
     } else {
         let name = file.display().to_string();
-        let bytes = std::fs::read(file).with_context(|| format!("cannot read {name}"))?;
+        let bytes = crate::text::read_file(file).with_context(|| format!("cannot read {name}"))?;
         (name, bytes)
     };
     parse(&bytes, project).map_err(|problem| Exit::Usage(format!("{name}: {problem}")).into())

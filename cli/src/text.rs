@@ -1,6 +1,29 @@
 //! Decodes users' text files, whichever editor saved them.
 
-use std::{io, path::Path};
+use std::{
+    fs::File,
+    io::{self, Read},
+    path::Path,
+};
+
+/// The largest file that is read into memory, MiB.
+const FILE_MIB_MAX: u64 = 64;
+
+/// Reads to the end. Fails before a wrong file, such as a disk, has filled the memory.
+pub(crate) fn read_limited(source: impl Read) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    if source.take((FILE_MIB_MAX << 20) + 1).read_to_end(&mut bytes)? as u64 > FILE_MIB_MAX << 20 {
+        return Err(io::Error::other(format!(
+            "it is larger than {FILE_MIB_MAX} MiB; check that it is the right file"
+        )));
+    }
+    Ok(bytes)
+}
+
+/// Like [`read_limited`], for a file.
+pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
+    read_limited(File::open(path)?)
+}
 
 /// Reads a text file. Also accepts UTF-16 and byte-order marks, which Notepad and PowerShell write.
 ///
@@ -8,7 +31,7 @@ use std::{io, path::Path};
 /// If the file cannot be read or is not text.
 pub fn read_text(path: &Path) -> io::Result<String> {
     let not_text = || io::Error::new(io::ErrorKind::InvalidData, NOT_TEXT);
-    decode(&std::fs::read(path)?).ok_or_else(not_text)
+    decode(&read_file(path)?).ok_or_else(not_text)
 }
 
 /// The error message for a file that [`decode`] rejects.

@@ -233,3 +233,16 @@ fn written_firewalls_parse_to_the_same_spec() {
         assert_eq!(read.objects[0].spec, object.spec, "{text}");
     }
 }
+
+#[test]
+fn aliases_cannot_exhaust_the_memory() {
+    // Few values of much text, and many values of little text.
+    for (text, levels) in [("x".repeat(1 << 20), 3), ("x".to_owned(), 8)] {
+        let lists = (1..=levels).map(|level| {
+            format!("a{level}: &a{level} [{}]\n", vec![format!("*a{}", level - 1); 10].join(", "))
+        });
+        let manifest = format!("a0: &a0 {text}\n{}", lists.collect::<String>());
+        let error = parse(manifest.as_bytes(), "default").unwrap_err();
+        assert!(error.contains("aliases repeat too much"), "{levels} levels: {error}");
+    }
+}

@@ -60,7 +60,7 @@ pub(super) struct Entry {
 
 /// Parses all documents of a file.
 pub(super) fn documents(text: &str) -> Result<Vec<Node>, LineError> {
-    let mut reader = Reader { events: events(text), anchors: HashMap::new(), nodes: 0 };
+    let mut reader = Reader { events: events(text), anchors: HashMap::new(), bytes: 0 };
     let mut documents = Vec::new();
     loop {
         let (event, line) = reader.next()?;
@@ -100,12 +100,15 @@ fn invalid_yaml(error: &ScanError) -> LineError {
     }
 }
 
+/// The memory of a node without its text, roughly.
+const NODE_BYTES: usize = 64;
+
 struct Reader<'a> {
     events: Parser<'a, StrInput<'a>>,
     /// The anchored nodes by id, for aliases.
     anchors: HashMap<usize, Node>,
-    /// The number of nodes so far, including copies for aliases.
-    nodes: usize,
+    /// The memory of the nodes so far, including copies for aliases.
+    bytes: usize,
 }
 
 impl<'a> Reader<'a> {
@@ -118,7 +121,7 @@ impl<'a> Reader<'a> {
     }
 
     fn node(&mut self, event: Event<'a>, line: usize) -> Result<Node, LineError> {
-        self.count(1, line)?;
+        self.count(NODE_BYTES, line)?;
         let (value, anchor) = if let Event::Scalar(text, style, anchor, tag) = event {
             let bare = style == ScalarStyle::Plain && tag.is_none();
             let null = bare && matches!(&*text, "" | "~" | "null" | "Null" | "NULL");
@@ -131,15 +134,14 @@ impl<'a> Reader<'a> {
             let Some(target) = self.anchors.get(&id) else {
                 return line_error(line, "an alias refers to itself; write the value out");
             };
-            let (target, nodes) = (target.value.clone(), node_count(target));
-            self.count(nodes, line)?;
-            (target, 0)
+            self.count(bytes_of(target), line)?;
+            (self.anchors[&id].value.clone(), 0)
         } else {
             return line_error(line, "a value is missing");
         };
         let node = Node { line, value };
         if anchor != 0 {
-            self.count(node_count(&node), line)?;
+            self.count(bytes_of(&node), line)?;
             self.anchors.insert(anchor, node.clone());
         }
         Ok(node)
@@ -191,22 +193,28 @@ impl<'a> Reader<'a> {
         Ok(entries)
     }
 
-    /// Limits the number of nodes: nested aliases could otherwise exhaust memory.
-    fn count(&mut self, nodes: usize, line: usize) -> Result<(), LineError> {
-        const NODES_MAX: usize = 4_000_000;
-        self.nodes += nodes;
-        if self.nodes > NODES_MAX {
-            return line_error(line, "the file has too many values; split it");
+    /// Limits the memory before it is allocated: nested aliases could otherwise exhaust it.
+    fn count(&mut self, bytes: usize, line: usize) -> Result<(), LineError> {
+        const BYTES_MAX: usize = 4_000_000 * NODE_BYTES;
+        self.bytes += bytes;
+        if self.bytes > BYTES_MAX {
+            return line_error(
+                line,
+                "the file has too many values, or its aliases repeat too much; split it",
+            );
         }
         Ok(())
     }
 }
 
-fn node_count(node: &Node) -> usize {
-    let children: usize = match &node.value {
-        Value::List(items) => items.iter().map(node_count).sum(),
-        Value::Fields(entries) => entries.iter().map(|entry| node_count(&entry.value)).sum(),
-        Value::Text(_) | Value::Null => 0,
+fn bytes_of(node: &Node) -> usize {
+    let content: usize = match &node.value {
+        Value::List(items) => items.iter().map(bytes_of).sum(),
+        Value::Fields(entries) => {
+            entries.iter().map(|it| it.name.len() + bytes_of(&it.value)).sum()
+        }
+        Value::Text(text) => text.len(),
+        Value::Null => 0,
     };
-    children + 1
+    content + NODE_BYTES
 }

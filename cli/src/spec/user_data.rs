@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use crate::{
     exit::Exit,
     manifest::{LineError, document_starts, find_unusual_space},
-    text::decode,
+    text::{decode, read_file},
 };
 
 /// The prefixes that every version of cloud-init recognizes. It ignores anything else, except MIME messages.
@@ -16,7 +16,7 @@ const KNOWN_PREFIXES: &[&str] =
 
 /// Reads a file. Text becomes UTF-8 without a byte-order mark, which would hide the first line from cloud-init.
 pub(crate) fn read(path: &Path) -> Result<Vec<u8>> {
-    let data = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let data = read_file(path).with_context(|| format!("cannot read {}", path.display()))?;
     Ok(decode(&data).map_or(data, String::into_bytes))
 }
 

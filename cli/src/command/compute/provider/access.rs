@@ -41,7 +41,7 @@ fn parse_option(text: &str) -> Result<(String, String), String> {
 
 fn read(path: Option<&Path>) -> Result<Vec<u8>> {
     let Some(path) = path else { return Ok(Vec::new()) };
-    std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))
+    crate::text::read_file(path).with_context(|| format!("cannot read {}", path.display()))
 }
 
 impl AccessFlags {
