@@ -4,10 +4,12 @@
 //! |---|---|
 //! | `host_jobs` | the actor that starts and cancels the jobs of this node's hosts: `upload`, `restore`, `boot_test` |
 //! | `store_worker` | the leader's work in one store: copies, removals and `store_job` |
+//! | `catalogue` | turns a store's list of backups into reports |
 //! | `attempts` | retries, progress and the report of a job that has an operation |
 
 mod attempts;
 mod boot_test;
+mod catalogue;
 mod host_jobs;
 mod restore;
 mod store_job;
@@ -20,13 +22,14 @@ pub(crate) use store_worker::{StoreWorker, has_work};
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
-use backup_job::{Failure, Output, PROGRAM, StoreAccess, Task};
+use backup_job::{Failure, Observation, Output, PROGRAM, StoreAccess, Task};
 use domain::{
-    State,
-    backup_store::BackupStore,
+    Feature, State,
+    backup_store::{BackupStore, Report, StoreCommand},
     disk::DiskId,
     envelope::Command,
     id::{Digest, HostId},
+    limit,
     name::Name,
     rejected::Rejected,
 };
@@ -80,7 +83,8 @@ impl JobContext {
             permanent(format!("the password of store {name} is unreadable; set it again"))
         })?;
         let repository = Some(row.repository.clone());
-        Ok(StoreAccess { url: row.url.clone(), secret, repository, append_only: row.append_only })
+        let (append_only, damaged_files) = (row.append_only, row.records.damaged_files.clone());
+        Ok(StoreAccess { url: row.url.clone(), secret, repository, append_only, damaged_files })
     }
 
     /// Runs the backup program in a store.
@@ -94,12 +98,38 @@ impl JobContext {
     ) -> Result<Output, Failure> {
         let access = self.access(state, store)?;
         let on_progress = |done_bytes, total_bytes| tracker.advance(done_bytes, total_bytes);
-        let output = self.program.run(access, task, bandwidth_mib_s, on_progress).await?;
+        let mut observed = None;
+        let output = self
+            .program
+            .run_observed(access, task, bandwidth_mib_s, on_progress, &mut observed)
+            .await;
+        let report = observed.map(|observation| match observation {
+            Observation::Space { used_bytes, free_bytes, is_full } => {
+                Report::Space { used_bytes, free_bytes, is_full }
+            }
+            Observation::DamagedFiles(files) => {
+                Report::DamagedFiles(files.into_iter().take(limit::BATCH_MAX).collect())
+            }
+        });
+        if let Some(report) = report {
+            self.record(state, store, report).await;
+        }
+        let output = output?;
         if let Output::Saved { read_bytes, added_bytes } = output {
             metrics::BACKUP_BYTES.of(["read"]).increment(read_bytes);
             metrics::BACKUP_BYTES.of(["added"]).increment(added_bytes);
         }
         Ok(output)
+    }
+
+    /// Adds a fact to a store's row, if the protocol in force has a place for it.
+    async fn record(&self, state: &State, store: &Name, report: Report) {
+        let command = Command::BackupStore(StoreCommand::Record { store: store.clone(), report });
+        if state.has(Feature::StoreRecords)
+            && let Err(error) = self.report(command).await
+        {
+            tracing::debug!(%store, %error, "a report about a backup store was refused");
+        }
     }
 
     /// Proposes a report until the cluster accepts or refuses it. Reports are idempotent. The retries end when the job

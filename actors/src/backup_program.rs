@@ -10,8 +10,8 @@ use std::{
 };
 
 use backup_job::{
-    Failure, FailureKind, HEARTBEAT_INTERVAL, Job, MESSAGE_BYTES_MAX, Message, Output, PROGRAM,
-    StoreAccess, Task,
+    Failure, FailureKind, HEARTBEAT_INTERVAL, Job, MESSAGE_BYTES_MAX, Message, Observation, Output,
+    PROGRAM, StoreAccess, Task,
 };
 use domain::{State, sealed::Sealed};
 use tokio::{
@@ -67,8 +67,23 @@ impl BackupProgram {
         bandwidth_mib_s: u32,
         on_progress: impl FnMut(u64, u64) + Send,
     ) -> Result<Output, Failure> {
+        self.run_observed(store, task, bandwidth_mib_s, on_progress, &mut None).await
+    }
+
+    /// Like [`BackupProgram::run`], and stores what the job has learned about the store in `observed`.
+    pub(crate) async fn run_observed(
+        &self,
+        store: StoreAccess,
+        task: Task,
+        bandwidth_mib_s: u32,
+        on_progress: impl FnMut(u64, u64) + Send,
+        observed: &mut Option<Observation>,
+    ) -> Result<Output, Failure> {
         let directory = self.temporary_directory().await?;
-        let job = Job { store, task, work_directory: directory.path().to_owned(), bandwidth_mib_s };
+        let (work_directory, cache_directory) =
+            (directory.path().to_owned(), Some(self.work_directory.join("cache")));
+        let job =
+            Job { store, task, work_directory, bandwidth_mib_s, cache_directory, observe: true };
         let job = serde_json::to_vec(&job)
             .map_err(|error| permanent(format!("cannot encode the job: {error}")))?;
         let mut child = self.spawn()?;
@@ -83,7 +98,7 @@ impl BackupProgram {
             std::future::pending().await
         };
         let result = tokio::select! {
-            result = read_result(output, on_progress) => result?,
+            result = read_result(output, on_progress, observed) => result?,
             never = pipes => never,
         };
         // The program may hold locks on disks until it has exited.
@@ -176,6 +191,7 @@ async fn keep_end(source: &mut (impl AsyncRead + Unpin), kept: &mut Vec<u8>) {
 async fn read_result(
     output: impl AsyncRead + Unpin,
     mut on_progress: impl FnMut(u64, u64),
+    observed: &mut Option<Observation>,
 ) -> Result<Option<Result<Output, Failure>>, Failure> {
     let mut output = BufReader::new(output).take(0);
     loop {
@@ -196,6 +212,7 @@ async fn read_result(
         }
         match blocking(move || parse(&line)).await? {
             Message::Progress { done_bytes, total_bytes } => on_progress(done_bytes, total_bytes),
+            Message::Observed(observation) => *observed = Some(observation),
             Message::Succeeded(output) => return Ok(Some(Ok(output))),
             Message::Failed(failure) => return Ok(Some(Err(failure))),
         }
@@ -237,7 +254,13 @@ mod tests {
 
     fn access() -> StoreAccess {
         let secret = backup_job::StoreSecret::default();
-        StoreAccess { url: "/store".into(), secret, repository: None, append_only: false }
+        StoreAccess {
+            url: "/store".into(),
+            secret,
+            repository: None,
+            append_only: false,
+            damaged_files: [].into(),
+        }
     }
 
     /// Returns a program that reads its job and then runs `script`.
@@ -300,7 +323,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn silent_program_is_given_up() {
         let (_open, output) = tokio::io::duplex(1);
-        let failure = read_result(output, |_, _| {}).await.unwrap_err();
+        let failure = read_result(output, |_, _| {}, &mut None).await.unwrap_err();
         assert!(failure.message.contains("no progress for 10 minutes"), "{failure:?}");
     }
 

@@ -200,7 +200,8 @@ impl Session {
         let mut must_explain = bar.is_hidden() && !self.output.is_structured();
         let ended = self.client.wait(operation, self.timeout, |current| {
             bar.set_message(format!("{object}: {}{others}", progress_text(current)));
-            if waits_for_host(current) && std::mem::take(&mut must_explain) {
+            let is_retried = current.status == "running" && current.message.starts_with("store ");
+            if (waits_for_host(current) || is_retried) && std::mem::take(&mut must_explain) {
                 eprintln!("{object} waits: {}", plain(&current.message));
             }
             last = current.clone();

@@ -10,6 +10,8 @@ use crate::{Exit, Session, call, spec::nic};
 pub(crate) const COSTS: u32 = domain::Feature::Costs.protocol();
 /// The protocol that brought backups of VMs, and keeps deleted VMs.
 pub(crate) const BACKUPS: u32 = domain::Feature::Backups.protocol();
+/// The protocol that brought missing and foreign backups, and the limit on a store's uploads.
+pub(crate) const STORE_RECORDS: u32 = domain::Feature::StoreRecords.protocol();
 
 impl Session {
     /// Fails if the cluster's protocol is older than `since`. `option` names what needs it.

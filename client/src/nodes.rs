@@ -104,6 +104,7 @@ fn node(address: &str, tls: &ClientTlsConfig) -> Result<Node, Error> {
         .connect_timeout(Duration::from_secs(2))
         .http2_keep_alive_interval(Duration::from_secs(5))
         .keep_alive_timeout(Duration::from_secs(5))
+        .keep_alive_while_idle(true)
         .tcp_nodelay(true);
     Ok(Node { address: address.into(), channel: endpoint.connect_lazy() })
 }

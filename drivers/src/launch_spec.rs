@@ -57,6 +57,8 @@ pub struct LaunchSpec {
     pub connections: BTreeMap<u8, Connection>,
     /// Whether the VM gets a cloud-init seed even without user data or network config.
     pub always_seed: bool,
+    /// The id by which the guest of a restored VM knows it, in place of `vm`.
+    pub first_id: Option<VmId>,
     /// The rented machine, if the VM runs at a provider.
     pub rental: Option<Arc<Rental>>,
     /// Local paths of the image's files, which are read-only.

@@ -115,6 +115,8 @@ fn read_disks(order: &pb::Order) -> Result<DesiredDisks, DriverError> {
     }
     let mut disks: DesiredDisks = codec::decode(&order.disks).map_err(protocol_error)?;
     for volume in &mut disks.volumes {
+        let serial_id = order.serial_ids.get(&volume.volume.to_string());
+        volume.serial_id = serial_id.map(|id| id.parse().map_err(protocol_error)).transpose()?;
         if let Some(layers) = order.earlier_layers.get(&volume.volume.to_string()) {
             volume.earlier_layers = layers.numbers.iter().copied().map(Layer::from_u64).collect();
         }
@@ -152,6 +154,10 @@ fn write_launch(launch: &LaunchSpec) -> pb::Order {
             codec::encode(&launch.disks).into()
         },
         earlier_layers: launch.disks.volumes.iter().filter_map(write_earlier_layers).collect(),
+        serial_ids: (launch.disks.volumes.iter())
+            .filter_map(|it| Some((it.volume.to_string(), it.serial_id?.to_string())))
+            .collect(),
+        first_id: launch.first_id.map(|id| id.to_string()).unwrap_or_default(),
         lease: launch.lease_fence.as_u64(),
         macs: launch.macs.iter().map(ToString::to_string).collect(),
         seeded: launch.always_seed,
@@ -241,6 +247,7 @@ fn read_launch(order: &pb::Order) -> Result<LaunchSpec, DriverError> {
             .collect::<Result<_, _>>()?,
         connections: machine::read_connections(order)?,
         always_seed: order.seeded,
+        first_id: (!order.first_id.is_empty()).then(|| parse_vm(&order.first_id)).transpose()?,
         image: std::sync::Arc::new(codec::decode(&order.image).map_err(protocol_error)?),
         image_paths: order.files.iter().map(file).collect::<Result<_, DriverError>>()?,
         rebuild_from: order.rebuild_from.as_ref().map(|disk| {
@@ -320,6 +327,7 @@ mod tests {
             macs: Vec::new(),
             connections: Default::default(),
             always_seed: false,
+            first_id: None,
             image_paths: Default::default(),
             rebuild_from: None,
         };

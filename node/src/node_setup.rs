@@ -115,6 +115,25 @@ pub async fn restore(
         .await
 }
 
+/// Names the images whose files a fetched backup lacks, with the remedy.
+///
+/// # Errors
+/// If the directory has no complete backup.
+pub fn missing_images(backup: &Path) -> Result<Option<String>> {
+    let (saved, images) =
+        (offline::read_backup(&backup.join(FETCHED_STATE))?, backup.join(FETCHED_IMAGES));
+    let missing = saved.images.values().filter(|image| {
+        image.files.iter().any(|file| !images.join(file.sha256.to_string()).exists())
+    });
+    let names = Vec::from_iter(missing.map(|image| image.name.as_str())).join(", ");
+    Ok((!names.is_empty()).then(|| {
+        format!(
+            "the backup lacks the files of these images: {names}. The cluster can be restored without them; then \
+             upload the same files again, under any name"
+        )
+    }))
+}
+
 /// Copies the files of the state's images that are in `source` to a data directory. The node reports them when it runs.
 fn copy_images(state: &State, source: &Path, data: &Path) -> Result<()> {
     let target = files::images_directory(data);

@@ -4472,7 +4472,7 @@ function TargetOption({ target, checked, choose }) {
 // src/pages/backups/list.tsx
 var t31 = text2.backups;
 var a2 = text2.backupActions;
-var STATE_SIGNS = { uploading: "underway", complete: "done", damaged: "critical" };
+var STATE_SIGNS = { uploading: "underway", complete: "done", damaged: "critical", missing: "critical" };
 var TEST_SIGNS = { running: "underway", passed: "done", failed: "failed", inconclusive: "warning" };
 function BackupState({ backup: { state: state3 = "failed", protected: isProtected } }) {
   return state3 === "complete" && isProtected ? a(State, { state: "cordoned", word: t31.protected }) : a(State, { state: STATE_SIGNS[state3] ?? state3, word: state3 });

@@ -2,13 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use backup_job::{Entry, Kind, Output, Save, Task};
+use backup_job::{Entry, FailureKind, Kind, Output, Save, Task};
 use domain::{
     State,
-    backup::{BackupCommand, CopyState, Manifest},
-    backup_store::{Job, PendingJob, StoreCommand, StoreUsage},
+    backup::{BackupCommand, CopyState},
+    backup_store::{CLUSTER_BACKUPS_KEPT, Job, PendingJob, Report, StoreCommand, StoreUsage},
     cluster::Cluster,
-    codec,
     envelope::Command,
     id::{BackupId, OperationId},
     limit,
@@ -19,16 +18,13 @@ use raft_store::Store;
 use super::{
     JobContext,
     attempts::{Setback, Tracker},
+    catalogue::{cluster_backups, ids, name_in_store, new_backups, own_cluster_backups},
     image_files, unexpected_output,
 };
 use crate::backup_program::{blocking, permanent, transient};
 
-/// The number of its own backups that a cluster keeps in each store.
-const CLUSTER_BACKUPS_KEPT: usize = 14;
 /// The path of the cluster's state in a cluster backup.
 const CLUSTER_FILE: &str = "cluster.backup";
-/// The most bytes of manifests in one command.
-const BATCH_BYTES_MAX: usize = limit::COMMAND_BYTES_MAX / 2;
 
 /// A summary for users, and the store's size if the job has measured it.
 type Summary = (String, Option<StoreUsage>);
@@ -54,6 +50,12 @@ pub(super) async fn attempt(
     if state.backup_stores.get(store).and_then(|row| state.runnable_job(row)) != Some(job) {
         return Err(Setback::Obsolete);
     }
+    // A restored cluster gets its secrets when an admin unlocks them, however late that is.
+    if let Err(failure) = context.access(state, store)
+        && failure.kind == FailureKind::Transient
+    {
+        return Err(Setback::Busy(failure.message));
+    }
     let attempt = Attempt { context, state, store, tracker };
     let (message, usage) = match job.job {
         Job::Scan => attempt.scan().await?,
@@ -74,6 +76,10 @@ impl Attempt<'_> {
         Ok(self.context.report(Command::Backup(command)).await?)
     }
 
+    async fn record(&self, report: Report) {
+        self.context.record(self.state, self.store, report).await;
+    }
+
     async fn list(&self) -> Result<(Vec<Entry>, StoreUsage), Setback> {
         let Output::Listed { backups, used_bytes, free_bytes } = self.run(Task::List).await? else {
             return Err(unexpected_output().into());
@@ -87,8 +93,8 @@ impl Attempt<'_> {
         rows.map(|row| row.id()).collect()
     }
 
-    async fn scan(&self) -> Result<Summary, Setback> {
-        let (entries, usage) = self.list().await?;
+    /// Makes the catalogue match the store's list, and returns a summary.
+    async fn compare(&self, entries: &[Entry]) -> Result<String, Setback> {
         let listed = ids(entries.iter().map(|entry| &entry.backup));
         let written = [CopyState::Complete, CopyState::Damaged, CopyState::Deleting];
         let absent: Vec<_> = self.catalogued(&written).difference(&listed).copied().collect();
@@ -96,40 +102,62 @@ impl Attempt<'_> {
             let (store, seen) = (self.store.clone(), self.state.revision());
             self.report(BackupCommand::Absent { store, seen, backups: backups.to_vec() }).await?;
         }
+        let kept = self.catalogued(&[CopyState::Complete, CopyState::Damaged, CopyState::Missing]);
+        let missing = kept.difference(&listed).count();
         let total = entries.iter().filter(|entry| entry.kind == Kind::Vm).count();
-        let known = self.catalogued(&CopyState::ALL);
-        let (batches, unreadable) = blocking(move || Ok(new_backups(&entries, &known))).await?;
+        let known = &self.catalogued(&CopyState::ALL) - &self.catalogued(&[CopyState::Missing]);
+        let (state, all) = (self.state.clone(), entries.to_vec());
+        let (batches, unreadable) = blocking(move || Ok(new_backups(&state, &all, &known))).await?;
         let found: usize = batches.iter().map(Vec::len).sum();
         for backups in batches {
             self.report(BackupCommand::Found { store: self.store.clone(), backups }).await?;
         }
-        let counts = [(found, "new"), (absent.len(), "missing"), (unreadable, "unreadable")];
+        self.record(Report::ClusterBackups(cluster_backups(entries, self.cluster()?))).await;
+        let counts = [(found, "new"), (missing, "missing"), (unreadable, "unreadable")];
         let counts = counts.iter().filter(|(count, _)| *count > 0);
         let details: String = counts.map(|(count, what)| format!(", {what}: {count}")).collect();
-        Ok((format!("backups of VMs: {total}{details}"), Some(usage)))
+        Ok(format!("backups of VMs: {total}{details}"))
+    }
+
+    async fn scan(&self) -> Result<Summary, Setback> {
+        let (entries, usage) = self.list().await?;
+        Ok((self.compare(&entries).await?, Some(usage)))
     }
 
     async fn check(&self, read_percent: u8) -> Result<Summary, Setback> {
+        let (entries, usage) = self.list().await?;
+        self.compare(&entries).await?;
         let Output::Checked { damaged, problems } = self.run(Task::Check { read_percent }).await?
         else {
             return Err(unexpected_output().into());
         };
         let damaged_ids = ids(&damaged);
         self.report_checked(&damaged_ids, true).await?;
-        let unnamed = &self.catalogued(&[CopyState::Damaged]) - &damaged_ids;
-        if read_percent == 100 && !unnamed.is_empty() {
-            // The check does not name a backup that the store has lost altogether.
-            let (entries, _) = self.list().await?;
-            let repaired = &unnamed & &ids(entries.iter().map(|entry| &entry.backup));
+        let of_clusters = cluster_backups(&entries, self.cluster()?).into_iter().map(|it| it.id);
+        let of_clusters = of_clusters.filter(|id| damaged_ids.contains(id)).collect();
+        self.record(Report::DamagedClusterBackups(of_clusters)).await;
+        if read_percent == 100 {
+            let repaired = &self.catalogued(&[CopyState::Damaged]) - &damaged_ids;
             self.report_checked(&repaired, false).await?;
         }
-        if damaged.is_empty() && problems.is_empty() {
-            return Ok((format!("no damage found; {read_percent} % of the data was read"), None));
-        }
         let (count, problems) = (damaged.len(), problems.join("; "));
-        Err(Setback::Failed(permanent(format!(
-            "the store is damaged; backups that cannot be restored: {count}; {problems}"
-        ))))
+        if count > 0 {
+            let message = format!(
+                "the store is damaged; backups that cannot be restored: {count}; {problems}"
+            );
+            return Err(permanent(message).into());
+        }
+        let view = self.context.newest().await?;
+        let loss = view.state.backup_stores.get(self.store).and_then(|row| view.state.loss_of(row));
+        let damage = format!(
+            "the store has damaged files, which `novacron store prune` removes: {problems}"
+        );
+        match loss.or((!problems.is_empty()).then_some(damage)) {
+            Some(problem) => Err(permanent(problem).into()),
+            None => {
+                Ok((format!("no damage found; {read_percent} % of the data was read"), Some(usage)))
+            }
+        }
     }
 
     async fn report_checked(&self, ids: &BTreeSet<BackupId>, damaged: bool) -> Result<(), Setback> {
@@ -143,10 +171,14 @@ impl Attempt<'_> {
 
     async fn prune(&self) -> Result<Summary, Setback> {
         let (entries, before) = self.list().await?;
-        let mut expired = cluster_backups(entries, self.cluster()?);
+        self.compare(&entries).await?;
+        self.context.newest().await?.state.ensure_store_prunes(self.store)?;
+        let mut expired = own_cluster_backups(&entries, self.cluster()?);
         expired.truncate(expired.len().saturating_sub(CLUSTER_BACKUPS_KEPT));
         if !expired.is_empty() {
+            let removed = Report::RemovedClusterBackups(ids(&expired));
             self.run(Task::Forget(expired)).await?;
+            self.record(removed).await;
         }
         self.run(Task::Prune).await?;
         let (_, after) = self.list().await?;
@@ -161,7 +193,11 @@ impl Attempt<'_> {
     /// Writes the backup with the operation's id, so that a repeated job adds no second one.
     async fn back_up_cluster(&self, operation: OperationId) -> Result<Summary, Setback> {
         let (context, cluster) = (self.context, self.cluster()?);
-        let parent = cluster_backups(self.list().await?.0, cluster).pop();
+        let parent = own_cluster_backups(&self.list().await?.0, cluster).pop();
+        // A state of protocol 6 is restored with the job that saved it, whose id is in the store.
+        let accepted = self.state.operations.get(&operation).map(|it| it.accepted_revision.epoch());
+        let is_new = accepted == Some(self.state.epoch);
+        let backup = if is_new { operation.to_string() } else { uuid::Uuid::now_v7().to_string() };
         let (mut files, mut missing) = (BTreeMap::new(), Vec::new());
         // An image that no node holds is being restored from a backup, which has its files.
         for image in self.state.images.values().filter(|image| !image.holders.is_empty()) {
@@ -181,7 +217,7 @@ impl Attempt<'_> {
         files.insert(CLUSTER_FILE.to_owned(), file);
         let manifest = serde_json::json!({ "cluster": cluster, "revision": revision.as_u64() });
         self.run(Task::Save(Box::new(Save {
-            backup: operation.to_string(),
+            backup,
             kind: Kind::Cluster,
             name: name_in_store(cluster),
             taken_wall_ms,
@@ -191,86 +227,13 @@ impl Attempt<'_> {
             files,
         })))
         .await?;
+        let (entries, usage) = self.list().await?;
+        self.record(Report::ClusterBackups(cluster_backups(&entries, cluster))).await;
         if missing.is_empty() {
-            return Ok((format!("the cluster was backed up at revision {revision}"), None));
+            return Ok((format!("the cluster was backed up at revision {revision}"), Some(usage)));
         }
         let message =
             format!("the cluster was backed up without some images: {}", missing.join("; "));
         Err(permanent(message).into())
-    }
-}
-
-/// The name of a cluster's backups. It has the id, since two clusters can have the same name.
-fn name_in_store(cluster: &Cluster) -> String {
-    format!("cluster-{}", cluster.id)
-}
-
-/// The ids of a cluster's own backups, oldest first.
-fn cluster_backups(entries: Vec<Entry>, cluster: &Cluster) -> Vec<String> {
-    let name = name_in_store(cluster);
-    let own = entries.into_iter().filter(|it| it.kind == Kind::Cluster && it.name == name);
-    own.map(|entry| entry.backup).collect()
-}
-
-fn ids<'a>(texts: impl IntoIterator<Item = &'a String>) -> BTreeSet<BackupId> {
-    texts.into_iter().filter_map(|text| text.parse().ok()).collect()
-}
-
-/// Returns the VMs' backups that are not `known`, in batches that each fit into a command, and the number of those whose
-/// manifest is unusable.
-fn new_backups(
-    entries: &[Entry],
-    known: &BTreeSet<BackupId>,
-) -> (Vec<Vec<(Manifest, u64)>>, usize) {
-    let (mut new, mut unreadable) = (Vec::new(), 0);
-    for entry in entries.iter().filter(|entry| entry.kind == Kind::Vm) {
-        let id = entry.backup.parse::<BackupId>().ok();
-        if id.is_some_and(|id| known.contains(&id)) {
-            continue;
-        }
-        let manifest = serde_json::from_str::<Manifest>(&entry.manifest).ok();
-        let manifest = manifest.filter(|manifest| Some(manifest.id) == id);
-        let sized = manifest.map(|manifest| (codec::encode(&manifest).len(), manifest));
-        match sized.filter(|(bytes, _)| *bytes <= BATCH_BYTES_MAX) {
-            Some((bytes, manifest)) => new.push((bytes, (manifest, entry.added_bytes))),
-            None => unreadable += 1,
-        }
-    }
-    (batches(new), unreadable)
-}
-
-/// Groups items, each given with its size in bytes, within the limits of a command.
-fn batches<T>(items: Vec<(usize, T)>) -> Vec<Vec<T>> {
-    let (mut batches, mut batch_bytes) = (Vec::<Vec<T>>::new(), 0);
-    for (bytes, item) in items {
-        batch_bytes += bytes;
-        match batches.last_mut() {
-            Some(batch) if batch.len() < limit::BATCH_MAX && batch_bytes <= BATCH_BYTES_MAX => {
-                batch.push(item);
-            }
-            Some(_) | None => {
-                batches.push(vec![item]);
-                batch_bytes = bytes;
-            }
-        }
-    }
-    batches
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn batches_stay_within_the_limits_of_a_command() {
-        for (count, bytes, lengths) in [
-            (0, 1, vec![]),
-            (limit::BATCH_MAX + 1, 1, vec![limit::BATCH_MAX, 1]),
-            (5, BATCH_BYTES_MAX / 2, vec![2, 2, 1]),
-            (2, BATCH_BYTES_MAX, vec![1, 1]),
-        ] {
-            let found: Vec<_> = batches(vec![(bytes, ()); count]).iter().map(Vec::len).collect();
-            assert_eq!(found, lengths, "{count} items of {bytes} bytes");
-        }
     }
 }

@@ -7,7 +7,7 @@ use backup_job::{HEARTBEAT_TIMEOUT, Task};
 use domain::{
     State,
     backup::{BackupCommand, CopyState},
-    backup_store::{BackupStore, Job, PendingJob, StoreCommand},
+    backup_store::{BackupStore, Job, PendingJob, Report, StoreCommand},
     envelope::Command,
     id::BackupId,
     limit,
@@ -52,8 +52,7 @@ impl Update {
     fn is_pending(self, state: &State, store: &Name) -> bool {
         match self {
             Update::Remove => {
-                state.backups_at(store, CopyState::Deleting).next().is_some()
-                    && state.ensure_store_deletes(store).is_ok()
+                deleted(state, store).next().is_some() && state.ensure_store_deletes(store).is_ok()
             }
             Update::Copy(id) => {
                 state.backups.get(&id).and_then(|row| row.copies.get(store))
@@ -61,6 +60,13 @@ impl Update {
             }
         }
     }
+}
+
+/// The backups of clusters and of VMs that are to be removed from a store.
+fn deleted<'a>(state: &'a State, store: &'a Name) -> impl Iterator<Item = BackupId> {
+    let of_clusters = state.backup_stores.get(store).into_iter();
+    let of_clusters = of_clusters.flat_map(|row| row.cluster_backups_in(CopyState::Deleting));
+    of_clusters.chain(state.backups_at(store, CopyState::Deleting).map(|row| row.id()))
 }
 
 /// Whether a store needs a worker.
@@ -200,8 +206,7 @@ impl StoreWorker {
         let store = self.store.clone();
         let (task, bandwidth_mib_s, report) = match update {
             Update::Remove => {
-                let rows = state.backups_at(&self.store, CopyState::Deleting);
-                let backups: Vec<_> = rows.take(limit::BATCH_MAX).map(|row| row.id()).collect();
+                let backups: Vec<_> = deleted(state, &self.store).take(limit::BATCH_MAX).collect();
                 let task = Task::Forget(backups.iter().map(ToString::to_string).collect());
                 (task, 0, BackupCommand::Absent { store, seen: state.revision(), backups })
             }
@@ -219,6 +224,12 @@ impl StoreWorker {
             }
         };
         self.context.run(state, &self.store, task, bandwidth_mib_s, &Tracker::default()).await?;
+        let of_clusters =
+            deleted(state, &self.store).take_while(|id| !state.backups.contains_key(id));
+        let removed: BTreeSet<_> = of_clusters.filter(|_| update == Update::Remove).collect();
+        if !removed.is_empty() {
+            self.context.record(state, &self.store, Report::RemovedClusterBackups(removed)).await;
+        }
         Ok(report)
     }
 

@@ -57,7 +57,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Fence, Revision, State, disk,
+    Draft, Feature, Fence, Revision, State, disk,
     id::{HostId, NodeId, OperationId, VmId},
     instance,
     label::{LabelKey, Labels},
@@ -184,15 +184,29 @@ impl State {
     /// # Errors
     /// [`Reason::NameTaken`], with the remedies.
     pub fn ensure_host_name_free(&self, id: HostId, name: &Name) -> Result<(), Rejected> {
-        let Some(other) = self.host_named(name).filter(|other| other.id != id) else {
+        let Some(other) =
+            self.host_named(name).filter(|other| other.id != id && !self.yields_name(other))
+        else {
             return Ok(());
         };
         let node = self.nodes.get(&other.node).map_or("a removed node", |node| node.name.as_str());
+        let remedy = match self.has(Feature::VanishedHosts) && !self.nodes.contains_key(&other.node)
+        {
+            true => format!("confirm that first: novacron host confirm-dead {name}"),
+            false => format!("remove it first: novacron host remove {name}"),
+        };
         let message = format!(
             "a host named {name} exists already, driven by {node}; choose another name in [[host]], or, when that \
-             machine is gone for good, remove it first: novacron host remove {name}"
+             machine is gone for good, {remedy}"
         );
         Err(Rejected::new(Reason::NameTaken, message))
+    }
+
+    /// Whether a new host may take this one's name: it is confirmed dead, and its node has left the cluster.
+    fn yields_name(&self, host: &Host) -> bool {
+        self.has(Feature::VanishedHosts)
+            && host.fencing_evidence() == Some(Evidence::Person)
+            && !self.nodes.contains_key(&host.node)
     }
 
     /// All hosts in the order of their names.

@@ -21,7 +21,7 @@ pub(crate) use rollback::{
 
 use self::rollback::start_rollback;
 use crate::{
-    Draft, deleted_vm,
+    Draft, Feature, deleted_vm,
     disk::DiskPlace,
     host::Capability,
     id::{HostId, VmId},
@@ -136,9 +136,8 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
             (_, Phase::Yielded) => reconcile_source_left(draft, &active),
             (Some(reason), _) => start_rollback(draft, id, reason),
             (None, _) => {
-                if let Some(target) = secondary.filter(|target| target.phase == Phase::Failed) {
-                    let reason = target.failure.as_deref().unwrap_or("somebody started the target");
-                    start_rollback(draft, id, reason);
+                if let Some(reason) = secondary.and_then(|target| target_problem(draft, &target)) {
+                    start_rollback(draft, id, &reason);
                 }
             }
         },
@@ -163,6 +162,15 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
             }
         }
     }
+}
+
+/// Returns why the copy to a target cannot finish. The source does not notice a host that has lost its power.
+fn target_problem(draft: &Draft, target: &Instance) -> Option<String> {
+    if target.phase == Phase::Failed {
+        return Some(target.failure.as_deref().unwrap_or("somebody started the target").to_owned());
+    }
+    let is_lost = draft.state().has(Feature::VanishedHosts) && is_host_lost(draft, target.host);
+    is_lost.then(|| "the target was lost".to_owned())
 }
 
 /// Whether the target has yet to take over the layers that came with the guest. Until then the VM cannot migrate again.

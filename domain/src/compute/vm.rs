@@ -209,6 +209,10 @@ pub struct Vm {
     /// Whether it was created from a backup, or has come from another cluster. Since protocol 6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub restored: bool,
+    /// The id by which its guest knows it, if that is not its own. With another id, cloud-init repeats the first boot.
+    /// Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_id: Option<VmId>,
     /// Whether the end in its spec is from before a recovery or restore. Such an end does not delete it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub expiry_on_hold: bool,

@@ -23,6 +23,7 @@ pub(crate) use migration::{follow_vm, instance_removed, keep_old_copies, reserve
 
 use std::sync::Arc;
 
+use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -48,6 +49,9 @@ pub struct Attachment {
     /// The number of the disk change that detaches it, once that is requested.
     #[serde(rename = "leaves", default, skip_serializing_if = "Option::is_none")]
     pub detach_change: Option<u32>,
+    /// Whether it has another serial number here, because a volume of the VM has its own. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_renumbered: bool,
 }
 
 impl Attachment {
@@ -104,13 +108,35 @@ pub struct Volume {
     /// Since protocol 6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub project_deleted: bool,
+    /// The id from which a restored volume has its serial number. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_id: Option<VolumeId>,
     /// Wall time of creation, Unix milliseconds.
     pub created_wall_ms: u64,
     /// The entry that changed it last; its etag.
     pub revision: Revision,
 }
 
+/// Returns the serial number for an id. virtio allows 20 characters.
+pub(crate) fn serial(id: VolumeId) -> String {
+    format!("{:020x}", id.into_untyped_uuid().as_u128() >> 48)
+}
+
 impl Volume {
+    /// The id from which it has its serial number now, if that is not its own.
+    #[must_use]
+    pub fn serial_id(&self) -> Option<VolumeId> {
+        let inverted = uuid::Uuid::from_u128(!self.id.into_untyped_uuid().as_u128());
+        let is_renumbered = self.attached.is_some_and(|it| it.is_renumbered);
+        is_renumbered.then(|| VolumeId::from_untyped_uuid(inverted)).or(self.first_id)
+    }
+
+    /// The serial number that a guest sees.
+    #[must_use]
+    pub fn serial(&self) -> String {
+        serial(self.serial_id().unwrap_or(self.id))
+    }
+
     /// The host that it is on or moving to, and the capacity that it needs there.
     pub(crate) fn host_allocation(&self) -> Option<(HostId, Capacity)> {
         let destination = self.copies.moving.as_ref().map(|moving| moving.to.place);
@@ -215,7 +241,6 @@ impl State {
 
     /// The volumes attached to a VM, including those that are being detached.
     pub fn volumes_of(&self, vm: VmId) -> impl Iterator<Item = &Arc<Volume>> {
-        use newtype_uuid::GenericUuid;
         let from = (vm, VolumeId::from_untyped_uuid(uuid::Uuid::nil()));
         let upto = (vm, VolumeId::from_untyped_uuid(uuid::Uuid::max()));
         self.indexes.volumes_by_vm.range(from..=upto).filter_map(|(_, id)| self.volumes.get(id))

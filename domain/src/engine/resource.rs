@@ -235,8 +235,8 @@ commands! {
     Location(location::LocationCommand) since 6 writes [location::Location],
     BackupStore(backup_store::StoreCommand) since 6 writes [backup_store::BackupStore],
     BackupPolicy(backup_policy::BackupPolicyCommand) since 6 writes [backup_policy::BackupPolicy],
-    // A backup owns its snapshot.
-    Backup(backup::BackupCommand) since 6 writes [backup::Backup, snapshot::Snapshot],
+    // A backup owns its snapshot. One of another cluster puts its store on hold.
+    Backup(backup::BackupCommand) since 6 writes [backup::Backup, snapshot::Snapshot, backup_store::BackupStore],
     // A restore has no rows of its own. It creates the rows in the backup, and admission can refuse each.
     Restore(restore::RestoreCommand) since 6 writes [
         vm::Vm, volume::Volume, image::Image, snapshot::Snapshot, backup::Backup, network::Network

@@ -20,7 +20,7 @@ pub use boot_test::{BootTest, TestOptions, TestResult};
 pub(crate) use boot_test::{begin_test, check_tests, refuse_test};
 pub(crate) use catalogue::{drop_store, find_complete};
 pub use command::BackupCommand;
-pub use manifest::{ImageManifest, Manifest, VolumeManifest};
+pub use manifest::{ImageManifest, Manifest, Owner, VolumeManifest};
 pub(crate) use status::DAYS_SHOWN;
 pub use status::{BackupStatus, Coverage, DayMark};
 pub use upload::{Upload, UploadTask, ensure_can_back_up};
@@ -37,6 +37,7 @@ use crate::{
     limit,
     name::Name,
     reconcile::{Recheck, RecheckQueue},
+    rejected::Rejected,
     state::is_zero,
     table::{Resource, identify, shift},
     variants::variants,
@@ -61,6 +62,8 @@ pub enum CopyState {
     Damaged,
     /// The leader is to remove it from the store.
     Deleting,
+    /// The store has lost it, although the cluster did not delete it. Since protocol 7.
+    Missing,
 }
 
 variants!(CopyState: as_str, ALL);
@@ -91,6 +94,10 @@ pub struct Backup {
     /// The latest boot test. `None` until the first begins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub test: Option<BootTest>,
+    /// Whether another cluster or an earlier project made it. It belongs to no project until an admin assigns it.
+    /// Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_foreign: bool,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -123,7 +130,7 @@ impl Backup {
 impl Resource for Backup {
     identify! {
         "backup", |row| key: BackupId = row.id(),
-        name: row.manifest.name.as_str(), project: Some(&row.manifest.project)
+        name: row.manifest.name.as_str(), project: (!row.is_foreign).then_some(&row.manifest.project)
     }
 
     // A scan can find backups of a project that does not exist yet.
@@ -131,7 +138,7 @@ impl Resource for Backup {
         self.manifest.spec.text_bytes() + self.failure.as_ref().map_or(0, String::len)
     }
     fn rows_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Backup>> {
-        state.backups_in(project)
+        state.backups_in(project).filter(|row| !row.is_foreign)
     }
 
     fn rechecks(old: Option<&Backup>, new: Option<&Backup>, queue: &mut RecheckQueue) {
@@ -222,6 +229,22 @@ impl State {
         let mut rows: Vec<_> = named.filter(|row| !exists(row.manifest.vm)).chain(own).collect();
         rows.sort_by_key(|row| (row.manifest.taken_wall_ms, row.id()));
         rows.into_iter()
+    }
+
+    /// The newest complete backup that a VM's name means: one of the existing VM, else one of the project, else a foreign one.
+    ///
+    /// # Errors
+    /// While a store may have newer backups than a restored cluster knows.
+    pub fn newest_backup_named(
+        &self,
+        project: &Name,
+        name: &Name,
+    ) -> Result<Option<&Backup>, Rejected> {
+        self.backup_stores.values().try_for_each(|store| self.ensure_scanned(store))?;
+        let existing = self.vm_named(project, name).map(|vm| vm.id);
+        let complete = self.backups_named(project, name).filter(|row| row.is_complete());
+        let best = complete.max_by_key(|row| (!row.is_foreign, Some(row.manifest.vm) == existing));
+        Ok(best.and_then(|row| self.backups.get(&row.id())).map(Arc::as_ref))
     }
 
     fn backups_from<'a>(

@@ -5,22 +5,26 @@
 mod command;
 mod decide;
 mod health;
+mod records;
 
 pub use command::{NewStore, StoreCommand, StoreUsage};
-pub(crate) use decide::{cancel_prunes, continue_deletions, operation_ended, reseal};
+pub(crate) use decide::{cancel_jobs, continue_deletions, hold, operation_ended, reseal};
+pub(crate) use records::forget_missing;
+pub use records::{CLUSTER_BACKUPS_KEPT, CLUSTER_BACKUPS_LISTED, ClusterBackup, Records, Report};
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Revision, State,
+    Feature, Revision, State,
     backup::{CopyState, Upload},
     id::OperationId,
     label::Labels,
     name::Name,
     rejected::{Reason, Rejected},
     sealed::Sealed,
+    state::is_zero,
     table::{Resource, identify},
     variants::variants,
 };
@@ -91,8 +95,14 @@ pub struct BackupStore {
     pub results: BTreeMap<Job, JobResult>,
     /// Why copying or removing backups fails, while it does.
     pub failure: Option<String>,
-    /// Its size at the last scan.
+    /// Its size when it was last measured.
     pub usage: Option<StoreUsage>,
+    /// The most uploads that run at once. 0: no limit. Since protocol 7.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub max_uploads: u32,
+    /// The facts that its jobs have found. Since protocol 7.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub records: Records,
     /// Whether its backups are being taken out of the catalogue. The repository stays as it is.
     pub deleting: bool,
     /// Wall time of creation, Unix milliseconds.
@@ -125,7 +135,8 @@ pub(crate) fn find<'a>(state: &'a State, name: &Name) -> Result<&'a Arc<BackupSt
 
 impl State {
     /// Whether nothing is deleted in the store until an admin confirms. A hold begins after the cluster was restored or
-    /// recovered, and for a repository that had backups when it was added: another cluster may still use it.
+    /// recovered, for a repository that had backups when it was added, and when a scan finds new backups of another
+    /// cluster: that cluster may still use it.
     #[must_use]
     pub fn is_store_on_hold(&self, store: &BackupStore) -> bool {
         store.confirmed_epoch != self.epoch
@@ -146,6 +157,37 @@ impl State {
         } else {
             return Ok(());
         };
+        Err(Rejected::new(Reason::BackupState, message))
+    }
+
+    /// Checks that a prune may run. It would remove the data of missing backups, whose files may still return.
+    ///
+    /// # Errors
+    /// If backups are missing, or as [`State::ensure_store_deletes`].
+    pub fn ensure_store_prunes(&self, name: &Name) -> Result<(), Rejected> {
+        self.ensure_store_deletes(name)?;
+        let Some(loss) = self.loss_of(find(self, name)?) else { return Ok(()) };
+        Err(Rejected::new(Reason::BackupState, format!("store {name} is not pruned while {loss}")))
+    }
+
+    /// Whether the cluster was restored or recovered, and has not looked for newer backups in the store since.
+    pub(crate) fn needs_scan(&self, store: &BackupStore) -> bool {
+        let epochs = [store.records.scanned_epoch, store.confirmed_epoch];
+        self.has(Feature::StoreRecords)
+            && !store.deleting
+            && epochs != [0; 2]
+            && !epochs.contains(&self.epoch)
+    }
+
+    pub(crate) fn ensure_scanned(&self, store: &BackupStore) -> Result<(), Rejected> {
+        if !self.needs_scan(store) {
+            return Ok(());
+        }
+        let message = format!(
+            "the cluster was restored, and store {0} may have newer backups. Its scan begins once the secrets are \
+             unlocked; `novacron store scan {0}` waits for it",
+            store.name
+        );
         Err(Rejected::new(Reason::BackupState, message))
     }
 

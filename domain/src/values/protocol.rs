@@ -212,6 +212,8 @@ features! {
         BootLoaders,
         /// Only a user's own choice says that a VM keeps no data.
         DataConsent,
+        /// A restored guest keeps its instance id, its host name and the serial numbers of its volumes.
+        GuestIdentity,
         /// Another cluster acts with the rights of one project, and offers name its projects.
         PeerRights,
         /// The rules for places hold for every copy of a VM's data.
@@ -226,10 +228,14 @@ features! {
         ReplicaVolumes,
         /// A VM is deleted automatically only with a proof that it is spare.
         SpareProofs,
+        /// Stores record missing and foreign backups, damaged files and their space, and can limit their uploads.
+        StoreRecords,
         /// A standby site remembers its takeovers, and responds to each plan with them.
         Takeovers,
         /// Hosts report the features of their CPUs, and the most vCPUs and the memory overhead of a guest.
         KvmGuests,
+        /// A copy to a lost host is rolled back, and a new host can take the name of one that is gone.
+        VanishedHosts,
     }
 }
 

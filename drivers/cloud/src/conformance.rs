@@ -114,6 +114,7 @@ fn build_launch_spec(
         macs: Vec::new(),
         connections: Default::default(),
         always_seed: true,
+        first_id: None,
         image: Arc::new(Image {
             id: new_id(),
             name: name("none"),

@@ -46,6 +46,8 @@ use stall::StallDetector;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// How long an abort waits for the migration to stop. With a blocked connection that is slow.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long an abort waits before it cuts the connections to the target.
+const CUT_DELAY: Duration = Duration::from_secs(5);
 /// How long the source's QEMU may take to exit after a migration.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a migration that a dead driver process requested may take to appear as a libvirt job.
@@ -309,8 +311,12 @@ impl CallContext {
     fn abort(&self, vm: VmId) -> Result<(), DriverError> {
         let started = Instant::now();
         // A call from a dead driver process may still be on its way to libvirt.
-        let mut may_start_late = self.records.read(vm)?.is_some_and(|record| record.sending);
+        let record = self.records.read(vm)?.filter(|record| record.sending);
+        let (mut may_start_late, mut qemu) = (record.is_some(), record.and_then(|it| it.process));
         while started.elapsed() < ABORT_TIMEOUT {
+            qemu.take_if(|_| started.elapsed() > CUT_DELAY)
+                .into_iter()
+                .for_each(Process::cut_migration);
             let local = self.migrations().get(&vm).cloned();
             if let Some(sending) = &local {
                 sending.aborted.store(true, Ordering::SeqCst);

@@ -19,7 +19,7 @@ use crate::{
         self, layer, qcow2,
         reconcile::DesiredDisk,
         snapshot::top_and_target,
-        volume::{self, DiskDevice, serial},
+        volume::{self, DiskDevice},
     },
     host::{CallContext, LibvirtHost},
     libvirt::{block_job, error::io, live},
@@ -157,7 +157,7 @@ impl CallContext {
         domain: &Domain,
     ) -> Result<(), DriverError> {
         let desired_serials: Vec<String> =
-            launch.disks.volumes.iter().map(|attachment| serial(attachment.volume)).collect();
+            launch.disks.volumes.iter().map(|attachment| attachment.serial()).collect();
         let mut detached = Ok(());
         for disk in live::disks(domain)? {
             let serial = disk
@@ -185,7 +185,7 @@ impl CallContext {
     fn attach_volumes(&self, launch: &LaunchSpec, domain: &Domain) -> Result<(), DriverError> {
         for attachment in &launch.disks.volumes {
             let attached = live::disks(domain)?;
-            let volume_serial = serial(attachment.volume);
+            let volume_serial = attachment.serial();
             if attached.iter().any(|disk| disk.serial.as_ref() == Some(&volume_serial)) {
                 continue;
             }

@@ -32,6 +32,7 @@ pub(super) fn new_volume() -> AttachedVolume {
         pivot_target: None,
         created: false,
         since: Layer::FIRST,
+        serial_id: None,
         earlier_layers: Vec::new(),
         read_only: false,
     }

@@ -39,6 +39,7 @@ pub fn launch_spec(n: u64, fence: Fence) -> LaunchSpec {
         macs: Vec::new(),
         connections: Default::default(),
         always_seed: true,
+        first_id: None,
         image: Arc::new(Image {
             id: ImageId::from_untyped_uuid(Uuid::from_u128(1)),
             name: name("none"),

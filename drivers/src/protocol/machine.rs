@@ -162,6 +162,7 @@ mod tests {
             macs: vec!["52:54:00:00:00:01".parse().unwrap()],
             connections: BTreeMap::new(),
             always_seed: true,
+            first_id: None,
             image_paths: files.iter().map(path).collect(),
             rebuild_from: None,
             image: Arc::new(Image {

@@ -2,8 +2,9 @@
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "the demo prints its steps")]
 
 use std::{
+    io::Write,
     path::{Path, PathBuf},
-    process::ExitCode,
+    process::{Command, ExitCode, Stdio},
     time::{Duration, Instant},
 };
 
@@ -20,7 +21,7 @@ const BOOT_TIMEOUT: Duration = Duration::from_secs(180);
 const VMS: [&str; 3] = ["web-1", "web-2", "db-1"];
 
 /// Runs three nodes on this machine, each with its own hypervisor. Real VMs boot, stop, start and are deleted,
-/// and the leader is killed. `make demo` builds it and installs what it needs.
+/// two reach each other across hosts, and the leader is killed. `make demo` builds it and installs what it needs.
 #[derive(Parser)]
 struct Arguments {
     /// Simulated hosts, which need no hypervisor
@@ -106,6 +107,7 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     let hosts = if real { Hosts::Real } else { Hosts::Simulated };
     let options = ClusterOptions {
         fencing: Fencing::Guards,
+        networks: real,
         ..ClusterOptions::new(3, hosts, programs.clone())
     };
     let started = Cluster::start(options, |step| {
@@ -147,6 +149,11 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     cluster.novacron(0, &["vm", "delete", "db-1"])?;
     steps.done("db-1 is deleted");
 
+    if real {
+        ping_across_hosts(&cluster, &client, &programs).await?;
+        steps.done("a guest on h1 has pinged one on h2, over the network `lab`");
+    }
+
     cluster.await_voters(3).await?;
     steps.done("all three nodes vote: any one may be lost");
     let leader = cluster.leader().await?.context("there is no leader")?;
@@ -176,6 +183,41 @@ async fn demo(&Arguments { simulated, once, .. }: &Arguments) -> Result<()> {
     }
     print_next_steps(&cluster, &programs);
     std::future::pending().await
+}
+
+async fn ping_across_hosts(cluster: &Cluster, client: &Client, programs: &Path) -> Result<()> {
+    cluster.novacron(0, &["network", "create", "lab"])?;
+    for (name, host) in [("left", "h1"), ("right", "h2")] {
+        let nics = vec![v1::Nic { network: "lab".to_owned(), ..Default::default() }];
+        let (host, cmdline) = (host.to_owned(), "g.dhcp=1 g.tick=0".to_owned());
+        let operation =
+            create_vm_with(client, name, v1::VmSpec { nics, host, cmdline, ..spec() }).await?;
+        await_operation(client, &operation).await?;
+    }
+    let address = get_vm(client, "right")
+        .await?
+        .addresses
+        .into_iter()
+        .next()
+        .context("right has no address")?;
+    let begun = Instant::now();
+    while begun.elapsed() < BOOT_TIMEOUT {
+        let mut console = Command::new(programs.join("novacron"));
+        console.args(["vm", "console", "left"]).env("NOVACRON_ACCESS", cluster.access_file());
+        let mut console =
+            console.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
+        writeln!(
+            console.stdin.take().context("the console has no input")?,
+            "ping -c 1 -W 1 {address}"
+        )?;
+        if String::from_utf8_lossy(&console.wait_with_output()?.stdout)
+            .contains("1 packets received")
+        {
+            return Ok(());
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    bail!("left did not reach right within {BOOT_TIMEOUT:?}")
 }
 
 fn print_next_steps(cluster: &Cluster, programs: &Path) {

@@ -16,6 +16,7 @@ pub(crate) mod pools;
 pub(crate) mod real;
 pub(crate) mod screens;
 pub(crate) mod snapshots;
+pub(crate) mod vanished_hosts;
 pub(crate) mod vm_changes;
 pub(crate) mod volumes;
 pub(crate) mod watchdog;

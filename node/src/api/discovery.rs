@@ -1,5 +1,7 @@
 //! Prometheus HTTP service discovery.
 
+use std::net::{IpAddr, SocketAddr};
+
 use axum::{
     Json,
     extract::Query,
@@ -76,6 +78,7 @@ fn node_targets(state: &State) -> Vec<Value> {
 fn vm_targets(state: &State) -> Vec<Value> {
     let target_group = |vm: &domain::vm::Vm| {
         let address = vm.spec.labels.iter().find(|(name, _)| name.as_str() == ADDRESS_LABEL)?.1;
+        let address = own_address(address, &state.addresses_of(vm))?.to_string();
         let mut labels: Map<String, Value> = Map::new();
         labels.insert("cluster".to_owned(), cluster_label(state).into());
         labels.insert("vm".to_owned(), vm.name.as_str().into());
@@ -94,4 +97,33 @@ fn vm_targets(state: &State) -> Vec<Value> {
         Some(json!({ "targets": [address], "labels": labels }))
     };
     state.vms.values().filter_map(|vm| target_group(vm)).collect()
+}
+
+/// Parses a label's value. Members of a project set it, and must not direct an admin's Prometheus to other machines.
+fn own_address(text: &str, addresses: &[IpAddr]) -> Option<SocketAddr> {
+    // A guest's agent can report any address.
+    let is_local = |ip: IpAddr| match ip.to_canonical() {
+        IpAddr::V4(ip) => ip.is_loopback() || ip.is_link_local() || ip.is_unspecified(),
+        IpAddr::V6(ip) => ip.is_loopback() || ip.is_unicast_link_local() || ip.is_unspecified(),
+    };
+    text.parse::<SocketAddr>().ok().filter(|it| addresses.contains(&it.ip()) && !is_local(it.ip()))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn target_is_an_address_of_the_vm_with_a_port() {
+        let addresses = ["10.0.0.5", "fd00::5", "127.0.0.1"].map(|it| it.parse().unwrap());
+        for (text, is_target) in [
+            ("10.0.0.5:9100", true),
+            ("[fd00::5]:9100", true),
+            ("10.0.0.6:9100", false),
+            ("127.0.0.1:9100", false),
+            ("10.0.0.5", false),
+            ("10.0.0.5:9100/path", false),
+            ("http://a b/\"ü\"", false),
+        ] {
+            assert_eq!(super::own_address(text, &addresses).is_some(), is_target, "{text}");
+        }
+    }
 }

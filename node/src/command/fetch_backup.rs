@@ -4,12 +4,13 @@ use std::{collections::BTreeSet, fs::DirBuilder, os::unix::fs::DirBuilderExt, pa
 
 use actors::backup_program::BackupProgram;
 use anyhow::{Context, Result, anyhow, bail};
-use backup_job::{Entry, Kind, Location, Output, StoreAccess, StoreSecret, Task};
+use backup_job::{Entry, FailureKind, Kind, Location, Output, StoreAccess, StoreSecret, Task};
 use clap::Args;
 use cli::store_secret::SecretOptions;
+use domain::name::Name;
 use novacron::{
     backup_program,
-    node_setup::{FETCHED_IMAGES, FETCHED_STATE},
+    node_setup::{self, FETCHED_IMAGES, FETCHED_STATE},
 };
 use proto::convert::format_time;
 
@@ -37,8 +38,13 @@ pub(super) async fn run(options: FetchBackup) -> Result<()> {
     if let Some((field, reason)) = location.missing_secret(&secret) {
         bail!("{field} {reason}; see --help");
     }
-    let store =
-        StoreAccess { url: location.to_string(), secret, repository: None, append_only: true };
+    let store = StoreAccess {
+        url: location.to_string(),
+        secret,
+        repository: None,
+        append_only: true,
+        damaged_files: [].into(),
+    };
     let work = std::env::temp_dir().join(format!("novacron-{}", uuid::Uuid::new_v4().simple()));
     let created = DirBuilder::new().mode(0o700).create(&work);
     created.with_context(|| format!("cannot create {}", work.display()))?;
@@ -48,34 +54,51 @@ pub(super) async fn run(options: FetchBackup) -> Result<()> {
 }
 
 async fn fetch(program: &BackupProgram, store: &StoreAccess, options: &FetchBackup) -> Result<()> {
-    let run = async |task| {
-        let output = program.run(store.clone(), task, 0, |_, _| ()).await;
-        output.map_err(|failure| anyhow!(failure.message))
-    };
-    let Output::Listed { mut backups, .. } = run(Task::List).await? else {
+    let listed = program.run(store.clone(), Task::List, 0, |_, _| ()).await;
+    let Output::Listed { mut backups, .. } = listed.map_err(|it| anyhow!(it.message))? else {
         bail!("novacron-backup gave an unexpected result; install this version's");
     };
     backups.retain(|entry| entry.kind == Kind::Cluster);
     if options.list {
         for entry in &backups {
-            println!("{}  {}  {}", entry.backup, format_time(entry.taken_wall_ms), entry.name);
+            println!(
+                "{}  {}  {}",
+                entry.backup,
+                format_time(entry.taken_wall_ms),
+                cluster_of(entry)
+            );
         }
         return Ok(());
     }
     let (chosen, out) = (choose(&backups, options.backup.as_deref())?, &options.out);
     let taken = format_time(chosen.taken_wall_ms);
-    println!("Fetching backup {} of {}, taken at {taken}.", chosen.backup, chosen.name);
+    println!("Fetching backup {} of {}, taken at {taken}.", chosen.backup, cluster_of(chosen));
     // The state has user data, which is not encrypted.
     let created = DirBuilder::new().mode(0o700).recursive(true).create(out);
     created.with_context(|| format!("cannot create {}", out.display()))?;
-    let files = [
-        (FETCHED_STATE.to_owned(), out.join(FETCHED_STATE)),
-        (format!("{FETCHED_IMAGES}/"), out.join(FETCHED_IMAGES)),
-    ];
-    let backup = chosen.backup.clone();
-    run(Task::Restore { backup, disks: [].into(), files: files.into() }).await?;
+    let restore = |path: String, target| {
+        let (backup, files) = (chosen.backup.clone(), [(path, out.join(target))].into());
+        program.run(store.clone(), Task::Restore { backup, disks: [].into(), files }, 0, |_, _| ())
+    };
+    let state = restore(FETCHED_STATE.to_owned(), FETCHED_STATE).await;
+    state.map_err(|it| {
+        anyhow!("{}; choose an older backup from --list with --backup ID", it.message)
+    })?;
+    match restore(format!("{FETCHED_IMAGES}/"), FETCHED_IMAGES).await {
+        Err(failure) if failure.kind != FailureKind::Damaged => bail!(failure.message),
+        Err(failure) => eprintln!("warning: {}", failure.message),
+        Ok(_) => {}
+    }
+    node_setup::missing_images(out)?.inspect(|text| eprintln!("warning: {text}"));
     println!("Restore the cluster:  novacron init --restore {}", out.display());
     Ok(())
+}
+
+/// Returns the name of the backup's cluster, and its name in the store, which has the id.
+fn cluster_of(entry: &Entry) -> String {
+    let manifest: serde_json::Value = serde_json::from_str(&entry.manifest).unwrap_or_default();
+    let name = manifest["cluster"]["name"].as_str().and_then(|name| Name::new(name).ok());
+    name.map_or(entry.name.clone(), |name| format!("{name} ({})", entry.name))
 }
 
 /// Chooses among backups that are ordered oldest first.

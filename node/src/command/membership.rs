@@ -181,7 +181,16 @@ async fn create_or_restore(
         expected_nodes.push(None);
     }
     match restore {
-        Some(file) => node_setup::restore(&setup(config), file, epoch, &expected_nodes).await,
+        Some(file) => {
+            let result = node_setup::restore(&setup(config), file, epoch, &expected_nodes).await?;
+            if file.is_dir() {
+                node_setup::missing_images(file)?.inspect(|text| eprintln!("warning: {text}"));
+            }
+            println!(
+                "If a new machine has the name of a lost host, run `novacron host confirm-dead NAME`."
+            );
+            Ok(result)
+        }
         None => {
             let name = Name::new(config.cluster.name.get_ref())?;
             node_setup::init(&setup(config), name, &expected_nodes).await

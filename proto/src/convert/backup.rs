@@ -28,6 +28,7 @@ pub fn backup(state: &State, row: &Backup) -> v1::Backup {
     });
     // The VM may have been renamed since.
     let vm = state.vms.get(&manifest.vm).filter(|vm| vm.project == manifest.project);
+    let upload = row.upload.as_ref().and_then(|upload| state.operations.get(&upload.operation));
     v1::Backup {
         id: manifest.id.to_string(),
         project: manifest.project.to_string(),
@@ -47,6 +48,8 @@ pub fn backup(state: &State, row: &Backup) -> v1::Backup {
         read_bytes: row.read_bytes,
         protected: row.protected,
         test: row.test.as_ref().map(|test| boot_test(state, test)),
+        foreign: row.is_foreign,
+        message: upload.map(|it| it.message.clone()).unwrap_or_default(),
         spec: None,
         etag: row.revision.as_u64(),
     }
@@ -54,8 +57,13 @@ pub fn backup(state: &State, row: &Backup) -> v1::Backup {
 
 /// The state of the best copy.
 fn summary(row: &Backup) -> &'static str {
-    let best_first =
-        [CopyState::Complete, CopyState::Uploading, CopyState::Damaged, CopyState::Deleting];
+    let best_first = [
+        CopyState::Complete,
+        CopyState::Uploading,
+        CopyState::Damaged,
+        CopyState::Missing,
+        CopyState::Deleting,
+    ];
     let best = best_first.into_iter().find(|copy| row.stores(*copy).next().is_some());
     best.map_or("failed", |copy| copy.as_str())
 }
@@ -90,6 +98,7 @@ pub fn status(state: &State, vm: &Vm, status: BackupStatus) -> v1::BackupStatus 
         newest_at: format_time(newest.map_or(0, |row| row.manifest.taken_wall_ms)),
         tested_at: format_time(status.tested_wall_ms.unwrap_or(0)),
         days: days.into_iter().map(|day| day.as_str().to_owned()).collect(),
+        frozen: newest.is_some_and(|row| row.manifest.frozen),
         message: status.message,
     }
 }

@@ -116,6 +116,10 @@ fn with_reason(
         let problem = vm.and_then(|vm| problem(state, vm));
         converted.message = problem.or_else(fallback).unwrap_or_default();
     }
+    if row.is_rollback_overdue() {
+        converted.message += "; the rollback does not end: check the VM's host, or end the guest with `novacron vm stop \
+                              --force`";
+    }
     converted
 }
 

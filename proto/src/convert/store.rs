@@ -1,5 +1,7 @@
 //! Backup stores, without their secrets.
 
+use std::collections::BTreeMap;
+
 use domain::{
     State,
     backup::CopyState,
@@ -20,6 +22,17 @@ pub fn store(state: &State, store: &BackupStore) -> v1::Store {
         ended_at: format_time(result.wall_ms),
         failure: result.failure.clone().unwrap_or_default(),
     });
+    let mut foreign_backups = BTreeMap::new();
+    let rows = CopyState::ALL.into_iter().flat_map(|copy| state.backups_at(&store.name, copy));
+    for row in rows.filter(|row| row.is_foreign) {
+        *foreign_backups.entry(row.manifest.project.to_string()).or_default() += 1;
+    }
+    let of_clusters = store.records.cluster_backups.iter().map(|it| v1::ClusterBackup {
+        id: it.id.to_string(),
+        taken_at: format_time(it.taken_wall_ms),
+        state: it.state.as_str().to_owned(),
+        foreign: it.is_foreign,
+    });
     v1::Store {
         name: store.name.to_string(),
         url: store.url.clone(),
@@ -38,6 +51,11 @@ pub fn store(state: &State, store: &BackupStore) -> v1::Store {
         problem: state.store_problem(store).unwrap_or_default(),
         created_at: format_time(store.created_wall_ms),
         etag: store.revision.as_u64(),
+        measured_at: format_time(store.records.measured_wall_ms),
+        missing_backups: state.count_in_store(store, CopyState::Missing) as u64,
+        foreign_backups,
+        max_uploads: store.max_uploads,
+        backups_of_clusters: of_clusters.collect(),
     }
 }
 

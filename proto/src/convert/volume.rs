@@ -24,6 +24,7 @@ pub fn volume(state: &State, volume: &Volume) -> v1::Volume {
         state: status(state, volume).to_owned(),
         delete_with_vm: volume.delete_with_vm,
         read_only: volume.read_only,
+        serial: volume.serial(),
         created_at: format_time(volume.created_wall_ms),
         etag: volume.revision.as_u64(),
     }

@@ -20,6 +20,11 @@ export interface components {
             /** @description Name or id. */
             vm?: string;
         };
+        AcceptStoreLossRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The store's name. */
+            store?: string;
+        };
         AcknowledgeAlertRequest: {
             mutation?: components["schemas"]["Mutation"];
             /** @description The name of the object that the alert is about. */
@@ -381,6 +386,13 @@ export interface components {
              */
             when?: "now" | "quiet-hour" | "window";
         };
+        AssignStoreBackupsRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /** @description The store's name. */
+            store?: string;
+            /** @description The project whose name the backups have. */
+            toProject?: string;
+        };
         AttachVolumeRequest: {
             mutation?: components["schemas"]["Mutation"];
             project?: string;
@@ -402,9 +414,13 @@ export interface components {
             etag?: string;
             /** @description Why it failed. */
             failure?: string;
+            /** @description Whether another cluster or an earlier project has made it. Members of the project do not see it. */
+            foreign?: boolean;
             /** @description Whether the file systems were frozen by the guest's agent. If not, the disks are as after a power failure. */
             frozen?: boolean;
             id?: string;
+            /** @description The error of the last attempt, while its upload is retried. */
+            message?: string;
             /** @description The operation, while it is uploading. */
             operation?: string;
             /** @description The policy that made it; empty if a user did. */
@@ -425,10 +441,10 @@ export interface components {
             /** @description The VM's configuration at that moment. Absent in lists. */
             spec?: components["schemas"]["VmSpec"];
             /**
-             * @description uploading, complete, failed, damaged or deleting.
+             * @description uploading, complete, failed, damaged, missing or deleting.
              * @enum {string}
              */
-            state?: "uploading" | "complete" | "failed" | "damaged" | "deleting";
+            state?: "uploading" | "complete" | "failed" | "damaged" | "missing" | "deleting";
             /** @description The moment that it preserves, RFC 3339. */
             takenAt?: string;
             /** @description Its latest boot test. */
@@ -443,10 +459,10 @@ export interface components {
         /** @description A backup in one store. */
         BackupCopy: {
             /**
-             * @description uploading, copying, complete, damaged or deleting.
+             * @description uploading, copying, complete, damaged, deleting or missing.
              * @enum {string}
              */
-            state?: "uploading" | "copying" | "complete" | "damaged" | "deleting";
+            state?: "uploading" | "copying" | "complete" | "damaged" | "deleting" | "missing";
             store?: string;
         };
         /** @description A disk in a backup. */
@@ -522,6 +538,8 @@ export interface components {
         BackupStatus: {
             /** @description The last 14 days in its policy's time zone, oldest first, each as `none`, `failed`, `backed_up` or `tested`. */
             days?: string[];
+            /** @description Whether the file systems were frozen for its newest complete backup. */
+            frozen?: boolean;
             /** @description The reason for any state but `recent`, with the remedy if there is one. */
             message?: string;
             /** @description The time of that backup, RFC 3339. */
@@ -812,6 +830,16 @@ export interface components {
              * @description Zones that are ready.
              */
             zonesReady?: number;
+        };
+        /** @description A backup of a cluster's state and images in a store. */
+        ClusterBackup: {
+            /** @description Whether another cluster has made it. */
+            foreign?: boolean;
+            id?: string;
+            /** @description complete, damaged, deleting or missing. */
+            state?: string;
+            /** @description RFC 3339. */
+            takenAt?: string;
         };
         /** @description CPUs of a machine family that are paid for whether or not they are used, such as reserved instances. */
         Commitment: {
@@ -1187,6 +1215,11 @@ export interface components {
             labels?: {
                 [key: string]: string;
             };
+            /**
+             * Format: uint32
+             * @description See Store.max_uploads.
+             */
+            maxUploads?: number;
             mutation?: components["schemas"]["Mutation"];
             /** @description The new store's name. */
             name?: string;
@@ -4226,6 +4259,8 @@ export interface components {
              * @description Its complete backups of VMs.
              */
             backups?: string;
+            /** @description Its newest backups of clusters, oldest first. */
+            backupsOfClusters?: components["schemas"]["ClusterBackup"][];
             /** @description Whether it gets a backup of the cluster every day. */
             clusterBackups?: boolean;
             /** @description RFC 3339. */
@@ -4237,9 +4272,13 @@ export interface components {
             damagedBackups?: string;
             /** Format: uint64 */
             etag?: string;
+            /** @description Its backups of VMs that another cluster or an earlier project has made, by the name of their project. */
+            foreignBackups?: {
+                [key: string]: string;
+            };
             /**
              * Format: uint64
-             * @description The free space of its file system at the last scan; absent if unknown.
+             * @description The free space of its file system then; absent if unknown.
              */
             freeBytes?: string;
             /** @description The job that is running, or empty. */
@@ -4248,6 +4287,18 @@ export interface components {
             labels?: {
                 [key: string]: string;
             };
+            /**
+             * Format: uint32
+             * @description The most uploads that run at once; 0 for no limit.
+             */
+            maxUploads?: number;
+            /** @description When its size was measured, RFC 3339. Every upload, copy and job measures it. */
+            measuredAt?: string;
+            /**
+             * Format: uint64
+             * @description The backups of VMs and of the cluster that it has lost. It is not pruned while there are any.
+             */
+            missingBackups?: string;
             name?: string;
             /** @description Whether nothing is deleted in it until an admin confirms that no other cluster uses it. */
             onHold?: boolean;
@@ -4263,7 +4314,7 @@ export interface components {
             url?: string;
             /**
              * Format: uint64
-             * @description Its size at the last scan.
+             * @description Its size when it was last measured.
              */
             usedBytes?: string;
         };
@@ -4557,6 +4608,11 @@ export interface components {
             appendOnly?: boolean;
             /** @description See Store.cluster_backups. */
             clusterBackups?: boolean;
+            /**
+             * Format: uint32
+             * @description See Store.max_uploads.
+             */
+            maxUploads?: number;
             mutation?: components["schemas"]["Mutation"];
             /** @description Keys of labels to remove. */
             removeLabels?: string[];
@@ -5205,6 +5261,8 @@ export interface components {
             project?: string;
             /** @description Whether guests can only read it, because it holds a disk of a backup. */
             readOnly?: boolean;
+            /** @description Its serial number. A Linux guest has it as /dev/disk/by-id/virtio-SERIAL. */
+            serial?: string;
             /**
              * Format: uint32
              * @description Size, MiB. It can only grow.
@@ -5342,6 +5400,7 @@ export interface components {
 export type GoogleRpcStatus = components['schemas']['google.rpc.Status'];
 export type AbandonOperationRequest = components['schemas']['AbandonOperationRequest'];
 export type AcceptReplicaRequest = components['schemas']['AcceptReplicaRequest'];
+export type AcceptStoreLossRequest = components['schemas']['AcceptStoreLossRequest'];
 export type AcknowledgeAlertRequest = components['schemas']['AcknowledgeAlertRequest'];
 export type AcquireLockRequest = components['schemas']['AcquireLockRequest'];
 export type AcquireLockResponse = components['schemas']['AcquireLockResponse'];
@@ -5360,6 +5419,7 @@ export type AdviceSize = components['schemas']['AdviceSize'];
 export type Alert = components['schemas']['Alert'];
 export type AlertRule = components['schemas']['AlertRule'];
 export type ApplyAdviceRequest = components['schemas']['ApplyAdviceRequest'];
+export type AssignStoreBackupsRequest = components['schemas']['AssignStoreBackupsRequest'];
 export type AttachVolumeRequest = components['schemas']['AttachVolumeRequest'];
 export type Backup = components['schemas']['Backup'];
 export type BackupCopy = components['schemas']['BackupCopy'];
@@ -5383,6 +5443,7 @@ export type CheckTermsRequest = components['schemas']['CheckTermsRequest'];
 export type CheckTermsResponse = components['schemas']['CheckTermsResponse'];
 export type CloudOptions = components['schemas']['CloudOptions'];
 export type Cluster = components['schemas']['Cluster'];
+export type ClusterBackup = components['schemas']['ClusterBackup'];
 export type Commitment = components['schemas']['Commitment'];
 export type ComparePricesResponse = components['schemas']['ComparePricesResponse'];
 export type ConfirmHostDeadRequest = components['schemas']['ConfirmHostDeadRequest'];

@@ -128,6 +128,7 @@ const COLUMNS: &[Column] = &[
     wide("CREATED", |row| at(row, "createdAt")),
     wide("ID", |row| at(row, "id")),
     column("READ-ONLY", |row| yes_no(row, "readOnly")),
+    wide("SERIAL", |row| at(row, "serial")),
 ];
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {

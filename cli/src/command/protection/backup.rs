@@ -93,7 +93,7 @@ pub enum Verb {
     Protect(BackupRef),
     /// End the protection of a backup. Its policy may then delete it.
     Unprotect(BackupRef),
-    /// Delete a backup from all stores that are not append-only.
+    /// Delete a backup from all stores that are not append-only. `store get` shows the ids of a cluster's backups.
     #[command(visible_alias = "rm")]
     Delete {
         #[command(flatten)]
@@ -154,9 +154,14 @@ const COLUMNS: &[Column] = &[
     wide("READ", |row| bytes(row, "readBytes")),
     wide("FROZEN", |row| yes_no(row, "frozen")),
     wide("VM EXISTS", |row| yes_no(row, "vmExists")),
-    column("MESSAGE", |row| match at(row, "failure").as_str() {
-        "-" => at(row, "test.message"),
-        failure => failure.to_owned(),
+    column("MESSAGE", |row| {
+        let mut texts = ["failure", "message", "test.message"].into_iter().map(|it| at(row, it));
+        let otherwise = if row["foreign"] == true {
+            "made by another cluster or an earlier project"
+        } else {
+            "-"
+        };
+        texts.find(|text| text != "-").unwrap_or_else(|| otherwise.to_owned())
     }),
 ];
 
@@ -232,6 +237,11 @@ async fn get(session: &Session, project: &str, backup: &str) -> Result<v1::Backu
     Ok(call!(session, VmBackupsClient, get_backup, request).await?)
 }
 
+fn is_not_found(error: &anyhow::Error) -> bool {
+    error.downcast_ref::<client::Error>().and_then(client::Error::code)
+        == Some(tonic::Code::NotFound)
+}
+
 async fn list(
     session: &Session,
     project: String,
@@ -301,7 +311,16 @@ async fn protect(session: &Session, which: BackupRef, protected: bool) -> Result
 
 async fn delete(session: &Session, which: BackupRef, confirm: Confirm) -> Result<()> {
     let project = which.project.resolve(session);
-    let backup = get(session, &project, &which.id).await?;
+    let backup = match get(session, &project, &which.id).await {
+        Err(error) if is_not_found(&error) => {
+            confirm.ask(&format!("Delete backup {}, if it is one of a cluster?", which.id)).await?;
+            let mutation = session.client.new_mutation().await?;
+            let request = v1::DeleteBackupRequest { mutation, project, backup: which.id.clone() };
+            let outcome = call!(session, VmBackupsClient, delete_backup, request).await?;
+            return session.finish(&format!("backup {} deleted", which.id), Some(outcome)).await;
+        }
+        found => found?,
+    };
     // A name would select the newest backup, which is the one to keep.
     if backup.vm == which.id {
         let text = format!("name the backup by its id; see `novacron backup list {}`", which.id);

@@ -1,5 +1,7 @@
 //! Stores for backups.
 
+mod records;
+
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -13,7 +15,7 @@ use serde_json::Value;
 use crate::{
     Session, all_pages, call,
     confirm::Confirm,
-    output::{Column, at, bytes, column, labels, number, wide, yes_no},
+    output::{Column, at, bytes, column, labels, number, plain, wide, yes_no},
     protocol,
     spec::read_labels,
     store_secret::SecretOptions,
@@ -32,7 +34,7 @@ pub enum Verb {
   novacron store create box sftp:backup@box.example.com:/srv/novacron --ssh-key id_ed25519 --ssh-host-keys box.pub
   novacron store create nas /mnt/backups/novacron --existing --password-file password")]
     Create(Box<NewStore>),
-    /// Show one store, and the last result of each of its jobs.
+    /// Show one store, the last result of each of its jobs, and its backups of clusters.
     #[command(visible_alias = "show")]
     Get(StoreName),
     /// List stores.
@@ -58,6 +60,18 @@ pub enum Verb {
     Prune(StoreName),
     /// End the hold of a store: confirm that no other cluster uses it, so that this one may delete backups in it.
     Confirm(RiskyChange),
+    /// Forget the backups that are missing from a store. Prunes then remove their data for good.
+    AcceptLoss(RiskyChange),
+    /// Give a project the backups that another cluster or an earlier project has made under its name.
+    ///
+    /// Its members can then read, restore and delete them.
+    Assign {
+        /// The name of the store.
+        name: String,
+        /// The name of the project.
+        #[arg(value_name = "PROJECT")]
+        to_project: String,
+    },
     /// Remove a store and its password from the cluster. The repository and its backups stay as they are.
     #[command(visible_alias = "rm")]
     Delete(RiskyChange),
@@ -66,7 +80,14 @@ pub enum Verb {
 impl Verb {
     /// Whether the command waits for a job in the store.
     pub(crate) const fn runs_job(&self) -> bool {
-        matches!(self, Verb::Create(_) | Verb::Scan(_) | Verb::Check { .. } | Verb::Prune(_))
+        matches!(
+            self,
+            Verb::Create(_)
+                | Verb::Scan(_)
+                | Verb::Check { .. }
+                | Verb::Prune(_)
+                | Verb::Confirm(_)
+        )
     }
 }
 
@@ -108,6 +129,9 @@ pub struct NewStore {
     /// Do not back up the cluster's state and images to it every day.
     #[arg(long)]
     no_cluster_backups: bool,
+    /// The most uploads that run at once, for a slow link or a server with few connections. 0: no limit.
+    #[arg(long, value_name = "N")]
+    max_uploads: Option<u32>,
 }
 
 /// The options of `store update`.
@@ -126,6 +150,9 @@ pub struct StoreChange {
     /// Whether it gets a backup of the cluster's state and images every day.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     cluster_backups: Option<bool>,
+    /// The most uploads that run at once, for a slow link or a server with few connections. 0: no limit.
+    #[arg(long, value_name = "N")]
+    max_uploads: Option<u32>,
     /// Set a label with `KEY=VALUE`, or remove it with `KEY-`; repeat for more.
     #[arg(long = "label", value_name = "KEY=VALUE")]
     labels: Vec<String>,
@@ -153,6 +180,9 @@ const COLUMNS: &[Column] = &[
     wide("LABELS", labels),
     wide("REPOSITORY", |row| at(row, "repository")),
     column("PROBLEM", |row| at(row, "problem")),
+    wide("MISSING", |row| number(row, "missingBackups")),
+    wide("MEASURED", |row| at(row, "measuredAt")),
+    wide("MAX UPLOADS", |row| at(row, "maxUploads")),
 ];
 
 const RESULT_COLUMNS: &[Column] = &[
@@ -172,7 +202,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Get(StoreName { name }) => {
             let store = get(session, &name).await?;
             session.output.row(&store, COLUMNS)?;
-            session.output.details(&store.results, RESULT_COLUMNS)
+            session.output.details(&store.results, RESULT_COLUMNS)?;
+            session.output.details(&store.backups_of_clusters, records::CLUSTER_BACKUP_COLUMNS)
         }
         Verb::List => {
             let request = v1::ListStoresRequest::default();
@@ -198,11 +229,16 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 );
                 confirm.warn(&warning).await?;
             }
+            records::await_idle(session, &name).await?;
             let mutation = session.client.new_mutation().await?;
             let request = v1::ConfirmStoreRequest { mutation, store: name.clone() };
             let outcome = call!(session, StoresClient, confirm_store, request).await?;
             session.finish(&format!("store {name} confirmed"), Some(outcome)).await
         }
+        Verb::AcceptLoss(RiskyChange { name, confirm }) => {
+            records::accept_loss(session, &name, confirm).await
+        }
+        Verb::Assign { name, to_project } => records::assign(session, &name, &to_project).await,
         Verb::Delete(RiskyChange { name, confirm }) => {
             let question = format!(
                 "Remove store {name}? Its backups stay in the repository, but you need its password to add it again."
@@ -233,6 +269,7 @@ async fn create(session: &Session, new: NewStore) -> Result<()> {
         existing: new.existing,
         append_only: new.append_only,
         no_cluster_backups: new.no_cluster_backups,
+        max_uploads: records::checked_limit(session, new.max_uploads).await?.unwrap_or(0),
         ..Default::default()
     };
     read_labels(&new.labels, &mut request.labels)?;
@@ -257,11 +294,18 @@ async fn show_scan(session: &Session, name: &str) -> Result<()> {
 
 fn scan_summary(store: &v1::Store) -> String {
     let name = &store.name;
-    let found = match store.backups {
+    let mut found = match store.backups {
+        _ if store.missing_backups > 0 => format!("store {name}: {}", plain(&store.problem)),
         0 => format!("store {name} is ready, and has no backups of VMs yet"),
         1 => format!("store {name} has 1 backup; `novacron backup list -A` shows it"),
         count => format!("store {name} has {count} backups; `novacron backup list -A` shows them"),
     };
+    for (project, count) in &store.foreign_backups {
+        found += &format!(
+            "\nBackups that another cluster or an earlier project {project} has made: {count}. Members see them after \
+             `novacron store assign {name} {project}`"
+        );
+    }
     if !store.on_hold || store.append_only {
         return found;
     }
@@ -279,6 +323,7 @@ async fn update(session: &Session, change: StoreChange) -> Result<()> {
         secret: Some(secret).filter(|secret| *secret != v1::StoreSecret::default()),
         append_only: change.append_only,
         cluster_backups: change.cluster_backups,
+        max_uploads: records::checked_limit(session, change.max_uploads).await?,
         ..Default::default()
     };
     for label in &change.labels {
@@ -306,6 +351,7 @@ pub(crate) async fn run_job(
     read_percent: u32,
     done: &str,
 ) -> Result<()> {
+    records::await_idle(session, store).await?;
     let mutation = session.client.new_mutation().await?;
     let (store, job) = (store.to_owned(), job.to_owned());
     let request = v1::RunStoreJobRequest { mutation, store, job, read_percent };

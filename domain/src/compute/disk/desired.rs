@@ -12,7 +12,7 @@ use crate::{
     name::Name,
     state::is_zero,
     vm::Vm,
-    volume::{Attachment, Volume},
+    volume::{self, Attachment, Volume},
 };
 
 /// The desired state of a VM's disks, in addition to its spec.
@@ -106,8 +106,11 @@ pub struct CloneSource {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AttachedVolume {
-    /// The volume's id. Guests see a prefix of it as the disk's serial number.
+    /// The volume's id.
     pub volume: VolumeId,
+    /// See [`Volume::serial_id`]. The driver protocol has a separate field for it, as for `earlier_layers`.
+    #[serde(skip)]
+    pub serial_id: Option<VolumeId>,
     /// Its size, MiB. It only grows.
     pub size_mib: u32,
     /// The name and id of its pool. `None`: it is on the VM's host.
@@ -136,6 +139,12 @@ pub struct AttachedVolume {
 }
 
 impl AttachedVolume {
+    /// The serial number that the guest sees.
+    #[must_use]
+    pub fn serial(&self) -> String {
+        volume::serial(self.serial_id.unwrap_or(self.volume))
+    }
+
     /// The current copy of its files.
     #[must_use]
     pub fn files(&self) -> DiskFiles {
@@ -208,6 +217,7 @@ impl State {
         let attached_volumes =
             |(Attachment { since, .. }, row): (Attachment, Arc<Volume>)| AttachedVolume {
                 volume: row.id,
+                serial_id: row.serial_id(),
                 size_mib: row.size_mib,
                 pool: row.pool_with_id(),
                 copy: row.copies.current,

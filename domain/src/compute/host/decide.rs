@@ -13,6 +13,7 @@ use crate::{
     id::{BootId, HostId, NodeId},
     label::LabelKey,
     limit,
+    name::Name,
     principal::Principal,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
@@ -163,6 +164,10 @@ fn grant_lease(draft: &mut Draft, grant: Grant) -> Result<(), Rejected> {
         Some(Kind::Machine(old)) => Kind::Machine(Machine::from_grant(state, &grant, Some(old))),
         Some(Kind::Zone(zone)) => Kind::Zone(Zone { foreign: grant.foreign, ..zone.clone() }),
     };
+    if let Some(gone) = state.host_named(&grant.name).filter(|other| other.id != grant.host) {
+        let name = Name::unused(&format!("{}-old", gone.name), |it| state.host_named(it).is_some());
+        draft.put(Host { name, ..Host::clone(gone) });
+    }
     draft.grant_lease(grant.host, lease);
     draft.put(Host {
         id: grant.host,

@@ -70,7 +70,13 @@ pub(crate) fn mark_rolling_back(draft: &mut Draft, id: VmId, reason: &str) -> bo
     }
     let (is_copying, active) = (migration.step == Step::Copy, Instance::clone(active));
     let message = limit::truncate(reason);
-    draft.put(Operation { status: Status::RollingBack, message, ..Operation::clone(operation) });
+    // The copy's deadline may be hours away.
+    let deadline_ms = match state.has(Feature::VanishedHosts) {
+        true => state.now_ms + state.setting(Key::OperationDeadlineMs),
+        false => operation.deadline_ms,
+    };
+    let status = Status::RollingBack;
+    draft.put(Operation { status, message, deadline_ms, ..Operation::clone(operation) });
     // The new fence makes the driver refuse any send that is still in flight.
     draft.put(Instance { fence: draft.revision(), failure: None, ..active });
     if !is_copying && let Some(target) = incoming_instance(draft, id) {
@@ -137,7 +143,7 @@ fn source_ended(draft: &mut Draft, instance: &Instance) {
 }
 
 /// Rolls back a migration that missed its deadline before the switch. A rollback that misses its deadline continues,
-/// because nothing else is safe.
+/// because nothing else is safe, but counts as stuck.
 pub(crate) fn handle_missed_deadline(draft: &mut Draft, row: Operation) {
     let reason = match (row.status, row.message.as_str()) {
         (Status::Queued, "") => "the deadline passed: no turn came".to_owned(),
@@ -148,9 +154,12 @@ pub(crate) fn handle_missed_deadline(draft: &mut Draft, row: Operation) {
         return operation::end(draft, row.id, Status::RolledBack, reason);
     }
     let deadline_ms = draft.state().now_ms + draft.state().setting(Key::OperationDeadlineMs);
-    let vm = row.vm();
+    let (vm, is_overdue) = (row.vm(), row.status == Status::RollingBack);
     draft.put(Operation { deadline_ms, ..row });
     if let Some(vm) = vm {
+        if is_overdue && draft.state().has(Feature::VanishedHosts) {
+            update_migration(draft, vm, |migration| migration.is_overdue = true);
+        }
         let is_rolling_back = mark_rolling_back(draft, vm, &reason);
         if !is_rolling_back && !draft.state().has(Feature::EagerRechecks) {
             draft.cancel_recheck(Recheck::Vm(vm));

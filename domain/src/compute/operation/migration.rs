@@ -17,6 +17,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::{Operation, Status};
 use crate::{id::HostId, name::Name, variants::variants};
 
 /// The steps of a migration, in order. The switch is not a step: it is the entry between copy and validate.
@@ -180,6 +181,18 @@ pub struct Migration {
     /// The host to which the guest is migrating back, because it did not respond on the target.
     #[serde(rename = "way_back", default, skip_serializing_if = "Option::is_none")]
     pub back_to: Option<HostId>,
+    /// Whether its rollback has missed a deadline. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_overdue: bool,
+}
+
+impl Operation {
+    /// Whether it is a migration whose rollback does not end.
+    #[must_use]
+    pub fn is_rollback_overdue(&self) -> bool {
+        self.status == Status::RollingBack
+            && self.migration.as_ref().is_some_and(|it| it.is_overdue)
+    }
 }
 
 impl Migration {
@@ -195,6 +208,7 @@ impl Migration {
             agent_responded: false,
             home: None,
             back_to: None,
+            is_overdue: false,
         }
     }
 }

@@ -108,7 +108,9 @@ impl State {
     /// How many operations are stuck.
     #[must_use]
     pub fn stuck_operation_count(&self) -> usize {
-        self.indexes.operations_stuck.len()
+        let open =
+            self.indexes.operations_open.iter().filter_map(|(_, id)| self.operations.get(id));
+        self.indexes.operations_stuck.len() + open.filter(|it| it.is_rollback_overdue()).count()
     }
 
     /// The operations of a class that wait for a worker, in queue order.

@@ -37,6 +37,7 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
                 read_only: false,
                 deleting: false,
                 project_deleted: false,
+                first_id: None,
                 created_wall_ms: draft.wall_ms(),
                 revision: Revision::ZERO,
             };
@@ -213,7 +214,11 @@ fn attach(
     let since = since.unwrap_or(Layer::for_revision(draft.revision()));
     let since = if old.read_only { Layer::NEVER } else { since };
     let change = current.map_or(vm.changes + 1, |it| it.change);
-    let attached = Some(Attachment { vm: vm.id, since, change, detach_change: None });
+    let is_taken = || state.volumes_of(vm.id).any(|other| other.serial() == old.serial());
+    let is_renumbered = current
+        .map_or_else(|| state.has(Feature::GuestIdentity) && is_taken(), |it| it.is_renumbered);
+    let attached =
+        Some(Attachment { vm: vm.id, since, change, detach_change: None, is_renumbered });
     let opened = operation::open(draft, operation, Kind::Attach, &vm)?;
     draft.put(Volume { attached, ..placed });
     draft.add_effect(Effect::Reconfigure(vm.id, None));

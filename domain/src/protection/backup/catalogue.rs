@@ -2,9 +2,9 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Backup, CopyState, Manifest};
+use super::{Backup, CopyState, Manifest, Owner};
 use crate::{
-    Draft, Revision, State, backup_store,
+    Draft, Feature, Revision, State, backup_store,
     id::BackupId,
     limit,
     name::Name,
@@ -37,7 +37,7 @@ pub(crate) fn find_complete(
         (Some(reason), _) => format!("has failed: {reason}"),
         (None, Some(store)) => format!("is not in store {store}"),
         (None, None) if row.upload.is_some() => "is not finished".to_owned(),
-        (None, None) => "is damaged or being deleted".to_owned(),
+        (None, None) => "is damaged, missing or being deleted".to_owned(),
     };
     let message = format!("backup {id} {problem}; `novacron backup list` shows the others");
     Err(Rejected::new(Reason::BackupState, message))
@@ -158,13 +158,14 @@ pub(super) fn absent(
     Rejected::check_batch("backups", backups.len())?;
     for id in backups {
         let Some(row) = draft.state().backups.get(id).cloned() else { continue };
-        let was_written = match row.copies.get(store) {
-            Some(CopyState::Complete | CopyState::Damaged | CopyState::Deleting) => true,
-            Some(CopyState::Uploading | CopyState::Copying) | None => false,
+        let next = match row.copies.get(store).filter(|_| row.revision <= seen) {
+            Some(CopyState::Complete | CopyState::Damaged) => {
+                draft.state().has(Feature::StoreRecords).then_some(CopyState::Missing)
+            }
+            Some(CopyState::Deleting) => None,
+            Some(CopyState::Uploading | CopyState::Copying | CopyState::Missing) | None => continue,
         };
-        if was_written && row.revision <= seen {
-            set_copy(draft, &row, store, None);
-        }
+        set_copy(draft, &row, store, next);
     }
     Ok(())
 }
@@ -179,8 +180,17 @@ pub(super) fn found(
     let room = limit::BACKUPS_MAX.saturating_sub(backups.len()) + 1;
     draft.ensure_below_limit("backups", draft.state().backups.len(), room)?;
     for (manifest, added_bytes) in backups {
-        match draft.state().backups.get(&manifest.id).cloned() {
-            Some(row) if row.upload.is_some() || row.copies.contains_key(store) => {}
+        let is_listed =
+            |row: &Backup| row.copies.get(store).is_some_and(|it| *it != CopyState::Missing);
+        let known = draft.state().backups.get(&manifest.id).cloned();
+        let is_new = known.is_none() && draft.state().has(Feature::StoreRecords);
+        let is_foreign = is_new && is_foreign(draft.state(), &manifest);
+        let cluster = draft.state().cluster.as_ref().map(|it| it.id);
+        if is_new && manifest.owner.map_or(is_foreign, |owner| Some(owner.cluster) != cluster) {
+            backup_store::hold(draft, store);
+        }
+        match known {
+            Some(row) if row.upload.is_some() || is_listed(&row) => {}
             Some(row) if row.failure.is_none() => {
                 set_copy(draft, &row, store, Some(CopyState::Complete));
             }
@@ -195,10 +205,43 @@ pub(super) fn found(
                 read_bytes: 0,
                 protected: false,
                 test: None,
+                is_foreign,
                 revision: Revision::ZERO,
             }),
         }
     }
+    Ok(())
+}
+
+/// A manifest of protocol 6 names no owner. It is the project's if the project has or had the VM.
+fn is_foreign(state: &State, manifest: &Manifest) -> bool {
+    let (project, id) = (Some(&manifest.project), manifest.vm);
+    let is_own = manifest.owner.is_some() && manifest.owner == Owner::of(state, &manifest.project)
+        || state.vms.get(&id).is_some_and(|vm| vm.project() == project)
+        || state.deleted_vms.get(&id).is_some_and(|row| row.project() == project)
+        || state.backups_of(id).any(|row| row.project() == project);
+    !is_own
+}
+
+/// Gives a batch of a store's foreign backups to the project whose name they have.
+pub(super) fn assign(draft: &mut Draft, store: &Name, project: &Name) -> Result<(), Rejected> {
+    let state = draft.state();
+    backup_store::find(state, store)?;
+    state.projects.get(project).ok_or_else(|| Rejected::not_found("project", project))?;
+    let rows =
+        state.backups_in(project).filter(|row| row.is_foreign && row.copies.contains_key(store));
+    for row in rows.take(limit::BATCH_MAX).cloned().collect::<Vec<_>>() {
+        draft.put(Backup { is_foreign: false, ..Backup::clone(&row) });
+    }
+    Ok(())
+}
+
+/// Forgets a batch of the backups that a store has lost.
+pub(super) fn accept_loss(draft: &mut Draft, store: &Name) -> Result<(), Rejected> {
+    backup_store::forget_missing(draft, store)?;
+    let rows = draft.state().backups_at(store, CopyState::Missing);
+    let rows: Vec<_> = rows.take(limit::BATCH_MAX).cloned().collect();
+    rows.iter().for_each(|row| set_copy(draft, row, store, None));
     Ok(())
 }
 

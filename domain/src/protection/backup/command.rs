@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Backup, Manifest, boot_test, catalogue, upload};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     id::{BackupId, OperationId, VmId},
     name::Name,
     operation::Progress,
@@ -119,6 +119,18 @@ pub enum BackupCommand {
         /// The VM of the test.
         vm: VmId,
     },
+    /// Forgets up to a batch of the backups that are missing from a store. Since protocol 7.
+    AcceptLoss {
+        /// The store.
+        store: Name,
+    },
+    /// Gives up to a batch of a store's foreign backups to the project whose name they have. Since protocol 7.
+    Assign {
+        /// The store.
+        store: Name,
+        /// The project.
+        project: Name,
+    },
 }
 
 impl ResourceCommand for BackupCommand {
@@ -126,8 +138,13 @@ impl ResourceCommand for BackupCommand {
         match self {
             BackupCommand::Create { .. } => Facts::OPERATOR.grows(),
             BackupCommand::Protect { .. } | BackupCommand::Delete { .. } => Facts::OPERATOR,
-            BackupCommand::CreateByPolicy { .. } | BackupCommand::Found { .. } => {
-                Facts::NODE.grows()
+            BackupCommand::AcceptLoss { .. } | BackupCommand::Assign { .. } => {
+                Facts::ADMIN.needs(Feature::StoreRecords)
+            }
+            BackupCommand::CreateByPolicy { .. } => Facts::NODE.grows(),
+            BackupCommand::Found { backups, .. } => {
+                let is_new = backups.iter().any(|(it, _)| *it != it.as_in_protocol_6());
+                Facts::NODE.grows().needs_if(is_new, Feature::GuestIdentity)
             }
             BackupCommand::Expire(_)
             | BackupCommand::Progress { .. }
@@ -158,6 +175,8 @@ impl ResourceCommand for BackupCommand {
             | BackupCommand::Absent { .. }
             | BackupCommand::Found { .. }
             | BackupCommand::Checked { .. }
+            | BackupCommand::AcceptLoss { .. }
+            | BackupCommand::Assign { .. }
             | BackupCommand::TestPassed { .. } => CommandScope::Cluster,
         }
     }
@@ -195,6 +214,8 @@ impl ResourceCommand for BackupCommand {
                 catalogue::checked(draft, &store, &backups, damaged)
             }
             BackupCommand::TestPassed { backup, vm } => boot_test::passed(draft, backup, vm),
+            BackupCommand::AcceptLoss { store } => catalogue::accept_loss(draft, &store),
+            BackupCommand::Assign { store, project } => catalogue::assign(draft, &store, &project),
         }
     }
 }

@@ -9,9 +9,9 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    State,
+    Feature, Revision, State,
     disk::{DiskId, Layer},
-    id::{BackupId, VmId, VolumeId},
+    id::{BackupId, ClusterId, VmId, VolumeId},
     image::{self, FileKind, Image},
     name::Name,
     vm::{Mac, Vm, VmSpec},
@@ -54,6 +54,34 @@ pub struct Manifest {
     pub volumes: Vec<VolumeManifest>,
     /// The disks in `spec` that the policy left out.
     pub skipped: BTreeSet<DiskId>,
+    /// See [`Vm::first_id`]. This and the following fields exist since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_id: Option<VmId>,
+    /// See [`Vm::first_name`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_name: Option<Name>,
+    /// The image of the VM's last rebuild. The backup does not have its files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rebuilt_from: Option<ImageManifest>,
+    /// The cluster and the project that made it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<Owner>,
+}
+
+/// Identifies a project. Its name does not, since other clusters and later projects can have it too.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Owner {
+    /// The project's cluster.
+    pub cluster: ClusterId,
+    /// See [`Project::created_revision`](crate::project::Project::created_revision).
+    pub project: Revision,
+}
+
+impl Owner {
+    pub(super) fn of(state: &State, project: &Name) -> Option<Owner> {
+        let (cluster, project) = (state.cluster.as_ref()?.id, state.projects.get(project)?);
+        Some(Owner { cluster, project: project.created_revision })
+    }
 }
 
 /// The image of a VM that was backed up.
@@ -78,6 +106,9 @@ pub struct VolumeManifest {
     pub pool: Option<Name>,
     /// See [`Volume::delete_with_vm`].
     pub delete_with_vm: bool,
+    /// See [`Volume::serial_id`]. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_id: Option<VolumeId>,
 }
 
 impl Manifest {
@@ -93,7 +124,8 @@ impl Manifest {
         let attached = state.disks_of(vm).volumes.into_iter();
         let volumes = attached.filter_map(|attached| state.volumes.get(&attached.volume));
         let volumes = volumes.filter(|row| !row.read_only && !skip.contains(&row.name));
-        Manifest {
+        let rebuilt_from = vm.rebuilt_from.and_then(|id| state.images.get(&id));
+        let manifest = Manifest {
             id,
             vm: vm.id,
             project: vm.project.clone(),
@@ -110,6 +142,30 @@ impl Manifest {
             image: ImageManifest::of(image.map(Arc::as_ref)),
             volumes: volumes.map(|row| VolumeManifest::of(row)).collect(),
             skipped: skip.iter().filter_map(|name| name.as_str().parse().ok()).collect(),
+            first_id: vm.first_id,
+            first_name: vm.first_name.clone(),
+            rebuilt_from: rebuilt_from.map(|image| ImageManifest::of(Some(image))),
+            owner: Owner::of(state, &vm.project),
+        };
+        manifest.for_protocol_of(state)
+    }
+
+    /// Drops the fields that the protocol in force lacks.
+    #[must_use]
+    pub fn for_protocol_of(self, state: &State) -> Manifest {
+        if state.has(Feature::GuestIdentity) { self } else { self.as_in_protocol_6() }
+    }
+
+    pub(super) fn as_in_protocol_6(&self) -> Manifest {
+        let volumes = self.volumes.iter().map(|it| VolumeManifest { first_id: None, ..it.clone() });
+        let volumes = volumes.collect();
+        Manifest {
+            volumes,
+            first_id: None,
+            first_name: None,
+            rebuilt_from: None,
+            owner: None,
+            ..self.clone()
         }
     }
 
@@ -175,6 +231,7 @@ impl VolumeManifest {
             size_mib: volume.size_mib,
             pool: volume.pool.clone(),
             delete_with_vm: volume.delete_with_vm,
+            first_id: volume.serial_id(),
         }
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use jiff::tz::TimeZone;
 
-use super::{Backup, EXEMPT_LABEL, TestResult, ensure_can_back_up};
+use super::{Backup, CopyState, EXEMPT_LABEL, TestResult, ensure_can_back_up};
 use crate::{
     State,
     backup_policy::BackupPolicy,
@@ -197,6 +197,9 @@ fn obstacle(state: &State, vm: &Vm, policy: Option<&BackupPolicy>) -> Option<Str
     let last = state.backups_of(vm.id).rfind(|row| row.upload.is_none());
     let last_problem = || match &last?.failure {
         Some(reason) => Some(format!("the last attempt failed: {reason}")),
+        None if !last?.is_complete() && last?.stores(CopyState::Missing).next().is_some() => {
+            Some("the last one is missing from its store".to_owned())
+        }
         None => last?.is_damaged().then(|| "the last one is damaged; make another".to_owned()),
     };
     let Some(store) = policy.and_then(|policy| policy.rules.store.as_ref()) else {

@@ -3,7 +3,10 @@
 //! The VM is busy only while the snapshot is taken. It can be stopped, changed or migrated during the upload, which
 //! continues on whichever host has it.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use serde::{Deserialize, Serialize};
 
@@ -187,6 +190,7 @@ fn begin(
         read_bytes: 0,
         protected: false,
         test: None,
+        is_foreign: false,
         revision: Revision::ZERO,
     });
     draft.add_effect(Effect::BeginOperation(Box::new(opened)));
@@ -286,17 +290,31 @@ impl State {
     /// Returns the uploads that `host` is to run now, oldest first.
     #[must_use]
     pub fn upload_tasks(&self, host: HostId) -> Vec<UploadTask> {
-        let task = |row: &Arc<Backup>| {
-            let (upload, vm) = (row.upload.clone()?, row.manifest.vm);
-            let instance = self.instance_of(vm).filter(|instance| instance.host == host)?;
-            let can_run = self.is_reachable(instance) && !self.waits_for_prune(&upload);
-            let manifest = self.final_manifest(row).filter(|_| can_run)?;
-            Some(UploadTask { parent: self.parent_of(vm, &upload.store), manifest, upload })
+        let runnable = self.uploads().filter_map(|row| {
+            let (upload, instance) = (row.upload.as_ref()?, self.instance_of(row.manifest.vm)?);
+            let can_run = self.is_reachable(instance)
+                && !self.waits_for_prune(upload)
+                && self.snapshot_of_backup(row.manifest.vm, row.id())?.taken;
+            can_run.then_some((row, upload, instance.host))
+        });
+        let mut runnable: Vec<_> = runnable.collect();
+        runnable.sort_by_key(|(row, ..)| row.manifest.layer);
+        let (mut by_host, mut by_store) = (BTreeMap::new(), BTreeMap::new());
+        runnable.retain(|(_, upload, at)| {
+            let max = self.backup_stores.get(&upload.store).map_or(0, |store| store.max_uploads);
+            let (of_host, of_store) = (
+                by_host.entry(*at).or_insert(0),
+                by_store.entry(upload.store.clone()).or_insert(0),
+            );
+            let runs = *of_host < limit::UPLOADS_PER_HOST_MAX && (max == 0 || *of_store < max);
+            (*of_host, *of_store) = (*of_host + usize::from(runs), *of_store + u32::from(runs));
+            runs && *at == host
+        });
+        let task = |(row, upload, _): (&Arc<Backup>, &Upload, HostId)| {
+            let parent = self.parent_of(row.manifest.vm, &upload.store);
+            Some(UploadTask { parent, manifest: self.final_manifest(row)?, upload: upload.clone() })
         };
-        let mut tasks: Vec<_> = self.uploads().filter_map(task).collect();
-        tasks.sort_by_key(|task| task.manifest.layer);
-        tasks.truncate(limit::UPLOADS_PER_HOST_MAX);
-        tasks
+        runnable.into_iter().filter_map(task).collect()
     }
 
     /// The manifest with all that is known once the snapshot is taken. `None` until then.

@@ -2,15 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Job, PendingJob, decide};
+use super::{Job, PendingJob, Report, decide};
 use crate::{
-    Draft,
-    id::OperationId,
+    Draft, Feature,
+    id::{BackupId, OperationId},
     label::Labels,
     name::Name,
     rejected::Rejected,
     resource::{Facts, ResourceCommand},
     sealed::Sealed,
+    state::is_zero,
 };
 
 /// A store to add. The proposing node has opened or created its repository.
@@ -35,6 +36,9 @@ pub struct NewStore {
     pub cluster_backups: bool,
     /// The id of the operation that scans it.
     pub operation: OperationId,
+    /// See [`BackupStore::max_uploads`](super::BackupStore::max_uploads).
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub max_uploads: u32,
 }
 
 /// The size of a store.
@@ -65,6 +69,9 @@ pub enum StoreCommand {
         labels: Option<Labels>,
         /// See [`BackupStore::cluster_backups`](super::BackupStore::cluster_backups).
         cluster_backups: Option<bool>,
+        /// See [`BackupStore::max_uploads`](super::BackupStore::max_uploads).
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        max_uploads: Option<u32>,
     },
     /// Confirms that no other cluster uses the store, so that this one may delete backups in it.
     Confirm {
@@ -108,14 +115,34 @@ pub enum StoreCommand {
         /// The reason, or `None` once the work succeeds again.
         failure: Option<String>,
     },
+    /// Reports a fact that a job has found. Since protocol 7.
+    Record {
+        /// The store.
+        store: Name,
+        /// The fact.
+        report: Report,
+    },
+    /// Deletes a backup of a cluster. Since protocol 7.
+    DeleteClusterBackup {
+        /// The store.
+        store: Name,
+        /// The backup.
+        backup: BackupId,
+    },
 }
 
 impl ResourceCommand for StoreCommand {
     fn facts(&self) -> Facts {
         match self {
-            StoreCommand::Create(_) => Facts::ADMIN.grows(),
-            StoreCommand::Update { .. }
-            | StoreCommand::Confirm { .. }
+            StoreCommand::Create(new) => {
+                Facts::ADMIN.grows().needs_if(new.max_uploads > 0, Feature::StoreRecords)
+            }
+            StoreCommand::Update { max_uploads, .. } => {
+                Facts::ADMIN.needs_if(max_uploads.is_some(), Feature::StoreRecords)
+            }
+            StoreCommand::DeleteClusterBackup { .. } => Facts::ADMIN.needs(Feature::StoreRecords),
+            StoreCommand::Record { .. } => Facts::NODE.needs(Feature::StoreRecords),
+            StoreCommand::Confirm { .. }
             | StoreCommand::Delete { .. }
             | StoreCommand::Run { .. } => Facts::ADMIN,
             StoreCommand::RunDue { .. }

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use super::{BackupStore, Job, JobResult, NewStore, PendingJob, StoreCommand, find};
+use super::{
+    BackupStore, Job, JobResult, NewStore, PendingJob, Records, StoreCommand, find, records,
+};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     backup::{self, CopyState},
     label::{self, Labels},
     limit,
@@ -20,7 +22,14 @@ pub(super) fn decide(draft: &mut Draft, command: StoreCommand) -> Result<(), Rej
     let epoch = draft.state().epoch;
     match command {
         StoreCommand::Create(new) => create(draft, *new),
-        StoreCommand::Update { store, access, append_only, labels, cluster_backups } => {
+        StoreCommand::Update {
+            store,
+            access,
+            append_only,
+            labels,
+            cluster_backups,
+            max_uploads,
+        } => {
             let old = BackupStore::clone(find(draft.state(), &store)?);
             if let Some((_, secret)) = &access {
                 secret.check(draft.state())?;
@@ -30,30 +39,53 @@ pub(super) fn decide(draft: &mut Draft, command: StoreCommand) -> Result<(), Rej
             check(&url, &labels)?;
             let append_only = append_only.unwrap_or(old.append_only);
             let cluster_backups = cluster_backups.unwrap_or(old.cluster_backups);
-            let new = BackupStore { url, secret, labels, append_only, cluster_backups, ..old };
+            let max_uploads = max_uploads.unwrap_or(old.max_uploads);
+            let new = BackupStore {
+                url,
+                secret,
+                labels,
+                append_only,
+                cluster_backups,
+                max_uploads,
+                ..old
+            };
             if append_only {
                 cancel_prune(draft, &new, "the store is append-only");
             }
             update(draft, &store, |row| *row = new)
         }
-        StoreCommand::Confirm { store } => update(draft, &store, |row| row.confirmed_epoch = epoch),
+        StoreCommand::Confirm { store } => {
+            draft.state().ensure_scanned(find(draft.state(), &store)?)?;
+            update(draft, &store, |row| row.confirmed_epoch = epoch)
+        }
         StoreCommand::Delete { store } => delete(draft, &store),
         StoreCommand::Run { store, job } | StoreCommand::RunDue { store, job } => {
             run(draft, &store, job)
         }
         StoreCommand::JobDone { store, operation, message, usage } => {
-            if find(draft.state(), &store)?.job.is_some_and(|job| job.operation == operation) {
-                draft.add_effect(Effect::JobDone(operation, message));
-            }
-            update(draft, &store, |row| row.usage = usage.or(row.usage))
+            let job = find(draft.state(), &store)?.job.filter(|job| job.operation == operation);
+            job.inspect(|_| draft.add_effect(Effect::JobDone(operation, message)));
+            let (has_records, wall_ms) =
+                (draft.state().has(Feature::StoreRecords), draft.wall_ms());
+            update(draft, &store, |row| {
+                if has_records && job.is_some_and(|it| it.job == Job::Scan) {
+                    row.records.scanned_epoch = epoch;
+                }
+                usage.filter(|_| has_records).inspect(|usage| row.measure(*usage, wall_ms));
+                row.usage = usage.or(row.usage);
+            })
         }
         StoreCommand::SetFailure { store, failure } => {
             update(draft, &store, |row| row.failure = failure.as_deref().map(limit::truncate))
         }
+        StoreCommand::Record { store, report } => records::record(draft, &store, report),
+        StoreCommand::DeleteClusterBackup { store, backup } => {
+            records::delete_cluster_backup(draft, &store, backup)
+        }
     }
 }
 
-fn update(
+pub(super) fn update(
     draft: &mut Draft,
     name: &Name,
     change: impl FnOnce(&mut BackupStore),
@@ -105,6 +137,8 @@ fn create(draft: &mut Draft, new: NewStore) -> Result<(), Rejected> {
         results: BTreeMap::new(),
         failure: None,
         usage: None,
+        max_uploads: new.max_uploads,
+        records: Records::default(),
         deleting: false,
         created_wall_ms: draft.wall_ms(),
         revision: Revision::ZERO,
@@ -124,7 +158,7 @@ fn run(draft: &mut Draft, name: &Name, job: PendingJob) -> Result<(), Rejected> 
     let percent = Violation::check_range("read_percent", job.read_percent, 0..=100);
     Rejected::check_violations(percent.into_iter().collect())?;
     if job.job == Job::Prune {
-        state.ensure_store_deletes(name)?;
+        state.ensure_store_prunes(name)?;
     }
     let subject = Subject::Store { name: name.clone() };
     let opened = operation::open_job(draft, job.operation, Kind::StoreJob, subject)?;
@@ -152,10 +186,29 @@ fn cancel_prune(draft: &mut Draft, store: &BackupStore, reason: &str) {
     }
 }
 
-/// Ends all prunes after the cluster's state was restored or recovered, which puts every store on hold.
-pub(crate) fn cancel_prunes(draft: &mut Draft) {
+/// Puts a store on hold, because another cluster has written to it.
+pub(crate) fn hold(draft: &mut Draft, name: &Name) {
+    let state = draft.state();
+    if let Some(store) =
+        state.backup_stores.get(name).filter(|it| !state.is_store_on_hold(it)).cloned()
+    {
+        cancel_prune(draft, &store, "another cluster has written to the store");
+        let records = Records { scanned_epoch: store.confirmed_epoch, ..store.records.clone() };
+        draft.put(BackupStore { confirmed_epoch: 0, records, ..BackupStore::clone(&store) });
+    }
+}
+
+/// Ends the jobs after the cluster's state was restored or recovered, which puts every store on hold. They may have
+/// finished in the lost part of the log, so they leave no result.
+pub(crate) fn cancel_jobs(draft: &mut Draft) {
+    const REASON: &str = "the cluster was restored";
     for store in draft.state().backup_stores.values().cloned().collect::<Vec<_>>() {
-        cancel_prune(draft, &store, "the cluster was restored");
+        if !draft.state().has(Feature::StoreRecords) {
+            cancel_prune(draft, &store, REASON);
+        } else if let Some(pending) = store.job {
+            draft.put(BackupStore { job: None, ..BackupStore::clone(&store) });
+            draft.add_effect(Effect::JobFailed(pending.operation, REASON.to_owned()));
+        }
     }
 }
 

@@ -8,6 +8,9 @@ use crate::{
     time::{DAY_MS, HOUR_MS},
 };
 
+/// The delay after a failed scan that a restored cluster waits for.
+const RESCAN_MS: u64 = 10_000;
+
 impl Job {
     /// The name in messages.
     pub(super) fn noun(self) -> String {
@@ -41,7 +44,7 @@ impl State {
     fn is_scheduled(&self, store: &BackupStore, job: Job) -> bool {
         match job {
             Job::Scan | Job::Check => true,
-            Job::Prune => !store.append_only && !self.is_store_on_hold(store),
+            Job::Prune => self.ensure_store_prunes(&store.name).is_ok(),
             Job::ClusterBackup => store.cluster_backups,
         }
     }
@@ -51,6 +54,12 @@ impl State {
     pub(crate) fn due_jobs(&self, store: &BackupStore, will_be_used: bool) -> Vec<Job> {
         if store.deleting || store.job.is_some() {
             return Vec::new();
+        }
+        if self.needs_scan(store) {
+            let failed = store.results.get(&Job::Scan).filter(|it| it.failure.is_some());
+            let is_due =
+                failed.is_none_or(|it| self.last_wall_ms.abs_diff(it.wall_ms) >= RESCAN_MS);
+            return Vec::from_iter(is_due.then_some(Job::Scan));
         }
         let has = |copy| self.backups_at(&store.name, copy).next().is_some();
         let is_in_use = || {
@@ -79,12 +88,44 @@ impl State {
         jobs.filter(|job| self.is_scheduled(store, *job)).filter(is_due).collect()
     }
 
+    /// The number of backups of VMs and clusters that have this state in a store.
+    #[must_use]
+    pub fn count_in_store(&self, store: &BackupStore, copy: CopyState) -> usize {
+        self.backups_at(&store.name, copy).count() + store.cluster_backups_in(copy).count()
+    }
+
+    /// Describes a store's missing backups, with the remedies.
+    #[must_use]
+    pub fn loss_of(&self, store: &BackupStore) -> Option<String> {
+        let (name, count) = (&store.name, self.count_in_store(store, CopyState::Missing));
+        let backups = if count == 1 { "backup is" } else { "backups are" };
+        (count > 0).then(|| {
+            format!(
+                "{count} {backups} missing; put the files back and run `novacron store scan {name}`, or run `novacron \
+                 store accept-loss {name}`"
+            )
+        })
+    }
+
     /// Describes the worst problem of a store, with the remedy if there is one.
     #[must_use]
     pub fn store_problem(&self, store: &BackupStore) -> Option<String> {
         let name = &store.name;
         if store.deleting {
             return None;
+        }
+        if let Some(loss) = self.loss_of(store) {
+            return Some(loss);
+        }
+        if store.records.is_full {
+            return Some(format!(
+                "it is full; enlarge it, or delete backups and run `novacron store prune {name}`"
+            ));
+        }
+        if store.cluster_backups_in(CopyState::Damaged).next().is_some() {
+            return Some(format!(
+                "it has damaged backups of the cluster; `novacron store get {name}` shows them"
+            ));
         }
         if self.backups_at(name, CopyState::Damaged).next().is_some() {
             return Some("it has damaged backups; `novacron backup list` shows them".to_owned());

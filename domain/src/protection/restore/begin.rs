@@ -139,7 +139,8 @@ fn attach(draft: &mut Draft, source: &Source, id: VmId, wanted: &[DiskId]) -> Re
         let name = format!("{}-{}-backup", manifest.name, manifest.disk_name(disk));
         let name = unused_volume_name(draft.state(), &vm.project, &name);
         let pool = vm.spec.pool.clone();
-        let wanted = VolumeManifest { id, name, size_mib, pool, delete_with_vm: true };
+        let wanted =
+            VolumeManifest { id, name, size_mib, pool, delete_with_vm: true, first_id: None };
         let row = create_volume(draft, &vm, wanted, true)?;
         let placed = volume::placed_for(draft.state(), &row, &vm, &host)?;
         // The data is the backed-up VM's, so its rules apply too.
@@ -168,7 +169,7 @@ fn open(draft: &mut Draft, vm: &Vm, restore: Box<Restore>) -> Result<(), Rejecte
 pub(crate) fn create_volume(
     draft: &mut Draft,
     vm: &Vm,
-    VolumeManifest { id, name, size_mib, pool, delete_with_vm }: VolumeManifest,
+    VolumeManifest { id, name, size_mib, pool, delete_with_vm, first_id }: VolumeManifest,
     read_only: bool,
 ) -> Result<Volume, Rejected> {
     let since = if read_only { Layer::NEVER } else { Layer::for_revision(draft.revision()) };
@@ -183,11 +184,18 @@ pub(crate) fn create_volume(
         copies: Copies::default(),
         second_copy: None,
         created: false,
-        attached: Some(Attachment { vm: vm.id, since, change, detach_change: None }),
+        attached: Some(Attachment {
+            vm: vm.id,
+            since,
+            change,
+            detach_change: None,
+            is_renumbered: false,
+        }),
         delete_with_vm,
         read_only,
         deleting: false,
         project_deleted: false,
+        first_id,
         created_wall_ms: draft.wall_ms(),
         revision: Revision::ZERO,
     };

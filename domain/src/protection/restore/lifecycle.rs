@@ -97,10 +97,10 @@ pub(crate) fn failed(draft: &mut Draft, operation: &Operation, message: String) 
 
 /// Holds all restores after the cluster's state was restored or recovered. A restore may have finished in the lost
 /// part of the log, and repeating it would overwrite what the guest has written since. Also ends uploads and
-/// prunes.
+/// the jobs of stores.
 pub(crate) fn hold_all(draft: &mut Draft) {
     backup::fail_uploads(draft);
-    backup_store::cancel_prunes(draft);
+    backup_store::cancel_jobs(draft);
     let vms: Vec<_> = draft.state().restores().map(|(vm, it)| (vm.clone(), it.operation)).collect();
     for (vm, operation) in vms {
         set_on_hold(draft, &vm, true);

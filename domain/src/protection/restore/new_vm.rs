@@ -7,10 +7,10 @@ use super::{
     begin::{Source, create_volume, unused_volume_name},
 };
 use crate::{
-    Draft, Revision,
+    Draft, Feature, Revision, State,
     backup::{EXEMPT_LABEL, Manifest, VolumeManifest},
     disk::DiskId,
-    image::Image,
+    image::{File, Image},
     label::LabelKey,
     limit,
     name::Name,
@@ -61,14 +61,28 @@ fn create_vm(
     check_spec(manifest, spec)?;
     let (id, image) = (request.new_vm, image_for(draft, request, manifest, &project)?);
     let spec = Arc::new(VmSpec { image, ..spec.clone() });
+    let keeps_identity = draft.state().has(Feature::GuestIdentity);
+    let first_name = manifest.first_name.as_ref().unwrap_or(&manifest.name);
     let origin = Origin::Backup(Predecessor {
-        first_name: None,
+        first_id: keeps_identity.then_some(manifest.first_id.unwrap_or(manifest.vm)),
+        first_name: Some(first_name).filter(|first| keeps_identity && **first != name),
         seeded: manifest.seeded,
         adopted: manifest.adopted,
         macs: &manifest.macs,
         addresses: &manifest.addresses,
     });
-    NewVm { id, project, name, spec, start, operation: request.operation, origin }.create(draft)
+    let vm = NewVm { id, project, name, spec, start, operation: request.operation, origin }
+        .create(draft)?;
+    let rebuilt_from = manifest.rebuilt_from.as_ref();
+    let image = rebuilt_from
+        .and_then(|it| image_with(draft.state(), &vm.project, &vm.spec.image, &it.files));
+    Ok(match image.filter(|image| image.id != vm.image) {
+        Some(image) => {
+            let spec = Arc::new(VmSpec { image: image.name.clone(), ..VmSpec::clone(&vm.spec) });
+            Vm { spec, rebuilt_from: Some(image.id), ..vm }
+        }
+        None => vm,
+    })
 }
 
 /// Creates the backup's volumes, changed by `adapt`, and stores the restore in the VM.
@@ -94,7 +108,9 @@ fn add_disks(
         let is_usable = |pool| volume::pool_problem(state, offers, &vm.project, pool).is_none();
         let stays = vm.spec.pool == manifest.spec.pool && old.pool.as_ref().is_none_or(is_usable);
         let pool = if stays { &old.pool } else { &vm.spec.pool }.clone();
-        create_volume(draft, &vm, adapt(VolumeManifest { id, name, pool, ..old.clone() }), false)?;
+        let first_id = state.has(Feature::GuestIdentity).then_some(old.first_id.unwrap_or(old.id));
+        let volume = VolumeManifest { id, name, pool, first_id, ..old.clone() };
+        create_volume(draft, &vm, adapt(volume), false)?;
         disks.insert(DiskId::Volume(id), DiskId::Volume(old.id));
     }
     draft.reply_object("vm", vm.id);
@@ -122,6 +138,18 @@ fn check_spec(manifest: &Manifest, spec: &VmSpec) -> Result<(), Rejected> {
     Rejected::check_violations(found.map(|(_, field, text)| Violation::new(field, text)).collect())
 }
 
+/// Finds the project's image with these files, first under the name `wanted`.
+fn image_with<'a>(
+    state: &'a State,
+    project: &Name,
+    wanted: &Name,
+    files: &[File],
+) -> Option<&'a Arc<Image>> {
+    let others = state.images.values().filter(|image| !image.files.is_empty());
+    let names = [wanted].into_iter().chain(others.map(|image| &image.name));
+    names.filter_map(|name| state.image_in(project, name)).find(|image| image.files == files)
+}
+
 /// Returns the name of the backup's image in the project. If the project has none with the same files, creates one that
 /// no node holds yet.
 fn image_for(
@@ -131,12 +159,8 @@ fn image_for(
     project: &Name,
 ) -> Result<Name, Rejected> {
     let (state, wanted) = (draft.state(), &manifest.spec.image);
-    let is_same = |name: &&Name| {
-        state.image_in(project, name).is_some_and(|image| image.files == manifest.image.files)
-    };
-    let others = state.images.values().filter(|image| !image.files.is_empty());
-    if let Some(name) = [wanted].into_iter().chain(others.map(|image| &image.name)).find(is_same) {
-        return Ok(name.clone());
+    if let Some(image) = image_with(state, project, wanted, &manifest.image.files) {
+        return Ok(image.name.clone());
     }
     project::check_row_limit::<Image>(draft, Some(project), "images", limit::IMAGES_MAX)?;
     let name = Name::unused(wanted.as_str(), |name| state.image_in(project, name).is_some());

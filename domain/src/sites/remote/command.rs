@@ -99,7 +99,12 @@ impl ResourceCommand for RemoteCommand {
             RemoteCommand::Receive { order, .. } => match &**order {
                 Order::Offer(offer) => Facts::OPERATOR
                     .grows()
-                    .needs_if(offer.rebuilt_from.is_some(), Feature::References),
+                    .needs_if(offer.rebuilt_from.is_some(), Feature::References)
+                    .needs_if(offer.first_id.is_some(), Feature::GuestIdentity)
+                    .needs_if(
+                        offer.volumes.iter().any(|it| it.first_id.is_some()),
+                        Feature::GuestIdentity,
+                    ),
                 Order::Commit { .. } => Facts::OPERATOR.grows(),
                 Order::Overwrite(_) => Facts::OPERATOR.needs(Feature::References),
                 Order::Begin { .. } | Order::Expect(_) | Order::Activate { .. } | Order::Cancel => {

@@ -58,6 +58,7 @@ impl Receiver {
         }
         self.check_image(draft, offer)?;
         let predecessor = Predecessor {
+            first_id: offer.first_id,
             first_name: offer.first_name.as_ref(),
             seeded: offer.seeded,
             adopted: offer.adopted,

@@ -11,7 +11,7 @@ use crate::{
     Feature, Fence, State,
     backup::{ImageManifest, VolumeManifest},
     disk::{DiskId, Layer},
-    id::{Digest, VolumeId},
+    id::{Digest, VmId, VolumeId},
     image::FileKind,
     name::Name,
     snapshot::{Purpose, Snapshot},
@@ -92,6 +92,10 @@ pub struct Offer {
     /// The target's name for the image of its last rebuild. Since protocol 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rebuilt_from: Option<Name>,
+    /// The id by which its guest knows it. Set if the VM or a volume is restored, so that a target of protocol 6 refuses
+    /// the VM instead of changing its identity.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_id: Option<VmId>,
 }
 
 /// A snapshot as the target is to have it.
@@ -169,6 +173,8 @@ impl State {
         let volumes = volumes.filter(|it| !it.read_only);
         let volumes = volumes
             .map(|it| VolumeManifest { pool: pool_there(&it.pool), ..VolumeManifest::of(it) });
+        let volumes: Vec<_> = volumes.collect();
+        let has_restored_volume = volumes.iter().any(|volume| volume.first_id.is_some());
         Offer {
             cluster: self.cluster.as_ref().map_or_else(Name::first, |it| it.name.clone()),
             is_standby: !vm.is_in_transit(),
@@ -181,10 +187,11 @@ impl State {
             addresses: vm.addresses.iter().map(|address| address.ipv4).collect(),
             seeded: vm.seeded,
             adopted: vm.adopted,
-            volumes: volumes.collect(),
+            volumes,
             firewalls: self.firewalls_of(vm).map(|firewall| firewall.name.clone()).collect(),
             snapshots: self.shared_snapshots(vm).iter().map(|it| self.snapshot_id(it)).collect(),
             rebuilt_from: None,
+            first_id: vm.first_id.or(has_restored_volume.then_some(vm.id)),
         }
     }
 

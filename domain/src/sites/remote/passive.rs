@@ -97,7 +97,8 @@ pub(super) fn attach_reserved(draft: &mut Draft, vm: &Vm, id: VolumeId) -> Resul
     };
     let placed = volume::placed_for(state, row, vm, host)?;
     let (since, change) = (Layer::for_revision(draft.revision()), vm.changes + 1);
-    let attached = Some(Attachment { vm: vm.id, since, change, detach_change: None });
+    let attached =
+        Some(Attachment { vm: vm.id, since, change, detach_change: None, is_renumbered: false });
     draft.put(Volume { attached, ..placed });
     draft.add_effect(Effect::Reconfigure(vm.id, None));
     Ok(true)

@@ -756,6 +756,26 @@ fn explanation_names_the_unreachable_target() {
     assert!(text.ends_with("novacron host confirm-dead h2"), "{text}");
 }
 
+#[test]
+fn copy_to_a_lost_host_is_rolled_back_and_counts_as_stuck_while_that_hangs() {
+    let mut model = Model::new();
+    model.migrate(1);
+    for n in [1, 0] {
+        model.queue_call(n);
+        model.make_call(n, 0, true);
+    }
+    model.expire_lease(1);
+    let seen = |model: &Model| {
+        let state = &model.world.state;
+        (state.operations[&id(1_001)].status, state.stuck_operation_count())
+    };
+    assert_eq!(seen(&model), (Status::RollingBack, 0));
+    (0..30).for_each(|_| model.expire_lease(1));
+    assert_eq!(seen(&model), (Status::RollingBack, 1));
+    model.run_healthy(40);
+    assert_eq!((seen(&model), model.running_hosts()), ((Status::RolledBack, 0), vec![0]));
+}
+
 /// Cancels the migration after each step, with one or two calls per host and round.
 #[test]
 fn migration_can_be_cancelled_at_every_step() {

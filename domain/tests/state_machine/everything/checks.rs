@@ -7,6 +7,7 @@ use novacron_domain::{
     backup_store::StoreCommand,
     host::{DiskUsage, FileSystemUsage, HostCommand, Schedule},
     instance::Action,
+    instance::Instance,
     invariant,
     network::LinkCommand,
     operation::{OperationCommand, Status},
@@ -282,7 +283,13 @@ impl Walk {
                 self.violate(Violation::StandbyCopyStops, format!("{fault}; {}", describe(vm)));
             }
         }
-        for vm in state.vms.values().filter(|vm| vm.passive().is_none() && vm.spec.rent.is_none()) {
+        // After a restore, a VM that was rented waits for every zone, and the walk leases none of other clusters.
+        let is_rented = |vm: &Vm| {
+            let awaits_zones =
+                |it: &Instance| it.spec.rent.is_some() && state.may_run_elsewhere(it);
+            vm.spec.rent.is_some() || state.instance_of(vm.id).is_some_and(|it| awaits_zones(it))
+        };
+        for vm in state.vms.values().filter(|vm| vm.passive().is_none() && !is_rented(vm)) {
             let is_old = |it: &ReplicaStatus| {
                 matches!(it.state, ReplicaState::Overdue | ReplicaState::Waiting)
             };

@@ -47,6 +47,7 @@ const SEQUENCES: &[&str] = &[
     "alert.set-rule alert.set-silence alert.delete-silence alert.delete-rule",
     "lock.acquire lock.release provider.set-currency data-key.create",
     "backup-store.create backup-store.job-done backup-store.delete",
+    "backup-store.record backup-store.delete-cluster-backup backup.absent backup.accept-loss",
     "host.confirm-dead host.remove",
 ];
 
@@ -162,6 +163,7 @@ impl Walk {
         let is_created =
             |subject: &str| CREATING.contains(&verb) && [subject, "canary"].contains(&resource);
         let existing = match field {
+            (_, 99) => return None,
             ("provider" | "image" | "token" | "credential" | "session", _) => return None,
             _ if kind == "provider.create" => return None,
             ("boot", _) => {

@@ -214,6 +214,7 @@ fn rotation_never_undoes_a_concurrent_change() {
         append_only: None,
         labels: None,
         cluster_backups: None,
+        max_uploads: None,
     });
     let (new, old) = (Feature::RemovedSecrets.protocol(), Feature::RemovedSecrets.protocol() - 1);
     let (all, others) = ("provider p1, issuer corp, store nas", "provider p1, store nas");

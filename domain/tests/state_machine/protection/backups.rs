@@ -5,8 +5,10 @@
 
 mod boot_tests;
 mod formats;
+mod identity;
 mod many_vms;
 mod networks;
+mod records;
 mod renames;
 mod restores;
 mod retention;
@@ -130,6 +132,7 @@ pub(crate) fn new_store(store: &str) -> NewStore {
         labels: Default::default(),
         cluster_backups: false,
         operation: new_id(),
+        max_uploads: 0,
     }
 }
 

@@ -46,6 +46,7 @@ fn back_up_to(world: &mut World, country: &str) {
         append_only: None,
         labels: Some(labels),
         cluster_backups: None,
+        max_uploads: None,
     };
     send(world, Command::BackupStore(update)).unwrap();
     back_up(world);

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use novacron_domain::{
-    backup::{BackupCommand, ImageManifest, Manifest, TestOptions, VolumeManifest},
+    backup::{BackupCommand, CopyState, ImageManifest, Manifest, TestOptions, VolumeManifest},
     backup_policy::{BackupPolicyCommand, Hours, Retention, Rules},
-    backup_store::{Job, NewStore, PendingJob, StoreCommand, StoreUsage},
+    backup_store::{ClusterBackup, Job, NewStore, PendingJob, Report, StoreCommand, StoreUsage},
     data_key::{DataKeyCommand, Resealed},
     deleted_vm::DeletedVmCommand,
     disk::{DiskId, Layer},
@@ -30,10 +30,32 @@ pub fn commands() -> Vec<Command> {
     all.extend(restore().into_iter().map(Command::Restore));
     all.extend(others());
     all.extend(replica().map(Command::Replica));
+    all.extend(records());
     all
 }
 
-/// A manifest with every field set.
+/// The commands of protocol 7 about the content of stores.
+fn records() -> [Command; 5] {
+    let (store, backup) = (|| name("vault"), id(99));
+    let (taken_wall_ms, state) = (7, CopyState::Complete);
+    let report = Report::ClusterBackups(vec![ClusterBackup {
+        id: backup,
+        taken_wall_ms,
+        is_foreign: false,
+        state,
+    }]);
+    let (used_bytes, free_bytes) = (Some(8), Some(9));
+    let space = Report::Space { used_bytes, free_bytes, is_full: true };
+    [
+        Command::BackupStore(StoreCommand::Record { store: store(), report: space }),
+        Command::BackupStore(StoreCommand::Record { store: store(), report }),
+        Command::BackupStore(StoreCommand::DeleteClusterBackup { store: store(), backup }),
+        Command::Backup(BackupCommand::AcceptLoss { store: store() }),
+        Command::Backup(BackupCommand::Assign { store: store(), project: name("default") }),
+    ]
+}
+
+/// A manifest with every field of protocol 6 set.
 pub fn manifest() -> Manifest {
     let mut spec = spec();
     spec.disks = vec![Disk { size_mib: 7 }, Disk { size_mib: 8 }];
@@ -46,6 +68,7 @@ pub fn manifest() -> Manifest {
         size_mib: 9,
         pool: Some(name("ceph")),
         delete_with_vm: true,
+        first_id: None,
     };
     Manifest {
         id: id(9),
@@ -64,6 +87,10 @@ pub fn manifest() -> Manifest {
         image: ImageManifest { files, disk_mib: 6 },
         volumes: vec![volume],
         skipped: [DiskId::Data(1)].into(),
+        first_id: None,
+        first_name: None,
+        rebuilt_from: None,
+        owner: None,
     }
 }
 
@@ -87,6 +114,7 @@ fn store() -> [StoreCommand; 8] {
             labels: labels(),
             cluster_backups: true,
             operation,
+            max_uploads: 0,
         })),
         StoreCommand::Update {
             store: store(),
@@ -94,6 +122,7 @@ fn store() -> [StoreCommand; 8] {
             append_only: Some(false),
             labels: Some(labels()),
             cluster_backups: Some(false),
+            max_uploads: None,
         },
         StoreCommand::Confirm { store: store() },
         StoreCommand::Delete { store: store() },

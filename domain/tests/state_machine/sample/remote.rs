@@ -21,9 +21,8 @@ use crate::world::{id, name, spec};
 
 const TERM: Term = Term::from_u64(1);
 
-pub fn commands() -> impl Iterator<Item = Command> {
-    let (vm, operation, snapshot) = (id(2), id(3), Digest::ZERO);
-    let to = Destination {
+pub fn destination() -> Destination {
+    Destination {
         provider: id(1),
         project: name("shop"),
         networks: vec![(Network::Nat, Network::Named(name("lan")))],
@@ -31,8 +30,14 @@ pub fn commands() -> impl Iterator<Item = Command> {
         keep_s: 4,
         bandwidth_mib_s: 5,
         live: Some(Live { downtime_ms: 6, auto_converge: true }),
-    };
+    }
+}
+
+pub fn commands() -> impl Iterator<Item = Command> {
+    let (vm, operation, snapshot) = (id(2), id(3), Digest::ZERO);
+    let to = destination();
     let volume = VolumeManifest {
+        first_id: None,
         id: id(8),
         name: name("data"),
         size_mib: 6,
@@ -55,6 +60,7 @@ pub fn commands() -> impl Iterator<Item = Command> {
         firewalls: vec![name("web")],
         snapshots: vec![snapshot],
         rebuilt_from: None,
+        first_id: None,
     };
     let offered = SnapshotOffer {
         id: snapshot,

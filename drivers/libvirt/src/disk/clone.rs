@@ -1,6 +1,6 @@
 //! Clones disks from another VM's snapshot. Both VMs then share the same read-only layers.
 
-use std::path::Path;
+use std::{path::Path, process::Command};
 
 use domain::{
     disk::{CloneSource, DiskFiles, DiskOwner},
@@ -18,6 +18,9 @@ use crate::{
     libvirt::{block_job, error::io, live},
 };
 
+/// The most layers that a clone shares. A shared layer is never merged, so each one lengthens both disks for good.
+const SHARED_LAYERS_MAX: usize = 8;
+
 impl CallContext {
     /// Creates the missing disks of a clone. Existing disks are kept.
     pub(crate) fn clone_disks(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
@@ -29,6 +32,7 @@ impl CallContext {
         let source_files = DiskFiles { owner: DiskOwner::Vm(origin.vm), copy: origin.copy, pool };
         let source_files = self.files_directory(&source_files)?;
         std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
+        self.cancel_merges_of(origin.vm)?;
         for disk in disk::own_disks(launch, &directory) {
             if !disk.first.try_exists().map_err(io("the VM's disk"))? {
                 self.clone_disk(launch, &origin, &source_files, &disk)?;
@@ -77,15 +81,32 @@ impl CallContext {
             );
             DriverError::new(ErrorKind::Permanent, message)
         })?;
+        let chain: Vec<_> = stack.chain(source.lowest_equal(below, &[])?).collect();
+        let (copied, shared) = chain.split_at(chain.len().saturating_sub(SHARED_LAYERS_MAX));
         let file = disk.file(origin.layer);
         remove_synced(&file)?;
-        disk::create_layer(launch, &source.file(below), &file)?;
+        disk::create_layer(launch, &source.file(chain[0]), &file)?;
+        if !copied.is_empty() {
+            // The clone's directory has no lower layers yet, so the copy reads those of the source.
+            rebase(&file, &source.file(chain[0]), &["-u"])?;
+            rebase(&file, &source.file(shared[0]), &[])?;
+            rebase(&file, disk.name(shared[0]).as_ref(), &["-u"])?;
+            sync(&file)?;
+        }
         self.chown_if_pooled(&file)?;
-        for layer in stack.chain(below) {
+        for layer in shared.iter().copied() {
             remove_synced(&disk.file(layer))?;
             let linked = std::fs::hard_link(source.file(layer), disk.file(layer));
             linked.map_err(io("a layer of the other VM's disk"))?;
         }
         sync(disk.first.parent().unwrap_or(&disk.first))
     }
+}
+
+/// Changes a layer's backing file. Without `-u`, it gets the data in which the old and the new one differ.
+fn rebase(file: &Path, backing: &Path, options: &[&str]) -> Result<(), DriverError> {
+    let mut rebase = Command::new("qemu-img");
+    rebase.args(["rebase", "-q", "-f", "qcow2", "-F", "qcow2"]).args(options);
+    rebase.arg("-b").args([backing, file]);
+    disk::run_command(rebase)
 }

@@ -2,11 +2,7 @@
 //!
 //! A guest that stays frozen is unusable, so a separate thread thaws it after `FREEZE_DURATION_MAX` at the latest.
 
-use std::{
-    sync::mpsc,
-    thread::JoinHandle,
-    time::{Duration, Instant},
-};
+use std::{sync::mpsc, thread::JoinHandle, time::Duration};
 
 use domain::id::VmId;
 use drivers::DriverError;
@@ -14,10 +10,13 @@ use virt::domain::Domain;
 
 use crate::host::CallContext;
 
-/// Longest freeze, counted from the request to freeze.
+/// Longest freeze, counted from the agent's response.
 const FREEZE_DURATION_MAX: Duration = Duration::from_secs(10);
-/// Timeout of agent commands, seconds. libvirt first pings the agent, with the same timeout.
+/// Timeout of other agent commands, seconds.
 const TIMEOUT_S: i32 = 4;
+/// The time that a guest has to run its hooks and to flush its data, seconds. The agent for Windows allows as much.
+const FREEZE_TIMEOUT_S: i32 = 60;
+const PING: &str = r#"{"execute":"guest-ping"}"#;
 const FREEZE: &str = r#"{"execute":"guest-fsfreeze-freeze"}"#;
 const THAW: &str = r#"{"execute":"guest-fsfreeze-thaw"}"#;
 /// The agent's errors for a command that it lacks or that `--block-rpcs` names.
@@ -50,8 +49,11 @@ impl CallContext {
         let connect = self.connections.open()?;
         let thaw_domain = connect.lookup_domain_by_uuid_string(&vm.to_string());
         let thaw_domain = thaw_domain.map_err(|error| self.failed(&error))?;
-        let started = Instant::now();
-        if let Err(error) = domain.qemu_agent_command(FREEZE, TIMEOUT_S, 0) {
+        // An agent that hangs must not hold the snapshot up for a minute.
+        let pinged = domain.qemu_agent_command(PING, TIMEOUT_S, 0);
+        if let Err(error) =
+            pinged.and_then(|_| domain.qemu_agent_command(FREEZE, FREEZE_TIMEOUT_S, 0))
+        {
             tracing::info!(%vm, %error, "the guest agent failed to freeze the file systems");
             // The freeze may still take effect late.
             return if thaw(&thaw_domain) { Ok(None) } else { Err(self.failed(&error)) };
@@ -59,7 +61,7 @@ impl CallContext {
         let (thaw_signal, signal) = mpsc::channel();
         let thread = std::thread::spawn(move || {
             let _connected = connect;
-            let signal = signal.recv_timeout(FREEZE_DURATION_MAX.saturating_sub(started.elapsed()));
+            let signal = signal.recv_timeout(FREEZE_DURATION_MAX);
             let stayed_frozen = signal != Err(mpsc::RecvTimeoutError::Timeout);
             ThawResult { stayed_frozen, is_thawed: thaw(&thaw_domain) }
         });

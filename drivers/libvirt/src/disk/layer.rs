@@ -6,6 +6,7 @@
 
 use std::{
     collections::BTreeMap,
+    fs::File,
     path::{Path, PathBuf},
 };
 
@@ -106,7 +107,7 @@ impl Disk {
 
     /// The layer that backs `file`. `None` for the lowest layer, which is backed by an image or by nothing.
     fn below(&self, file: &Path) -> Result<Option<Layer>, DriverError> {
-        let opened = std::fs::File::open(file).map_err(io("the VM's disk"))?;
+        let opened = File::open(file).map_err(io("the VM's disk"))?;
         let below = qcow2::backing_file(&opened).map_err(io("the VM's disk"))?;
         let Some(below) = below.filter(|below| below.is_relative()) else { return Ok(None) };
         match split_path(&self.first.with_file_name(&below)) {
@@ -117,6 +118,26 @@ impl Disk {
                 Err(DriverError::new(ErrorKind::Permanent, message))
             }
         }
+    }
+
+    /// Returns the lowest layer in the chain of `layer` that has the same content and size. It passes only layers that
+    /// were never written, and that are not in `kept`.
+    pub(crate) fn lowest_equal(
+        &self,
+        mut layer: Layer,
+        kept: &[Layer],
+    ) -> Result<Layer, DriverError> {
+        let adds_nothing = |layer, below| {
+            let (upper, lower) = (File::open(self.file(layer))?, File::open(self.file(below))?);
+            Ok(qcow2::is_blank(&upper)? && qcow2::size_bytes(&upper)? == qcow2::size_bytes(&lower)?)
+        };
+        while let Some(below) = self.below(&self.file(layer))?
+            && !kept.contains(&layer)
+            && adds_nothing(layer, below).map_err(io("a layer of the disk"))?
+        {
+            layer = below;
+        }
+        Ok(layer)
     }
 
     /// The file of the top layer. Fails if any layer is missing: an incomplete disk must never be used.

@@ -16,15 +16,15 @@ use crate::{
         self,
         layer::{self, Disk},
         marker, rebuild,
-        volume::{self, DiskDevice, serial},
+        volume::{self, DiskDevice},
     },
     host::CallContext,
     libvirt::error::io,
     record::{MergeWork, Record},
 };
 
-/// Longest backing chain. Every layer adds a lookup to reads.
-const LAYERS_MAX: usize = 32;
+/// Longest backing chain. Every layer adds a lookup to reads. It has room for all snapshots and the layers of clones.
+const LAYERS_MAX: usize = 48;
 
 /// A disk and its desired size.
 pub(crate) struct DesiredDisk {
@@ -107,7 +107,7 @@ impl CallContext {
         let device = |(attachment, target): (&AttachedVolume, String)| {
             let source = self.source(self.volume(launch, attachment)?.top_file()?)?;
             let is_pooled = attachment.pool.is_some();
-            let device = DiskDevice::new(serial(attachment.volume), target, source, is_pooled);
+            let device = DiskDevice::new(attachment.serial(), target, source, is_pooled);
             Ok(device.read_only(attachment.read_only))
         };
         let volumes = launch.disks.volumes.iter().zip(volume::target_names()).map(device);
@@ -142,7 +142,7 @@ impl CallContext {
                     continue;
                 }
                 let backing = match to {
-                    None => top,
+                    None => disk.lowest_equal(top, &disk.kept_layers(&launch.disks.kept_layers))?,
                     Some(to) => match disk.stack()?.below(to) {
                         Some(below) => below,
                         // The disk was attached after the snapshot and is not rolled back.
@@ -151,13 +151,16 @@ impl CallContext {
                 };
                 // Skip the limit during a rollback: no layers are merged until it has finished.
                 if launch.disks.rollback.is_none() {
-                    check_layer_limit(&disk, top)?;
+                    check_layer_limit(&disk, backing)?;
                 }
                 if is_rebuilt && to.is_some() {
                     rebuild::create_layer(launch, &disk.file(backing), &disk.file(layer))?;
                     self.chown_if_pooled(&disk.file(layer))?;
                 } else {
                     self.create_layer(launch, &disk, layer, backing)?;
+                }
+                if to.is_none() && backing != top {
+                    remove_synced(&disk.file(top))?;
                 }
                 top = layer;
             }

@@ -5,13 +5,12 @@ use std::path::{Path, PathBuf};
 
 use domain::{
     disk::{AttachedVolume, DiskFiles, DiskOwner},
-    id::{VmId, VolumeId},
+    id::VmId,
 };
 use drivers::{
     DriverError, ErrorKind, LaunchSpec,
     pool::{vm_directory, volume_directory},
 };
-use newtype_uuid::GenericUuid;
 use serde::Serialize;
 
 use crate::{
@@ -88,13 +87,6 @@ impl Source {
         let seclabel = keeps_owner.then_some(Label { model: "dac", relabel: "no" });
         Source { file, seclabel }
     }
-}
-
-/// The serial number that the guest sees. virtio allows 20 bytes.
-pub(crate) fn serial(volume: VolumeId) -> String {
-    let mut id = volume.into_untyped_uuid().simple().to_string();
-    id.truncate(20);
-    id
 }
 
 /// Whether a file belongs to a volume, and not to a disk that was attached outside NovaCron.
@@ -296,9 +288,13 @@ mod tests {
 
     #[test]
     fn volume_xml_has_a_serial_number() {
-        let id: VolumeId = "0199aabb-ccdd-7eef-8011-223344556677".parse().unwrap();
         let source = Source::new("/pool/disk.4.qcow2".into(), true);
-        let device = DiskDevice::new(serial(id), target_names().nth(1).unwrap(), source, true);
+        let device = DiskDevice::new(
+            "0199aabbccdd7eef8011".into(),
+            target_names().nth(1).unwrap(),
+            source,
+            true,
+        );
         assert_eq!(
             quick_xml::se::to_string(&device).unwrap(),
             "<disk type=\"file\" device=\"disk\">\

@@ -2,13 +2,16 @@
 
 use std::{
     fs::DirEntry,
-    os::unix::fs::MetadataExt,
+    net::{Shutdown, TcpStream},
+    os::unix::fs::{FileTypeExt, MetadataExt},
     path::Path,
     time::{Duration, Instant},
 };
 
 use domain::id::VmId;
-use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
+use rustix::process::{
+    Pid, PidfdFlags, PidfdGetfdFlags, Signal, pidfd_getfd, pidfd_open, pidfd_send_signal,
+};
 use serde::{Deserialize, Serialize};
 
 /// A process of the current boot. Its start time distinguishes it from a later process with the same pid.
@@ -65,6 +68,31 @@ impl Process {
         match files {
             Ok(mut files) => files.any(is_wanted),
             Err(_) => self.is_alive(),
+        }
+    }
+
+    /// Shuts down the connections over which the process migrates a guest. QEMU waits for ever for a target that has
+    /// vanished, even after an abort.
+    pub(crate) fn cut_migration(self) {
+        /// libvirt's `migration_port_min`. A disk on a storage server has a lower port.
+        const FIRST_PORT: u16 = 49_152;
+        let process =
+            Pid::from_raw(self.pid).and_then(|pid| pidfd_open(pid, PidfdFlags::empty()).ok());
+        let Some(process) = process.filter(|_| self.is_alive()) else { return };
+        let files =
+            std::fs::read_dir(format!("/proc/{}/fd", self.pid)).into_iter().flatten().flatten();
+        let sockets =
+            files.filter(|file| file.path().metadata().is_ok_and(|it| it.file_type().is_socket()));
+        for number in sockets.filter_map(|file| file.file_name().to_str()?.parse().ok()) {
+            match pidfd_getfd(&process, number, PidfdGetfdFlags::empty()).map(TcpStream::from) {
+                Ok(socket) if socket.peer_addr().is_ok_and(|peer| peer.port() >= FIRST_PORT) => {
+                    let _ = socket.shutdown(Shutdown::Both);
+                }
+                Ok(_) => {}
+                Err(error) => {
+                    tracing::warn!(pid = self.pid, %error, "cannot access a socket of QEMU")
+                }
+            }
         }
     }
 
@@ -166,6 +194,32 @@ mod tests {
         child.kill().unwrap();
         child.wait().unwrap();
         assert!(!process.has_open(&open));
+    }
+
+    #[test]
+    fn only_connections_to_migration_ports_are_cut() {
+        use std::{io::Read, net::TcpListener};
+        let listen = |mut ports: std::ops::Range<u16>| {
+            ports.find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok()).unwrap()
+        };
+        let listeners = [listen(20_000..30_000), listen(61_000..65_000)];
+        let sockets =
+            listeners.each_ref().map(|it| TcpStream::connect(it.local_addr().unwrap()).unwrap());
+        let [storage, migration] =
+            sockets.each_ref().map(|it| std::os::fd::OwnedFd::from(it.try_clone().unwrap()));
+        let mut child = std::process::Command::new("sleep")
+            .arg("60")
+            .stdin(storage)
+            .stdout(migration)
+            .spawn()
+            .unwrap();
+        let pid = i32::try_from(child.id()).unwrap();
+        Process { pid, start_ticks: start_ticks(pid).unwrap() }.cut_migration();
+        let is_cut = |mut socket: TcpStream| {
+            socket.set_nonblocking(true).and_then(|()| socket.read(&mut [0])).is_ok()
+        };
+        assert_eq!(sockets.map(is_cut), [false, true]);
+        child.kill().and_then(|()| child.wait()).unwrap();
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! The cloud-init NoCloud seed: a small ISO image with up to three files.
+//! The cloud-init NoCloud seed: a small ISO image with up to four files.
 
 use std::{
     fmt::Write as _,
@@ -38,7 +38,8 @@ pub(crate) fn ensure(
 /// The seed's files, under the names that cloud-init expects, sorted by name.
 fn files(launch: &LaunchSpec) -> Vec<(&'static str, Vec<u8>)> {
     // Quoted, because YAML does not read a name such as `no` or `007` as a string.
-    let meta = format!("instance-id: {}\nlocal-hostname: \"{}\"\n", launch.vm, launch.name);
+    let id = launch.first_id.unwrap_or(launch.vm);
+    let meta = format!("instance-id: {id}\nlocal-hostname: \"{}\"\n", launch.name);
     let network = match launch.spec.network_config.as_str() {
         "" if launch.always_seed => network(launch),
         given => given.to_owned(),
@@ -48,7 +49,18 @@ fn files(launch: &LaunchSpec) -> Vec<(&'static str, Vec<u8>)> {
         files.push(("NETWORK-CONFIG", network.into_bytes()));
     }
     files.push(("USER-DATA", launch.spec.user_data.as_bytes().to_vec()));
+    files.extend(new_nics_hook(launch).map(|hook| ("VENDOR-DATA", hook.into_bytes())));
     files
+}
+
+/// Returns the script that a restored guest needs if its NICs have other MAC addresses than in its backup.
+fn new_nics_hook(launch: &LaunchSpec) -> Option<String> {
+    let is_generated = launch.always_seed && launch.spec.network_config.is_empty();
+    let macs: Vec<_> =
+        (0..).zip(&launch.spec.nics).map(|(nic, _)| launch.mac(nic).to_string()).collect();
+    let hook = include_str!("seed/new-nics.sh").replace("@VM@", &launch.vm.to_string());
+    (launch.first_id.is_some() && is_generated && !macs.is_empty())
+        .then(|| hook.replace("@MACS@", &macs.join(" ")))
 }
 
 /// Enables DHCP on all NICs; by default cloud-init configures only one. The boot waits only for the first. Only routed
@@ -207,6 +219,7 @@ mod tests {
             macs: vec!["62:00:00:00:00:01".parse().unwrap(), "62:00:00:00:00:02".parse().unwrap()],
             connections: Default::default(),
             always_seed,
+            first_id: None,
             image_paths: Default::default(),
             rebuild_from: None,
         }
@@ -267,6 +280,23 @@ mod tests {
         assert_eq!(seed_files(&launch, true)[1].1, expected.as_bytes());
         Arc::make_mut(&mut launch.spec).network_config = "version: 1\n".to_owned();
         assert_eq!(seed_files(&launch, true)[1].1, b"version: 1\n");
+    }
+
+    #[test]
+    fn restored_guest_keeps_its_instance_id_and_learns_its_macs() {
+        let first = VmId::from_untyped_uuid(uuid::Uuid::from_u128(3));
+        let mut launch = LaunchSpec { first_id: Some(first), ..launch("web", true) };
+        let files = seed_files(&launch, true);
+        assert!(
+            files[0].1.starts_with(format!("instance-id: {first}\n").as_bytes())
+                && files.len() == 3
+        );
+        Arc::make_mut(&mut launch.spec).nics = vec![Nic::on(Network::Nat)];
+        let (name, hook) = seed_files(&launch, true).remove(3);
+        assert!(
+            name == "VENDOR-DATA.;1"
+                && String::from_utf8(hook).unwrap().contains(" 62:00:00:00:00:01;")
+        );
     }
 
     #[test]

@@ -102,3 +102,39 @@ async fn rebuild_rename_and_clone_keep_what_they_promise() {
     assert_eq!(marks(&cluster, "staging"), "root,disk,volume,");
     assert_eq!(get(&client, "staging").await.unwrap().spec.unwrap().image, "first");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn clones_do_not_lengthen_disks_without_end() {
+    if !can_run("many clones") {
+        return;
+    }
+    let cluster = cluster_of(1, Hosts::Real).await;
+    let run = |words: &str| cluster.novacron(0, &words.split(' ').collect::<Vec<_>>()).unwrap();
+    let layers = |vm: &str| {
+        let id = run(&format!("vm get {vm} -o csv --no-headers --columns id"));
+        let files = std::fs::read_dir(cluster.instance_directory(0, id.trim())).unwrap().flatten();
+        files.filter(|it| it.path().extension().is_some_and(|it| it == "qcow2")).count()
+    };
+    run(&format!("image create disk --raw {}", guest().disk.display()));
+    run("vm create golden --image disk --memory 128 --nic none --stopped");
+    for number in 0..12 {
+        run(&format!("vm clone golden same{number} --stopped"));
+    }
+    assert!(layers("same11") == 2 && layers("golden") <= 3);
+
+    run("vm start golden");
+    let read = format!("dd if=/dev/vda skip={MARK_AT} count=1536 2>/dev/null | tr -d '\\0\\n'");
+    for (number, letter) in (0..).zip("abcdefghijkl".chars()) {
+        // Each letter is in a cluster of its own, and so only in one layer.
+        let write = format!(
+            "echo {letter} | dd of=/dev/vda seek={} conv=sync,fsync",
+            MARK_AT + number * 128
+        );
+        shell(&cluster, "golden", &write);
+        run(&format!("vm clone golden changed{number} --stopped"));
+    }
+    assert_eq!(layers("changed11"), 9);
+    run("vm delete golden --now");
+    run("vm start changed11");
+    assert_eq!(shell(&cluster, "changed11", &read), "abcdefghijkl");
+}

@@ -5,6 +5,7 @@
 
 mod day;
 mod firmware;
+mod worst_day;
 
 use std::{
     fmt::Debug,

@@ -50,11 +50,21 @@ fn add_peer(cluster: &Cluster, name: &str, other: &Cluster, mut is_up: watch::Re
         let mut connections = JoinSet::new();
         loop {
             tokio::select! {
-                Ok(()) = is_up.changed() => connections.abort_all(),
+                Ok(()) = is_up.changed() => {}
                 Ok((mut from, _)) = listener.accept() => if *is_up.borrow() {
                     let Ok(mut to) = TcpStream::connect(&target).await else { continue };
                     from.set_nodelay(true).and(to.set_nodelay(true)).unwrap();
-                    connections.spawn(async move { tokio::io::copy_bidirectional(&mut from, &mut to).await });
+                    let mut is_up = is_up.clone();
+                    connections.spawn(async move {
+                        // A link that is cut closes nothing, so both sides must notice the silence.
+                        let is_cut = tokio::select! {
+                            _ = tokio::io::copy_bidirectional(&mut from, &mut to) => false,
+                            Ok(()) = is_up.changed() => true,
+                        };
+                        if is_cut {
+                            std::future::pending::<()>().await;
+                        }
+                    });
                 },
             }
         }

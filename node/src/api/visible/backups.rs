@@ -44,13 +44,11 @@ impl CallerView {
         text: &str,
     ) -> Result<&Backup, Refused> {
         let project = self.project(project)?;
-        let newest = || {
-            let (state, name) = (self.state(), Name::new(text).ok()?);
-            let id =
-                state.backups_named(&project, &name).filter(|it| it.is_complete()).last()?.id();
-            state.backups.get(&id).map(|row| &**row)
+        let found = match (self.backup_by_id(&project, text)?, Name::new(text)) {
+            (None, Ok(name)) => self.state().newest_backup_named(&project, &name)?,
+            (found, _) => found,
         };
-        let found = self.backup_by_id(&project, text)?.or_else(newest);
+        let found = found.filter(|row| self.sees_row(*row));
         found.ok_or_else(|| {
             let missing = not_found("backup", text).message;
             let message = format!("{missing}, and no VM of that name has a complete backup");
@@ -64,7 +62,8 @@ impl CallerView {
             && text.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
         let mut id = text.parse::<BackupId>().ok();
         if id.is_none() && is_suffix {
-            let ids = state.backups_in(project).map(|row| row.id());
+            let ids =
+                state.backups_in(project).filter(|row| self.sees_row(&***row)).map(|row| row.id());
             let mut ids = ids.filter(|id| id.to_string().ends_with(text));
             id = ids.next();
             if ids.next().is_some() {
@@ -73,7 +72,18 @@ impl CallerView {
             }
         }
         let found = id.and_then(|id| state.backups.get(&id)).map(|row| &**row);
-        Ok(found.filter(|row| row.manifest.project == *project))
+        Ok(found.filter(|row| row.manifest.project == *project && self.sees_row(*row)))
+    }
+
+    /// The only backup of a cluster whose id ends in `text`, with its store. Only a role in the cluster sees any.
+    pub(in crate::api) fn cluster_backup(&self, text: &str) -> Option<(Name, BackupId)> {
+        let stores =
+            self.full_state().ok().filter(|_| text.len() >= ID_SUFFIX_MIN)?.backup_stores.values();
+        let all = stores.flat_map(|store| {
+            store.records.cluster_backups.iter().map(|it| (store.name.clone(), it.id))
+        });
+        let mut found = all.filter(|(_, id)| id.to_string().ends_with(text));
+        found.next().filter(|_| found.next().is_none())
     }
 
     /// Resolves the projects of a list of backups. For a cluster role, `-` includes projects that only a store knows.
@@ -100,6 +110,7 @@ impl CallerView {
     pub(in crate::api) fn show_backup(&self, row: &Backup) -> v1::Backup {
         let mut shown = convert::backup::backup(self.state(), row);
         self.redact_message(&mut shown.failure);
+        self.redact_message(&mut shown.message);
         shown.test.iter_mut().for_each(|test| self.redact_message(&mut test.message));
         shown
     }

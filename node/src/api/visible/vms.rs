@@ -16,6 +16,13 @@ use super::CallerView;
 use crate::api::{errors::Refused, find_by_id_or_name, search_terms::SearchTerms};
 
 impl CallerView {
+    /// Whether a VM's guest is being copied away from a host, or is on another one by now.
+    pub(in crate::api) fn is_leaving(&self, vm: VmId, host: HostId) -> bool {
+        let state = self.state();
+        state.migration_of(vm).is_some_and(|(_, it)| it.step == domain::operation::Step::Copy)
+            || state.instance_of(vm).is_some_and(|instance| instance.host != host)
+    }
+
     /// A VM by its name in a project, or by its id.
     pub(in crate::api) fn vm(&self, project: &str, text: &str) -> Result<&Vm, Refused> {
         let project = self.project(project)?;

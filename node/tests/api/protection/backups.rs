@@ -3,6 +3,8 @@
 //! A `Machine` is a real `novacron run` with one simulated host, which starts the real `novacron-backup`. Simulated
 //! disks have no data, so a backup holds only the VM's description and its image. `lab/` tests real disks.
 
+mod stores;
+
 use std::{
     path::Path,
     process::{Child, Command, Stdio},
@@ -329,6 +331,12 @@ fn new_cluster_restores_a_vm_from_the_store_alone() {
     machine.refused("backup restore db --project shop", "shop");
     machine.ok("backup restore db --project shop --to-project default");
     assert_eq!(machine.json("vm get db")["phase"], "running");
+    machine.ok("project create shop");
+    machine.ok("credential create ci --role operator --project shop --access-out shop.json");
+    machine.refused("backup get db --access shop.json", "there is no backup");
+    assert!(machine.column("backup list --access shop.json", "id").is_empty());
+    machine.ok("store assign found shop");
+    machine.ok("backup get db --access shop.json");
     machine.ok("store confirm found");
     assert_eq!(machine.finding("store.found")[0], "");
 }

@@ -12,7 +12,11 @@ pub mod nbd;
 
 pub use location::Location;
 
-use std::{collections::BTreeMap, path::PathBuf, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    time::Duration,
+};
 
 use serde::{Deserialize, Serialize};
 
@@ -37,6 +41,12 @@ pub struct Job {
     pub work_directory: PathBuf,
     /// The limit for traffic with the store, MiB per second. 0: none.
     pub bandwidth_mib_s: u32,
+    /// Keeps the stores' index and snapshot files between jobs. `None`: `cache` in the work directory.
+    #[serde(default)]
+    pub cache_directory: Option<PathBuf>,
+    /// Whether the node understands [`Message::Observed`]. Until it restarts, a node of protocol 6 runs the new program.
+    #[serde(default)]
+    pub observe: bool,
 }
 
 /// Everything that is needed to open a store.
@@ -51,6 +61,9 @@ pub struct StoreAccess {
     pub repository: Option<String>,
     /// Whether the program must never delete or overwrite a file.
     pub append_only: bool,
+    /// See [`Observation::DamagedFiles`]. Backups write their data again, checks read them, and prunes remove them.
+    #[serde(default)]
+    pub damaged_files: BTreeSet<String>,
 }
 
 /// The part of a store's configuration that the cluster keeps encrypted, as JSON. Unused fields are empty.
@@ -98,14 +111,15 @@ pub enum Task {
         /// larger than its backup is zero beyond it.
         disks: BTreeMap<String, PathBuf>,
         /// Plain files to create or replace, by their path in the backup. A path that ends in `/` stands for all files
-        /// below it, if there are any, and its target is a directory.
+        /// below it, if there are any, and its target is a directory. A damaged file fails the job, but the other files
+        /// are still written.
         files: BTreeMap<String, PathBuf>,
     },
     /// Lists the backups. Snapshots that NovaCron did not write are ignored. Returns [`Output::Listed`].
     List,
     /// Removes these backups from the store's list, if they exist. Returns [`Output::Done`].
     Forget(Vec<String>),
-    /// Frees the space that no backup uses. Nothing else may write to the store meanwhile. Returns [`Output::Done`].
+    /// Frees the space that no backup uses, under restic's exclusive lock. Returns [`Output::Done`].
     Prune,
     /// Checks the store's structure, and reads back a random part of its data. Returns [`Output::Checked`].
     Check {
@@ -177,10 +191,29 @@ pub enum Message {
         /// The bytes of the whole job. 0: unknown.
         total_bytes: u64,
     },
+    /// Sent before the result, if [`Job::observe`] is set.
+    Observed(Observation),
     /// The job succeeded.
     Succeeded(Output),
     /// The job failed.
     Failed(Failure),
+}
+
+/// A fact about the store that a job has learned, whatever its result.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+pub enum Observation {
+    /// The space after a backup or a copy.
+    Space {
+        /// The bytes in the store's packs. `None`: the job ended before it read the index.
+        used_bytes: Option<u64>,
+        /// The free bytes of its file system. `None`: unknown.
+        free_bytes: Option<u64>,
+        /// Whether the job failed for lack of space.
+        is_full: bool,
+    },
+    /// The paths of the packs and index files that a check has read and found damaged.
+    DamagedFiles(BTreeSet<String>),
 }
 
 /// The result of a job that succeeded.
@@ -253,7 +286,7 @@ pub struct Failure {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FailureKind {
-    /// The store or a disk is unavailable or full. A later attempt may succeed.
+    /// The store or a disk is unavailable. A later attempt may succeed.
     Transient,
     /// The password does not open the repository.
     WrongPassword,
@@ -261,6 +294,6 @@ pub enum FailureKind {
     NoRepository,
     /// The store lacks the backup, or its data is damaged.
     Damaged,
-    /// The job cannot succeed as it is, for example because the credentials are refused.
+    /// The job cannot succeed as it is, for example because the credentials are refused or the store is full.
     Permanent,
 }

@@ -1,6 +1,7 @@
 //! The protocol with the node: the job, its heartbeats, progress and the result.
 
 use std::{
+    cell::Cell,
     io::{StdoutLock, Write, stdin, stdout},
     panic,
     process::exit,
@@ -12,7 +13,7 @@ use std::{
     time::Duration,
 };
 
-use backup_job::{HEARTBEAT_TIMEOUT, Job, Message, Output, PROGRAM};
+use backup_job::{HEARTBEAT_TIMEOUT, Job, Message, Observation, Output, PROGRAM};
 
 use crate::failure::{Result, permanent, transient};
 
@@ -23,6 +24,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 static DONE_BYTES: AtomicU64 = AtomicU64::new(0);
 static TOTAL_BYTES: AtomicU64 = AtomicU64::new(0);
 static ACTIVITY: AtomicU64 = AtomicU64::new(0);
+
+thread_local!(static IS_MUTED: Cell<bool> = const { Cell::new(false) });
 
 /// Reads the job, and starts the threads that watch the heartbeats and report progress. `None` if the input has no job.
 pub fn receive_job() -> Option<Result<Job>> {
@@ -69,7 +72,16 @@ pub fn advance(bytes: u64) {
 
 /// Causes a progress message for work that has no size, such as listing files. The node kills a silent job.
 pub fn note_activity() {
-    ACTIVITY.fetch_add(1, Relaxed);
+    ACTIVITY.fetch_add(u64::from(!IS_MUTED.get()), Relaxed);
+}
+
+/// Ignores the activity of this thread. Its periodic work would hide that the job has stalled.
+pub fn mute_thread() {
+    IS_MUTED.set(true);
+}
+
+pub fn observe(observation: Observation) {
+    send(&mut stdout().lock(), &Message::Observed(observation));
 }
 
 fn report_progress() {

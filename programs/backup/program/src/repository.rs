@@ -3,14 +3,21 @@
 //! `rustic_core` creates repositories, opens their keys and prunes them. The modules here write and read the backups,
 //! because its archiver must read and hash every file that no parent has, and so every zero of a sparse disk.
 
+mod cache;
 mod codec;
 pub mod index;
+pub mod lock;
 pub mod packer;
-mod rustic;
+mod presence;
+pub mod rustic;
 pub mod snapshot;
 pub mod tree;
 
-use std::{collections::HashMap, path::Path, sync::Arc};
+use std::{
+    collections::{BTreeSet, HashMap},
+    path::Path,
+    sync::{Arc, Mutex},
+};
 
 use backup_job::{FailureKind, StoreAccess};
 use bytes::Bytes;
@@ -18,30 +25,37 @@ use rustic_core::{ALL_FILE_TYPES, FileType, Id};
 use serde::{Serialize, de::DeserializeOwned};
 
 pub use self::codec::hash;
-use self::{codec::Codec, rustic::Rustic};
+use self::{cache::Cache, codec::Codec, rustic::Rustic};
 use crate::{
-    failure::{OrTransient, Result, catch_damage, damaged, failure, permanent},
+    failure::{OrTransient, Result, failure, permanent},
     parallel::{self, REQUEST_THREADS},
-    storage::{CONFIG, PACKS, Storage},
+    storage::{CONFIG, LOCKS, PACKS, Storage},
 };
 
-/// restic's directories. It keeps its locks in the last one.
-const DIRECTORIES: [&str; 5] = ["keys", "snapshots", "index", PACKS, "locks"];
+/// restic's directories.
+const DIRECTORIES: [&str; 5] = ["keys", "snapshots", "index", PACKS, LOCKS];
 
 /// An open repository.
 pub struct Repository {
     pub storage: Arc<Storage>,
     /// The id in its configuration, in hexadecimal.
     pub id: String,
+    pub rustic: Rustic,
+    /// The paths of files that an earlier check found damaged.
+    pub damaged_files: BTreeSet<String>,
+    /// The bytes in its packs. `None` until the index is read.
+    pub packed_bytes: Mutex<Option<u64>>,
     codec: Codec,
-    rustic: Rustic,
+    cache: Option<Cache>,
 }
 
 /// All files of one type.
 pub struct Loaded<T> {
     pub files: Vec<(Id, T)>,
-    /// A message for each file that cannot be decoded.
-    pub problems: Vec<String>,
+    /// The paths of the files that cannot be decoded.
+    pub damaged: Vec<String>,
+    /// The size of all files.
+    pub bytes: u64,
     /// Whether another process deleted a listed file before it was read.
     pub has_changed: bool,
 }
@@ -78,11 +92,24 @@ impl Repository {
         if access.repository.as_ref().is_some_and(|id| *id != opened.id) {
             return refuse(&opened.storage, "another repository than before");
         }
-        Ok(opened)
+        Ok(Repository { damaged_files: access.damaged_files.clone(), ..opened })
     }
 
     fn new(storage: Arc<Storage>, rustic: Rustic) -> Result<Self> {
-        Ok(Repository { storage, id: rustic.id(), codec: rustic.codec()?, rustic })
+        Ok(Repository {
+            storage,
+            id: rustic.id(),
+            damaged_files: BTreeSet::new(),
+            packed_bytes: Mutex::new(None),
+            codec: rustic.codec()?,
+            cache: None,
+            rustic,
+        })
+    }
+
+    /// Keeps index and snapshot files below `directory`. A job that is to find damage must read the store itself.
+    pub fn with_cache(self, directory: &Path) -> Self {
+        Repository { cache: Some(Cache(directory.join(&self.id))), ..self }
     }
 
     /// Returns the sizes of the files of one type.
@@ -99,47 +126,51 @@ impl Repository {
         Ok(bytes)
     }
 
-    /// Frees unused packs, and the files of interrupted writes.
-    pub fn prune(&self) -> Result<()> {
-        self.storage.require_deletable()?;
-        // These come first, since repacking needs room.
-        for file_type in ALL_FILE_TYPES {
-            for file in self.storage.list(file_type.dirname())? {
-                if file.is_temporary() {
-                    self.storage.remove(&file.path)?;
-                }
-            }
-        }
-        self.rustic.prune()
-    }
-
-    fn load<T: DeserializeOwned + Send>(&self, file_type: FileType) -> Result<Loaded<T>> {
-        let ids: Vec<Id> = self.list(file_type)?.into_keys().collect();
-        let read = |id: &Id| {
-            let path = path(file_type, id);
-            let Some(sealed) = self.storage.read(&path, None)? else { return Ok(None) };
-            let decoded = self.codec.open_file(&sealed).map(|json| serde_json::from_slice(&json));
-            match decoded {
-                Some(Ok(file)) => Ok(Some(file)),
-                _ => Err(damaged(format!("the store's file {path} is damaged"))),
-            }
+    pub fn load<T: DeserializeOwned + Send>(&self, file_type: FileType) -> Result<Loaded<T>> {
+        let listed = self.list(file_type)?;
+        self.cache.iter().for_each(|cache| cache.retain(file_type, &listed));
+        let (bytes, listed) = (listed.values().sum(), Vec::from_iter(listed));
+        let read = |(id, size): &(Id, u64)| {
+            let sealed = self.read_file(file_type, id, *size)?;
+            Ok(sealed.map(|sealed| self.decode(&sealed)))
         };
-        let results = parallel::map(REQUEST_THREADS, &ids, |id| catch_damage(read(id)))?;
-        let mut loaded = Loaded { files: Vec::new(), problems: Vec::new(), has_changed: false };
-        for (id, result) in ids.into_iter().zip(results) {
+        let results = parallel::map(REQUEST_THREADS, &listed, read)?;
+        let mut loaded =
+            Loaded { files: Vec::new(), damaged: Vec::new(), bytes, has_changed: false };
+        for ((id, _), result) in listed.into_iter().zip(results) {
             match result {
-                Ok(Some(file)) => loaded.files.push((id, file)),
-                Ok(None) => loaded.has_changed = true,
-                Err(problem) => loaded.problems.push(problem),
+                Some(Some(file)) => loaded.files.push((id, file)),
+                Some(None) => loaded.damaged.push(path(file_type, &id)),
+                None => loaded.has_changed = true,
             }
         }
         Ok(loaded)
     }
 
-    /// Writes an index or a snapshot, and returns its size.
-    fn write_json(&self, file_type: FileType, file: &impl Serialize) -> Result<u64> {
+    fn read_file(&self, file_type: FileType, id: &Id, size: u64) -> Result<Option<Bytes>> {
+        let path = path(file_type, id);
+        let cache = self.cache.as_ref().filter(|_| !self.damaged_files.contains(&path));
+        if let Some(cached) = cache.and_then(|cache| cache.get(file_type, id, size)) {
+            return Ok(Some(cached));
+        }
+        let sealed = self.storage.read(&path, None)?;
+        cache.zip(sealed.as_ref()).inspect(|(cache, sealed)| cache.put(file_type, id, sealed));
+        Ok(sealed)
+    }
+
+    /// `None` if the file is damaged.
+    fn decode<T: DeserializeOwned>(&self, sealed: &[u8]) -> Option<T> {
+        serde_json::from_slice(&self.codec.open_file(sealed)?).ok()
+    }
+
+    fn encode(&self, file: &impl Serialize) -> Result<Bytes> {
         let json = serde_json::to_vec(file).or_cannot("encode JSON")?;
-        let sealed = Bytes::from(self.codec.seal_file(&json)?);
+        Ok(self.codec.seal_file(&json)?.into())
+    }
+
+    /// Writes an index or a snapshot, and returns its size.
+    pub fn write_json(&self, file_type: FileType, file: &impl Serialize) -> Result<u64> {
+        let sealed = self.encode(file)?;
         self.storage.write(&path(file_type, &hash(&sealed)), &sealed)?;
         Ok(sealed.len() as u64)
     }

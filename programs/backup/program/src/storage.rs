@@ -1,14 +1,18 @@
-//! The files of a store. This module adds retries, the bandwidth limit and the append-only rule to each kind of store.
+//! The files of a store. This module adds retries, the limits on traffic and the append-only rule to each kind of store.
 
 mod directory;
 mod s3;
 mod sftp;
+mod traffic;
 
 use std::{
     fmt::Display,
     ops::Range,
     path::Path,
-    sync::Mutex,
+    sync::{
+        Mutex,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
     thread,
     time::{Duration, Instant},
 };
@@ -17,6 +21,7 @@ use backup_job::{Failure, Location, StoreAccess};
 use bytes::Bytes;
 use tokio::runtime::Runtime;
 
+use self::traffic::Uploads;
 use crate::{
     failure::{OrTransient, Result, damaged, permanent, transient},
     node,
@@ -27,16 +32,14 @@ use crate::{
 pub const CONFIG: &str = "config";
 /// The directory of the packs, and the only one with subdirectories.
 pub const PACKS: &str = "data";
+/// The directory of restic's locks.
+pub const LOCKS: &str = "locks";
 /// Marks the name of a file that is still being written. restic uses the same.
 const TEMPORARY: &str = "-tmp-";
 
 const ATTEMPTS: u32 = 5;
 const FIRST_RETRY: Duration = Duration::from_millis(500);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
-/// The time for a request without data.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
-/// The slowest transfer that does not time out, bytes per second.
-const SLOWEST_TRANSFER: u64 = 64 << 10;
 
 /// One kind of store. Paths are relative to the repository, which is the empty path.
 trait Files: Send + Sync {
@@ -82,6 +85,8 @@ enum Fault {
     Unavailable(String),
     /// An admin must change the store or its credentials.
     Refused(String),
+    /// The file system or a quota has no space left.
+    Full(String),
 }
 
 /// The files of one store.
@@ -93,6 +98,8 @@ pub struct Storage {
     bytes_per_second: u64,
     /// The time until which earlier transfers have used up the bandwidth.
     busy_until: Mutex<Instant>,
+    uploads: Uploads,
+    was_full: AtomicBool,
 }
 
 impl Storage {
@@ -119,11 +126,17 @@ impl Storage {
             append_only: access.append_only,
             bytes_per_second: u64::from(bandwidth_mib_s) << 20,
             busy_until: Mutex::new(Instant::now()),
+            uploads: Uploads::new(),
+            was_full: AtomicBool::new(false),
         })
     }
 
     pub fn exists(&self, path: &str) -> Result<bool> {
-        Ok(self.retry("read", path, |_| self.files.size(path))?.is_some())
+        Ok(self.size(path)?.is_some())
+    }
+
+    pub fn size(&self, path: &str) -> Result<Option<u64>> {
+        self.retry("read", path, |_| self.files.size(path))
     }
 
     /// Lists a directory without its subdirectories' content. It need not exist, nor be in a repository.
@@ -147,7 +160,7 @@ impl Storage {
         else {
             return self.require_repository().map(|()| None);
         };
-        self.limit_bandwidth(content.len());
+        self.limit_bandwidth(path, content.len());
         if range.is_some_and(|range| range.end - range.start != content.len() as u64) {
             return Err(damaged(format!("the store's file {path} is truncated")));
         }
@@ -156,7 +169,7 @@ impl Storage {
 
     /// Writes a new file. Its name must be the hash of its content, or [`CONFIG`].
     pub fn write(&self, path: &str, content: &Bytes) -> Result<()> {
-        self.limit_bandwidth(content.len());
+        self.limit_bandwidth(path, content.len());
         let write = |attempt| {
             // Only the response to an earlier attempt may have been lost, and no file is ever overwritten.
             if attempt > 1 || path == CONFIG {
@@ -167,7 +180,8 @@ impl Storage {
                     Err(fault) => return Err(fault),
                 }
             }
-            self.files.write(path, content)
+            let write = || self.files.write(path, content);
+            if path.starts_with(PACKS) { self.uploads.run(write) } else { write() }
         };
         if self.retry("write", path, write)?.is_some() {
             return Ok(());
@@ -203,6 +217,22 @@ impl Storage {
         self.files.free_bytes()
     }
 
+    /// Records that the store is full, and returns the failure.
+    pub fn full(&self, detail: impl Display) -> Failure {
+        self.was_full.store(true, Relaxed);
+        permanent(format!(
+            "the store is full; enlarge it, or delete backups and prune it: {detail}"
+        ))
+    }
+
+    pub fn was_full(&self) -> bool {
+        self.was_full.load(Relaxed)
+    }
+
+    pub const fn is_append_only(&self) -> bool {
+        self.append_only
+    }
+
     /// A lost mount looks like missing files, and must not be taken for damage or for deleted backups.
     fn require_repository(&self) -> Result<()> {
         if self.exists(CONFIG)? { Ok(()) } else { Err(self.gone()) }
@@ -235,15 +265,16 @@ impl Storage {
                     return Err(transient(message(reason)));
                 }
                 Err(Fault::Refused(reason)) => return Err(permanent(message(reason))),
+                Err(Fault::Full(reason)) => return Err(self.full(message(reason))),
             };
             node::note_activity();
             return Ok(found);
         }
     }
 
-    /// Limits the average rate. A single transfer runs at full speed.
-    fn limit_bandwidth(&self, bytes: usize) {
-        if self.bytes_per_second == 0 {
+    /// Limits the average rate. A single transfer runs at full speed. A lock that waited would become stale.
+    fn limit_bandwidth(&self, path: &str, bytes: usize) {
+        if self.bytes_per_second == 0 || path.starts_with(LOCKS) {
             return;
         }
         let share = Duration::from_secs_f64(bytes as f64 / self.bytes_per_second as f64);
@@ -267,12 +298,4 @@ fn runtime() -> Result<Runtime> {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     runtime.or_cannot("start threads")
-}
-
-/// Limits the time of a request that transfers this many bytes.
-async fn in_time<T>(bytes: u64, request: impl Future<Output = Attempt<T>>) -> Attempt<T> {
-    let limit = REQUEST_TIMEOUT + Duration::from_secs(bytes / SLOWEST_TRANSFER);
-    tokio::time::timeout(limit, request).await.unwrap_or_else(|_| {
-        Err(Fault::Temporary(format!("the server did not respond in {} s", limit.as_secs())))
-    })
 }

@@ -2,29 +2,35 @@
 
 mod check;
 mod copy;
+mod prune;
 mod restore;
 mod restore_file;
 mod save;
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
-use backup_job::{Entry, Job, MESSAGE_BYTES_MAX, Output, Task};
-use rustic_core::{FileType, repofile::BlobType};
+use backup_job::{Entry, FailureKind, Job, MESSAGE_BYTES_MAX, Observation, Output, Task};
+use rustic_core::{FileType, Id, repofile::BlobType};
 
 use crate::{
-    failure::{Result, catch_damage, damaged, permanent},
-    parallel::{self, REQUEST_THREADS},
+    failure::{Result, catch_damage, damaged, permanent, transient},
+    node,
+    parallel::{self, REQUEST_THREADS, lock},
     process,
     repository::{
         self, Repository,
         index::Index,
+        lock::Mode,
         snapshot::{Backup, Backups},
         tree::{self, MANIFEST},
     },
 };
 
-pub fn run(Job { store, task, work_directory, bandwidth_mib_s }: Job) -> Result<Output> {
+pub fn run(job: Job) -> Result<Output> {
+    let Job { store, task, work_directory, bandwidth_mib_s, cache_directory, observe } = job;
     let open = |access| Repository::open(access, &work_directory, bandwidth_mib_s);
+    let cache = cache_directory.unwrap_or_else(|| work_directory.join("cache"));
+    let open_cached = |access| open(access).map(|repository| repository.with_cache(&cache));
     match &task {
         Task::Open { create: true } => {
             opened(&Repository::open_or_create(&store, &work_directory)?)
@@ -32,17 +38,64 @@ pub fn run(Job { store, task, work_directory, bandwidth_mib_s }: Job) -> Result<
         Task::Open { create: false } => opened(&open(&store)?),
         Task::Save(save) => {
             process::lower_priority();
-            save::run(&open(&store)?, save, &work_directory)
+            write(&open_cached(&store)?, observe, |it| save::run(it, save, &work_directory))
         }
         Task::Restore { backup, disks, files } => {
-            restore::run(&open(&store)?, backup, disks, files, &work_directory)
+            read(&open(&store)?, |it| restore::run(it, backup, disks, files, &work_directory))
         }
         Task::List => list(&open(&store)?),
         Task::Forget(backups) => forget(&open(&store)?, backups),
-        Task::Prune => open(&store)?.prune().map(|()| Output::Done),
-        Task::Check { read_percent } => check::run(&open(&store)?, *read_percent),
-        Task::Copy { backup, from } => copy::run(&open(&store)?, backup, || open(from)),
+        Task::Prune => prune::run(&open(&store)?),
+        Task::Check { read_percent } => {
+            let findings = check::run(&open(&store)?, *read_percent)?;
+            if observe {
+                node::observe(Observation::DamagedFiles(findings.damaged_files));
+            }
+            Ok(Output::Checked { damaged: findings.damaged_backups, problems: findings.problems })
+        }
+        Task::Copy { backup, from } => {
+            write(&open_cached(&store)?, observe, |it| copy::run(it, backup, || open_cached(from)))
+        }
     }
+}
+
+/// Runs a task that adds a backup, and reports the space that is left.
+fn write(
+    repository: &Repository,
+    observe: bool,
+    task: impl FnOnce(&Repository) -> Result<Output>,
+) -> Result<Output> {
+    let result = repository.locked(Mode::Shared, || task(repository));
+    let is_full = result.is_err() && repository.storage.was_full();
+    if observe && (result.is_ok() || is_full) {
+        let used_bytes = *lock(&repository.packed_bytes);
+        let free_bytes = repository.storage.free_bytes();
+        node::observe(Observation::Space { used_bytes, free_bytes, is_full });
+    }
+    result
+}
+
+/// Runs a task that only reads. A read-only or full store cannot take a lock file, so none is written.
+fn read(
+    repository: &Repository,
+    task: impl FnOnce(&Repository) -> Result<Output>,
+) -> Result<Output> {
+    let index_files = repository.list(FileType::Index)?;
+    let result = task(repository);
+    if result.as_ref().is_err_and(|failure| failure.kind == FailureKind::Damaged) {
+        require_unpruned(repository, &index_files)?;
+    }
+    result
+}
+
+/// Fails if a prune has run since the index had these files. To a reader, moved data looks like damage.
+fn require_unpruned(repository: &Repository, index_files: &HashMap<Id, u64>) -> Result<()> {
+    repository.require_unlocked(Mode::Shared)?;
+    let present = repository.list(FileType::Index)?;
+    if index_files.keys().all(|id| present.contains_key(id)) {
+        return Ok(());
+    }
+    Err(transient("the store was pruned while it was read; try again"))
 }
 
 fn opened(repository: &Repository) -> Result<Output> {
@@ -106,7 +159,7 @@ fn forget(repository: &Repository, backups: &[String]) -> Result<Output> {
 
 #[cfg(test)]
 mod tests {
-    use backup_job::{FailureKind, Kind};
+    use backup_job::Kind;
 
     use super::*;
 

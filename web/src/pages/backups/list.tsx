@@ -13,7 +13,7 @@ import { bytes, mib } from "../../ui/units";
 const t = text.backups;
 const a = text.backupActions;
 
-const STATE_SIGNS: Record<string, string> = { uploading: "underway", complete: "done", damaged: "critical" };
+const STATE_SIGNS: Record<string, string> = { uploading: "underway", complete: "done", damaged: "critical", missing: "critical" };
 const TEST_SIGNS: Record<string, string> = { running: "underway", passed: "done", failed: "failed", inconclusive: "warning" };
 
 function BackupState({ backup: { state = "failed", protected: isProtected } }: { backup: Backup }) {

@@ -3,9 +3,8 @@
 use anyhow::Result;
 use clap::Args;
 use client::v1::{self, vm_backups_client::VmBackupsClient};
-use tonic::Code;
 
-use super::{Source, describe};
+use super::{Source, describe, is_not_found};
 use crate::{
     Session, call,
     command::compute::{snapshot, vm, volume},
@@ -193,12 +192,9 @@ impl Job<'_> {
 }
 
 async fn default_name(session: &Session, project: &str, original: &str) -> Result<String> {
-    let Err(error) = vm::get(session, project, original).await else {
-        return Ok(restored_name(original));
-    };
-    match error.downcast_ref::<client::Error>().and_then(client::Error::code) {
-        Some(Code::NotFound) => Ok(original.to_owned()),
-        Some(_) | None => Err(error),
+    match vm::get(session, project, original).await {
+        Err(error) if is_not_found(&error) => Ok(original.to_owned()),
+        found => found.map(|_| restored_name(original)),
     }
 }
 
@@ -210,8 +206,9 @@ fn restored_name(original: &str) -> String {
 /// Explains how to find, mount and remove the volumes of a backup.
 fn instructions(vm: &str, volumes: &[v1::Volume]) -> String {
     let device = |volume: &v1::Volume| {
-        // The serial number of a virtio disk has 20 characters.
-        let serial: String = volume.id.chars().filter(|it| *it != '-').take(20).collect();
+        // A node of protocol 6 sends no serial number.
+        let of_id: String = volume.id.chars().filter(|it| *it != '-').take(20).collect();
+        let serial = if volume.serial.is_empty() { &of_id } else { &volume.serial };
         format!("  {}  /dev/disk/by-id/virtio-{serial}\n", volume.name)
     };
     let removal = |volume: &v1::Volume| {

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use crate::{
     Session, all_pages,
-    output::{Column, Format, at, column, plain},
+    output::{Column, Format, at, column, plain, yes_no},
 };
 
 const COLUMNS: &[Column] = &[
@@ -18,6 +18,9 @@ const COLUMNS: &[Column] = &[
     column("POLICY", |row| at(row, "policy")),
     column("DAYS", marks),
     column("REASON", |row| at(row, "message")),
+    column("FROZEN", |row| {
+        if row["newestAt"].is_null() { "-".to_owned() } else { yes_no(row, "frozen") }
+    }),
 ];
 
 const LEGEND: &str =

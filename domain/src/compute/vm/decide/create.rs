@@ -52,6 +52,7 @@ pub(crate) enum Origin<'a> {
 
 /// The facts by which a guest knows the VM that a new one replaces.
 pub(crate) struct Predecessor<'a> {
+    pub(crate) first_id: Option<VmId>,
     pub(crate) first_name: Option<&'a Name>,
     pub(crate) seeded: bool,
     pub(crate) adopted: bool,
@@ -156,6 +157,7 @@ impl NewVm<'_> {
             cloned: false,
             adopted: false,
             restored: false,
+            first_id: None,
             expiry_on_hold: false,
             first_name: None,
             rebuilt_from: None,
@@ -198,7 +200,7 @@ impl Origin<'_> {
 impl Predecessor<'_> {
     /// Gives a new VM the old one's addresses, if they are free. Guests bind their network configuration to MAC addresses.
     fn replace_by(self, draft: &mut Draft, vm: Vm) -> Result<Vm, Rejected> {
-        let Predecessor { first_name, seeded, adopted, macs, addresses } = self;
+        let Predecessor { first_id, first_name, seeded, adopted, macs, addresses } = self;
         // The assignment below looks up the addresses of stored VMs, this one's too.
         draft.put(vm.clone());
         let is_free = |mac: &Mac| vm.macs.contains(mac) || !draft.state().has_mac(*mac);
@@ -208,7 +210,8 @@ impl Predecessor<'_> {
             && macs.iter().all(is_free);
         let (macs, first_name) =
             (if keeps_macs { macs.to_vec() } else { vm.macs }, first_name.cloned());
-        let mut vm = Vm { first_name, seeded, adopted, macs, restored: true, ..vm };
+        let first_id = first_id.filter(|id| *id != vm.id);
+        let mut vm = Vm { first_id, first_name, seeded, adopted, macs, restored: true, ..vm };
         network::assign(draft, &mut vm, Previous::Backup(addresses))?;
         // A count above 0 marks the disks as different from what the spec describes.
         Ok(Vm { changes: 1, ..vm })

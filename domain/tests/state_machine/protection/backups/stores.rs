@@ -24,6 +24,7 @@ fn make_append_only(mut world: World) -> World {
         append_only: Some(true),
         labels: None,
         cluster_backups: None,
+        max_uploads: None,
     };
     store_command(&mut world, update).unwrap();
     world
@@ -45,6 +46,8 @@ fn backups_are_deleted_only_where_nothing_forbids_it() {
             "restored and confirmed",
             |world, _| {
                 let mut world = after_restore(world);
+                request(&mut world, Job::Scan).unwrap();
+                finish_job(&mut world, "vault");
                 store_command(&mut world, StoreCommand::Confirm { store: name("vault") }).unwrap();
                 world
             },
@@ -131,10 +134,12 @@ fn scan_brings_the_catalogue_in_line_with_the_store() {
     fail(&mut world, operation);
     let found = [backup, late].map(|it| ((*world.state.backups[&it].manifest).clone(), 5));
     // A scan that began before the upload ended cannot know of it.
-    for (seen, exists) in [(before, true), (world.state.revision(), false)] {
+    for (seen, state) in
+        [(before, CopyState::Complete), (world.state.revision(), CopyState::Missing)]
+    {
         let absent = BackupCommand::Absent { store: name("vault"), seen, backups: vec![backup] };
         send(&mut world, Command::Backup(absent)).unwrap();
-        assert_eq!(world.state.backups.contains_key(&backup), exists);
+        assert_eq!(copies(&world, backup), [state]);
     }
     let found = BackupCommand::Found { store: name("vault"), backups: found.into() };
     send(&mut world, Command::Backup(found)).unwrap();
@@ -190,8 +195,14 @@ fn jobs_run_at_their_intervals_and_failed_ones_after_an_hour() {
     use Job::{Check, ClusterBackup, Prune, Scan};
     let mut world = cluster();
     let (store, access, append_only, labels) = (name("vault"), None, None, None);
-    let update =
-        StoreCommand::Update { store, access, append_only, labels, cluster_backups: Some(true) };
+    let update = StoreCommand::Update {
+        store,
+        access,
+        append_only,
+        labels,
+        cluster_backups: Some(true),
+        max_uploads: None,
+    };
     store_command(&mut world, update).unwrap();
     // The time since the previous step, the job that fails, and the jobs that run.
     let steps: [(u64, Option<Job>, &[Job]); 7] = [

@@ -66,6 +66,7 @@ async fn running_guest_is_adopted_without_a_restart() {
         image: Arc::new(Image { files: Vec::new(), ..Image::clone(&launch.image) }),
         disks: DesiredDisks { adopted: true, ..DesiredDisks::default() },
         always_seed: false,
+        first_id: None,
         isolated: false,
         ..launch
     };

@@ -44,6 +44,9 @@ async fn snapshots_freeze_a_guest_and_never_leave_it_frozen() {
 
     layers_are_merged_if_the_agent_may_not_freeze(&cluster, &user, &files);
     snapshot_has_unsynced_data(&user, &files);
+    // A database needs longer to flush than a guest may stay frozen.
+    before_freeze(&user, "sleep 12");
+    snapshot(&user, "slow", "yes");
     late_freeze_is_thawed_by_the_next_driver(&cluster, &user);
     agent_that_died_is_asked_to_thaw_when_it_returns(&cluster, &user);
 

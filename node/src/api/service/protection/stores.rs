@@ -4,6 +4,7 @@ mod access;
 
 use backup_job::StoreSecret;
 use domain::{
+    backup::BackupCommand,
     backup_store::{BackupStore, NewStore, StoreCommand},
     envelope::Command,
     label::Labels,
@@ -67,6 +68,7 @@ impl Stores for Api {
         let labels = convert::labels("labels", message.labels.clone()).map_err(errors::rejected)?;
         let access = Access::read(&message.url, merge_secret(StoreSecret::default(), secret))?;
         let (append_only, cluster_backups) = (message.append_only, !message.no_cluster_backups);
+        let max_uploads = message.max_uploads;
         let command = |view: &CallerView, repository: &Repository, operation| {
             Ok(Command::BackupStore(StoreCommand::Create(Box::new(NewStore {
                 name: name.clone(),
@@ -78,6 +80,7 @@ impl Stores for Api {
                 labels: labels.clone(),
                 cluster_backups,
                 operation,
+                max_uploads,
             }))))
         };
         // A request that the cluster refuses must not leave a repository behind.
@@ -142,6 +145,7 @@ impl Stores for Api {
                 append_only: message.append_only,
                 labels: updated_labels(old, message)?,
                 cluster_backups: message.cluster_backups,
+                max_uploads: message.max_uploads,
             }))
         })
         .await
@@ -151,6 +155,23 @@ impl Stores for Api {
         self.change(request, |message, view, _| {
             let store = find_store(view, &message.store)?.name.clone();
             Ok(Command::BackupStore(StoreCommand::Confirm { store }))
+        })
+        .await
+    }
+
+    async fn accept_store_loss(&self, request: Request<v1::AcceptStoreLossRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let store = find_store(view, &message.store)?.name.clone();
+            Ok(Command::Backup(BackupCommand::AcceptLoss { store }))
+        })
+        .await
+    }
+
+    async fn assign_store_backups(&self, request: Request<v1::AssignStoreBackupsRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let project = convert::name("to_project", &message.to_project)?;
+            let store = find_store(view, &message.store)?.name.clone();
+            Ok(Command::Backup(BackupCommand::Assign { store, project }))
         })
         .await
     }

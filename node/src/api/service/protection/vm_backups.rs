@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use domain::{
     backup::{Backup, BackupCommand, Coverage, Manifest},
+    backup_store::StoreCommand,
     envelope::Command,
     name::Name,
     rejected::{Reason, Rejected},
@@ -125,6 +126,12 @@ impl VmBackups for Api {
 
     async fn delete_backup(&self, request: Request<v1::DeleteBackupRequest>) -> Reply {
         self.change(request, |message, view, _| {
+            if let Some((store, backup)) = view.cluster_backup(&message.backup) {
+                return Ok(Command::BackupStore(StoreCommand::DeleteClusterBackup {
+                    store,
+                    backup,
+                }));
+            }
             let backup = view.backup(&message.project, &message.backup)?.id();
             Ok(Command::Backup(BackupCommand::Delete { backup }))
         })

@@ -99,7 +99,7 @@ async fn project_survives_its_site_as_rehearsed_and_returns() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn source_yields_with_its_next_plan_and_new_vms_replace_old_copies() {
+async fn source_turns_passive_with_its_next_plan_and_new_vms_replace_old_copies() {
     let (ber, muc) = super::sites(1).await;
     ber.lab.create_image("newer").await;
     ber.shell.check(&[

@@ -11,8 +11,11 @@ use rustic_core::{
     repofile::{BlobType, IndexFile},
 };
 
-use super::{Repository, codec::OVERHEAD, hash, path};
-use crate::failure::{Result, catch_damage, damaged, transient};
+use super::{Repository, codec::OVERHEAD, hash, packer::PACK_SIZE, path};
+use crate::{
+    failure::{Result, catch_damage, damaged, transient},
+    parallel::lock,
+};
 
 /// The type and id of a blob.
 pub type BlobKey = (BlobType, Id);
@@ -22,6 +25,8 @@ pub struct Pack {
     pub size: u64,
     /// Whether a prune has marked the pack for deletion. It can be read, but new backups must not use it.
     pub is_marked: bool,
+    /// Whether an earlier check found damage in it. New backups must not use it either.
+    pub is_damaged: bool,
 }
 
 /// One copy of a blob.
@@ -45,8 +50,10 @@ pub struct Index<'a> {
     pub packs: Vec<Pack>,
     /// Sorted by key.
     pub blobs: Vec<Blob>,
-    /// A message for each damaged index file. The index lacks the blobs of such a file.
-    pub problems: Vec<String>,
+    /// The paths of the damaged index files. The index lacks their blobs.
+    pub damaged_files: Vec<String>,
+    /// The size of the index files.
+    pub bytes: u64,
 }
 
 impl<'a> Index<'a> {
@@ -67,12 +74,26 @@ impl<'a> Index<'a> {
                         length: blob.location.length,
                         uncompressed_length: blob.location.uncompressed_length,
                     }));
-                    packs.push(Pack { id: *pack.id, size: pack.pack_size().into(), is_marked });
+                    let (id, size) = (*pack.id, pack.pack_size().into());
+                    let is_damaged = repository.damaged_files.contains(&path(FileType::Pack, &id));
+                    packs.push(Pack { id, size, is_marked, is_damaged });
                 }
             }
         }
         blobs.sort_unstable_by_key(|blob| (blob.key, packs[blob.pack].is_marked));
-        Ok(Index { repository, packs, blobs, problems: loaded.problems })
+        let index =
+            Index { repository, packs, blobs, damaged_files: loaded.damaged, bytes: loaded.bytes };
+        *lock(&repository.packed_bytes) = Some(index.packed_bytes());
+        Ok(index)
+    }
+
+    pub fn packed_bytes(&self) -> u64 {
+        self.packs.iter().map(|pack| pack.size).sum()
+    }
+
+    /// The free space that backups leave for a prune, which writes a new index and a pack before it removes any.
+    pub fn reserve(&self, free_bytes: u64) -> u64 {
+        2 * self.bytes + ((self.packed_bytes() + free_bytes) / 20).min(2 * PACK_SIZE as u64)
     }
 
     /// Returns the packs, by position, that the store lacks or has with another size.

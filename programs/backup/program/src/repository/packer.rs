@@ -1,12 +1,13 @@
 //! Writes blobs into packs, and the packs into the index.
 
 use std::{
-    collections::HashSet,
+    collections::{HashMap, HashSet},
     mem::take,
     sync::{
         Mutex,
         atomic::{AtomicU64, Ordering::Relaxed},
     },
+    time::{Duration, Instant},
 };
 
 use bytes::Bytes;
@@ -17,10 +18,12 @@ use serde_json::json;
 use super::{
     hash,
     index::{BlobKey, Index},
+    lock::Mode,
     path,
+    presence::Presence,
 };
 use crate::{
-    failure::{OrTransient, Result},
+    failure::{OrTransient, Result, transient},
     parallel::lock,
 };
 
@@ -30,6 +33,10 @@ pub(super) const PACK_SIZE: usize = 16 << 20;
 const PACK_BLOBS: usize = 10_000;
 /// The packs in one index file. A job that is repeated after a crash uploads again only those that were not indexed.
 const INDEX_PACKS: usize = 64;
+/// The longest time between two index files. On a slow link, 64 packs take hours.
+const INDEX_INTERVAL: Duration = Duration::from_secs(300);
+/// With less free space above the reserve, a job writes one pack at a time, and measures before each.
+const AMPLE_BYTES: u64 = 512 << 20;
 
 #[derive(Serialize)]
 struct PackedBlob {
@@ -61,7 +68,11 @@ struct WrittenPack {
 /// After a failure, blobs that other calls have accepted may be lost. The job must then end.
 pub struct Packer<'a> {
     pub index: Index<'a>,
-    lost_packs: HashSet<usize>,
+    presence: Presence<'a>,
+    /// The sizes of the packs on which the job's blobs depend.
+    needed: Mutex<HashMap<Id, u64>>,
+    scarce_space: Mutex<()>,
+    indexed_at: Mutex<Instant>,
     added: Mutex<HashSet<BlobKey>>,
     data: Mutex<OpenPack>,
     trees: Mutex<OpenPack>,
@@ -70,29 +81,36 @@ pub struct Packer<'a> {
 }
 
 impl<'a> Packer<'a> {
-    pub fn new(index: Index<'a>) -> Result<Packer<'a>> {
-        Ok(Packer {
-            lost_packs: index.lost_packs()?,
+    pub fn new(index: Index<'a>) -> Packer<'a> {
+        Packer {
+            presence: Presence::new(index.repository, index.packs.len()),
+            needed: Mutex::default(),
+            scarce_space: Mutex::default(),
+            indexed_at: Mutex::new(Instant::now()),
             index,
             added: Mutex::default(),
             data: Mutex::default(),
             trees: Mutex::default(),
             unindexed: Mutex::default(),
             added_bytes: AtomicU64::new(0),
-        })
+        }
     }
 
-    /// Whether the store had this blob before the job, in a pack that exists and that no prune will delete.
-    pub fn is_stored(&self, key: BlobKey) -> bool {
-        self.index.copies(key).any(|blob| {
-            !self.index.packs[blob.pack].is_marked && !self.lost_packs.contains(&blob.pack)
-        })
+    /// Whether the store had this blob before the job, in an intact pack that no prune will delete.
+    pub fn is_stored(&self, key: BlobKey) -> Result<bool> {
+        for pack in self.index.copies(key).map(|blob| &self.index.packs[blob.pack]) {
+            if !pack.is_marked && !pack.is_damaged && self.presence.has(pack.id, pack.size)? {
+                lock(&self.needed).insert(pack.id, pack.size);
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Adds a blob unless the store has it, and returns its id.
     pub fn add(&self, blob_type: BlobType, content: &[u8]) -> Result<Id> {
         let id = hash(content);
-        if self.is_stored((blob_type, id)) || !lock(&self.added).insert((blob_type, id)) {
+        if self.is_stored((blob_type, id))? || !lock(&self.added).insert((blob_type, id)) {
             return Ok(id);
         }
         let (sealed, is_compressed) = self.index.repository.codec.seal_blob(content)?;
@@ -121,8 +139,39 @@ impl<'a> Packer<'a> {
                 self.write_pack(pack)?;
             }
         }
+        self.confirm()?;
         self.write_index(1)?;
+        self.index.repository.require_unlocked(Mode::Shared)?;
         Ok(self.added_bytes.into_inner())
+    }
+
+    /// Fails if a prune may have removed a needed pack. An append-only store has no lock, and an admin can remove one.
+    fn confirm(&self) -> Result<()> {
+        let repository = self.index.repository;
+        repository.require_unlocked(Mode::Shared)?;
+        let presence = Presence::new(repository, self.index.packs.len());
+        for (id, size) in lock(&self.needed).iter() {
+            if !presence.has(*id, *size)? {
+                let path = path(FileType::Pack, id);
+                return Err(transient(format!(
+                    "the store's file {path} was removed during the job"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes a pack unless it would use the reserve.
+    fn upload(&self, id: &Id, content: &Bytes) -> Result<()> {
+        let storage = &self.index.repository.storage;
+        let usable =
+            || storage.free_bytes().map(|free| free.saturating_sub(self.index.reserve(free)));
+        let is_scarce = usable().is_some_and(|bytes| bytes < AMPLE_BYTES);
+        let _alone = is_scarce.then(|| lock(&self.scarce_space));
+        if is_scarce && usable().is_some_and(|bytes| bytes < content.len() as u64) {
+            return Err(storage.full("the rest of its space is reserved for prunes"));
+        }
+        storage.write(&path(FileType::Pack, id), content)
     }
 
     fn write_pack(&self, OpenPack { mut content, blobs }: OpenPack) -> Result<()> {
@@ -131,10 +180,14 @@ impl<'a> Packer<'a> {
         content.extend_from_slice(&header);
         content.extend_from_slice(&stored_length(&header)?.to_le_bytes());
         let (id, content) = (hash(&content), Bytes::from(content));
-        repository.storage.write(&path(FileType::Pack, &id), &content)?;
-        self.added_bytes.fetch_add(content.len() as u64, Relaxed);
+        self.upload(&id, &content)?;
+        let size = content.len() as u64;
+        self.added_bytes.fetch_add(size, Relaxed);
+        lock(&repository.packed_bytes).iter_mut().for_each(|bytes| *bytes += size);
+        lock(&self.needed).insert(id, size);
         lock(&self.unindexed).push(WrittenPack { id, blobs, time: Timestamp::now().to_string() });
-        self.write_index(INDEX_PACKS)
+        let is_due = lock(&self.indexed_at).elapsed() > INDEX_INTERVAL;
+        self.write_index(if is_due { 1 } else { INDEX_PACKS })
     }
 
     fn write_index(&self, least_packs: usize) -> Result<()> {
@@ -143,6 +196,7 @@ impl<'a> Packer<'a> {
         if unindexed.len() >= least_packs || blobs >= PACK_BLOBS {
             let file = json!({ "packs": take(&mut *unindexed) });
             drop(unindexed);
+            *lock(&self.indexed_at) = Instant::now();
             let size = self.index.repository.write_json(FileType::Index, &file)?;
             self.added_bytes.fetch_add(size, Relaxed);
         }

@@ -8,9 +8,9 @@ use std::{
 use backup_job::{Failure, FailureKind};
 use bytes::Bytes;
 use rustic_core::{
-    BytesList, ConfigOptions, Credentials, ErrorKind, FileType, Id, KeyOptions, OpenStatus,
-    PruneOptions, ReadBackend, Repository, RepositoryBackends, RepositoryOptions, RusticError,
-    RusticResult, WriteBackend,
+    BytesList, ConfigOptions, Credentials, ErrorKind, FileType, Id, KeyOptions, LimitOption,
+    OpenStatus, PruneOptions, ReadBackend, Repository, RepositoryBackends, RepositoryOptions,
+    RusticError, RusticResult, WriteBackend,
 };
 
 use super::{codec::Codec, hash, list, packer::PACK_SIZE, path};
@@ -21,9 +21,20 @@ use crate::{
     storage::{CONFIG, Storage},
 };
 
-pub(super) struct Rustic {
+pub struct Rustic {
     repository: Repository<OpenStatus>,
     backend: Arc<Backend>,
+}
+
+/// A pass of a prune.
+#[derive(Clone, Copy)]
+pub enum Pass {
+    /// Marks unused packs, and deletes those that were marked 23 hours ago. It writes only an index.
+    Mark,
+    /// Also rewrites partly used packs, up to a tenth of the store.
+    Repack,
+    /// Rewrites at most so many bytes, and deletes unused packs at once.
+    Free { repack_bytes: u64 },
 }
 
 impl Rustic {
@@ -62,13 +73,23 @@ impl Rustic {
         Codec::new(&self.repository.key(), compression)
     }
 
-    /// Marks unused packs, and deletes those that were marked 23 hours ago. A backup that ran during the last prune may
-    /// use a marked pack, which is then kept.
-    pub(super) fn prune(&self) -> Result<()> {
-        let options = PruneOptions::default();
-        (self.repository.prune_plan(&options))
-            .and_then(|plan| self.repository.prune(&options, plan))
-            .map_err(|error| self.backend.explain(&error))
+    /// Runs one pass of a prune. Returns whether it has repacked anything.
+    pub fn prune(&self, pass: Pass) -> Result<bool> {
+        let mut options = PruneOptions::default();
+        match pass {
+            Pass::Mark => options.max_repack = LimitOption::Percentage(0),
+            Pass::Repack => {}
+            Pass::Free { repack_bytes } => {
+                let limit = repack_bytes.to_string().parse();
+                options.max_repack = limit.unwrap_or(LimitOption::Percentage(0));
+                (options.instant_delete, options.no_resize) = (true, true);
+            }
+        }
+        let pruned = self.repository.prune_plan(&options).and_then(|plan| {
+            let repacks = !plan.repack_packs().is_empty();
+            self.repository.prune(&options, plan).map(|()| repacks)
+        });
+        pruned.map_err(|error| self.backend.explain(&error))
     }
 }
 

@@ -25,8 +25,8 @@ pub struct Backup {
 pub struct Backups {
     /// Oldest first. A job that was repeated while it still ran may have written a backup twice.
     pub all: Vec<Backup>,
-    /// A message for each damaged snapshot file.
-    pub problems: Vec<String>,
+    /// The paths of the damaged snapshot files.
+    pub damaged_files: Vec<String>,
 }
 
 impl Backups {
@@ -34,7 +34,7 @@ impl Backups {
         let loaded = repository.load(FileType::Snapshot)?;
         let mut all: Vec<_> = loaded.files.into_iter().filter_map(backup).collect();
         all.sort_by_cached_key(|it| (it.entry.taken_wall_ms, it.entry.backup.clone(), it.file));
-        Ok(Backups { all, problems: loaded.problems })
+        Ok(Backups { all, damaged_files: loaded.damaged })
     }
 
     pub fn find(&self, backup: &str) -> Option<&Backup> {

@@ -22,6 +22,8 @@ impl From<io::Error> for Fault {
             Fault::NotFound
         } else if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::NotADirectory) {
             Fault::Refused(error.to_string())
+        } else if matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded) {
+            Fault::Full(error.to_string())
         } else {
             Fault::Unavailable(error.to_string())
         }

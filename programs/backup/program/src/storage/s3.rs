@@ -1,23 +1,28 @@
 //! A store in an S3 bucket.
 
-use std::{error::Error, ops::Range};
+mod transport;
+
+use std::{error::Error, ops::Range, time::Duration};
 
 use backup_job::StoreSecret;
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use opendal::{ErrorKind, HttpTransporter, OperationContext, Operator, services};
-use opendal_http_transport_reqwest::ReqwestTransport;
 use reqwest::{Certificate, redirect};
 use tokio::runtime::Runtime;
 
-use super::{Attempt, CONNECT_TIMEOUT, Entry, Fault, Files, PACKS, in_time, runtime};
+use self::transport::{TRAFFIC, Transport};
+use super::{Attempt, CONNECT_TIMEOUT, Entry, Fault, Files, PACKS, runtime};
 use crate::{
     failure::{Result, permanent},
     node,
 };
 
-/// The size that the timeout assumes for a file of unknown size.
-const LARGE_FILE: u64 = 16 << 20;
+/// The kernel closes a connection whose peer acknowledges nothing for this long.
+const PEER_TIMEOUT: Duration = Duration::from_secs(60);
+/// Texts with which MinIO, Ceph and Backblaze B2 report a full disk or quota.
+const FULL: [&str; 4] =
+    ["XMinioStorageFull", "QuotaExceeded", "InsufficientCapacity", "storage cap exceeded"];
 /// Texts that identify permanent errors, each with its remedy.
 const REMEDIES: [(&str, &str); 4] = [
     ("NoSuchBucket", "create the bucket"),
@@ -49,15 +54,15 @@ impl S3 {
             .disable_ec2_metadata()
             // Buckets with Object Lock refuse uploads without a checksum.
             .checksum_algorithm("md5");
-        let transport = HttpTransporter::new(ReqwestTransport::new(client(&secret.ca_pem)?));
+        let transport = HttpTransporter::new(Transport(client(&secret.ca_pem)?));
         let operator = Operator::new(service)
             .map_err(|error| permanent(format!("cannot use {endpoint}: {}", error.message())))?
             .with_context(OperationContext::new().with_http_transport(transport));
         Ok(S3 { operator, runtime: runtime()? })
     }
 
-    fn request<T>(&self, bytes: u64, call: impl Future<Output = opendal::Result<T>>) -> Attempt<T> {
-        self.runtime.block_on(in_time(bytes, async { Ok(call.await?) }))
+    fn request<T>(&self, call: impl Future<Output = opendal::Result<T>>) -> Attempt<T> {
+        self.runtime.block_on(TRAFFIC.with(Clone::clone).watch(async { Ok(call.await?) }))
     }
 }
 
@@ -76,6 +81,8 @@ fn client(ca_pem: &str) -> Result<reqwest::Client> {
     reqwest::Client::builder()
         .tls_certs_merge(certificates)
         .connect_timeout(CONNECT_TIMEOUT)
+        .tcp_keepalive(PEER_TIMEOUT / 4)
+        .tcp_user_timeout(PEER_TIMEOUT)
         .redirect(redirect::Policy::none())
         .build()
         .map_err(|error| permanent(format!("cannot set up TLS: {error}{}", causes(&error))))
@@ -93,6 +100,8 @@ impl From<opendal::Error> for Fault {
         let reason = format!("{}{}", message.unwrap_or(error.kind().into_static()), causes(&error));
         if let Some((_, remedy)) = REMEDIES.iter().find(|(text, _)| reason.contains(text)) {
             Fault::Refused(format!("{reason}; {remedy}"))
+        } else if FULL.iter().any(|text| reason.contains(text)) {
+            Fault::Full(reason)
         } else if error.kind() == ErrorKind::NotFound {
             Fault::NotFound
         } else if error.kind() == ErrorKind::PermissionDenied {
@@ -109,9 +118,9 @@ impl Files for S3 {
     fn list(&self, directory: &str) -> Attempt<Vec<Entry>> {
         let prefix = format!("{directory}/");
         let lister = self.operator.lister_with(&prefix).recursive(directory == PACKS);
-        let mut lister = self.request(0, lister.into_future())?;
+        let mut lister = self.request(lister.into_future())?;
         let mut entries = Vec::new();
-        while let Some(entry) = self.request(0, lister.try_next())? {
+        while let Some(entry) = self.request(lister.try_next())? {
             let is_file = entry.metadata().is_file();
             // A recursive list has the files of the subdirectories already.
             if is_file || (entry.path() != prefix && directory != PACKS) {
@@ -125,7 +134,7 @@ impl Files for S3 {
 
     fn size(&self, path: &str) -> Attempt<u64> {
         // The response to HEAD has no body, so its errors have no reason.
-        match self.request(0, self.operator.stat(path)) {
+        match self.request(self.operator.stat(path)) {
             Ok(metadata) => Ok(metadata.content_length()),
             Err(Fault::Unavailable(_) | Fault::Refused(_)) => {
                 Ok(self.read(path, None)?.len() as u64)
@@ -136,10 +145,10 @@ impl Files for S3 {
 
     fn read(&self, path: &str, range: Option<Range<u64>>) -> Attempt<Bytes> {
         let Some(range) = range else {
-            return Ok(self.request(LARGE_FILE, self.operator.read(path))?.to_bytes());
+            return Ok(self.request(self.operator.read(path))?.to_bytes());
         };
         let read = self.operator.read_with(path).range(range.clone());
-        match self.request(range.end - range.start, read.into_future()) {
+        match self.request(read.into_future()) {
             Ok(content) => Ok(content.to_bytes()),
             // opendal reports a file that ends too early like a broken connection.
             Err(Fault::Temporary(_) | Fault::Unavailable(_)) if self.size(path)? < range.end => {
@@ -150,11 +159,11 @@ impl Files for S3 {
     }
 
     fn write(&self, path: &str, content: &Bytes) -> Attempt<()> {
-        self.request(content.len() as u64, self.operator.write(path, content.clone())).map(drop)
+        self.request(self.operator.write(path, content.clone())).map(drop)
     }
 
     fn remove(&self, path: &str) -> Attempt<()> {
-        self.request(0, self.operator.delete(path))
+        self.request(self.operator.delete(path))
     }
 
     fn create_directory(&self, _: &str) -> Attempt<()> {

@@ -17,11 +17,10 @@ use openssh_sftp_client::{self as client, SftpOptions, error::SftpErrorKind};
 use tokio::{io::AsyncSeekExt, process::Child, runtime::Runtime};
 
 use super::{
-    Attempt, CONNECT_TIMEOUT, Entry, Fault, Files, in_time, join, runtime, temporary_name,
+    Attempt, CONNECT_TIMEOUT, Entry, Fault, Files, join, runtime, temporary_name, traffic::Traffic,
 };
 use crate::{
     failure::{Result, permanent},
-    node,
     parallel::lock,
     process::{self, ErrorLog},
 };
@@ -161,12 +160,15 @@ pub(super) struct Sftp {
     login: Login,
     root: PathBuf,
     connection: Mutex<Option<Arc<Connection>>>,
+    /// All requests share the connection, so each waits behind the blocks of the others.
+    traffic: Traffic,
     runtime: Runtime,
 }
 
 impl Sftp {
     pub(super) fn new(login: Login, root: &str) -> Result<Sftp> {
-        Ok(Sftp { login, root: root.into(), connection: Mutex::new(None), runtime: runtime()? })
+        let (connection, traffic) = (Mutex::new(None), Traffic::default());
+        Ok(Sftp { login, root: root.into(), connection, traffic, runtime: runtime()? })
     }
 
     fn connection(&self) -> Attempt<Arc<Connection>> {
@@ -175,21 +177,18 @@ impl Sftp {
             return Ok(connection.clone());
         }
         // ssh dies with the thread that starts it, and only the runtime's threads last.
-        let connecting = self.runtime.spawn(in_time(0, self.login.clone().connect()));
+        let (login, traffic) = (self.login.clone(), self.traffic.clone());
+        let connecting = self.runtime.spawn(async move { traffic.watch(login.connect()).await });
         let connection = (self.runtime.block_on(connecting))
             .map_err(|error| Fault::Unavailable(error.to_string()))??;
         Ok(current.insert(Arc::new(connection)).clone())
     }
 
-    /// Runs requests that transfer this many bytes. After a broken connection, the next call opens a new one.
-    fn request<T>(
-        &self,
-        bytes: u64,
-        requests: impl AsyncFnOnce(&client::Sftp) -> Attempt<T>,
-    ) -> Attempt<T> {
+    /// Runs requests. After a broken connection, the next call opens a new one.
+    fn request<T>(&self, requests: impl AsyncFnOnce(&client::Sftp) -> Attempt<T>) -> Attempt<T> {
         let _context = self.runtime.enter();
         let connection = self.connection()?;
-        let result = self.runtime.block_on(in_time(bytes, requests(&connection.sftp)));
+        let result = self.runtime.block_on(self.traffic.watch(requests(&connection.sftp)));
         if matches!(result, Err(Fault::Temporary(_))) {
             lock(&self.connection).take_if(|current| Arc::ptr_eq(current, &connection));
         }
@@ -199,8 +198,7 @@ impl Sftp {
 
 impl Files for Sftp {
     fn list(&self, directory: &str) -> Attempt<Vec<Entry>> {
-        // The timeout allows for a hundred thousand entries.
-        self.request(16 << 20, async |sftp| {
+        self.request(async |sftp| {
             let listing = sftp.fs().open_dir(self.root.join(directory)).await?.read_dir();
             let mut listing = std::pin::pin!(listing);
             let mut entries = Vec::new();
@@ -211,14 +209,14 @@ impl Files for Sftp {
                     let size = (!is_directory).then(|| entry.metadata().len().unwrap_or_default());
                     entries.push(Entry { path: join(directory, name), size });
                 }
-                node::note_activity();
+                self.traffic.note();
             }
             Ok(entries)
         })
     }
 
     fn size(&self, path: &str) -> Attempt<u64> {
-        self.request(0, async |sftp| {
+        self.request(async |sftp| {
             let size = sftp.fs().metadata(self.root.join(path)).await?.len();
             size.ok_or_else(|| Fault::Refused("the server does not report sizes".into()))
         })
@@ -229,7 +227,7 @@ impl Files for Sftp {
             Some(range) => range,
             None => 0..self.size(path)?,
         };
-        self.request(range.end - range.start, async |sftp| {
+        self.request(async |sftp| {
             let file = sftp.open(self.root.join(path)).await?;
             let mut blocks = stream::iter(range.clone().step_by(BLOCK.into()))
                 .map(|start| {
@@ -239,7 +237,7 @@ impl Files for Sftp {
             let mut content = BytesMut::new();
             while let Some(block) = blocks.try_next().await? {
                 content.extend_from_slice(&block);
-                node::note_activity();
+                self.traffic.note();
             }
             Ok(content.freeze())
         })
@@ -247,10 +245,10 @@ impl Files for Sftp {
 
     fn write(&self, path: &str, content: &Bytes) -> Attempt<()> {
         let temporary = self.root.join(temporary_name(path));
-        self.request(content.len() as u64, async |sftp| {
+        self.request(async |sftp| {
             let file = sftp.options().write(true).create_new(true).open(&temporary).await?;
             let written = async {
-                fill(sftp, file, content).await?;
+                fill(sftp, file, content, &self.traffic).await?;
                 Ok(sftp.fs().rename(&temporary, self.root.join(path)).await?)
             };
             let written = written.await;
@@ -262,14 +260,14 @@ impl Files for Sftp {
     }
 
     fn remove(&self, path: &str) -> Attempt<()> {
-        self.request(0, async |sftp| Ok(sftp.fs().remove_file(self.root.join(path)).await?))
+        self.request(async |sftp| Ok(sftp.fs().remove_file(self.root.join(path)).await?))
     }
 
     fn create_directory(&self, path: &str) -> Attempt<()> {
         let directory = self.root.join(path);
         let count = if path.is_empty() { usize::MAX } else { 1 };
         let directories: Vec<&Path> = directory.ancestors().take(count).collect();
-        self.request(0, async |sftp| {
+        self.request(async |sftp| {
             for directory in directories.into_iter().rev() {
                 // The protocol has no error code for a directory that exists.
                 let created = sftp.fs().create_dir(directory).await;
@@ -282,7 +280,7 @@ impl Files for Sftp {
     }
 
     fn free_bytes(&self) -> Option<u64> {
-        let statistics = self.request(0, async |sftp| Ok(sftp.fs().statvfs(&self.root).await?));
+        let statistics = self.request(async |sftp| Ok(sftp.fs().statvfs(&self.root).await?));
         statistics.ok().map(|it| it.bavail.saturating_mul(it.frsize))
     }
 }
@@ -302,14 +300,19 @@ async fn read_block(mut file: client::file::File, range: Range<u64>) -> Attempt<
     }
 }
 
-async fn fill(sftp: &client::Sftp, mut file: client::file::File, content: &[u8]) -> Attempt<()> {
+async fn fill(
+    sftp: &client::Sftp,
+    mut file: client::file::File,
+    content: &[u8],
+    traffic: &Traffic,
+) -> Attempt<()> {
     stream::iter(content.chunks(BLOCK.into()).zip((0..).step_by(BLOCK.into())))
         .map(|(block, start)| {
             let mut file = file.clone();
             async move {
                 file.seek(SeekFrom::Start(start)).await?;
                 file.write_all(block).await?;
-                node::note_activity();
+                traffic.note();
                 Attempt::Ok(())
             }
         })

@@ -5,9 +5,9 @@ use std::{
     sync::Mutex,
 };
 
-use backup_job::Output;
 use rustic_core::{FileType, Id, repofile::BlobType};
 
+use super::require_unpruned;
 use crate::{
     failure::{Result, catch_damage},
     node,
@@ -22,6 +22,15 @@ use crate::{
 
 const MAX_PROBLEMS: usize = 20;
 
+pub struct Findings {
+    /// The backups that cannot be restored completely.
+    pub damaged_backups: Vec<String>,
+    /// The paths of the packs and index files whose content is damaged.
+    pub damaged_files: BTreeSet<String>,
+    /// The first problems, for users.
+    pub problems: Vec<String>,
+}
+
 struct Checker<'a> {
     index: &'a Index<'a>,
     /// The packs that are missing or truncated, by position.
@@ -33,45 +42,62 @@ struct Checker<'a> {
     problems: Mutex<BTreeSet<String>>,
 }
 
-pub fn run(repository: &Repository, read_percent: u8) -> Result<Output> {
+pub fn run(repository: &Repository, read_percent: u8) -> Result<Findings> {
+    let index_files = repository.list(FileType::Index)?;
+    let findings = inspect(repository, read_percent)?;
+    if !findings.problems.is_empty() {
+        require_unpruned(repository, &index_files)?;
+    }
+    Ok(findings)
+}
+
+/// Reads the packs that are known to be damaged, and a random part of the others.
+pub fn inspect(repository: &Repository, read_percent: u8) -> Result<Findings> {
     let backups = Backups::load(repository)?;
     let index = Index::load(repository)?;
+    let unreadable = backups.damaged_files.iter().chain(&index.damaged_files);
     let mut checker = Checker {
         index: &index,
         lost_packs: index.lost_packs()?,
         lost_blobs: HashSet::new(),
         trees: Mutex::default(),
-        problems: Mutex::new(backups.problems.iter().chain(&index.problems).cloned().collect()),
+        problems: Mutex::new(unreadable.map(|path| problem(path, "damaged")).collect()),
     };
     for pack in checker.lost_packs.iter().map(|pack| &index.packs[*pack]) {
         if !pack.is_marked {
             checker.report_pack(&pack.id, "missing or truncated");
         }
     }
-    checker.read_packs(read_percent)?;
+    let mut damaged_files = checker.read_packs(read_percent)?;
+    damaged_files.extend(index.damaged_files.iter().cloned());
     let complete = parallel::map(DATA_THREADS, &backups.all, |it| checker.is_complete(it.tree, 0))?;
-    let mut damaged: Vec<_> = (backups.all.iter().zip(complete))
+    let mut damaged_backups: Vec<_> = (backups.all.iter().zip(complete))
         .filter(|(_, is_complete)| !is_complete)
         .map(|(backup, _)| backup.entry.backup.clone())
         .collect();
-    damaged.dedup();
+    damaged_backups.dedup();
     let problems = lock(&checker.problems).iter().take(MAX_PROBLEMS).cloned().collect();
-    Ok(Output::Checked { damaged, problems })
+    Ok(Findings { damaged_backups, damaged_files, problems })
+}
+
+fn problem(path: &str, state: &str) -> String {
+    format!("the store's file {path} is {state}")
 }
 
 impl Checker<'_> {
     fn report_pack(&self, id: &Id, state: &str) {
-        let path = repository::path(FileType::Pack, id);
-        lock(&self.problems).insert(format!("the store's file {path} is {state}"));
+        lock(&self.problems).insert(problem(&repository::path(FileType::Pack, id), state));
     }
 
-    fn read_packs(&mut self, percent: u8) -> Result<()> {
+    /// Returns the paths of the damaged packs.
+    fn read_packs(&mut self, percent: u8) -> Result<BTreeSet<String>> {
         let index = self.index;
-        let mut chosen: Vec<usize> = (0..index.packs.len())
+        let (known, mut chosen): (Vec<usize>, Vec<usize>) = (0..index.packs.len())
             .filter(|pack| !index.packs[*pack].is_marked && !self.lost_packs.contains(pack))
-            .collect();
+            .partition(|pack| index.packs[*pack].is_damaged);
         fastrand::shuffle(&mut chosen);
         chosen.truncate((chosen.len() * usize::from(percent)).div_ceil(100));
+        chosen.extend(known);
         node::expect_bytes(chosen.iter().map(|pack| index.packs[*pack].size).sum());
         let mut blobs: HashMap<usize, Vec<&Blob>> =
             chosen.iter().map(|it| (*it, Vec::new())).collect();
@@ -84,11 +110,13 @@ impl Checker<'_> {
             node::advance(pack.size);
             Ok(lost.map(|lost| (pack.id, lost)))
         })?;
+        let mut paths = BTreeSet::new();
         for (pack, lost) in results.into_iter().flatten() {
+            paths.insert(repository::path(FileType::Pack, &pack));
             self.report_pack(&pack, "damaged");
             self.lost_blobs.extend(lost.into_iter().map(|key| (pack, key)));
         }
-        Ok(())
+        Ok(paths)
     }
 
     fn has_blob(&self, key: BlobKey) -> bool {

@@ -31,7 +31,7 @@ pub fn run(
     let backups = Backups::load(&source)?;
     let backup = backups.find(backup).ok_or_else(|| snapshot::not_found(&source, backup))?;
     let index = Index::load(&source)?;
-    let packer = Packer::new(Index::load(target)?)?;
+    let packer = Packer::new(Index::load(target)?);
 
     // All trees are visited, because a killed copy can leave a tree in the target without its blobs.
     let mut trees = vec![backup.tree];
@@ -41,7 +41,7 @@ pub fn run(
         for node in tree::parse(id, &json)? {
             trees.extend(node.subtree.filter(|id| seen.insert((BlobType::Tree, *id))));
             for key in node.content().iter().map(|id| (BlobType::Data, *id)) {
-                if seen.insert(key) && !packer.is_stored(key) {
+                if seen.insert(key) && !packer.is_stored(key)? {
                     node::expect_bytes(index.length(key)? as u64);
                     missing.push(key);
                 }

@@ -57,9 +57,7 @@ pub fn run(
         let disk = Disk::open(file, Access::Write, work_directory)?;
         plans.push((plan(&index, &disk, name, &stored)?, disk));
     }
-    for (file, target) in &files {
-        restore_file::write(&index, file, target)?;
-    }
+    restore_file::write_all(&index, &files)?;
     for (plan, disk) in plans {
         parallel::map(DATA_THREADS, &plan, |work| restore_segment(&index, &disk, work))?;
         disk.close()?;

@@ -12,7 +12,7 @@ use rustic_core::{Id, repofile::BlobType};
 
 use crate::{
     disk::is_zero,
-    failure::{OrTransient, Result, damaged, permanent},
+    failure::{OrTransient, Result, catch_damage, damaged, permanent},
     node,
     parallel::{self, DATA_THREADS},
     repository::{
@@ -43,7 +43,6 @@ pub fn plan(
         }
     }
     for (file, _) in &files {
-        require_complete(index, file)?;
         node::expect_bytes(file.size);
     }
     Ok(files)
@@ -85,7 +84,19 @@ pub fn require_complete(index: &Index, file: &Node) -> Result<()> {
     Ok(())
 }
 
-pub fn write(index: &Index, file: &Node, target: &Path) -> Result<()> {
+/// Writes every file that is intact, and then fails if one is not.
+pub fn write_all(index: &Index, files: &[(Node, PathBuf)]) -> Result<()> {
+    let mut problems = Vec::new();
+    for (file, target) in files {
+        if let Err(problem) = catch_damage(write(index, file, target))? {
+            problems.push(format!("cannot restore {}: {problem}", file.name));
+        }
+    }
+    if problems.is_empty() { Ok(()) } else { Err(damaged(problems.join("; "))) }
+}
+
+fn write(index: &Index, file: &Node, target: &Path) -> Result<()> {
+    require_complete(index, file)?;
     let action = format!("write {}", target.display());
     let directory = target.parent().unwrap_or(target);
     let new_directories = directory.ancestors().take_while(|it| !it.exists()).count();

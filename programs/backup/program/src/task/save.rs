@@ -55,7 +55,7 @@ pub fn run(repository: &Repository, save: &Save, work_directory: &Path) -> Resul
     let open = |source: &SourceDisk| Disk::open(&source.file, Access::Read, work_directory);
     let disks: Vec<Disk> = save.disks.values().map(open).collect::<Result<_>>()?;
     let saver = Saver {
-        packer: Packer::new(Index::load(repository)?)?,
+        packer: Packer::new(Index::load(repository)?),
         parent: save.parent.as_ref().and_then(|parent| backups.find(parent)).map(|it| it.tree),
         read_bytes: AtomicU64::new(0),
     };
@@ -111,8 +111,9 @@ impl Saver<'_> {
         Ok(catch_damage(find(&self.packer.index, parent))?.ok().flatten())
     }
 
-    fn is_stored(&self, file: &Node) -> bool {
-        file.content().iter().all(|id| self.packer.is_stored((BlobType::Data, *id)))
+    fn is_stored(&self, file: &Node) -> Result<bool> {
+        let mut blobs = file.content().iter();
+        blobs.try_fold(true, |all, id| Ok(all && self.packer.is_stored((BlobType::Data, *id))?))
     }
 
     fn plan(&self, name: &str, source: &SourceDisk, disk: &Disk) -> Result<Vec<(Segment, Source)>> {
@@ -127,19 +128,21 @@ impl Saver<'_> {
             let is_same = segment.depth > changed_depth?
                 && file.name == segment_name(segment.number)
                 && file.size == segment.length as u64;
-            (is_same && self.is_stored(file)).then(|| file.content().to_vec())
+            is_same.then_some(file)
         };
         let with_source = |segment: Segment| {
             if segment.is_zero && segment.length == SEGMENT {
-                (segment, Source::Zero)
-            } else if let Some(content) = unchanged(&segment) {
-                (segment, Source::Parent(content))
+                Ok((segment, Source::Zero))
+            } else if let Some(file) = unchanged(&segment)
+                && self.is_stored(file)?
+            {
+                Ok((segment, Source::Parent(file.content().to_vec())))
             } else {
                 node::expect_bytes(segment.length as u64);
-                (segment, Source::Disk)
+                Ok((segment, Source::Disk))
             }
         };
-        Ok(disk.segments()?.into_iter().map(with_source).collect())
+        disk.segments()?.into_iter().map(with_source).collect()
     }
 
     fn add_disk(&self, disk: &Disk, plan: &[(Segment, Source)]) -> Result<Id> {
@@ -167,7 +170,7 @@ impl Saver<'_> {
         if path.split_once('/').is_some_and(|(first, _)| first == IMAGES)
             && let Some(file) = self.in_parent(|index, root| tree::find(index, root, path))?
             && file.subtree.is_none()
-            && self.is_stored(&file)
+            && self.is_stored(&file)?
         {
             return Ok(file);
         }

@@ -84,8 +84,54 @@ fn the_next_backup_replaces_a_lost_pack() {
     let Some(store) = TwoBackups::new() else { return };
     let it = &store.it;
     remove(store.file("data", 0));
-    it.fails(Task::Prune, FailureKind::Damaged, "does not exist");
+    it.fails(Task::Prune, FailureKind::Damaged, "damaged backups: 1");
     let top = it.disk("top", 4 * MIB, Some(&store.disk_b), &[]);
     assert_eq!(it.save(incremental("c", &top, "b", &top)).0, 4 * MIB);
     it.assert_restores("c", &top);
+    it.run(Task::Forget(vec!["b".into()])).unwrap();
+    it.run(Task::Prune).unwrap();
+    assert_eq!(it.check(100), (vec![], vec![]));
+}
+
+#[test]
+fn known_damage_reaches_no_new_backup_and_a_prune_removes_it() {
+    // The directory of the damaged file, whether a second backup follows, and whether that repairs the old one.
+    for (directory, is_repeated, is_repaired) in
+        [("data", true, true), ("data", false, false), ("index", true, false)]
+    {
+        let Some(mut store) = TwoBackups::new() else { return };
+        // This caches the index of `b`.
+        store.it.save(backup("a2", &store.it.path("a")));
+        flip_bit(store.file(directory, 0));
+        let (it, disk) = (&mut store.it, &store.disk_b);
+        assert_eq!(it.record_damage(100), ["b"]);
+        assert_eq!((it.record_damage(0), it.store.damaged_files.len()), (vec!["b".into()], 1));
+        it.fails(Task::Prune, FailureKind::Damaged, "damaged backups: 1");
+        if is_repeated {
+            it.save(backup("c", disk));
+            it.assert_restores("c", disk);
+        }
+        if !is_repaired {
+            it.run(Task::Forget(vec!["b".into()])).unwrap();
+        }
+        it.run(Task::Prune).unwrap();
+        assert_eq!((it.record_damage(100), it.store.damaged_files.len()), (vec![], 0));
+        it.restic(&["check", "--read-data"]);
+    }
+}
+
+#[test]
+fn intact_files_are_restored_beside_a_damaged_one() {
+    let Some(it) = Fixture::new() else { return };
+    let mut save = backup("a", &it.disk("disk", MIB, None, &[]));
+    for (name, bytes) in [("large", 3 * MIB), ("small", 100)] {
+        fs::write(it.path(name), random(bytes, bytes)).unwrap();
+        save.files.insert(format!("images/{name}"), it.path(name));
+    }
+    it.save(save);
+    flip_bit(&files(&it.path("store/data")).into_iter().max_by_key(|it| it.1).unwrap().0);
+    let wanted = [("images/".into(), it.path("out"))].into();
+    let task = Task::Restore { backup: "a".into(), disks: [].into(), files: wanted };
+    it.fails(task, FailureKind::Damaged, "cannot restore large");
+    assert_eq!(files(&it.path("out")), [(it.path("out/small"), 100)].into());
 }

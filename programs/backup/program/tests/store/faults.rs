@@ -103,11 +103,11 @@ fn a_mount_that_is_lost_during_a_backup_is_not_filled() {
 }
 
 #[test]
-fn a_full_store_fails_the_backup_and_keeps_no_partial_file() {
+fn a_failed_write_keeps_no_partial_file() {
     let Some(it) = Fixture::new() else { return };
     let disk = it.disk("disk", 4 * MIB, None, &[(0, 4 << 10)]);
     let before = files(&it.path("store"));
-    // A limit on the size of files fails writes as a full file system does, and needs no root.
+    // A limit on the size of files fails a write halfway.
     let mut limited = Command::new("sh");
     limited.args(["-c", r#"trap "" XFSZ; ulimit -f 1024; exec "$0""#, PROGRAM]);
     let failure = Running::start(&mut limited, &it.job(save(&disk))).result().unwrap_err();

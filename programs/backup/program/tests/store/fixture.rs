@@ -11,8 +11,8 @@ use std::{
 };
 
 use backup_job::{
-    Entry, Failure, FailureKind, HEARTBEAT_INTERVAL, Job, Kind, Message, Output, Save, SourceDisk,
-    StoreAccess, StoreSecret, Task,
+    Entry, Failure, FailureKind, HEARTBEAT_INTERVAL, Job, Kind, Message, Observation, Output, Save,
+    SourceDisk, StoreAccess, StoreSecret, Task,
 };
 use tempfile::TempDir;
 
@@ -125,17 +125,23 @@ impl Running {
         child.unwrap()
     }
 
-    pub fn result(mut self) -> Result<Output, Failure> {
+    pub fn result(self) -> Result<Output, Failure> {
+        self.observed_result().0
+    }
+
+    pub fn observed_result(mut self) -> (Result<Output, Failure>, Option<Observation>) {
+        let mut observed = None;
         let result = loop {
             match self.next_message() {
                 Message::Progress { .. } => {}
+                Message::Observed(observation) => observed = Some(observation),
                 Message::Succeeded(output) => break Ok(output),
                 Message::Failed(failure) => break Err(failure),
             }
         };
         assert!(self.lines.next().is_none());
         assert_eq!(self.process.wait().unwrap().success(), result.is_ok());
-        result
+        (result, observed)
     }
 }
 
@@ -161,6 +167,7 @@ impl Fixture {
             secret: StoreSecret { password: PASSWORD.into(), ..StoreSecret::default() },
             repository: None,
             append_only: false,
+            damaged_files: [].into(),
         };
         let fixture = Fixture { directory, store, bandwidth_mib_s: 0 };
         fs::create_dir(fixture.work_directory()).unwrap();
@@ -195,7 +202,8 @@ impl Fixture {
 
     pub fn job(&self, task: Task) -> Job {
         let (store, work_directory) = (self.store.clone(), self.work_directory());
-        Job { store, task, work_directory, bandwidth_mib_s: self.bandwidth_mib_s }
+        let (bandwidth_mib_s, cache_directory) = (self.bandwidth_mib_s, Some(self.path("cache")));
+        Job { store, task, work_directory, bandwidth_mib_s, cache_directory, observe: true }
     }
 
     /// The environment has no proxy and no credentials.
@@ -250,6 +258,17 @@ impl Fixture {
         let checked = self.run(Task::Check { read_percent });
         let Ok(Output::Checked { damaged, problems }) = checked else { panic!("{checked:?}") };
         (damaged, problems)
+    }
+
+    /// Checks the store, and keeps its damaged files for later jobs, as a node does. Returns the damaged backups.
+    pub fn record_damage(&mut self, read_percent: u8) -> Vec<String> {
+        let checked = self.start(Task::Check { read_percent }).observed_result();
+        let (Ok(Output::Checked { damaged, .. }), Some(Observation::DamagedFiles(files))) = checked
+        else {
+            panic!("{checked:?}")
+        };
+        self.store.damaged_files = files;
+        damaged
     }
 
     /// Creates a disk, or a layer on `below`, with random data in each range: offset and length in KiB.

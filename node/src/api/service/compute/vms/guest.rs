@@ -3,7 +3,12 @@
 use std::time::Duration;
 
 use actors::LocalHost;
-use domain::{host::Capability, id::VmId, instance::Instance, limit::truncate_to};
+use domain::{
+    host::Capability,
+    id::{HostId, VmId},
+    instance::Instance,
+    limit::truncate_to,
+};
 use drivers::guest_access::{
     AgentAction, AgentResult, CHUNK_BYTES, CHUNK_SECONDS_MAX, COMMAND_SECONDS_MAX, INPUT_BYTES_MAX,
     OUTPUT_BYTES_MAX, ReadFile, RunCommand, UploadStep, WriteFile,
@@ -33,24 +38,39 @@ const DRIVER_GRACE: Duration = Duration::from_secs(30);
 struct Guest {
     view: CallerView,
     vm: VmId,
+    host: HostId,
     location: HostLocation,
     _permit: Permit,
 }
 
+impl Guest {
+    fn no_response(&self, code: Code, reason: &'static str) -> Status {
+        let node = self.view.full_state().ok().and(self.view.node_of_host(self.host));
+        let node = node.and_then(|node| self.view.node(node));
+        let node = node.map_or("the VM's node".to_owned(), |node| format!("node {}", node.name));
+        errors::status(
+            code,
+            &format!("{node} has not responded; the call may have taken effect"),
+            reason,
+        )
+    }
+}
+
 /// Forwards a call to the VM's node. It is never retried, because it would take effect twice.
 macro_rules! forward_once {
-    ($node:expr, $method:ident, $message:expr, $seconds:expr) => {{
+    ($guest:expr, $node:expr, $method:ident, $message:expr, $seconds:expr) => {{
         let (channel, mut request) = $node.client().stream($message);
         mark(&mut request);
         let mut client = GuestsClient::new(channel);
         let timeout = Duration::from_secs(u64::from($seconds)) + 2 * DRIVER_GRACE;
         match tokio::time::timeout(timeout, client.$method(request)).await {
             Ok(Ok(response)) => Ok(Response::new(response.into_inner())),
-            Ok(Err(status)) => Err(refused(client::Error::Refused(Box::new(status)))),
-            Err(_) => {
-                let message = "the VM's node has not responded; the call may have taken effect";
-                Err(errors::status(Code::DeadlineExceeded, message, "HOST_SILENT"))
+            // Only an error of the connection has a source.
+            Ok(Err(status)) if std::error::Error::source(&status).is_none() => {
+                Err(refused(client::Error::Refused(Box::new(status))))
             }
+            Ok(Err(_)) => Err($guest.no_response(Code::FailedPrecondition, "HOST_UNREACHABLE")),
+            Err(_) => Err($guest.no_response(Code::DeadlineExceeded, "HOST_SILENT")),
         }
     }};
 }
@@ -77,14 +97,16 @@ impl Api {
     ) -> Result<Guest, Status> {
         let view = self.view(None).await?;
         let instance = accessible_instance(&view, project, vm)?;
-        let (vm, location) = (instance.vm, self.locate_host(&view, instance.host, metadata)?);
+        let (vm, host) = (instance.vm, instance.host);
+        let location = self.locate_host(&view, host, metadata)?;
         let _permit = self.guest_connections.acquire(vm, GuestChannel::Agent)?;
-        Ok(Guest { view, vm, location, _permit })
+        Ok(Guest { view, vm, host, location, _permit })
     }
 }
 
 /// Calls the agent, and converts the results that are failures. `subject` is the program or the path.
 async fn call_agent(
+    api: &Api,
     guest: &Guest,
     host: &LocalHost,
     subject: &str,
@@ -106,7 +128,15 @@ async fn call_agent(
         let result: Result<AgentResult, drivers::DriverError> = call.await;
         result.map_err(|error| drivers::DriverError::new(error.kind, from_guest(&error.message)))
     };
-    match call_driver_within(timeout, call).await? {
+    let result = call_driver_within(timeout, call).await;
+    let is_interrupted = matches!(result, Err(_) | Ok(AgentResult::Unavailable(_)));
+    if is_interrupted
+        && api.view(None).await.is_ok_and(|view| view.is_leaving(guest.vm, guest.host))
+    {
+        let message = "the VM has migrated during the call, which may have taken effect; a command may still run";
+        return Err(failed(message, "HOST_UNREACHABLE"));
+    }
+    match result? {
         AgentResult::Unavailable(reason) => Err(failed(&from_guest(&reason), "NO_GUEST_AGENT")),
         AgentResult::Refused(reason) => {
             let message = format!("{} in the guest: {}", from_guest(subject), from_guest(&reason));
@@ -178,7 +208,7 @@ impl Guests for Api {
         let host = match &guest.location {
             HostLocation::Local(host) => host,
             HostLocation::Remote(node) => {
-                return forward_once!(node, run_guest_command, message, timeout_seconds);
+                return forward_once!(guest, node, run_guest_command, message, timeout_seconds);
             }
         };
         // Arguments may be secrets, so only the program is logged.
@@ -186,7 +216,8 @@ impl Guests for Api {
         let run =
             RunCommand { command: message.command, stdin: message.stdin.into(), timeout_seconds };
         let result =
-            call_agent(&guest, host, &program.unwrap_or_default(), AgentAction::Run(run)).await?;
+            call_agent(self, &guest, host, &program.unwrap_or_default(), AgentAction::Run(run))
+                .await?;
         let AgentResult::Ran(output) = result else { return Err(unexpected_result()) };
         Ok(Response::new(v1::RunGuestCommandResponse {
             exit_code: output.exit_code.min(u8::MAX.into()),
@@ -209,11 +240,11 @@ impl Guests for Api {
         let host = match &guest.location {
             HostLocation::Local(host) => host,
             HostLocation::Remote(node) => {
-                return forward_once!(node, read_guest_file, message, CHUNK_SECONDS_MAX);
+                return forward_once!(guest, node, read_guest_file, message, CHUNK_SECONDS_MAX);
             }
         };
         let read = ReadFile { path: message.path.clone(), offset: message.offset };
-        let result = call_agent(&guest, host, &message.path, AgentAction::Read(read)).await?;
+        let result = call_agent(self, &guest, host, &message.path, AgentAction::Read(read)).await?;
         let AgentResult::Read(chunk) = result else { return Err(unexpected_result()) };
         Ok(Response::new(v1::ReadGuestFileResponse {
             data: clip(&chunk.data, CHUNK_BYTES),
@@ -232,14 +263,14 @@ impl Guests for Api {
         let host = match &guest.location {
             HostLocation::Local(host) => host,
             HostLocation::Remote(node) => {
-                return forward_once!(node, write_guest_file, message, CHUNK_SECONDS_MAX);
+                return forward_once!(guest, node, write_guest_file, message, CHUNK_SECONDS_MAX);
             }
         };
         let v1::WriteGuestFileRequest { path, name, upload, offset, data, step, mode, .. } =
             message;
         let write =
             WriteFile { path: path.clone(), name, upload, offset, data: data.into(), step, mode };
-        let result = call_agent(&guest, host, &path, AgentAction::Write(write)).await?;
+        let result = call_agent(self, &guest, host, &path, AgentAction::Write(write)).await?;
         let AgentResult::Written(_) = result else { return Err(unexpected_result()) };
         Ok(Response::new(v1::WriteGuestFileResponse {}))
     }

@@ -120,7 +120,7 @@ impl Access {
 
     fn for_job(&self, repository: Option<&str>, append_only: bool) -> StoreAccess {
         let (secret, repository) = (self.secret.clone(), repository.map(str::to_owned));
-        StoreAccess { url: self.url(), secret, repository, append_only }
+        StoreAccess { url: self.url(), secret, repository, append_only, damaged_files: [].into() }
     }
 }
 

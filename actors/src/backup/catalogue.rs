@@ -1,0 +1,109 @@
+//! Turns a store's list of backups into reports.
+
+use std::collections::BTreeSet;
+
+use backup_job::{Entry, Kind};
+use domain::{
+    State,
+    backup::{CopyState, Manifest},
+    backup_store::{CLUSTER_BACKUPS_LISTED, ClusterBackup},
+    cluster::Cluster,
+    codec,
+    id::BackupId,
+    limit,
+};
+
+/// The most bytes of manifests in one command.
+const BATCH_BYTES_MAX: usize = limit::COMMAND_BYTES_MAX / 2;
+
+/// The name of a cluster's backups. It has the id, since two clusters can have the same name.
+pub(super) fn name_in_store(cluster: &Cluster) -> String {
+    format!("cluster-{}", cluster.id)
+}
+
+/// The ids of a cluster's own backups, oldest first.
+pub(super) fn own_cluster_backups(entries: &[Entry], cluster: &Cluster) -> Vec<String> {
+    let name = name_in_store(cluster);
+    let own = entries.iter().filter(|it| it.kind == Kind::Cluster && it.name == name);
+    own.map(|entry| entry.backup.clone()).collect()
+}
+
+/// The newest backups of all clusters.
+pub(super) fn cluster_backups(entries: &[Entry], cluster: &Cluster) -> Vec<ClusterBackup> {
+    let backup = |entry: &Entry| {
+        let (id, is_foreign) = (entry.backup.parse().ok()?, entry.name != name_in_store(cluster));
+        Some(ClusterBackup {
+            id,
+            taken_wall_ms: entry.taken_wall_ms,
+            is_foreign,
+            state: CopyState::Complete,
+        })
+    };
+    let newest = entries.iter().rev().filter(|it| it.kind == Kind::Cluster);
+    newest.filter_map(backup).take(CLUSTER_BACKUPS_LISTED).collect()
+}
+
+pub(super) fn ids<'a>(texts: impl IntoIterator<Item = &'a String>) -> BTreeSet<BackupId> {
+    texts.into_iter().filter_map(|text| text.parse().ok()).collect()
+}
+
+/// Returns the VMs' backups that are not `known`, in batches that each fit into a command, and the number of those whose
+/// manifest is unusable.
+pub(super) fn new_backups(
+    state: &State,
+    entries: &[Entry],
+    known: &BTreeSet<BackupId>,
+) -> (Vec<Vec<(Manifest, u64)>>, usize) {
+    let (mut new, mut unreadable) = (Vec::new(), 0);
+    for entry in entries.iter().filter(|entry| entry.kind == Kind::Vm) {
+        let id = entry.backup.parse::<BackupId>().ok();
+        if id.is_some_and(|id| known.contains(&id)) {
+            continue;
+        }
+        let manifest = serde_json::from_str::<Manifest>(&entry.manifest).ok();
+        let manifest = manifest.filter(|manifest| Some(manifest.id) == id);
+        let manifest = manifest.map(|manifest| manifest.for_protocol_of(state));
+        let sized = manifest.map(|manifest| (codec::encode(&manifest).len(), manifest));
+        match sized.filter(|(bytes, _)| *bytes <= BATCH_BYTES_MAX) {
+            Some((bytes, manifest)) => new.push((bytes, (manifest, entry.added_bytes))),
+            None => unreadable += 1,
+        }
+    }
+    (batches(new), unreadable)
+}
+
+/// Groups items, each given with its size in bytes, within the limits of a command.
+fn batches<T>(items: Vec<(usize, T)>) -> Vec<Vec<T>> {
+    let (mut batches, mut batch_bytes) = (Vec::<Vec<T>>::new(), 0);
+    for (bytes, item) in items {
+        batch_bytes += bytes;
+        match batches.last_mut() {
+            Some(batch) if batch.len() < limit::BATCH_MAX && batch_bytes <= BATCH_BYTES_MAX => {
+                batch.push(item);
+            }
+            Some(_) | None => {
+                batches.push(vec![item]);
+                batch_bytes = bytes;
+            }
+        }
+    }
+    batches
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn batches_stay_within_the_limits_of_a_command() {
+        for (count, bytes, lengths) in [
+            (0, 1, vec![]),
+            (limit::BATCH_MAX + 1, 1, vec![limit::BATCH_MAX, 1]),
+            (5, BATCH_BYTES_MAX / 2, vec![2, 2, 1]),
+            (2, BATCH_BYTES_MAX, vec![1, 1]),
+        ] {
+            let found: Vec<_> = batches(vec![(bytes, ()); count]).iter().map(Vec::len).collect();
+            assert_eq!(found, lengths, "{count} items of {bytes} bytes");
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! A host vanishes during a copy: its link is cut before its power, so it closes no connection.
+
+use novacron_lab::{Cluster, Fencing, InjectedBug};
+
+use crate::{
+    protection::replicas::until,
+    ticking_guest::{can_run, real_cluster},
+};
+
+fn try_run(cluster: &Cluster, line: &str) -> Result<String, String> {
+    let output = cluster.novacron(2, &line.split(' ').collect::<Vec<_>>());
+    output.map(|text| text.trim().to_owned()).map_err(|error| format!("{line}: {error:#}"))
+}
+
+/// Repeats a command, since the host that vanished may have been the leader.
+#[track_caller]
+fn run(cluster: &Cluster, line: &str) -> String {
+    until(|| try_run(cluster, line))
+}
+
+#[track_caller]
+fn await_operation(
+    cluster: &Cluster,
+    id: &str,
+    is_wanted: impl Fn(&client::v1::Operation) -> bool,
+) {
+    until(|| {
+        let operation =
+            serde_json::from_str(&try_run(cluster, &format!("operation get {id} -o json"))?)
+                .unwrap();
+        is_wanted(&operation).then_some(()).ok_or(format!("{operation:?}"))
+    });
+}
+
+fn vanish(cluster: &mut Cluster, node: usize) {
+    cluster.isolate(&[node]).unwrap();
+    cluster.power_off_host(node).unwrap();
+}
+
+async fn bring_back(cluster: &mut Cluster, node: usize) {
+    cluster.boot_host(node).unwrap();
+    cluster.heal_partitions().unwrap();
+    cluster.await_ready(node).await.unwrap();
+    until(|| {
+        let hosts = try_run(cluster, "host list -o csv --no-headers --columns status")?;
+        (hosts == "ready\nready\nready").then_some(()).ok_or(hosts)
+    });
+}
+
+/// Creates `db` on `h1`, with 24 MiB in the top layer of its disk.
+fn create_db(cluster: &Cluster) -> String {
+    for line in ["host cordon h2", "host cordon h3"] {
+        run(cluster, line);
+    }
+    run(cluster, "vm create db --image tiny --memory 96 --nic none --disk 32M --stopped");
+    run(cluster, "host uncordon h2");
+    let id = run(cluster, "vm list -o csv --no-headers --columns id");
+    let mut write = std::process::Command::new("qemu-io");
+    write
+        .args(["-c", "write -P 7 0 24M"])
+        .arg(cluster.instance_directory(0, &id).join("disk-0.qcow2"));
+    assert!(write.output().unwrap().status.success());
+    run(cluster, "vm start db");
+    id
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_migration_waits_for_a_host_that_has_vanished() {
+    if !can_run("migrations with hosts that vanish") {
+        return;
+    }
+    let mut cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
+    let id = create_db(&cluster);
+    // The command before the migration, the step in which a host vanishes, and that host. `h2` is the target.
+    for (before, step, node) in [
+        ("vm get db", "prepare", 1),
+        ("vm get db", "copy", 1),
+        ("vm stop db --force", "copy", 1),
+        ("snapshot create db frozen", "copy", 1),
+        ("vm start db", "copy", 0),
+    ] {
+        println!("after `{before}`, h{} vanishes at {step}", node + 1);
+        run(&cluster, before);
+        let guests = cluster.guest_pids_of(0, &id);
+        let operation = run(&cluster, "vm migrate db --to h2 --bandwidth 1 --async");
+        await_operation(&cluster, &operation, |it| match step {
+            "copy" => it.progress.is_some_and(|it| it.remaining_bytes < it.total_bytes),
+            _ => it.status == "running",
+        });
+        vanish(&mut cluster, node);
+        if node == 0 {
+            bring_back(&mut cluster, node).await;
+        }
+        await_operation(&cluster, &operation, |it| it.status == "rolled_back");
+        if node == 1 {
+            assert_eq!(cluster.guest_pids_of(0, &id), guests, "the guest was restarted");
+            bring_back(&mut cluster, node).await;
+        }
+    }
+    run(&cluster, "vm migrate db --to h2");
+    assert_eq!(cluster.execution_history(&id).unwrap().overlaps(), []);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn replica_is_copied_elsewhere_when_its_host_vanishes() {
+    if !can_run("a replica whose host vanishes") {
+        return;
+    }
+    let mut cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
+    create_db(&cluster);
+    cluster.limit_bandwidth(1, 4_000).unwrap();
+    run(&cluster, "backup-policy set mirror --replica --bandwidth 1");
+    let replica = |cluster: &Cluster, wanted: &str| {
+        let seen = try_run(cluster, "replica list -o csv --no-headers --columns state,host")?;
+        seen.contains(wanted).then_some(()).ok_or(seen)
+    };
+    until(|| replica(&cluster, ",h2"));
+    std::thread::sleep(std::time::Duration::from_secs(3));
+    vanish(&mut cluster, 1);
+    run(&cluster, "host uncordon h3");
+    until(|| replica(&cluster, "ok,h3"));
+}
