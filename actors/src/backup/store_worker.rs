@@ -62,7 +62,7 @@ impl Update {
     }
 }
 
-/// The backups of clusters and of VMs that are to be removed from a store.
+/// The deleted backups of clusters and of VMs that a store still has.
 fn deleted<'a>(state: &'a State, store: &'a Name) -> impl Iterator<Item = BackupId> {
     let of_clusters = state.backup_stores.get(store).into_iter();
     let of_clusters = of_clusters.flat_map(|row| row.cluster_backups_in(CopyState::Deleting));

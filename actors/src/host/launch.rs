@@ -40,7 +40,7 @@ pub(crate) fn launch_spec(state: &State, instance: &Instance) -> Option<LaunchSp
         macs: vm.nic_macs(),
         connections: connections(state, vm),
         always_seed: vm.seeded,
-        first_id: vm.first_id,
+        first_id: vm.first_id(),
         image: state.images.get(&vm.image)?.clone(),
         image_paths: BTreeMap::new(),
         rebuild_from: None,

@@ -185,7 +185,7 @@ impl State {
     /// [`Reason::NameTaken`], with the remedies.
     pub fn ensure_host_name_free(&self, id: HostId, name: &Name) -> Result<(), Rejected> {
         let Some(other) =
-            self.host_named(name).filter(|other| other.id != id && !self.yields_name(other))
+            self.host_named(name).filter(|other| other.id != id && !self.gives_up_name(other))
         else {
             return Ok(());
         };
@@ -203,7 +203,7 @@ impl State {
     }
 
     /// Whether a new host may take this one's name: it is confirmed dead, and its node has left the cluster.
-    fn yields_name(&self, host: &Host) -> bool {
+    fn gives_up_name(&self, host: &Host) -> bool {
         self.has(Feature::VanishedHosts)
             && host.fencing_evidence() == Some(Evidence::Person)
             && !self.nodes.contains_key(&host.node)

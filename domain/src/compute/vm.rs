@@ -28,6 +28,7 @@ mod rebuild;
 mod reference;
 mod relocate;
 mod restore_desired;
+mod restored;
 mod selector;
 mod spec;
 mod unplaceable;
@@ -68,6 +69,7 @@ pub use rebuild::PendingRebuild;
 pub(crate) use rebuild::{continue_rebuild, rebuild_ended, rebuild_outcome};
 pub(crate) use reference::Reference;
 pub(crate) use restore_desired::{ensure_undoable, restore_desired};
+pub use restored::Restored;
 pub(crate) use selector::Selector;
 pub use spec::{Disk, Failover, RunPolicy, VmSpec, default_priority};
 pub(crate) use unplaceable::OVER_PROJECT_BUDGET;
@@ -207,12 +209,8 @@ pub struct Vm {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
     /// Whether it was created from a backup, or has come from another cluster. Since protocol 6.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub restored: bool,
-    /// The id by which its guest knows it, if that is not its own. With another id, cloud-init repeats the first boot.
-    /// Since protocol 7.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub first_id: Option<VmId>,
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+    pub restored: Restored,
     /// Whether the end in its spec is from before a recovery or restore. Such an end does not delete it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub expiry_on_hold: bool,
@@ -247,7 +245,7 @@ impl Vm {
     /// Whether it was adopted itself, as opposed to cloned or restored from an adopted VM.
     #[must_use]
     pub const fn is_adopted_original(&self) -> bool {
-        self.adopted && self.origin.is_none() && !self.restored
+        self.adopted && self.origin.is_none() && !self.is_restored()
     }
 
     /// Whether its disks may differ from what its image and spec describe.

@@ -5261,7 +5261,7 @@ export interface components {
             project?: string;
             /** @description Whether guests can only read it, because it holds a disk of a backup. */
             readOnly?: boolean;
-            /** @description Its serial number. A Linux guest has it as /dev/disk/by-id/virtio-SERIAL. */
+            /** @description The serial number of the volume. A Linux guest has it as /dev/disk/by-id/virtio-SERIAL. */
             serial?: string;
             /**
              * Format: uint32

@@ -32,7 +32,7 @@ pub(super) fn check_disposable(state: &State, vm: &Vm) -> Result<(), String> {
     require(!vm.spec.deletion_protection, "the VM has deletion protection")?;
     require(vm.spec.host.is_none(), "the VM is pinned to its host")?;
     let has_data = vm.adopted
-        || vm.restored
+        || vm.is_restored()
         || vm.origin.is_some()
         || vm.rebuilt_from.is_some()
         || vm.spec.pool.is_some()

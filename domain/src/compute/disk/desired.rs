@@ -176,7 +176,7 @@ impl State {
         if vm.changes == 0 && vm.origin.is_none() && vm.restore.is_none() {
             return DesiredDisks {
                 adopted: vm.adopted,
-                restored: vm.restored && vm.adopted,
+                restored: vm.is_restored() && vm.adopted,
                 copy,
                 pivot_target,
                 ..DesiredDisks::default()
@@ -195,7 +195,7 @@ impl State {
             rollback: vm.rollback,
             origin: vm.origin,
             adopted: vm.adopted,
-            restored: vm.restored && vm.adopted,
+            restored: vm.is_restored() && vm.adopted,
             copy,
             pivot_target,
             volumes: self.attached_volumes(vm.id, includes),

@@ -142,7 +142,7 @@ impl Manifest {
             image: ImageManifest::of(image.map(Arc::as_ref)),
             volumes: volumes.map(|row| VolumeManifest::of(row)).collect(),
             skipped: skip.iter().filter_map(|name| name.as_str().parse().ok()).collect(),
-            first_id: vm.first_id,
+            first_id: vm.first_id(),
             first_name: vm.first_name.clone(),
             rebuilt_from: rebuilt_from.map(|image| ImageManifest::of(Some(image))),
             owner: Owner::of(state, &vm.project),

@@ -198,8 +198,8 @@ pub(crate) fn hold(draft: &mut Draft, name: &Name) {
     }
 }
 
-/// Ends the jobs after the cluster's state was restored or recovered, which puts every store on hold. They may have
-/// finished in the lost part of the log, so they leave no result.
+/// Ends the jobs after the cluster's state was restored or recovered, which puts every store on hold. A job leaves no
+/// result, since its end can be in the lost part of the log.
 pub(crate) fn cancel_jobs(draft: &mut Draft) {
     const REASON: &str = "the cluster was restored";
     for store in draft.state().backup_stores.values().cloned().collect::<Vec<_>>() {

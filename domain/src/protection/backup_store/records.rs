@@ -66,9 +66,9 @@ pub enum Report {
     DamagedFiles(BTreeSet<String>),
     /// The store's newest backups of clusters.
     ClusterBackups(Vec<ClusterBackup>),
-    /// Those of them that a check has found damaged.
+    /// The backups of clusters that a check has found damaged.
     DamagedClusterBackups(BTreeSet<BackupId>),
-    /// Those of them that were removed from the store.
+    /// The backups of clusters that were removed from the store.
     RemovedClusterBackups(BTreeSet<BackupId>),
 }
 

@@ -191,7 +191,7 @@ impl State {
             firewalls: self.firewalls_of(vm).map(|firewall| firewall.name.clone()).collect(),
             snapshots: self.shared_snapshots(vm).iter().map(|it| self.snapshot_id(it)).collect(),
             rebuilt_from: None,
-            first_id: vm.first_id.or(has_restored_volume.then_some(vm.id)),
+            first_id: vm.first_id().or(has_restored_volume.then_some(vm.id)),
         }
     }
 

@@ -127,6 +127,10 @@ impl<'de> Deserializer<'de> for Probe<'_> {
             self.report(Shape::Scalar("text or bytes".to_owned()))?;
             return visitor.visit_str("");
         }
+        if type_name::<V::Value>() == type_name::<novacron_domain::vm::Restored>() {
+            self.report(Shape::Scalar("bool or 16 bytes".to_owned()))?;
+            return visitor.visit_bool(false);
+        }
         Err(Stop::Refused(format!("{} does not say what it reads", type_name::<V::Value>())))
     }
 

@@ -118,9 +118,11 @@ async fn clones_do_not_lengthen_disks_without_end() {
     run(&format!("image create disk --raw {}", guest().disk.display()));
     run("vm create golden --image disk --memory 128 --nic none --stopped");
     for number in 0..12 {
-        run(&format!("vm clone golden same{number} --stopped"));
+        run(&format!("vm clone golden same{number} --memory 16 --stopped"));
     }
     assert!(layers("same11") == 2 && layers("golden") <= 3);
+    // The host has too little memory for all clones.
+    (1..12).for_each(|number| drop(run(&format!("vm delete same{number} --now"))));
 
     run("vm start golden");
     let read = format!("dd if=/dev/vda skip={MARK_AT} count=1536 2>/dev/null | tr -d '\\0\\n'");
@@ -131,10 +133,11 @@ async fn clones_do_not_lengthen_disks_without_end() {
             MARK_AT + number * 128
         );
         shell(&cluster, "golden", &write);
-        run(&format!("vm clone golden changed{number} --stopped"));
+        run(&format!("vm clone golden changed{number} --memory 16 --stopped"));
     }
     assert_eq!(layers("changed11"), 9);
     run("vm delete golden --now");
+    run("vm update changed11 --memory 128");
     run("vm start changed11");
     assert_eq!(shell(&cluster, "changed11", &read), "abcdefghijkl");
 }

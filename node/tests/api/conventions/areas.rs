@@ -87,6 +87,7 @@ const EXCEPTIONS: &str = "
     networking/network/why          vm_group       a connection can come through a group
     money/cost/charge               vm_group       a member reserves budget only for its paid time
     money/cost/room                 vm_group       a member reserves budget only for its paid time
+    sites/remote/passive            vm_group       a VM that another site has taken over leaves its group
 ";
 
 /// A source file without its comments.

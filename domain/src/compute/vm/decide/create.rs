@@ -15,7 +15,7 @@ use crate::{
     project,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
-    vm::{Desired, Mac, Nic, Restarts, Vm, VmSpec, mac},
+    vm::{Desired, Mac, Nic, Restarts, Restored, Vm, VmSpec, mac},
     vm_group::Membership,
 };
 
@@ -156,8 +156,7 @@ impl NewVm<'_> {
             origin: None,
             cloned: false,
             adopted: false,
-            restored: false,
-            first_id: None,
+            restored: Restored::default(),
             expiry_on_hold: false,
             first_name: None,
             rebuilt_from: None,
@@ -190,9 +189,11 @@ impl Origin<'_> {
                 Vm { macs, addresses: Vec::new(), desired, adopted: true, seeded: false, ..vm }
             }
             Origin::Backup(old) | Origin::Cluster(old) => old.replace_by(draft, vm)?,
-            Origin::Cloud(source) => {
-                Vm { first_name: Some(source.launch_name().clone()), restored: true, ..vm }
-            }
+            Origin::Cloud(source) => Vm {
+                first_name: Some(source.launch_name().clone()),
+                restored: Restored::Flag(true),
+                ..vm
+            },
         })
     }
 }
@@ -210,8 +211,9 @@ impl Predecessor<'_> {
             && macs.iter().all(is_free);
         let (macs, first_name) =
             (if keeps_macs { macs.to_vec() } else { vm.macs }, first_name.cloned());
-        let first_id = first_id.filter(|id| *id != vm.id);
-        let mut vm = Vm { first_id, first_name, seeded, adopted, macs, restored: true, ..vm };
+        let restored =
+            first_id.filter(|id| *id != vm.id).map_or(Restored::Flag(true), Restored::As);
+        let mut vm = Vm { first_name, seeded, adopted, macs, restored, ..vm };
         network::assign(draft, &mut vm, Previous::Backup(addresses))?;
         // A count above 0 marks the disks as different from what the spec describes.
         Ok(Vm { changes: 1, ..vm })

@@ -16,7 +16,7 @@ use crate::compute::disks::{attach, volume};
 fn identity(world: &World, vm: VmId) -> (VmId, String, Vec<String>) {
     let row = &world.state.vms[&vm];
     let serials = world.state.disks_of(row).volumes.iter().map(|it| it.serial()).collect();
-    (row.first_id.unwrap_or(vm), row.launch_name().to_string(), serials)
+    (row.first_id().unwrap_or(vm), row.launch_name().to_string(), serials)
 }
 
 fn restore_as(world: &mut World, backup: BackupId, new: &str) -> VmId {
@@ -57,7 +57,7 @@ fn identity_survives_renames_and_restores_of_restores() {
         assert_eq!(identity(&world, vm), original, "{new}");
     }
     let row = &world.state.vms[&vm];
-    assert_eq!(decode::<Vm>(&encode(&**row)).unwrap().first_id, Some(id(1)));
+    assert_eq!(decode::<Vm>(&encode(&**row)).unwrap().first_id(), Some(id(1)));
     let to: Destination = crate::sample::remote::destination();
     let offer = world.state.offer(row, &to, name("tiny"));
     assert_eq!((offer.first_id, offer.volumes[0].first_id), (Some(id(1)), Some(id(1))));

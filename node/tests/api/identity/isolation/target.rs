@@ -40,7 +40,7 @@ impl Target {
         let [vm, image, operation, credential] = &self.objects;
         let text = |text: &str| Some(text.into());
         match field.name() {
-            "project" | "from_project" => text(self.project),
+            "project" | "from_project" | "to_project" => text(self.project),
             "vm" => text(vm),
             "image" | "rebuilt_from" => text(image),
             "operation" => text(operation),
