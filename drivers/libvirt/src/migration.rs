@@ -10,6 +10,7 @@ mod mailbox;
 mod message;
 mod outgoing;
 mod parameters;
+mod sockets;
 mod staging;
 mod stall;
 mod target_paths;
@@ -200,6 +201,7 @@ impl CallContext {
         let migrating =
             migrating.lookup_domain_by_uuid_string(&id).map_err(|error| self.failed(&error))?;
         let (flags, parameters) = self.migration_parameters(outgoing, domain)?;
+        let _timer = Process::find_qemu(outgoing.vm).map(sockets::time_out_on_silence);
         let address = outgoing.target.address.clone();
         let (sender, ended) = mpsc::channel();
         std::thread::spawn(move || {
@@ -312,11 +314,10 @@ impl CallContext {
         let started = Instant::now();
         // A call from a dead driver process may still be on its way to libvirt.
         let record = self.records.read(vm)?.filter(|record| record.sending);
-        let (mut may_start_late, mut qemu) = (record.is_some(), record.and_then(|it| it.process));
+        let mut may_start_late = record.is_some();
+        let qemu = record.and_then(|record| record.process);
+        let _timer = qemu.map(|qemu| sockets::shut_down_after(qemu, CUT_DELAY));
         while started.elapsed() < ABORT_TIMEOUT {
-            qemu.take_if(|_| started.elapsed() > CUT_DELAY)
-                .into_iter()
-                .for_each(Process::cut_migration);
             let local = self.migrations().get(&vm).cloned();
             if let Some(sending) = &local {
                 sending.aborted.store(true, Ordering::SeqCst);

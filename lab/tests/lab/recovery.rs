@@ -157,6 +157,8 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
         cluster.novacron(0, &["host", "confirm-dead", host]).unwrap();
     }
     cluster.novacron(0, &["vm", "delete", "saved"]).unwrap();
-    cluster.novacron(0, &["host", "remove", "h1"]).unwrap();
+    // The new machine takes the name `h1`.
+    await_hosts(&client, 1).await;
+    cluster.novacron(0, &["host", "remove", "h1-old"]).unwrap();
     create_running_vm(&client, "new").await;
 }

@@ -2,15 +2,20 @@
 
 use std::{
     fs::DirEntry,
-    net::{Shutdown, TcpStream},
-    os::unix::fs::{FileTypeExt, MetadataExt},
+    os::{
+        fd::OwnedFd,
+        unix::fs::{FileTypeExt, MetadataExt},
+    },
     path::Path,
     time::{Duration, Instant},
 };
 
 use domain::id::VmId;
-use rustix::process::{
-    Pid, PidfdFlags, PidfdGetfdFlags, Signal, pidfd_getfd, pidfd_open, pidfd_send_signal,
+use rustix::{
+    io::Errno,
+    process::{
+        Pid, PidfdFlags, PidfdGetfdFlags, Signal, pidfd_getfd, pidfd_open, pidfd_send_signal,
+    },
 };
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +30,11 @@ pub(crate) struct Process {
 }
 
 impl Process {
+    /// The process that has this pid now.
+    pub(crate) fn with_pid(pid: i32) -> Option<Process> {
+        Some(Process { pid, start_ticks: start_ticks(pid)? })
+    }
+
     /// Finds a VM's QEMU by the `-uuid` argument that libvirt passes. Ignores other network namespaces, which are other
     /// hosts: a migrating guest has two processes.
     pub(crate) fn find_qemu(vm: VmId) -> Option<Process> {
@@ -37,8 +47,7 @@ impl Process {
             arguments.windows(2).any(|pair| pair[0] == b"-uuid" && pair[1] == wanted.as_bytes())
                 && network(&pid.to_string()) == own_namespace
         };
-        let pid = pids().find(is_qemu)?;
-        Some(Process { pid, start_ticks: start_ticks(pid)? })
+        Process::with_pid(pids().find(is_qemu)?)
     }
 
     /// Finds the running disk tools of QEMU, through which backups and restores access disks.
@@ -48,8 +57,7 @@ impl Process {
             let name = std::fs::read_to_string(format!("/proc/{pid}/comm"));
             name.is_ok_and(|name| NAMES.contains(&name.trim_end()))
         };
-        let process = |pid| Some(Process { pid, start_ticks: start_ticks(pid)? });
-        pids().filter(is_tool).filter_map(process).collect()
+        pids().filter(is_tool).filter_map(Process::with_pid).collect()
     }
 
     /// Whether any thread of the process is alive. A zombie is not.
@@ -71,29 +79,21 @@ impl Process {
         }
     }
 
-    /// Shuts down the connections over which the process migrates a guest. QEMU waits for ever for a target that has
-    /// vanished, even after an abort.
-    pub(crate) fn cut_migration(self) {
-        /// libvirt's `migration_port_min`. A disk on a storage server has a lower port.
-        const FIRST_PORT: u16 = 49_152;
-        let process =
-            Pid::from_raw(self.pid).and_then(|pid| pidfd_open(pid, PidfdFlags::empty()).ok());
-        let Some(process) = process.filter(|_| self.is_alive()) else { return };
-        let files =
-            std::fs::read_dir(format!("/proc/{}/fd", self.pid)).into_iter().flatten().flatten();
-        let sockets =
-            files.filter(|file| file.path().metadata().is_ok_and(|it| it.file_type().is_socket()));
-        for number in sockets.filter_map(|file| file.file_name().to_str()?.parse().ok()) {
-            match pidfd_getfd(&process, number, PidfdGetfdFlags::empty()).map(TcpStream::from) {
-                Ok(socket) if socket.peer_addr().is_ok_and(|peer| peer.port() >= FIRST_PORT) => {
-                    let _ = socket.shutdown(Shutdown::Both);
-                }
-                Ok(_) => {}
-                Err(error) => {
-                    tracing::warn!(pid = self.pid, %error, "cannot access a socket of QEMU")
-                }
-            }
+    /// Duplicates the process's sockets.
+    pub(crate) fn sockets(self) -> std::io::Result<Vec<OwnedFd>> {
+        let process = pidfd_open(Pid::from_raw(self.pid).ok_or(Errno::SRCH)?, PidfdFlags::empty())?;
+        if !self.is_alive() {
+            return Err(Errno::SRCH.into());
         }
+        std::fs::read_dir(format!("/proc/{}/fd", self.pid))?
+            .flatten()
+            .filter(|file| file.path().metadata().is_ok_and(|it| it.file_type().is_socket()))
+            .filter_map(|file| file.file_name().to_str()?.parse().ok())
+            .map(|number| pidfd_getfd(&process, number, PidfdGetfdFlags::empty()))
+            // The process has closed this one meanwhile.
+            .filter(|socket| !matches!(socket, Err(Errno::BADF)))
+            .map(|socket| Ok(socket?))
+            .collect()
     }
 
     /// Sends SIGTERM, on which QEMU closes its disks cleanly, then SIGKILL. Returns whether the process has ended: one
@@ -194,32 +194,6 @@ mod tests {
         child.kill().unwrap();
         child.wait().unwrap();
         assert!(!process.has_open(&open));
-    }
-
-    #[test]
-    fn only_connections_to_migration_ports_are_cut() {
-        use std::{io::Read, net::TcpListener};
-        let listen = |mut ports: std::ops::Range<u16>| {
-            ports.find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok()).unwrap()
-        };
-        let listeners = [listen(20_000..30_000), listen(61_000..65_000)];
-        let sockets =
-            listeners.each_ref().map(|it| TcpStream::connect(it.local_addr().unwrap()).unwrap());
-        let [storage, migration] =
-            sockets.each_ref().map(|it| std::os::fd::OwnedFd::from(it.try_clone().unwrap()));
-        let mut child = std::process::Command::new("sleep")
-            .arg("60")
-            .stdin(storage)
-            .stdout(migration)
-            .spawn()
-            .unwrap();
-        let pid = i32::try_from(child.id()).unwrap();
-        Process { pid, start_ticks: start_ticks(pid).unwrap() }.cut_migration();
-        let is_cut = |mut socket: TcpStream| {
-            socket.set_nonblocking(true).and_then(|()| socket.read(&mut [0])).is_ok()
-        };
-        assert_eq!(sockets.map(is_cut), [false, true]);
-        child.kill().and_then(|()| child.wait()).unwrap();
     }
 
     #[test]

@@ -32,6 +32,10 @@ fn await_operation(
     });
 }
 
+fn is_copying(operation: &client::v1::Operation) -> bool {
+    operation.progress.is_some_and(|it| it.remaining_bytes < it.total_bytes)
+}
+
 fn vanish(cluster: &mut Cluster, node: usize) {
     cluster.isolate(&[node]).unwrap();
     cluster.power_off_host(node).unwrap();
@@ -84,7 +88,7 @@ async fn no_migration_waits_for_a_host_that_has_vanished() {
         let guests = cluster.guest_pids_of(0, &id);
         let operation = run(&cluster, "vm migrate db --to h2 --bandwidth 1 --async");
         await_operation(&cluster, &operation, |it| match step {
-            "copy" => it.progress.is_some_and(|it| it.remaining_bytes < it.total_bytes),
+            "copy" => is_copying(it),
             _ => it.status == "running",
         });
         vanish(&mut cluster, node);
@@ -97,6 +101,17 @@ async fn no_migration_waits_for_a_host_that_has_vanished() {
             bring_back(&mut cluster, node).await;
         }
     }
+    println!("only the link between the two hosts fails, so no host is lost");
+    let guests = until(|| {
+        Some(cluster.guest_pids_of(0, &id)).filter(|it| !it.is_empty()).ok_or(String::new())
+    });
+    let operation = run(&cluster, "vm migrate db --to h2 --bandwidth 1 --async");
+    await_operation(&cluster, &operation, is_copying);
+    cluster.cut_links(&[(0, 1), (1, 0)]).unwrap();
+    await_operation(&cluster, &operation, |it| it.status != "running");
+    cluster.heal_partitions().unwrap();
+    await_operation(&cluster, &operation, |it| it.status == "rolled_back");
+    assert_eq!(cluster.guest_pids_of(0, &id), guests, "the guest was restarted");
     run(&cluster, "vm migrate db --to h2");
     assert_eq!(cluster.execution_history(&id).unwrap().overlaps(), []);
 }
