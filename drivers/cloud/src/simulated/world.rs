@@ -178,7 +178,7 @@ impl World {
         Ok(entry)
     }
 
-    /// Begins to delete a machine, unless it has ended. Returns whether it did.
+    /// Begins to delete a machine. Returns false if it has ended, or is being deleted already.
     pub(super) fn delete(&mut self, id: &str) -> Result<bool, DriverError> {
         let entry = self.entry(id)?;
         if entry.machine.state == State::Ended {
@@ -189,7 +189,7 @@ impl World {
         if !is_repeated {
             self.record(Change::Deleted(id.to_owned()));
         }
-        Ok(true)
+        Ok(!is_repeated)
     }
 
     /// Appends a change to the log, if one is kept.

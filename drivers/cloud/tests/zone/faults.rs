@@ -96,6 +96,22 @@ async fn exactly_one_machine_is_rented_despite_faults_and_takeovers() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn nothing_is_billed_after_a_deletion_that_was_repeated() {
+    let cloud = region();
+    cloud.leave_leftovers(true);
+    let (node, launch) = (driver(&cloud), launch_spec(1, 2, 1));
+    rent(&node, &launch).await.unwrap();
+    cloud.inject(Fault::LoseResponse);
+    node.release(launch.vm, launch.fence).await.unwrap_err();
+    release(&node, launch.vm, launch.fence).await.unwrap();
+    tokio::time::sleep(Duration::from_secs(90)).await;
+    for orphan in node.orphans(&BTreeSet::new()).await.unwrap() {
+        node.delete_orphan(&orphan.id).await.unwrap();
+    }
+    assert_eq!(cloud.billed_machines().len(), 0);
+}
+
 /// Some clouds leave a NIC or a disk behind when a launch fails.
 #[tokio::test(start_paused = true)]
 async fn leftover_is_not_mistaken_for_the_next_machine() {
