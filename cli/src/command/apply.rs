@@ -2,6 +2,7 @@
 
 mod change;
 mod objects;
+mod show;
 mod vm_groups;
 
 pub(crate) use change::Change;
@@ -19,15 +20,17 @@ use client::{
 };
 use futures_util::{StreamExt, TryStreamExt, stream};
 use prost::Message;
-use serde_json::Value;
 
-use self::objects::{Stage, Step};
+use self::{
+    objects::{Stage, Step},
+    show::{PLAN_COLUMNS, describe_changes},
+};
 use super::compute::vm;
 use crate::{
     Session, call,
     exit::Exit,
     manifest::{self, VmManifest},
-    output::{Column, at, column, list, plain, wide},
+    output::{at, column, plain},
     progress::still_running_text,
     report::{error_json, reason_in_brackets},
 };
@@ -266,9 +269,10 @@ async fn send_change(
     desired: DesiredVm,
 ) -> Result<v1::Outcome> {
     let DesiredVm { project, name, old, spec } = desired;
-    let (mutation, spec) = (session.client.new_mutation().await?, Some(spec));
-    let change = match old {
+    let mutation = session.client.new_mutation().await?;
+    let change = match &old {
         None => {
+            let spec = Some(spec.clone());
             let request =
                 v1::CreateVmRequest { mutation, project, name, spec, stopped: false, from: None };
             VmChange::CreateVm(request)
@@ -278,62 +282,26 @@ async fn send_change(
             let request = v1::UpdateVmRequest {
                 mutation,
                 project,
-                vm: vm.id,
-                spec,
+                vm: vm.id.clone(),
+                spec: Some(spec.clone()),
                 etag: vm.etag,
                 exact: true,
             };
             VmChange::UpdateVm(request)
         }
     };
-    match changes.make(change).await? {
+    let answer = match (changes.make(change).await, old) {
+        (Err(error), Some(old)) if vm::is_etag_mismatch(&error) => {
+            return vm::replace_spec(session, old, spec).await;
+        }
+        (answer, _) => answer?,
+    };
+    match answer {
         Answer::Outcome(outcome) => Ok(outcome),
         response @ (Answer::Lock(_) | Answer::Refusal(_)) => {
             bail!("the node sent an unexpected response: {response:?}")
         }
     }
-}
-
-/// Describes each changed field with its old and new value, and when the change takes effect.
-fn describe_changes(row: &v1::PlannedVm) -> String {
-    /// User data and kernel command lines may hold secrets, and CI systems keep the printed plan in their logs.
-    const REDACTED: [&str; 4] = ["user_data", "user_data_bytes", "network_config", "cmdline"];
-    let changes = row.changes.iter().map(|change| {
-        if REDACTED.contains(&change.field.trim_start_matches("template.")) {
-            return format!("{} changes", change.field);
-        }
-        let value = |text: &str| if text.is_empty() { "-".to_owned() } else { plain(text) };
-        format!("{} {} → {}", change.field, value(&change.old), value(&change.new))
-    });
-    let mut words = changes.collect::<Vec<_>>().join(", ");
-    if words.is_empty() {
-        // Older nodes send only the names of the fields.
-        words = row.fields.join(", ");
-    }
-    if row.takes == "next_start" {
-        words.push_str("; takes effect when the VM is rebooted");
-    }
-    if row.takes == "rollout" {
-        words.push_str("; replaces the group's VMs");
-    }
-    words
-}
-
-const PLAN_COLUMNS: &[Column] = &[
-    column("VM", |row| at(row, "name")),
-    wide("PROJECT", |row| at(row, "project")),
-    column("ACTION", |row| at(row, "action")),
-    column("FIELDS", |row| list(row, "fields")),
-    column("TAKES", |row| at(row, "takes")),
-    column("HOST", |row| at(row, "host")),
-    column("MESSAGE", |row| at(row, "message")),
-    column("CHANGES", changes_cell),
-];
-
-fn changes_cell(row: &Value) -> String {
-    let mut fields = row.as_object().cloned().unwrap_or_default();
-    fields.remove("kind");
-    serde_json::from_value(fields.into()).map(|row| describe_changes(&row)).unwrap_or_default()
 }
 
 /// Shows what `apply` would do. Fails if any object would be refused.

@@ -337,21 +337,46 @@ fn to_yaml(value: &serde_json::Value) -> String {
     serde_saphyr::to_string(value).unwrap_or_default()
 }
 
+pub(crate) fn is_etag_mismatch(error: &client::Error) -> bool {
+    error.reason() == "ETAG_MISMATCH"
+}
+
+/// Replaces a VM's spec, unless it has changed since `vm` was read. A snapshot for a backup changes only the etag, so the
+/// request is then sent again.
+pub(crate) async fn replace_spec(
+    session: &Session,
+    mut vm: v1::Vm,
+    spec: v1::VmSpec,
+) -> Result<v1::Outcome> {
+    let mut retries_left = 5;
+    loop {
+        let request = v1::UpdateVmRequest {
+            mutation: session.client.new_mutation().await?,
+            project: vm.project.clone(),
+            vm: vm.id.clone(),
+            spec: Some(spec.clone()),
+            etag: vm.etag,
+            exact: true,
+        };
+        let refusal = match call!(session, VmsClient, update_vm, request).await {
+            Err(error) if is_etag_mismatch(&error) && retries_left > 0 => error,
+            outcome => return Ok(outcome?),
+        };
+        let current = get(session, &vm.project, &vm.id).await?;
+        if current.spec != vm.spec {
+            return Err(refusal.into());
+        }
+        (vm, retries_left) = (current, retries_left - 1);
+    }
+}
+
 async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) -> Result<()> {
     let vm = get(session, project, name).await?;
     let mut spec = vm.spec.clone().unwrap_or_default();
     flags.apply_to(&mut spec)?;
     let done = if vm.spec.as_ref() == Some(&spec) { "unchanged" } else { "updated" };
     session.ensure_spec_options(&[&spec]).await?;
-    let request = v1::UpdateVmRequest {
-        mutation: session.client.new_mutation().await?,
-        project: project.to_owned(),
-        vm: vm.id,
-        spec: Some(spec),
-        etag: vm.etag,
-        exact: true,
-    };
-    let outcome = call!(session, VmsClient, update_vm, request).await?;
+    let outcome = replace_spec(session, vm, spec).await?;
     session.finish_vm(name, done, &outcome).await?;
     let vm = get(session, project, name).await?;
     // If its host is lost, the VM starts elsewhere with the whole change.

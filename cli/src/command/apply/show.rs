@@ -1,0 +1,48 @@
+//! How a plan is printed.
+
+use client::v1;
+use serde_json::Value;
+
+use crate::output::{Column, at, column, list, plain, wide};
+
+/// Describes each changed field with its old and new value, and when the change takes effect.
+pub(super) fn describe_changes(row: &v1::PlannedVm) -> String {
+    /// User data and kernel command lines may hold secrets, and CI systems keep the printed plan in their logs.
+    const REDACTED: [&str; 4] = ["user_data", "user_data_bytes", "network_config", "cmdline"];
+    let changes = row.changes.iter().map(|change| {
+        if REDACTED.contains(&change.field.trim_start_matches("template.")) {
+            return format!("{} changes", change.field);
+        }
+        let value = |text: &str| if text.is_empty() { "-".to_owned() } else { plain(text) };
+        format!("{} {} → {}", change.field, value(&change.old), value(&change.new))
+    });
+    let mut words = changes.collect::<Vec<_>>().join(", ");
+    if words.is_empty() {
+        // Older nodes send only the names of the fields.
+        words = row.fields.join(", ");
+    }
+    if row.takes == "next_start" {
+        words.push_str("; takes effect when the VM is rebooted");
+    }
+    if row.takes == "rollout" {
+        words.push_str("; replaces the group's VMs");
+    }
+    words
+}
+
+pub(super) const PLAN_COLUMNS: &[Column] = &[
+    column("VM", |row| at(row, "name")),
+    wide("PROJECT", |row| at(row, "project")),
+    column("ACTION", |row| at(row, "action")),
+    column("FIELDS", |row| list(row, "fields")),
+    column("TAKES", |row| at(row, "takes")),
+    column("HOST", |row| at(row, "host")),
+    column("MESSAGE", |row| at(row, "message")),
+    column("CHANGES", changes_cell),
+];
+
+fn changes_cell(row: &Value) -> String {
+    let mut fields = row.as_object().cloned().unwrap_or_default();
+    fields.remove("kind");
+    serde_json::from_value(fields.into()).map(|row| describe_changes(&row)).unwrap_or_default()
+}
