@@ -8,16 +8,22 @@ use std::{
 use anyhow::Result;
 use drivers::simulator::DiskRole;
 use guard::since_boot;
+use serde_json::json;
 use tokio::time::sleep;
 
-use super::{Run, actor::RETRY_DELAY, sites::SITES};
+use super::{
+    Run,
+    actor::{Actor, RETRY_DELAY},
+    api::{rows, text},
+    sites::SITES,
+};
 
 /// The time in which a source must end its guests once it reaches the site that took over: the interval of its plan,
 /// 10 s, and a margin for a slow driver on a busy machine.
 pub(super) const YIELD_TIME: Duration = Duration::from_secs(10 + 25);
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
-/// The names of VMs that the cluster deletes by itself: those of boot tests, and members of the stories' groups.
-const TEMPORARY: [&str; 2] = ["boot-test-", "jobs"];
+/// How the names of the members of the stories' groups begin. The cluster deletes them by itself.
+const MEMBERS: &str = "jobs";
 
 /// All that users have agreed to.
 #[derive(Default)]
@@ -125,7 +131,7 @@ pub(super) async fn watch(run: &Run<'_>) -> Result<()> {
         for site in SITES {
             let running = running(run, site)?;
             for disks in run.sites.get(site)?.records.stored_disks()? {
-                if TEMPORARY.iter().any(|prefix| disks.name.starts_with(prefix)) {
+                if disks.name.starts_with(MEMBERS) {
                     continue;
                 }
                 if running.contains(&disks.vm) && disks.role == DiskRole::Instance {
@@ -138,15 +144,34 @@ pub(super) async fn watch(run: &Run<'_>) -> Result<()> {
                 stored.insert((site, disks.vm));
             }
         }
-        let consent = run.consent.borrow();
-        expected.retain(|(_, id), _| !consent.deleted.contains(id));
+        expected.retain(|(_, id), _| !run.consent.borrow().deleted.contains(id));
         // Disks that move can be missing from one reading.
         let before = std::mem::take(&mut missing);
         for (key @ (site, id), name) in expected.iter().filter(|(it, _)| !stored.contains(*it)) {
             if before.contains(key) {
-                run.violation(format!("{site} has deleted the disks of {name} {id} unasked"));
+                match is_boot_test(run, site, id).await? {
+                    Some(true) => drop(run.consent.borrow_mut().deleted.insert(id.clone())),
+                    Some(false) => {
+                        run.violation(format!(
+                            "{site} has deleted the disks of {name} {id} unasked"
+                        ));
+                    }
+                    None => {}
+                }
             }
             missing.insert(key.clone());
         }
     }
+}
+
+/// Whether a VM was that of a boot test, which its host knows under the original's name. `None` if the site does not
+/// respond.
+async fn is_boot_test(run: &Run<'_>, site: &str, vm: &str) -> Result<Option<bool>> {
+    let mut actor = Actor::new(run, 0);
+    actor.set("site", site);
+    let events = actor.send("ListEvents", json!({"object": vm})).await?.accepted();
+    Ok(events.map(|events| {
+        let mut changes = rows(&events).iter().flat_map(rows);
+        changes.any(|change| text(&change["name"]).starts_with("boot-test-"))
+    }))
 }
