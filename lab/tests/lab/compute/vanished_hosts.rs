@@ -102,6 +102,7 @@ async fn no_migration_waits_for_a_host_that_has_vanished() {
         }
     }
     println!("only the link between the two hosts fails, so no host is lost");
+    run(&cluster, "cluster transfer-leader n3");
     let guests = until(|| {
         Some(cluster.guest_pids_of(0, &id)).filter(|it| !it.is_empty()).ok_or(String::new())
     });
