@@ -188,21 +188,22 @@ async fn clone_that_no_host_can_take_is_refused_and_leaves_nothing() {
 #[tokio::test(flavor = "multi_thread")]
 async fn update_is_refused_only_if_the_spec_has_changed_meanwhile() {
     let (lab, shell) = start().await;
-    shell.ok("vm create web --image tiny");
+    shell.write("script", "#!/bin/sh\n");
+    shell.ok("vm create web --image tiny --user-data script");
     let directory = tempfile::tempdir().unwrap();
     let pipe = directory.path().join("user-data");
     assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
-    for (meanwhile, code) in [("snapshot create web one", 0), ("vm update web --label a=b", 1)] {
-        let line = format!("vm update web --user-data {}", pipe.display());
+    for (meanwhile, code) in [("snapshot create web one", 0), ("vm update web --label a=b", 5)] {
+        let line = format!("vm update web --description {code} --user-data {}", pipe.display());
         let update = shell.command(&line).spawn().unwrap();
         // The command reads the VM before it opens the pipe.
         let writer = std::fs::File::create(&pipe).unwrap();
         shell.ok(meanwhile);
-        std::fs::write(&pipe, format!("#!/bin/sh\nexit {code}\n")).unwrap();
+        std::fs::write(&pipe, "#!/bin/sh\n").unwrap();
         drop(writer);
         let output = captured(update.wait_with_output().unwrap());
         assert_eq!(output.code, Some(code), "{meanwhile}: {}", output.err);
-        assert_eq!(spec(&shell, "web").user_data, "#!/bin/sh\nexit 0\n");
+        assert_eq!(spec(&shell, "web").description, "0");
     }
     lab.cluster.stop().await;
 }
