@@ -132,7 +132,13 @@ async fn rent_plan(plan: &RentingPlan, report: &(dyn Fn(&str) + Sync)) -> Result
         is_over.store(true, Ordering::Relaxed);
         Ok::<(), anyhow::Error>(())
     };
-    let killing = kills.run(&mut cluster, &regions, &is_over, &report);
+    // A kill could leave the only region in which the injected bug shows without a node, until the run is over.
+    let killing = async {
+        match plan.bug == InjectedBug::Nothing {
+            true => kills.run(&mut cluster, &regions, &is_over, &report).await,
+            false => Ok(()),
+        }
+    };
     tokio::select! {
         ended = async { tokio::try_join!(lifecycles, killing) } => drop(ended?),
         () = await_duplicate(&cloud) => report("a machine was rented twice"),
