@@ -44,7 +44,10 @@ fn parse(text: &str, hourly_option: &str) -> Result<v1::BudgetChange, String> {
     let budget_micros = match text {
         "none" => None,
         text => {
-            Some(price::parse_per(text, "month").ok_or("use an amount such as 4000, or `none`")?)
+            let micros =
+                price::parse_per(text, "month").ok_or("use an amount such as 4000, or `none`")?;
+            price::refuse_thousands(text)?;
+            Some(micros)
         }
     };
     Ok(v1::BudgetChange { budget_micros })
@@ -82,8 +85,15 @@ fn next_month(budget: &v1::Budget) -> &'static str {
     budget.month.parse::<Month>().map_or("the next month", |month| month.next().name())
 }
 
-/// Warns if more is taken than the budget allows.
-pub(crate) fn warn_if_exceeded(budget: Option<v1::Budget>) {
+/// Prints a budget that was just set, and warns if more is taken than it allows.
+pub(crate) fn report(session: &crate::Session, budget: Option<v1::Budget>) {
+    if let Some(v1::Budget { budget_micros: Some(micros), currency, .. }) = &budget {
+        session.hint(&format!(
+            "its budget is {} {} a month",
+            format_cents(*micros),
+            plain(currency)
+        ));
+    }
     if let Some(text) = budget.as_ref().and_then(excess) {
         eprintln!("warning: {text}");
     }

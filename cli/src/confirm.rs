@@ -11,7 +11,7 @@ use tokio::sync::oneshot;
 pub struct Confirm {
     /// Do not ask for confirmation. Without a terminal, nothing is asked anyway.
     #[arg(short, long)]
-    yes: bool,
+    pub(crate) yes: bool,
 }
 
 impl Confirm {
@@ -29,6 +29,11 @@ impl Confirm {
     /// Prints a warning about a change. Fails if the user is asked and does not agree.
     pub(crate) async fn warn(self, warning: &str) -> Result<()> {
         eprintln!("warning: {warning}");
+        self.ask_to_continue().await
+    }
+
+    /// Fails if the user is asked and does not agree to what the last warnings said.
+    pub(crate) async fn ask_to_continue(self) -> Result<()> {
         ensure!(!self.is_interactive() || prompt("Continue?").await?, "nothing was changed");
         Ok(())
     }

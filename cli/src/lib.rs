@@ -14,6 +14,7 @@ mod everywhere;
 mod exit;
 mod finding;
 mod help;
+mod loss;
 mod manifest;
 mod metrics;
 mod output;
@@ -41,9 +42,10 @@ pub use report::reason_in_brackets;
 pub use text::read_text;
 pub use usage::parse;
 
-pub(crate) use rpc::{all_pages, call};
+pub(crate) use rpc::{all_pages, call, change};
 
 use std::{
+    collections::BTreeSet,
     sync::{Mutex, MutexGuard, OnceLock, PoisonError},
     time::Duration,
 };
@@ -53,6 +55,7 @@ use clap::Args;
 use client::Client;
 use serde_json::Value;
 
+use confirm::Confirm;
 use output::Output;
 use progress::PendingOperations;
 
@@ -78,6 +81,9 @@ pub struct GlobalOptions {
     /// Do not wait for the operation; print its id.
     #[arg(long = "async", global = true)]
     no_wait: bool,
+    /// Do not ask for confirmation. Without a terminal, nothing is asked anyway.
+    #[arg(short, long, global = true)]
+    yes: bool,
     #[command(flatten)]
     everywhere: everywhere::Everywhere,
 }
@@ -158,6 +164,9 @@ struct Session {
     has_timeout: bool,
     no_wait: bool,
     stale: bool,
+    confirm: Confirm,
+    /// The project and the message of each loss that has had a warning.
+    known_losses: Mutex<BTreeSet<(String, String)>>,
     /// The operations that would continue if the command ended now.
     pending: PendingOperations,
     /// The JSON that the command prints when it ends.
@@ -177,6 +186,8 @@ impl Session {
             has_timeout: common.timeout.is_some(),
             stale: common.stale,
             no_wait: common.no_wait,
+            confirm: Confirm { yes: common.yes },
+            known_losses: Mutex::default(),
             pending: PendingOperations::default(),
             results: Mutex::default(),
         })

@@ -12,7 +12,31 @@ use crate::output::{at, number};
 /// Parses a price in the cluster's currency. Returns millionths per hour, more than 0.
 pub(crate) fn parse(text: &str) -> Result<u64, String> {
     let message = "use an amount per hour or month, such as 0.10/h or 72/month";
-    parse_per_hour(text).filter(|micros| *micros > 0).ok_or_else(|| message.to_owned())
+    let micros = parse_per_hour(text).filter(|micros| *micros > 0).ok_or(message)?;
+    match text.split_once('/') {
+        Some((amount, unit)) if unit.trim() == "month" => refuse_thousands(amount)?,
+        Some(_) => {}
+        None => eprintln!(
+            "warning: the price {text} is read as {}; write {text}/h or {text}/month",
+            per_hour_and_month(micros)
+        ),
+    }
+    Ok(micros)
+}
+
+/// Refuses `4.000`, which is four thousand in many countries.
+pub(crate) fn refuse_thousands(text: &str) -> Result<(), String> {
+    let amount = text.split('/').next().unwrap_or_default().trim();
+    match amount.split_once('.') {
+        Some((whole, fraction))
+            if fraction.len() == 3 && whole.len() <= 3 && !whole.starts_with('0') =>
+        {
+            Err(format!(
+                "{amount} is ambiguous; write {whole}{fraction} for thousands, or {amount}0 for decimals"
+            ))
+        }
+        Some(_) | None => Ok(()),
+    }
 }
 
 /// Like [`parse`], but returns 0 for `none`.
@@ -30,12 +54,14 @@ pub(crate) fn parse_rate(text: &str) -> Result<u64, String> {
 
 /// Parses an amount that is paid once, or 0. Returns millionths.
 pub(crate) fn parse_amount(text: &str) -> Result<u64, String> {
-    parse_micros(text).ok_or_else(|| "use an amount such as 14000 or 0.30".to_owned())
+    let micros = parse_micros(text).ok_or("use an amount such as 14000 or 0.30")?;
+    refuse_thousands(text).map(|()| micros)
 }
 
 /// Parses an amount for a month, or 0: `50` or `50/month`. Returns millionths.
 pub(crate) fn parse_monthly(text: &str) -> Result<u64, String> {
-    parse_per(text, "month").ok_or_else(|| "use an amount for a month, such as 50".to_owned())
+    let micros = parse_per(text, "month").ok_or("use an amount for a month, such as 50")?;
+    refuse_thousands(text).map(|()| micros)
 }
 
 /// Parses an amount that may be followed by its only possible unit: `0.30` or `0.30/kWh`. Returns millionths.
@@ -130,6 +156,10 @@ mod tests {
             ("+1/h", None),
             ("1.+5/h", None),
             (".5/h", None),
+            ("4.000/month", None),
+            ("73.0000/month", Some(100_000)),
+            ("0.730/month", Some(1_000)),
+            ("1.250/h", Some(1_250_000)),
             ("1,50/h", None),
             ("1e3", None),
             ("0.10/day", None),

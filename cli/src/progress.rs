@@ -148,6 +148,9 @@ impl Session {
         mut result: Value,
     ) -> Result<()> {
         self.client.record_revision(outcome.revision);
+        if !self.output.is_structured() {
+            self.warn_of_losses(&outcome.losses, outcome.more_losses);
+        }
         if self.no_wait && !outcome.operation.is_empty() {
             return self.print_accepted(&outcome.operation, result);
         }

@@ -39,3 +39,21 @@ macro_rules! call {
     };
 }
 pub(crate) use call;
+
+/// Sends a change that can take something away, with a new mutation. On a terminal, a dry run finds the losses first.
+macro_rules! change {
+    ($session:expr, $client:path, $method:ident, $request:expr) => {
+        async {
+            let (mut request, mut is_dry_run) = ($request, $session.confirm.is_interactive());
+            loop {
+                request.mutation = $session.mutation(is_dry_run).await?;
+                let outcome = $crate::call!($session, $client, $method, request.clone()).await?;
+                if !std::mem::take(&mut is_dry_run) {
+                    break anyhow::Ok(outcome);
+                }
+                $session.confirm_losses(&outcome.losses, outcome.more_losses).await?;
+            }
+        }
+    };
+}
+pub(crate) use change;

@@ -1,5 +1,6 @@
 //! A VM's spec from flags.
 
+mod labels;
 pub(crate) mod network_config;
 pub(crate) mod nic;
 pub(crate) mod place;
@@ -8,10 +9,9 @@ pub(crate) mod ssh_keys;
 pub(crate) mod user_data;
 
 pub(crate) use crate::unit::parse_mib;
+pub(crate) use labels::{change_labels, change_selector, read_labels, read_selector};
 
-use std::collections::BTreeMap;
-
-use anyhow::{Context, Result};
+use anyhow::Result;
 use clap::Args;
 use client::v1;
 
@@ -154,32 +154,7 @@ struct RentFlags {
     spot: Option<bool>,
 }
 
-/// Parses labels of the form `key=value`.
-pub(crate) fn read_labels<M: Extend<(String, String)>>(
-    texts: &[String],
-    into: &mut M,
-) -> Result<()> {
-    for text in texts {
-        let (key, value) = text.split_once('=').context("a label is KEY=VALUE")?;
-        into.extend([(key.to_owned(), value.to_owned())]);
-    }
-    Ok(())
-}
-
-/// Applies changes to labels: `key=value` sets one, and `key-` removes it.
-fn change_labels(texts: &[String], labels: &mut BTreeMap<String, String>) -> Result<()> {
-    for text in texts {
-        if let Some((key, value)) = text.split_once('=') {
-            labels.insert(key.to_owned(), value.to_owned());
-        } else {
-            let key = text.strip_suffix('-').filter(|key| !key.is_empty());
-            labels.remove(key.context("a label is KEY=VALUE, or KEY- to remove it")?);
-        }
-    }
-    Ok(())
-}
-
-fn set<T>(field: &mut T, value: Option<T>) {
+pub(crate) fn set<T>(field: &mut T, value: Option<T>) {
     if let Some(value) = value {
         *field = value;
     }
@@ -269,10 +244,10 @@ impl SpecFlags {
         self.rent.apply_to(&mut spec.rent)?;
         change_labels(&self.labels, &mut spec.labels)?;
         let mut rules = spec.placement.clone().unwrap_or_default();
-        change_labels(&self.host_labels, &mut rules.host_labels)?;
-        change_labels(&self.near, &mut rules.near)?;
-        change_labels(&self.apart_from, &mut rules.apart_from)?;
-        change_labels(&self.prefer_apart_from, &mut rules.prefer_apart_from)?;
+        change_selector(&self.host_labels, &mut rules.host_labels)?;
+        change_selector(&self.near, &mut rules.near)?;
+        change_selector(&self.apart_from, &mut rules.apart_from)?;
+        change_selector(&self.prefer_apart_from, &mut rules.prefer_apart_from)?;
         set(&mut rules.domain, self.domain);
         set(&mut rules.scoring, self.scoring);
         self.place.apply_to(&mut rules);

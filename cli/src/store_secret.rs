@@ -27,7 +27,7 @@ pub struct SecretOptions {
     /// For S3: a file with the lines `AWS_ACCESS_KEY_ID=…` and `AWS_SECRET_ACCESS_KEY=…`.
     #[arg(long, value_name = "FILE")]
     s3_keys: Option<PathBuf>,
-    /// For S3: the bucket's region, if it is not us-east-1.
+    /// For S3: the bucket's region. Default: the one in the file of --s3-keys, or us-east-1.
     #[arg(long, value_name = "NAME")]
     region: Option<String>,
     /// For S3: certificates to trust besides those of the nodes, PEM.
@@ -71,13 +71,13 @@ impl SecretOptions {
     pub(crate) fn read_files(&self) -> Result<v1::StoreSecret> {
         let read = |path: &Option<PathBuf>| path.as_deref().map(read_file).transpose();
         let keys = read(&self.s3_keys)?.map(|text| parse_s3_keys(&text)).transpose()?;
-        let (access_key_id, secret_access_key) = keys.unwrap_or_default();
+        let [access_key_id, secret_access_key, region] = keys.unwrap_or_default();
         Ok(v1::StoreSecret {
             // restic trims it too, so one file works for both.
             password: read(&self.password_file)?.unwrap_or_default().trim().to_owned(),
             access_key_id,
             secret_access_key,
-            region: self.region.clone().unwrap_or_default(),
+            region: self.region.clone().unwrap_or(region),
             ca_pem: read(&self.ca_file)?.unwrap_or_default(),
             ssh_key: read(&self.ssh_key)?.unwrap_or_default(),
             ssh_host_keys: read(&self.ssh_host_keys)?.unwrap_or_default(),
@@ -100,23 +100,38 @@ fn read_file(path: &Path) -> Result<String> {
     Ok(read)
 }
 
-/// Parses shell assignments, or an AWS credentials file with one profile. Errors never quote the text.
-fn parse_s3_keys(text: &str) -> Result<(String, String), Exit> {
+/// Parses shell assignments, or an AWS credentials file with one profile. Returns the key id, the secret key and the
+/// region, which may be empty. Errors never quote the text.
+fn parse_s3_keys(text: &str) -> Result<[String; 3], Exit> {
     let values = |wanted: &str| -> Vec<&str> {
         let pairs = text.lines().filter_map(|line| line.split_once('='));
         let is_wanted = |name: &str| {
             name.trim().trim_start_matches("export ").trim().eq_ignore_ascii_case(wanted)
         };
         let found = pairs.filter(|(name, _)| is_wanted(name));
-        let found = found.map(|(_, value)| value.trim().trim_matches(['"', '\'']));
+        let found = found.map(|(_, value)| unquote(value));
         found.filter(|value| !value.is_empty()).collect()
     };
+    let regions = ["AWS_REGION", "AWS_DEFAULT_REGION", "region"].map(values).concat();
+    let region = regions.first().copied().unwrap_or_default();
     match (values(KEY_ID).as_slice(), values(SECRET_KEY).as_slice()) {
         _ if !values(SESSION_TOKEN).is_empty() => Err(temporary_keys_error()),
-        ([id], [secret]) => Ok(((*id).to_owned(), (*secret).to_owned())),
+        ([id], [secret]) => Ok([*id, *secret, region].map(str::to_owned)),
         _ => Err(Exit::Usage(format!(
             "the file of --s3-keys must have one line {KEY_ID}=… and one line {SECRET_KEY}=…"
         ))),
+    }
+}
+
+/// Returns a value without its quotes and without the comment after it.
+fn unquote(value: &str) -> &str {
+    let value = value.trim();
+    match value.chars().next() {
+        Some(quote @ ('"' | '\'')) => value[1..].split(quote).next().unwrap_or_default(),
+        Some(_) | None => {
+            let comment = [" #", "\t#"].iter().filter_map(|start| value.find(start)).min();
+            value[..comment.unwrap_or(value.len())].trim_end()
+        }
     }
 }
 
@@ -228,15 +243,25 @@ mod tests {
             ("export AWS_ACCESS_KEY_ID='id'\r\nexport AWS_SECRET_ACCESS_KEY=\"hunter2=\"", true),
             ("[default]\naws_access_key_id = id\naws_secret_access_key = hunter2=", true),
             (&format!("# AWS_ACCESS_KEY_ID=old\n{both}"), true),
+            ("AWS_ACCESS_KEY_ID=id # backups\nAWS_SECRET_ACCESS_KEY=\"hunter2=\"\t# 2026", true),
             (&format!("[a]\n{both}[b]\n{both}"), false),
             (&format!("{both}AWS_SESSION_TOKEN=t"), false),
             ("AWS_ACCESS_KEY_ID=\nAWS_SECRET_ACCESS_KEY=hunter2=", false),
             ("id\nhunter2=", false),
         ] {
             match parse_s3_keys(text) {
-                Ok(keys) => assert!(is_valid && keys == ("id".into(), "hunter2=".into()), "{text}"),
+                Ok(keys) => assert!(is_valid && keys[..2] == ["id", "hunter2="], "{text}"),
                 Err(error) => assert!(!is_valid && !error.to_string().contains("hunter"), "{text}"),
             }
+        }
+    }
+
+    #[test]
+    fn region_is_read_from_the_file_of_keys() {
+        for line in ["export AWS_REGION=eu-1 # home", "AWS_DEFAULT_REGION='eu-1'", "region = eu-1"]
+        {
+            let text = format!("AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=a#b\n{line}");
+            assert_eq!(parse_s3_keys(&text).unwrap(), ["id", "a#b", "eu-1"], "{line}");
         }
     }
 

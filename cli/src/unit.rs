@@ -33,12 +33,21 @@ fn split(text: &str) -> (&str, &str) {
     text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()))
 }
 
-/// Parses a duration into milliseconds. A number without a unit counts `bare_ms` each.
+/// Parses a duration such as `90m` or `1h30m` into milliseconds. A number alone counts `bare_ms` each.
 pub(crate) fn time_ms(text: &str, bare_ms: u64) -> Option<u64> {
-    match split(text) {
-        (number, "") => whole(number, bare_ms),
-        (number, unit) => whole(number, TIME.iter().find(|(name, _)| *name == unit)?.1),
+    if let (number, "") = split(text) {
+        return whole(number, bare_ms);
     }
+    let (mut rest, mut sum) = (text, 0_u64);
+    while !rest.is_empty() {
+        let (number, after) = split(rest);
+        let unit;
+        (unit, rest) =
+            after.split_at(after.find(|it: char| !it.is_alphabetic()).unwrap_or(after.len()));
+        let unit = if unit == "min" { "m" } else { unit };
+        sum = sum.checked_add(whole(number, TIME.iter().find(|(name, _)| *name == unit)?.1)?)?;
+    }
+    Some(sum)
 }
 
 /// Parses a size into MiB. A number without a unit counts `bare_mib` each.

@@ -1,6 +1,6 @@
 //! Parses the command line, and corrects the parts of clap's errors that mislead.
 
-use std::ffi::OsString;
+use std::{error::Error as _, ffi::OsString, num::ParseIntError};
 
 use clap::{
     Command, Error, Parser,
@@ -63,6 +63,9 @@ fn improve(error: Error, command: Command, arguments: &[OsString]) -> Error {
     {
         error.remove(ContextKind::SuggestedSubcommand);
         tips.push(StyledStr::from(format!("use 'novacron {instead}'")));
+    }
+    if error.source().is_some_and(|source| source.is::<ParseIntError>()) {
+        tips.push(StyledStr::from("use a whole number, without a unit"));
     }
     if !tips.is_empty() {
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));

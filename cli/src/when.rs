@@ -43,23 +43,25 @@ pub(crate) fn format_seconds(seconds: u32) -> String {
 
 const USAGE: &str = "use a time such as 90s, 6h or 7d";
 
-/// Parses the end of a VM: a duration from now, RFC 3339 or `none`. Returns RFC 3339, or an empty text for `none`.
+/// Parses the end of a VM: a duration from now, a time as [`moment`] takes it, or `none`. Returns RFC 3339, or an
+/// empty text for `none`.
 pub(crate) fn until(text: &str) -> Result<String, String> {
-    until_at(text.trim(), Timestamp::now())
+    until_at(text.trim(), &ZonedDateTime::now())
 }
 
-fn until_at(text: &str, now: Timestamp) -> Result<String, String> {
+fn until_at(text: &str, zoned_now: &ZonedDateTime) -> Result<String, String> {
     const DAYS_MAX: i64 = (EXPIRY_MS_MAX / DAY_MS).cast_signed();
     if text == "none" {
         return Ok(String::new());
     }
     // The VM is deleted at that time, so `8` is not taken for seconds.
     let duration = seconds(text).ok().filter(|_| text.ends_with(char::is_alphabetic));
+    let now = zoned_now.timestamp();
     let end = match duration {
-        Some(seconds) => Timestamp::from_second(now.as_second() + i64::from(seconds)),
-        None => text.parse(),
+        Some(seconds) => Timestamp::from_second(now.as_second() + i64::from(seconds)).ok(),
+        None => moment_at(text, zoned_now).ok().filter(|_| seconds(text).is_err()),
     };
-    let end = end.map_err(|_| "use a time such as 8h, 7d or 2026-12-31T18:00:00Z, or `none`")?;
+    let end = end.ok_or("use a time such as 8h, 7d or 2026-12-31T18:00:00Z, or `none`")?;
     match end.as_second() - now.as_second() {
         ..=0 => Err("must be in the future".to_owned()),
         ahead if ahead > DAYS_MAX * 86_400 => Err(format!("must be at most {DAYS_MAX}d")),
@@ -82,7 +84,7 @@ fn next_at(text: &str, now: &ZonedDateTime) -> Result<Timestamp, String> {
             .filter_map(|day| local(day.to_datetime(time)))
             .find(|it| *it > now.timestamp())
     };
-    let later = || until_at(text, now.timestamp()).ok()?.parse().ok();
+    let later = || until_at(text, now).ok()?.parse().ok();
     let time = text
         .parse()
         .ok()
@@ -229,7 +231,7 @@ mod tests {
 
     #[test]
     fn ends_are_durations_or_times_within_28_days() {
-        let now = "2026-12-20T12:00:00.7Z".parse().unwrap();
+        let now = "2026-12-20T13:00:00.7+01:00[+01:00]".parse().unwrap();
         let usage = "use a time such as 8h, 7d or 2026-12-31T18:00:00Z, or `none`";
         for (text, expected) in [
             ("8h", Ok("2026-12-20T20:00:00Z")),
@@ -241,11 +243,16 @@ mod tests {
             ("0s", Err("must be in the future")),
             ("2026-12-19T00:00:00Z", Err("must be in the future")),
             ("8", Err(usage)),
-            ("2026-12-31", Err(usage)),
+            ("8.0", Err(usage)),
+            ("1h30m", Ok("2026-12-20T13:30:00Z")),
+            ("90min", Ok("2026-12-20T13:30:00Z")),
+            ("1h30", Err(usage)),
+            ("2026-12-31", Ok("2026-12-31T22:59:59Z")),
+            ("2026-12-31 18:00", Ok("2026-12-31T17:00:00Z")),
             ("", Err(usage)),
         ] {
             let expected = expected.map(str::to_owned).map_err(str::to_owned);
-            assert_eq!(until_at(text, now), expected, "{text:?}");
+            assert_eq!(until_at(text, &now), expected, "{text:?}");
         }
     }
 

@@ -23,6 +23,7 @@ mod rest;
 // Handlers read and change the cluster only through these.
 mod caller_store;
 mod change;
+mod mask;
 mod relay;
 mod visible;
 

@@ -1,4 +1,5 @@
-//! Implements `ChangeRequest` for every message that has a `mutation`.
+//! Implements `ChangeRequest` for every message that has a `mutation`, and `UpdateRequest` for those with an
+//! `update_mask`.
 
 use protox::prost_reflect::DescriptorPool;
 
@@ -17,5 +18,15 @@ pub fn impls(pool: &DescriptorPool) -> String {
              }}\n"
         )
     });
-    blocks.collect()
+    let updates = pool.all_messages().filter(|it| it.get_field_by_name("update_mask").is_some());
+    let updates = updates.map(|request| {
+        let (name, full_name) = (request.name(), request.full_name());
+        format!(
+            "impl UpdateRequest for v1::{name} {{\n\
+             const FULL_NAME: &str = \"{full_name}\";\n\
+             fn update_mask(&self) -> &str {{ &self.update_mask }}\n\
+             }}\n"
+        )
+    });
+    blocks.chain(updates).collect()
 }

@@ -52,6 +52,7 @@ impl From<Outcome> for v1::Outcome {
             object: outcome.object,
             operation: outcome.operation.map(|id| id.to_string()).unwrap_or_default(),
             revision: outcome.revision.as_u64(),
+            ..v1::Outcome::default()
         }
     }
 }

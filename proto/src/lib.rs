@@ -79,6 +79,15 @@ pub trait ChangeRequest: prost::Message + Clone {
     fn take_mutation(&mut self) -> Option<v1::Mutation>;
 }
 
+/// A request message with an `update_mask`.
+pub trait UpdateRequest: ChangeRequest + serde::Serialize + serde::de::DeserializeOwned {
+    /// The name of the message, with its package.
+    const FULL_NAME: &str;
+
+    /// The fields that change, separated by commas.
+    fn update_mask(&self) -> &str;
+}
+
 include!(concat!(env!("OUT_DIR"), "/changes.rs"));
 
 /// The public API's descriptors, for gRPC reflection.

@@ -95,6 +95,15 @@ impl Plan {
         steps.chain(self.vms.iter().map(|(_, row)| ("VM", row)))
     }
 
+    /// What the manifest would take away. The plan of a VM does not know the manifest's firewalls.
+    fn losses(&self) -> Vec<v1::Loss> {
+        let has_firewalls =
+            self.steps.iter().any(|it| it.kind == "firewall" && !it.changes.is_empty());
+        let of_vms = self.vms.iter().flat_map(|(_, row)| &row.losses);
+        let of_vms = of_vms.filter(|loss| !(has_firewalls && loss.what == "firewall"));
+        self.steps.iter().flat_map(|step| &step.row.losses).chain(of_vms).cloned().collect()
+    }
+
     /// Counts the objects that would be refused, as in `1 of 2 VMs would be refused`. `None` for none.
     fn refusal(&self) -> Option<String> {
         let count = self.rows().filter(|(_, row)| row.action == "refused").count();
@@ -176,6 +185,9 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
             text.push_str(&format!("\n       {kind} {}: {}", row.name, plain(&row.message)));
         }
         return Err(Exit::Usage(text).into());
+    }
+    if session.confirm.is_interactive() {
+        session.confirm_losses(&plan.losses(), 0).await?;
     }
     for Step { kind, row, .. } in &plan.steps {
         announce(kind, row);
@@ -286,6 +298,7 @@ async fn send_change(
                 spec: Some(spec.clone()),
                 etag: vm.etag,
                 exact: true,
+                ..Default::default()
             };
             VmChange::UpdateVm(request)
         }
@@ -322,6 +335,9 @@ pub(crate) async fn plan(session: &Session, apply: Apply) -> Result<()> {
         columns.insert(0, column("KIND", |row| at(row, "kind")));
     }
     session.output.rows(&rows, &columns)?;
+    if !session.output.is_structured() {
+        session.warn_of_losses(&plan.losses(), 0);
+    }
     plan.refusal().map_or(Ok(()), |refusal| bail!(refusal))
 }
 

@@ -10,6 +10,7 @@ use super::{
     field::{self, Field},
     standby,
 };
+use crate::exit::Exit;
 
 type Labels = BTreeMap<String, String>;
 
@@ -59,7 +60,33 @@ pub(crate) struct FirewallSpec {
     from: Option<Labels>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     from_prefixes: BTreeSet<String>,
-    ports: BTreeSet<String>,
+    /// `None` and an empty set both open all ports.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ports: Option<BTreeSet<String>>,
+}
+
+impl FirewallSpec {
+    fn has_sources(&self) -> bool {
+        self.from.is_some() || !self.from_prefixes.is_empty()
+    }
+
+    /// Checks `ports: []`, which may be a list that has lost its last port. Older releases export it for all ports, so it
+    /// is refused only if it opens a port.
+    pub(crate) fn check_empty_ports(
+        &self,
+        name: &str,
+        old: Option<&v1::Firewall>,
+    ) -> Result<(), Exit> {
+        if !self.has_sources() || !self.ports.as_ref().is_some_and(BTreeSet::is_empty) {
+            return Ok(());
+        }
+        let text = "`ports: []` opens all ports; if you mean that, remove the field";
+        if old.and_then(|old| old.spec.as_ref()).is_some_and(|old| !old.ports.is_empty()) {
+            return Err(Exit::Usage(text.to_owned()));
+        }
+        eprintln!("warning: firewall {name}: {text}");
+        Ok(())
+    }
 }
 
 /// `None`: the file does not mention the field. An empty `vm` detaches the address.
@@ -125,9 +152,22 @@ fn network(fields: Map<String, Value>, project: &str) -> Result<Spec, String> {
 }
 
 fn firewall(fields: Map<String, Value>, _: &str) -> Result<Spec, String> {
-    let names_ports = fields.get("ports").is_some_and(Value::is_array);
+    let is_blank = |name| fields.get(name).is_some_and(Value::is_null);
+    let (blank_to, blank_ports) = (is_blank("to"), is_blank("ports"));
+    let source = ["from", "fromPrefixes"].into_iter().find(|name| fields.contains_key(*name));
     let spec: FirewallSpec = typed(fields, &json!({}))?;
-    if !names_ports && spec.from.is_none() && spec.from_prefixes.is_empty() {
+    // Taking the last entry out of a field must not let more in.
+    let widened = [
+        source.filter(|_| !spec.has_sources()).map(|field| (field, "accept every source")),
+        blank_to.then_some(("to", "select all VMs of the project")),
+        blank_ports.then_some(("ports", "open all ports")),
+    ];
+    if let Some((field, effect)) = widened.into_iter().flatten().next() {
+        return Err(format!(
+            "`{field}` is empty, which would {effect}; add an entry or, if you mean that, remove the field"
+        ));
+    }
+    if spec.ports.is_none() && !spec.has_sources() {
         return Err(
             "would accept everything; add `from`, `fromPrefixes` or `ports`, or confirm it with `ports: []`"
                 .to_owned(),
@@ -149,7 +189,7 @@ impl Spec {
             let from = if spec.from_prefixes.is_empty() { "any".into() } else { Value::Null };
             fields.entry("from").or_insert(from);
             fields.entry("fromPrefixes").or_insert(Value::Null);
-            if spec.ports.is_empty() {
+            if spec.ports.as_ref().is_none_or(BTreeSet::is_empty) {
                 fields.insert("ports".to_owned(), "all".into());
             }
         }
@@ -198,11 +238,13 @@ impl From<&v1::Firewall> for Object {
     fn from(firewall: &v1::Firewall) -> Object {
         let v1::Firewall { project, name, spec, .. } = firewall.clone();
         let v1::FirewallSpec { to, from, from_prefixes, ports } = spec.unwrap_or_default();
+        // A firewall that accepts everything needs `ports: []` as a confirmation.
+        let needs_ports = !ports.is_empty() || (from.is_none() && from_prefixes.is_empty());
         let spec = Spec::Firewall(FirewallSpec {
             to,
             from: from.map(|from| from.labels),
             from_prefixes: from_prefixes.into_iter().collect(),
-            ports: ports.into_iter().collect(),
+            ports: needs_ports.then(|| ports.into_iter().collect()),
         });
         Object { kind: "firewall", name, project, spec }
     }
@@ -214,7 +256,7 @@ impl From<&FirewallSpec> for v1::FirewallSpec {
             to: spec.to.clone(),
             from: spec.from.clone().map(|labels| v1::LabelSelector { labels }),
             from_prefixes: spec.from_prefixes.iter().cloned().collect(),
-            ports: spec.ports.iter().cloned().collect(),
+            ports: spec.ports.iter().flatten().cloned().collect(),
         }
     }
 }

@@ -90,7 +90,7 @@ fn errors_name_the_field_and_a_remedy() {
         (other("network", "{vlan: 20}"), "needs both fields"),
         (other("network", "{image: tiny}"), "use one of private, prefix"),
         (other("firewall", "{to: {app: db}}"), "firewalls[0].spec: would accept everything"),
-        (other("firewall", "{from: ~, ports: ~}"), "would accept everything"),
+        (other("firewall", "{from: ~, ports: ~}"), "`from` is empty, which would accept"),
         (other("firewall", "{from: {app: ~}}"), "a label has no value"),
         (other("firewall", "{ports: http}"), "use 443, 53/udp"),
         (other("address", "{ip: fd00::1}"), "use an IPv4 address"),

@@ -79,7 +79,7 @@ pub(crate) fn replace_names(given: Vec<String>, old: Vec<String>) -> Vec<String>
     match given.as_slice() {
         [] => old,
         [only] if only == "none" => Vec::new(),
-        _ => given,
+        _ => given.iter().map(|name| name.trim().to_owned()).collect(),
     }
 }
 

@@ -1,5 +1,7 @@
 //! Tests of the flags of a spec.
 
+use std::collections::BTreeMap;
+
 use clap::Parser;
 
 use super::*;

@@ -212,7 +212,8 @@ impl RemoteCluster {
         let v1::Vm { id, mut spec, etag, .. } = vm;
         change(spec.get_or_insert_default());
         let (mutation, project) = (self.mutation().await?, self.project.clone());
-        let request = v1::UpdateVmRequest { mutation, project, vm: id, spec, etag, exact: false };
+        let request =
+            v1::UpdateVmRequest { mutation, project, vm: id, spec, etag, ..Default::default() };
         self.finish_change(vms!(self, update_vm, request).await).await.map(drop)
     }
 

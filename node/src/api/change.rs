@@ -1,20 +1,32 @@
 //! Turns request messages into commands and proposes them.
 
+use std::time::Duration;
+
 use domain::{
     Revision,
     envelope::{Command, Outcome, Request},
     id::{Digest, OperationId, RequestId},
     rejected::{Reason, Rejected},
+    vm::VmCommand,
 };
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
-use proto::{ChangeRequest, Pending, v1};
+use proto::{ChangeRequest, Pending, UpdateRequest, v1};
 use raft_store::Consistency;
 use tonic::{Response, Status};
 
-use super::{Api, errors, visible::CallerView};
+use super::{
+    Api, errors,
+    mask::{Keys, Mask},
+    visible::CallerView,
+};
 
 /// Makes a command from the caller's view and the id of its operation.
 type Build<'a> = dyn Fn(&CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync + 'a;
+
+/// How often a masked update is merged again after a concurrent change of its object.
+const MERGE_RETRIES: u64 = 10;
+/// How long a response waits for this node to apply its change, without which it lists no losses.
+const APPLY_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Generates a UUIDv7.
 pub(crate) fn new_id<K: TypedUuidKind>() -> TypedUuid<K> {
@@ -31,7 +43,28 @@ impl Api {
         let mut message = request.into_inner();
         let mutation = message.take_mutation().unwrap_or_default();
         let request = self::request(&mutation, M::DIGEST_NAME, &message);
-        self.propose(mutation, request, Box::new(move |view, id| build(&message, view, id)))
+        self.propose(mutation, request, 0, Box::new(move |view, id| build(&message, view, id)))
+    }
+
+    /// Like [`Api::change`], for a request that replaces whole values. With a mask, `build` gets the result of
+    /// `unchanged` with the named fields; see [`Mask::apply`].
+    pub(super) fn update<'a, M: UpdateRequest + 'a>(
+        &'a self,
+        request: tonic::Request<M>,
+        keys: Keys,
+        unchanged: fn(&M, &CallerView) -> Result<M, Rejected>,
+        build: fn(&M, &CallerView) -> Result<Command, Rejected>,
+    ) -> Pending<'a, v1::Outcome> {
+        let mut message = request.into_inner();
+        let mutation = message.take_mutation().unwrap_or_default();
+        let request = self::request(&mutation, M::DIGEST_NAME, &message);
+        let mask = Mask::read(&message, keys);
+        let retries = if message.update_mask().is_empty() { 0 } else { MERGE_RETRIES };
+        let build = move |view: &CallerView, _| match mask.as_ref().map_err(Rejected::clone)? {
+            Some(mask) => build(&mask.apply(&unchanged(&message, view)?)?, view),
+            None => build(&message, view),
+        };
+        self.propose(mutation, request, retries, Box::new(build))
     }
 
     /// Like [`Api::change`], for calls that share a request message. The digest of `name` and `message` distinguishes a
@@ -45,30 +78,76 @@ impl Api {
     ) -> Pending<'a, v1::Outcome> {
         let mutation = mutation.unwrap_or_default();
         let request = request(&mutation, name, message);
-        self.propose(mutation, request, Box::new(move |view, id| build(message, view, id)))
+        self.propose(mutation, request, 0, Box::new(move |view, id| build(message, view, id)))
     }
 
-    /// The part of a change that does not depend on its message, and is compiled only once.
+    /// The part of a change that does not depend on its message, and is compiled only once. After an etag mismatch, the
+    /// command is built again up to `retries` times.
     fn propose<'a>(
         &'a self,
         mutation: v1::Mutation,
         request: Result<Option<Request>, Rejected>,
+        retries: u64,
         build: Box<Build<'a>>,
     ) -> Pending<'a, v1::Outcome> {
         Box::pin(async move {
-            let request = request.map_err(errors::rejected)?;
-            let since = Revision::from_u64(mutation.since_revision);
-            let command = match self.build(since, &*build).await {
-                Ok(command) => command,
-                // This may be a retry that names an object which its first attempt deleted. Return the first response then.
-                Err(error) => return self.stored_response(request.as_ref()).await?.ok_or(error),
-            };
-            if mutation.validate_only {
-                let mut view = self.view(None).await?;
-                return view.dry_run(request, command).map(to_response).map_err(errors::rejected);
+            let request = self.with_since(request.map_err(errors::rejected)?)?;
+            let (mut since, mut failures) = (Revision::from_u64(mutation.since_revision), 0);
+            loop {
+                let command = match self.build(since, &*build).await {
+                    Ok(command) => command,
+                    // This may be a retry that names an object which its first attempt deleted. Return the first response then.
+                    Err(error) => {
+                        return self.stored_response(request.as_ref()).await?.ok_or(error);
+                    }
+                };
+                let done = match mutation.validate_only {
+                    true => {
+                        let mut view = self.view(None).await?;
+                        view.preview(request.clone(), command).map_err(errors::rejected)
+                    }
+                    false => self.commit(request.clone(), command).await,
+                };
+                match done {
+                    Err(error) if failures < retries && errors::is_etag_mismatch(&error) => {
+                        failures += 1
+                    }
+                    done => return done.map(Response::new),
+                }
+                tokio::time::sleep(Duration::from_millis(fastrand::u64(..20 * failures))).await;
+                since = Revision::from_u64(self.view(None).await?.revision());
             }
-            self.store.propose(request, command).await.map(to_response)
         })
+    }
+
+    /// Proposes a command, and lists what it has taken away.
+    async fn commit(
+        &self,
+        request: Option<Request>,
+        command: Command,
+    ) -> Result<v1::Outcome, Status> {
+        // The first two are the most frequent changes. After the third, this node may get no more entries.
+        let takes_nothing = matches!(
+            command,
+            Command::Lock(_) | Command::Vm(VmCommand::Create { .. }) | Command::Node(_)
+        );
+        let before = (!takes_nothing).then(|| self.store.latest()).transpose()?;
+        let mut outcome = v1::Outcome::from(self.store.propose(request, command).await?);
+        if let Some(before) = before {
+            let after = self.store.read(Consistency::AtLeast(Revision::from_u64(outcome.revision)));
+            if let Ok(Ok(after)) = tokio::time::timeout(APPLY_TIMEOUT, after).await {
+                after.add_losses(&before, &mut outcome);
+            }
+        }
+        Ok(outcome)
+    }
+
+    /// Dates a request without `since_revision` to now. The cluster refuses an undated one once it has forgotten any.
+    fn with_since(&self, mut request: Option<Request>) -> Result<Option<Request>, Status> {
+        if let Some(Request { since: since @ None, .. }) = &mut request {
+            *since = Some(Revision::from_u64(self.store.latest()?.revision()));
+        }
+        Ok(request)
     }
 
     /// Returns the stored response if the request is a retry. For handlers that do other work, such as calling a cloud,
@@ -80,7 +159,7 @@ impl Api {
         let mut message = message.clone();
         let mutation = message.take_mutation().unwrap_or_default();
         let request = request(&mutation, M::DIGEST_NAME, &message).map_err(errors::rejected)?;
-        self.stored_response(request.as_ref()).await
+        self.stored_response(self.with_since(request)?.as_ref()).await
     }
 
     async fn stored_response(

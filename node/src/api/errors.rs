@@ -78,6 +78,10 @@ pub(crate) fn propose_failed(error: ProposeError) -> Status {
     }
 }
 
+pub(super) fn is_etag_mismatch(status: &Status) -> bool {
+    status.get_details_error_info().is_some_and(|it| it.reason == Reason::EtagMismatch.code())
+}
+
 /// The error for a read that could not be served.
 pub(crate) fn read_failed(error: ReadError) -> Status {
     match error {

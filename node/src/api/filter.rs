@@ -159,8 +159,22 @@ fn has_second_comparison(value: &str) -> bool {
     !value.starts_with('"') && rest.into_iter().any(|(_, rest)| rest.contains(['=', '!', ':']))
 }
 
-/// Resolves a field to its path in the JSON of `message`, and to its schema in the OpenAPI document.
+/// Like [`resolve`], for a field that can be compared.
 fn path(field: &str, message: &str) -> Result<(Vec<String>, &'static Value), String> {
+    match resolve(field, message) {
+        None => {
+            let hint = hint::for_field(field, message);
+            Err(format!("there is no field {field:?} to filter or order by{hint}"))
+        }
+        Some((_, schema)) if schema["type"] == "array" => {
+            Err(format!("{field:?} is a list; filter or order by another field"))
+        }
+        Some(found) => Ok(found),
+    }
+}
+
+/// Resolves a field to its path in the JSON of `message`, and to its schema in the OpenAPI document.
+pub(super) fn resolve(field: &str, message: &str) -> Option<(Vec<String>, &'static Value)> {
     let mut schema = &OPENAPI["components"]["schemas"][message];
     // Hosts have labels of their own, VMs have them in their spec.
     let is_shorthand = field.starts_with("labels.") && schema["properties"]["labels"].is_null();
@@ -182,17 +196,10 @@ fn path(field: &str, message: &str) -> Result<(Vec<String>, &'static Value), Str
         let (step, after) = steps.split_once('.').map_or((steps, None), |(a, b)| (a, Some(b)));
         rest = after;
         let step = camel_case(step);
-        let Some(next) = schema["properties"].get(&step) else {
-            let hint = hint::for_field(field, message);
-            return Err(format!("there is no field {field:?} to filter or order by{hint}"));
-        };
+        schema = schema["properties"].get(&step)?;
         path.push(step);
-        schema = next;
     }
-    if schema["type"] == "array" {
-        return Err(format!("{field:?} is a list; filter or order by another field"));
-    }
-    Ok((path, schema))
+    Some((path, schema))
 }
 
 /// A field's name in JSON.

@@ -11,6 +11,7 @@ mod disks;
 mod events;
 mod guests;
 mod images;
+mod losses;
 mod networks;
 mod nodes;
 mod operations;
@@ -223,5 +224,17 @@ impl CallerView {
         let applied = state.apply(state.index + 1, envelope);
         Arc::make_mut(&mut self.view).state = applied.state;
         applied.reply
+    }
+
+    /// Like [`CallerView::dry_run`], but the outcome lists what the command takes away.
+    pub(super) fn preview(
+        &mut self,
+        request: Option<Request>,
+        command: Command,
+    ) -> Result<v1::Outcome, Rejected> {
+        let before = self.clone();
+        let mut outcome = self.dry_run(request, command)?.into();
+        self.add_losses(&before, &mut outcome);
+        Ok(outcome)
     }
 }

@@ -28,6 +28,10 @@ pub(crate) fn toml_error(error: &toml::de::Error, text: &str) -> String {
             "there is the unusual space U+{:04X}; type an ordinary space instead",
             u32::from(space)
         ),
+        None if error.message() == "invalid type: map, expected a sequence" => {
+            "this section can occur several times, so it needs double brackets, as in [[power]]"
+                .to_owned()
+        }
         None => error.message().to_owned(),
     };
     format!("  line {line}: {problem}")

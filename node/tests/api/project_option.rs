@@ -48,8 +48,14 @@ async fn manifest_then_option_then_variable_choose_the_project() {
 #[test]
 fn every_project_option_reads_the_variable() {
     // In these commands the option restricts a cluster-wide object, which a variable must not do silently.
-    const EXCEPTIONS: [&str; 5] =
-        ["backup-policy set", "migration-policy set", "alert-rule set", "silence set", "login"];
+    const EXCEPTIONS: [&str; 6] = [
+        "backup-policy set",
+        "backup-policy update",
+        "migration-policy set",
+        "alert-rule set",
+        "silence set",
+        "login",
+    ];
     let page =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/cli.md"))
             .unwrap();

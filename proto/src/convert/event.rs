@@ -72,6 +72,23 @@ pub fn kinds() -> impl Iterator<Item = &'static str> {
     KINDS.iter().copied().filter(|kind| *kind != Instance::KIND && !is_bookkeeping(kind))
 }
 
+/// Reads the kinds that a list or a watch of events asks for. `vm-group`, as in paths and manifests, means `vm group`.
+///
+/// # Errors
+/// If one is unknown.
+pub fn read_kinds(texts: &[String]) -> Result<Vec<String>, domain::rejected::Rejected> {
+    let read = |text: &String| {
+        let spaced = |kind: &str| kind.to_lowercase().replace(['-', '_'], " ");
+        let found = kinds().find(|kind| spaced(kind) == spaced(text));
+        found.map(str::to_owned).ok_or_else(|| {
+            let text: String = text.chars().take(64).collect();
+            let known = kinds().collect::<Vec<_>>().join(", ");
+            super::invalid("kinds", format!("{text:?} is not a kind; use {known}"))
+        })
+    };
+    texts.iter().map(read).collect()
+}
+
 fn change(state: &State, event: &Event, row: &Change) -> Option<v1::Change> {
     if let Change::Instance(row) = row {
         return instance(state, event, row);

@@ -21,6 +21,7 @@ pub fn volume(state: &State, volume: &Volume) -> v1::Volume {
         pool: volume.pool.as_ref().map(ToString::to_string).unwrap_or_default(),
         host: host.unwrap_or_default(),
         vm: vm.map(|vm| vm.name.to_string()).unwrap_or_default(),
+        vm_id: vm.map(|vm| vm.id.to_string()).unwrap_or_default(),
         state: status(state, volume).to_owned(),
         delete_with_vm: volume.delete_with_vm,
         read_only: volume.read_only,

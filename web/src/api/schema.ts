@@ -109,6 +109,8 @@ export interface components {
             project: string;
             /** @description The name of the VM that it leads to, and that sends from it; empty for none. */
             vm?: string;
+            /** @description The id of the VM that it leads to. */
+            vmId?: string;
         };
         /** @description A range of the existing network from which projects get external addresses. */
         AddressPool: {
@@ -2357,6 +2359,20 @@ export interface components {
             /** @description Owners that wait for it, the next first. */
             waiters?: string[];
         };
+        /** @description Something that a change takes from a VM or a VM group that remains. */
+        Loss: {
+            /** @description `vm` or `vm group`. */
+            kind?: string;
+            /** @description The loss as a sentence. */
+            message?: string;
+            name?: string;
+            project?: string;
+            /**
+             * @description backups, snapshots, replica, failover, standby, firewall, nic, address, external_address, port, dns_name or vms. firewall: no firewall filters what reaches it. vms: the group shrinks.
+             * @enum {string}
+             */
+            what: "backups" | "snapshots" | "replica" | "failover" | "standby" | "firewall" | "nic" | "address" | "external_address" | "port" | "dns_name" | "vms";
+        };
         MapImageRequest: {
             /** @description Its name or id there, or a filter as in `newest:name=debian-13-*`; empty to remove the mapping. */
             called?: string;
@@ -2531,11 +2547,11 @@ export interface components {
         };
         /** @description Sent with every change. */
         Mutation: {
-            /** @description A UUID that makes the change safe to retry: repeated with the same id, it takes effect once and returns the first response. `novacron` always sends one. */
+            /** @description A UUID that makes the change safe to retry: repeated with the same id within 10 minutes, it takes effect once and returns the first response. `novacron` always sends one. */
             requestId?: string;
             /**
              * Format: uint64
-             * @description The newest revision the client had seen when it made request_id. It lets the cluster distinguish a late retry from a new request.
+             * @description The newest revision the client had seen when it made request_id. With it, a later retry is refused with REQUEST_TOO_OLD. Without it, that retry is a new request.
              */
             sinceRevision?: string;
             /** @description Only check whether the change would be accepted; change nothing. */
@@ -2821,6 +2837,13 @@ export interface components {
             key?: string;
             /** @description The kind of object that changed, such as `vm` or `image`. */
             kind?: string;
+            /** @description What the change takes away, or in a dry run would: the first 100 losses. A retry has none. */
+            losses?: components["schemas"]["Loss"][];
+            /**
+             * Format: uint32
+             * @description The number of further losses.
+             */
+            moreLosses?: number;
             /** @description The object's id, or its name if it has no id. */
             object?: string;
             /** @description The operation to wait for, if the change takes time. */
@@ -2834,7 +2857,7 @@ export interface components {
         PauseVmGroupRequest: {
             mutation?: components["schemas"]["Mutation"];
             project?: string;
-            /** @description The group's name. */
+            /** @description Name or id. */
             vmGroup?: string;
         };
         /** @description A screenshot of a guest. */
@@ -2924,6 +2947,8 @@ export interface components {
             host?: string;
             /** @description Whether each host could take it, the best candidate first. Only if it is the only VM in the plan. */
             hosts?: components["schemas"]["HostVerdict"][];
+            /** @description What the change would take from it. */
+            losses?: components["schemas"]["Loss"][];
             /** @description Why it is refused, or why no host can take it. */
             message?: string;
             name?: string;
@@ -3524,7 +3549,7 @@ export interface components {
         ResumeVmGroupRequest: {
             mutation?: components["schemas"]["Mutation"];
             project?: string;
-            /** @description The group's name. */
+            /** @description Name or id. */
             vmGroup?: string;
         };
         /** @description The backups to keep, as restic counts them: the newest of each of the last hours, days and so on that have one. */
@@ -3722,7 +3747,7 @@ export interface components {
             project?: string;
             /** @description When the count ends, RFC 3339; empty for an hour from now. */
             until?: string;
-            /** @description The group's name. */
+            /** @description Name or id. */
             vmGroup?: string;
         };
         /** @description Cordons, drains, uncordons or restores a host. */
@@ -4488,6 +4513,8 @@ export interface components {
             etag?: string;
             mutation?: components["schemas"]["Mutation"];
             project?: string;
+            /** @description The only fields that change, such as `vm`. */
+            updateMask?: string;
             /** @description Name or id of the VM that it leads to from now on; empty for none. */
             vm?: string;
         };
@@ -4503,6 +4530,8 @@ export interface components {
             project?: string;
             /** @description The complete new spec. */
             spec?: components["schemas"]["FirewallSpec"];
+            /** @description The only fields that change, such as `spec.ports`. */
+            updateMask?: string;
         };
         /** @description Absent fields keep their values. */
         UpdateHostRequest: {
@@ -4511,6 +4540,8 @@ export interface components {
             /** @description Name or id. */
             host?: string;
             mutation?: components["schemas"]["Mutation"];
+            /** @description The only fields that change, such as `description`. */
+            updateMask?: string;
         };
         /** @description Absent fields keep their values. */
         UpdateIssuerRequest: {
@@ -4526,6 +4557,8 @@ export interface components {
             issuer?: string;
             mutation?: components["schemas"]["Mutation"];
             scopes?: string;
+            /** @description The only fields that change, such as `scopes`. */
+            updateMask?: string;
         };
         UpdateNetworkRequest: {
             /**
@@ -4539,6 +4572,8 @@ export interface components {
             project?: string;
             /** @description All its routed prefixes; empty for none. */
             routed?: string[];
+            /** @description The only fields that change, such as `routed`. */
+            updateMask?: string;
         };
         /** @description Absent fields keep their values. */
         UpdateProjectRequest: {
@@ -4562,6 +4597,8 @@ export interface components {
             project?: string;
             /** @description The complete new quota. */
             quota?: components["schemas"]["Quota"];
+            /** @description The only fields that change, such as `quota.vms,description`. */
+            updateMask?: string;
         };
         UpdateProviderRequest: {
             /** @description Absent to keep its budget. */
@@ -4594,6 +4631,8 @@ export interface components {
              * @description The password of the user in the option `proxy`. Empty keeps the old one, unless that option changes.
              */
             proxyPassword?: string;
+            /** @description The only fields that change, such as `vcpus_max`. */
+            updateMask?: string;
             /** Format: uint32 */
             vcpusMax?: number;
         };
@@ -4624,6 +4663,8 @@ export interface components {
             };
             /** @description The store's name. */
             store?: string;
+            /** @description The only fields that change, such as `max_uploads`. */
+            updateMask?: string;
             /** @description A new address of the same repository; empty to keep it. */
             url?: string;
         };
@@ -4639,7 +4680,9 @@ export interface components {
             project?: string;
             /** @description The complete new spec. */
             spec?: components["schemas"]["VmGroupSpec"];
-            /** @description The group's name. */
+            /** @description The only fields that change, such as `spec.max,spec.template.memory_mib`. */
+            updateMask?: string;
+            /** @description Name or id. */
             vmGroup?: string;
         };
         UpdateVmRequest: {
@@ -4654,6 +4697,8 @@ export interface components {
             project?: string;
             /** @description The complete new spec. */
             spec?: components["schemas"]["VmSpec"];
+            /** @description The only fields that change, such as `spec.memory_mib,spec.labels.tier`. */
+            updateMask?: string;
             /** @description Name or id. */
             vm?: string;
         };
@@ -4672,6 +4717,8 @@ export interface components {
              * @description The new size, MiB; absent to keep it. A running guest sees it at once.
              */
             sizeMib?: number;
+            /** @description The only fields that change, such as `size_mib`. */
+            updateMask?: string;
             /** @description Name or id. */
             volume?: string;
         };
@@ -5275,6 +5322,8 @@ export interface components {
             state?: "available" | "restoring" | "attaching" | "attached" | "detaching" | "moving" | "deleting";
             /** @description The name of the VM that has it. */
             vm?: string;
+            /** @description The id of the VM that has it. */
+            vmId?: string;
         };
         WaitOperationRequest: {
             operation?: string;
@@ -5570,6 +5619,7 @@ export type ListVmsResponse = components['schemas']['ListVmsResponse'];
 export type ListVolumesResponse = components['schemas']['ListVolumesResponse'];
 export type Location = components['schemas']['Location'];
 export type Lock = components['schemas']['Lock'];
+export type Loss = components['schemas']['Loss'];
 export type MapImageRequest = components['schemas']['MapImageRequest'];
 export type MappedImage = components['schemas']['MappedImage'];
 export type MeasuredPoint = components['schemas']['MeasuredPoint'];

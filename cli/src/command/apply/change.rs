@@ -7,7 +7,10 @@ use client::v1::{
     vm_groups_client::VmGroupsClient, vms_client::VmsClient,
 };
 
-use crate::{Session, call, command::compute::vm::schedule::with_zone};
+use crate::{
+    Session, call,
+    command::compute::vm::schedule::{long_periods, with_zone},
+};
 
 /// A request that still lacks its mutation.
 #[derive(Clone, Debug)]
@@ -34,26 +37,46 @@ impl Change {
         dismiss_rollback: bool,
     ) -> Change {
         Change::UpdateVmGroup(Box::new(v1::UpdateVmGroupRequest {
-            mutation: None,
             project: old.project.clone(),
             vm_group: old.name.clone(),
             spec: Some(spec),
             etag: old.etag,
             dismiss_rollback,
+            ..Default::default()
         }))
     }
 
     /// Sends the request, and reports its result.
     pub(crate) async fn make(self, session: &Session) -> Result<()> {
+        self.warn_of_long_periods();
+        if session.confirm.is_interactive() {
+            let checked = self.clone().check(session).await?;
+            session.confirm_losses(&checked.losses, checked.more_losses).await?;
+        }
         let (what, mutation) = (self.success_text(), session.mutation(false).await?);
         let outcome = self.send(session, mutation).await?;
         session.finish(&what, Some(outcome)).await
     }
 
     /// Fails if the cluster would refuse the request.
-    pub(super) async fn check(self, session: &Session) -> Result<()> {
-        self.send(session, session.mutation(true).await?).await?;
-        Ok(())
+    pub(super) async fn check(self, session: &Session) -> Result<v1::Outcome> {
+        self.send(session, session.mutation(true).await?).await
+    }
+
+    fn warn_of_long_periods(&self) {
+        let of_group = |spec: Option<&v1::VmGroupSpec>| spec.map(|it| it.schedule.join(";"));
+        let times = if let Change::ScheduleVm(it) = self {
+            it.schedule.as_ref().map(|schedule| schedule.times.clone())
+        } else if let Change::CreateVmGroup(it) = self {
+            of_group(it.spec.as_ref())
+        } else if let Change::UpdateVmGroup(it) = self {
+            of_group(it.spec.as_ref())
+        } else {
+            None
+        };
+        for warning in times.iter().flat_map(|times| long_periods(times)) {
+            eprintln!("warning: {warning}");
+        }
     }
 
     async fn send(self, session: &Session, mutation: Option<v1::Mutation>) -> Result<v1::Outcome> {

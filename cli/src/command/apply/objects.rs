@@ -181,6 +181,7 @@ impl Planner<'_> {
             Spec::Firewall(spec) => {
                 let old = if_exists(firewall::get(session, &project, &name).await)?;
                 compare(old.as_ref().map(Object::from), object, row)?;
+                spec.check_empty_ports(&name, old.as_ref())?;
                 let (mutation, spec) = (None, Some(spec.into()));
                 match old.map(|old| old.etag) {
                     None => Change::CreateFirewall(v1::CreateFirewallRequest {
@@ -195,6 +196,7 @@ impl Planner<'_> {
                         firewall: name,
                         spec,
                         etag,
+                        ..Default::default()
                     }),
                 }
             }
@@ -215,15 +217,17 @@ impl Planner<'_> {
         if row.action == "unchanged" {
             return Ok(Vec::new());
         }
-        let mut checked = change.clone();
+        let (mut checked, mut is_exact) = (change.clone(), true);
         if let Change::CreateAddress(v1::CreateAddressRequest { project, vm, .. })
         | Change::UpdateAddress(v1::UpdateAddressRequest { project, vm, .. }) = &mut checked
             && self.vms.contains(&(project.clone(), vm.clone()))
         {
             // The VM, or its NIC, may not exist yet.
             vm.clear();
+            is_exact = false;
         }
-        checked.check(session).await?;
+        let losses = checked.check(session).await?.losses;
+        row.losses = if is_exact { losses } else { Vec::new() };
         Ok(vec![change])
     }
 
@@ -257,6 +261,7 @@ impl Planner<'_> {
                     network: name,
                     routed,
                     etag: old.etag,
+                    ..Default::default()
                 }))
             }
             Some(_) => None,
@@ -316,6 +321,7 @@ fn address_change(key: Key, spec: &AddressSpec, old: Option<v1::Address>) -> Res
             address: name,
             vm,
             etag,
+            ..Default::default()
         }),
         (None, Some(pool)) => Change::CreateAddress(v1::CreateAddressRequest {
             mutation,

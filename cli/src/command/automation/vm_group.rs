@@ -13,7 +13,7 @@ use domain::Feature;
 use indicatif::ProgressBar;
 
 use crate::{
-    Session, call,
+    Session, call, change,
     command::{
         apply::Change,
         compute::{self, vm::create::new_spec},
@@ -207,10 +207,10 @@ async fn scale(session: &Session, target: Target, vms: Count, until: String) -> 
         Some(vms) => format!("VM group {name} set to {vms} until {}", time_text(&until)),
         None => format!("VM group {name} follows its target and schedule again"),
     };
-    let (mutation, project) = (session.mutation(false).await?, project.resolve(session));
+    let (mutation, project) = (None, project.resolve(session));
     let request =
         v1::ScaleVmGroupRequest { mutation, project, vm_group: name, count: vms.0, until };
-    let outcome = call!(session, VmGroupsClient, scale_vm_group, request).await?;
+    let outcome = change!(session, VmGroupsClient, scale_vm_group, request).await?;
     session.finish(&what, Some(outcome)).await
 }
 

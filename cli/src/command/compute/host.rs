@@ -319,8 +319,12 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             session.ensure_protocol("--description", Feature::Descriptions.protocol()).await?;
             let what = format!("host {name} updated");
             let mutation = session.client.new_mutation().await?;
-            let request =
-                v1::UpdateHostRequest { mutation, host: name, description: Some(description) };
+            let request = v1::UpdateHostRequest {
+                mutation,
+                host: name,
+                description: Some(description),
+                ..Default::default()
+            };
             let outcome = call!(session, HostsClient, update_host, request).await?;
             session.finish(&what, Some(outcome)).await
         }

@@ -7,7 +7,7 @@ use client::v1::{self, migration_policies_client::MigrationPoliciesClient};
 use crate::{
     Session, all_pages, call,
     output::{Column, at, column, labels, number, wide},
-    spec::read_labels,
+    spec::read_selector,
     unit::parse_bandwidth,
     when,
 };
@@ -168,7 +168,7 @@ impl Policy {
             when_silent: self.when_silent,
             ..Default::default()
         };
-        read_labels(&self.labels, &mut policy.labels)?;
+        read_selector(&self.labels, &mut policy.labels)?;
         let (migration_policy, policy) = (self.name, Some(policy));
         Ok(v1::SetMigrationPolicyRequest { mutation, migration_policy, policy })
     }

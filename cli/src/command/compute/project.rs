@@ -208,6 +208,7 @@ impl UpdateFlags {
             budget: self.budget,
             advice: self.advice.apply_to(old.advice.unwrap_or_default()),
             cost_label: self.cost_label.map(|key| if key == "none" { String::new() } else { key }),
+            ..Default::default()
         }
     }
 }
@@ -324,9 +325,9 @@ async fn update(session: &Session, name: String, change: UpdateFlags, done: &str
     if let Some(text) = advice {
         session.hint(&text);
     }
-    // This only adds a warning, so errors are ignored.
+    // This only adds remarks, so errors are ignored.
     if sets_budget && let Ok(project) = get(session, name).await {
-        budget::warn_if_exceeded(project.budget);
+        budget::report(session, project.budget);
     }
     Ok(())
 }

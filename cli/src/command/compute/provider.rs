@@ -277,9 +277,9 @@ async fn update(session: &Session, change: UpdateFlags) -> Result<()> {
     let request = v1::UpdateProviderRequest { mutation, ..change.request()? };
     let outcome = call!(session, ProvidersClient, update_provider, request).await?;
     session.finish(&format!("provider {name} updated"), Some(outcome)).await?;
-    // This only adds a warning, so errors are ignored.
+    // This only adds remarks, so errors are ignored.
     if sets_budget && let Ok(provider) = get(session, name).await {
-        budget::warn_if_exceeded(provider.budget);
+        budget::report(session, provider.budget);
     }
     Ok(())
 }

@@ -37,7 +37,7 @@ use domain::Feature;
 
 use super::{snapshot, volume};
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     exit::{Exit, exit_code},
     manifest, metrics,
     output::{self, Column, Format, at, bytes, column, number, plain, showing_used, wide},
@@ -214,9 +214,8 @@ fn show_manifest(session: &Session, vms: &[v1::Vm]) -> Option<Result<()>> {
 async fn rename(session: &Session, project: String, name: String, new_name: String) -> Result<()> {
     session.ensure_protocol("vm rename", Feature::Renames.protocol()).await?;
     let what = format!("VM {name} renamed");
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::RenameVmRequest { mutation, project, name, new_name: new_name.clone() };
-    let outcome = call!(session, VmsClient, rename_vm, request).await?;
+    let request = v1::RenameVmRequest { mutation: None, project, name, new_name: new_name.clone() };
+    let outcome = change!(session, VmsClient, rename_vm, request).await?;
     session.finish(&what, Some(outcome)).await?;
     session.add_to_result("name", new_name);
     session.hint("the guest keeps its host name");
@@ -351,20 +350,24 @@ pub(crate) async fn replace_spec(
     let mut retries_left = 5;
     loop {
         let request = v1::UpdateVmRequest {
-            mutation: session.client.new_mutation().await?,
             project: vm.project.clone(),
             vm: vm.id.clone(),
             spec: Some(spec.clone()),
             etag: vm.etag,
             exact: true,
+            ..Default::default()
         };
-        let refusal = match call!(session, VmsClient, update_vm, request).await {
-            Err(error) if is_etag_mismatch(&error) && retries_left > 0 => error,
-            outcome => return Ok(outcome?),
+        let refusal = match change!(session, VmsClient, update_vm, request).await {
+            Err(error)
+                if error.downcast_ref().is_some_and(is_etag_mismatch) && retries_left > 0 =>
+            {
+                error
+            }
+            outcome => return outcome,
         };
         let current = get(session, &vm.project, &vm.id).await?;
         if current.spec != vm.spec {
-            return Err(refusal.into());
+            return Err(refusal);
         }
         (vm, retries_left) = (current, retries_left - 1);
     }

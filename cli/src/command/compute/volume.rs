@@ -169,6 +169,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 size_mib: Some(size),
                 delete_with_vm: None,
                 etag: 0,
+                ..Default::default()
             };
             let outcome = call!(session, VolumesClient, update_volume, request).await?;
             session.finish(&format!("volume {name} resized"), Some(outcome)).await

@@ -124,6 +124,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 groups_claim,
                 scopes,
                 etag: 0,
+                ..Default::default()
             };
             let outcome = call!(session, IssuersClient, update_issuer, request).await?;
             session.finish(&what, Some(outcome)).await

@@ -12,7 +12,7 @@ use crate::{
     Session, all_pages, call,
     command::compute::vm::Project,
     output::{Column, Format, at, column, labels, number, wide},
-    spec::read_labels,
+    spec::read_selector,
     when,
 };
 
@@ -318,7 +318,7 @@ impl Rule {
             summary: self.summary,
             ..Default::default()
         };
-        read_labels(&self.labels, &mut rule.labels)?;
+        read_selector(&self.labels, &mut rule.labels)?;
         Ok(v1::SetAlertRuleRequest { mutation, alert_rule: self.name, rule: Some(rule) })
     }
 }

@@ -329,7 +329,8 @@ async fn update(session: &Session, options: Update) -> Result<()> {
         routed.retain(|kept| *kept != prefix);
     }
     routed.extend(texts(added));
-    let request = v1::UpdateNetworkRequest { mutation: None, project, network: name, routed, etag };
+    let request =
+        v1::UpdateNetworkRequest { project, network: name, routed, etag, ..Default::default() };
     Change::UpdateNetwork(request).make(session).await
 }
 

@@ -1,20 +1,19 @@
 //! Policies for backups and scheduled snapshots.
 
+mod options;
+
 use anyhow::Result;
-use clap::{Args, Subcommand, builder::NonEmptyStringValueParser};
+use clap::{Subcommand, builder::Resettable};
 use client::v1::{self, backup_policies_client::BackupPoliciesClient};
 use domain::backup_policy::Retention;
 use serde_json::Value;
 use tonic::Code;
 
+use self::options::Policy;
 use crate::{
-    Session, all_pages, call,
-    confirm::Confirm,
-    output::{Column, at, column, labels, list, number, wide, yes_no},
-    protocol,
-    spec::read_labels,
-    unit::parse_bandwidth,
-    when,
+    Session, all_pages, call, change,
+    output::{Column, at, column, labels, list, number, plain, wide, yes_no},
+    protocol, when,
 };
 
 /// Subcommands for backup policies.
@@ -30,6 +29,9 @@ pub enum Verb {
   novacron backup-policy set hourly -p shop --snapshots --every 1h --keep-last 12
   novacron backup-policy set mirror -l tier=gold --replica --every 1m --max-age 5m")]
     Set(Box<Policy>),
+    /// Change some options of a policy, and keep the others. `--label KEY-` removes a label.
+    #[command(mut_arg("store", |store| store.required_unless_present(Resettable::Reset)))]
+    Update(Box<Policy>),
     /// Show one policy.
     #[command(visible_alias = "show")]
     Get {
@@ -48,102 +50,6 @@ pub enum Verb {
         /// The name of the policy.
         name: String,
     },
-}
-
-/// A policy's selector, schedule and retention.
-#[derive(Args, Clone, Debug)]
-pub struct Policy {
-    /// The name of the policy.
-    name: String,
-    /// Apply the policy to the VMs of this project. Default: all projects.
-    #[arg(short, long, value_name = "NAME")]
-    project: Option<String>,
-    /// Apply the policy to VMs with this label; repeat for VMs that have all of them.
-    #[arg(short, long = "label", value_name = "KEY=VALUE")]
-    labels: Vec<String>,
-    /// The store for the backups.
-    #[arg(long, value_name = "STORE", required_unless_present_any = ["snapshots", "replica"], value_parser = NonEmptyStringValueParser::new())]
-    store: Option<String>,
-    /// Take snapshots instead of backups. They are lost with the VM's disks.
-    #[arg(long, conflicts_with_all = ["store", "copy_to", "skip_disks", "bandwidth", "test_every"])]
-    snapshots: bool,
-    /// Keep a replica on another host instead. With `--failover restart` a VM restarts from it when its host is lost,
-    /// unless it is older than --max-age. The default interval is then 1m.
-    #[arg(long, conflicts_with_all = ["store", "snapshots"])]
-    replica: bool,
-    /// The interval, such as 1h or 7d.
-    #[arg(long, value_name = "TIME", default_value = "1d", default_value_if("replica", "true", "1m"), value_parser = when::seconds, help_heading = "Schedule")]
-    every: u32,
-    /// The time of day in which backups may begin, such as 22:00-06:00. Default: any time.
-    #[arg(long, value_name = "FROM-UNTIL", help_heading = "Schedule")]
-    hours: Option<String>,
-    /// The time zone of --hours and of the days that are kept, such as Europe/Berlin. Default: UTC.
-    #[arg(long, value_name = "ZONE", help_heading = "Schedule")]
-    time_zone: Option<String>,
-    #[command(flatten)]
-    keep: Keep,
-    /// A second store, which gets a copy of each backup.
-    #[arg(long, value_name = "STORE")]
-    copy_to: Option<String>,
-    /// Leave out this disk: `root`, `disk-0`, or the name of a volume; repeat for more.
-    #[arg(long = "skip-disk", value_name = "NAME")]
-    skip_disks: Vec<String>,
-    /// The bandwidth limit of each backup per second: MiB, or with a unit as in 1G. Default: none.
-    #[arg(long, value_name = "MIB", value_parser = parse_bandwidth)]
-    bandwidth: Option<u32>,
-    /// Fail if the guest agent cannot freeze the file systems.
-    #[arg(long)]
-    must_freeze: bool,
-    /// Raise an alert when a VM's newest backup is older. Default: twice the interval, plus the time outside --hours.
-    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Schedule")]
-    max_age: Option<u32>,
-    /// Boot each VM's newest backup as a test at this interval, such as 7d. Default: never.
-    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Boot tests")]
-    test_every: Option<u32>,
-    /// The text on the serial console that proves a boot, for guests without an agent. Default: `login:`.
-    #[arg(long, value_name = "TEXT", help_heading = "Boot tests")]
-    test_console_text: Option<String>,
-    /// The time from its start in which the guest of a test must respond. Default: 10m.
-    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Boot tests")]
-    test_timeout: Option<u32>,
-    /// Only check that the cluster would accept the policy.
-    #[arg(long)]
-    dry_run: bool,
-    #[command(flatten)]
-    confirm: Confirm,
-}
-
-/// The backups to keep, as restic counts them.
-#[derive(Args, Clone, Copy, Debug)]
-struct Keep {
-    /// Keep the newest N.
-    #[arg(long = "keep-last", value_name = "N", help_heading = "Retention")]
-    last: Option<u32>,
-    /// Keep the newest of each of the last N hours that have one.
-    #[arg(long = "keep-hourly", value_name = "N", help_heading = "Retention")]
-    hourly: Option<u32>,
-    /// Keep the newest of each of the last N days that have one.
-    #[arg(long = "keep-daily", value_name = "N", help_heading = "Retention")]
-    daily: Option<u32>,
-    /// Keep the newest of each of the last N weeks that have one.
-    #[arg(long = "keep-weekly", value_name = "N", help_heading = "Retention")]
-    weekly: Option<u32>,
-    /// Keep the newest of each of the last N months that have one.
-    #[arg(long = "keep-monthly", value_name = "N", help_heading = "Retention")]
-    monthly: Option<u32>,
-    /// Keep the newest of each of the last N years that have one.
-    #[arg(long = "keep-yearly", value_name = "N", help_heading = "Retention")]
-    yearly: Option<u32>,
-}
-
-impl Keep {
-    /// Returns `None` if no option is given, for the default.
-    fn retention(self) -> Option<v1::Retention> {
-        let given = [self.last, self.hourly, self.daily, self.weekly, self.monthly, self.yearly];
-        let [last, hours, days, weeks, months, years] = given.map(Option::unwrap_or_default);
-        let retention = v1::Retention { last, hours, days, weeks, months, years };
-        given.iter().any(Option::is_some).then_some(retention)
-    }
 }
 
 /// The counts of a retention: each one's field in the API, and its option without `--keep-`.
@@ -194,7 +100,8 @@ fn duration(row: &Value, field: &str) -> String {
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     session.ensure_protocol("`backup-policy`", protocol::BACKUPS).await?;
     match verb {
-        Verb::Set(policy) => set(session, *policy).await,
+        Verb::Set(options) => write(session, *options, false).await,
+        Verb::Update(options) => write(session, *options, true).await,
         Verb::Get { name } => session.output.row(&get(session, name).await?, COLUMNS),
         Verb::List => {
             let request = v1::ListBackupPoliciesRequest::default();
@@ -209,10 +116,9 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Delete { name } => {
             let what = format!("backup policy {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteBackupPolicyRequest { mutation, backup_policy: name };
+            let request = v1::DeleteBackupPolicyRequest { mutation: None, backup_policy: name };
             let outcome =
-                call!(session, BackupPoliciesClient, delete_backup_policy, request).await?;
+                change!(session, BackupPoliciesClient, delete_backup_policy, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }
@@ -223,36 +129,55 @@ async fn get(session: &Session, name: String) -> Result<v1::BackupPolicy, client
     call!(session, BackupPoliciesClient, get_backup_policy, request).await
 }
 
-async fn set(session: &Session, options: Policy) -> Result<()> {
-    let (name, dry_run, confirm) = (options.name.clone(), options.dry_run, options.confirm);
-    let policy = options.into_policy()?;
-    let warning = match get(session, name.clone()).await {
-        Ok(old) => loss_warning(&old, &policy),
-        Err(error) if error.code() == Some(Code::NotFound) => None,
-        Err(error) => return Err(error.into()),
+async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()> {
+    let (name, dry_run) = (options.name.clone(), options.dry_run);
+    let old = match get(session, name.clone()).await {
+        Err(error) if error.code() == Some(Code::NotFound) && !is_update => None,
+        old => Some(old?),
     };
-    match warning {
-        Some(warning) if dry_run => eprintln!("warning: {warning}"),
-        Some(warning) => confirm.warn(&warning).await?,
-        None => {}
-    }
-    let request = v1::SetBackupPolicyRequest {
-        mutation: session.mutation(dry_run).await?,
-        backup_policy: name.clone(),
-        policy: Some(policy),
+    let policy = match old.clone().filter(|_| is_update) {
+        Some(old) => options.into_update(old)?,
+        None => options.into_policy()?,
     };
-    let outcome = call!(session, BackupPoliciesClient, set_backup_policy, request).await?;
-    if dry_run {
-        return session.report(&format!("backup policy {name} would be accepted"), outcome);
+    let warning = old.as_ref().and_then(|old| loss_warning(old, &policy));
+    warning.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    let send = async |dry_run| {
+        let (mutation, policy) = (session.mutation(dry_run).await?, Some(policy.clone()));
+        let request = v1::SetBackupPolicyRequest { mutation, backup_policy: name.clone(), policy };
+        anyhow::Ok(call!(session, BackupPoliciesClient, set_backup_policy, request).await?)
+    };
+    if dry_run || session.confirm.is_interactive() {
+        let outcome = send(true).await?;
+        let has_losses = session.warn_of_losses(&outcome.losses, outcome.more_losses);
+        if dry_run {
+            return session.report(&format!("backup policy {name} would be accepted"), outcome);
+        } else if has_losses || warning.is_some() {
+            session.confirm.ask_to_continue().await?;
+        }
     }
-    session.finish(&format!("backup policy {name} set"), Some(outcome)).await?;
+    let done = if is_update { "updated" } else { "set" };
+    session.finish(&format!("backup policy {name} {done}"), Some(send(false).await?)).await?;
+    let new = get(session, name.clone()).await?;
+    if let Some(old) = &old {
+        changed_fields(old, &new)?.iter().for_each(|line| session.hint(line));
+    }
     // A mistyped label would otherwise go unnoticed until a backup is needed.
-    session.hint(&match get(session, name).await?.vms {
+    session.hint(&match new.vms {
         0 => "it applies to no VM yet".to_owned(),
         1 => "it applies to 1 VM".to_owned(),
         vms => format!("it applies to {vms} VMs"),
     });
     Ok(())
+}
+
+/// Describes each column that differs, as in `hours: 22:00-06:00 → -`.
+fn changed_fields(old: &v1::BackupPolicy, new: &v1::BackupPolicy) -> Result<Vec<String>> {
+    let rows = [serde_json::to_value(old)?, serde_json::to_value(new)?];
+    let changed = COLUMNS.iter().filter_map(|column| {
+        let [old, new] = rows.each_ref().map(|row| plain(&(column.cell)(row)));
+        (old != new).then(|| format!("{}: {old} → {new}", column.header.to_lowercase()))
+    });
+    Ok(changed.collect())
 }
 
 /// Returns a policy's counts in the order of [`PERIODS`].
@@ -286,31 +211,6 @@ fn loss_warning(old: &v1::BackupPolicy, new: &v1::BackupPolicy) -> Option<String
             lower.join(", ")
         )
     })
-}
-
-impl Policy {
-    fn into_policy(self) -> Result<v1::BackupPolicy> {
-        let mut policy = v1::BackupPolicy {
-            project: self.project.unwrap_or_default(),
-            store: self.store.filter(|_| !self.snapshots).unwrap_or_default(),
-            copy_to: self.copy_to.unwrap_or_default(),
-            replica: self.replica,
-            every_seconds: self.every,
-            hours: self.hours.unwrap_or_default(),
-            time_zone: self.time_zone.unwrap_or_default(),
-            keep: self.keep.retention(),
-            skip_disks: self.skip_disks,
-            bandwidth_mib_per_second: self.bandwidth.unwrap_or_default(),
-            must_freeze: self.must_freeze,
-            max_age_seconds: self.max_age.unwrap_or_default(),
-            test_every_seconds: self.test_every.unwrap_or_default(),
-            test_console_text: self.test_console_text.unwrap_or_default(),
-            test_timeout_seconds: self.test_timeout.unwrap_or_default(),
-            ..Default::default()
-        };
-        read_labels(&self.labels, &mut policy.labels)?;
-        Ok(policy)
-    }
 }
 
 #[cfg(test)]

@@ -3,13 +3,13 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use domain::Revision;
-use proto::{v1, v1::events_server::Events};
+use proto::{convert::event::read_kinds, v1, v1::events_server::Events};
 use raft_store::Consistency;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use crate::{
-    api::{Api, Reply, auth, caller_store::CallerViews, permits::Permit},
+    api::{Api, Reply, auth, caller_store::CallerViews, errors, permits::Permit},
     metrics,
 };
 
@@ -31,7 +31,8 @@ impl Events for Api {
         &self,
         request: Request<v1::WatchRequest>,
     ) -> Reply<proto::Messages<v1::WatchResponse>> {
-        let message = request.into_inner();
+        let mut message = request.into_inner();
+        message.kinds = read_kinds(&message.kinds).map_err(errors::rejected)?;
         let permit = self.watch_permits.acquire(&auth::caller()?)?;
         let view = match message.since_revision {
             0 => self.store.read(Consistency::Linearizable).await?,

@@ -12,7 +12,7 @@ use domain::{
     provider::Provider,
     rejected::{Reason, Rejected},
     remote::{CLUSTER_KIND, Destination, Offer, Order, PeerVm, Standing, Term},
-    standby::{Plan, Standby},
+    standby::{Notification, Plan, Standby},
     vm::Vm,
 };
 use drivers::LaunchSpec;
@@ -112,7 +112,14 @@ impl CallerView {
     }
 
     pub(in crate::api) fn show_standby(&self, row: &Standby) -> v1::Standby {
-        let mut shown = convert::standby::standby(self.state(), row);
+        let mut row = row.clone();
+        // The program is an admin's, and its output can contain a token.
+        for run in row.runs.iter_mut().filter(|_| self.caller_project().is_some()) {
+            if let Notification::Failed(reason) = &mut Arc::make_mut(run).notification {
+                "an admin of the cluster can see why".clone_into(reason);
+            }
+        }
+        let mut shown = convert::standby::standby(self.state(), &row);
         for run in &mut shown.runs {
             let messages = run.vms.iter_mut().map(|vm| &mut vm.message);
             messages.chain(&mut run.findings).for_each(|text| self.redact_message(text));

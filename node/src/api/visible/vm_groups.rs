@@ -2,6 +2,7 @@
 
 use actors::GroupLoads;
 use domain::{
+    id::VmGroupId,
     name::Name,
     rejected::Rejected,
     vm::VmSpec,
@@ -11,13 +12,19 @@ use planner::vm_group::measured_members;
 use proto::{convert, v1};
 
 use super::CallerView;
-use crate::{api::errors::Refused, clock::wall_ms};
+use crate::{
+    api::{errors::Refused, find_by_id_or_name},
+    clock::wall_ms,
+};
 
 impl CallerView {
     pub(in crate::api) fn vm_group(&self, project: &str, text: &str) -> Result<&VmGroup, Refused> {
         let project = self.project(project)?;
-        let found =
-            Name::new(text).ok().and_then(|name| self.state().vm_group_named(&project, &name));
+        let found = find_by_id_or_name(
+            text,
+            |id: VmGroupId| self.state().vm_groups.get(&id).filter(|row| row.project == project),
+            |name| self.state().vm_group_named(&project, &name),
+        );
         found.map(|row| &**row).ok_or_else(|| self.not_found_in(&project, "VM group", text))
     }
 

@@ -2,6 +2,7 @@
 //! the project `shop` of the other.
 
 mod clouds;
+mod dns_program;
 mod rights;
 mod standby;
 

@@ -22,6 +22,7 @@ pub fn address(state: &State, row: &Address) -> v1::Address {
         pool: row.pool.to_string(),
         ip: row.ip.to_string(),
         vm: text_or_empty(row.vm.and_then(|id| state.vms.get(&id)).map(|vm| &vm.name)),
+        vm_id: text_or_empty(row.vm),
         etag: row.revision.as_u64(),
     }
 }

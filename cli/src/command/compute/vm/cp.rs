@@ -18,7 +18,7 @@ use drivers::guest_access::{CHUNK_BYTES, UploadStep, WriteFile, write_command};
 
 use super::{
     Project,
-    guest::{Guest, Route, call_once},
+    guest::{Guest, Route, call_once, take_login},
 };
 use crate::{Session, exit::Exit};
 
@@ -46,7 +46,7 @@ fn split_remote(text: &str) -> Option<(&str, &str)> {
     text.split_once(':').filter(|(vm, _)| !vm.is_empty() && !vm.contains('/'))
 }
 
-pub(crate) async fn run(session: &Session, cp: Cp) -> Result<()> {
+pub(crate) async fn run(session: &Session, mut cp: Cp) -> Result<()> {
     let usage = |message: &str| Err(Exit::Usage(message.to_owned()).into());
     let (vm, remote, is_upload) = match (split_remote(&cp.source), split_remote(&cp.target)) {
         (None, Some((vm, path))) => (vm, path, true),
@@ -56,8 +56,18 @@ pub(crate) async fn run(session: &Session, cp: Cp) -> Result<()> {
         }
     };
     if !remote.starts_with('/') {
-        return usage(&format!("the path in the VM must be absolute, as in {vm}:/tmp/{remote}"));
+        let example = match remote.strip_prefix('~') {
+            Some(rest) => format!("/home/USER/{}", rest.trim_start_matches('/')),
+            None => format!("/tmp/{remote}"),
+        };
+        return usage(&format!("the path in the VM must be absolute, as in {vm}:{example}"));
     }
+    if cp.source == "-" || cp.target == "-" {
+        return usage(
+            "`-` is not a file; use `vm exec` for standard input and output, or write ./-",
+        );
+    }
+    let vm = take_login(vm, &mut cp.route.login);
     let guest = Guest::find(session, &cp.project, vm, &cp.route).await?;
     match is_upload {
         true => upload(guest, cp.route.is_ssh(), Path::new(&cp.source), remote).await,

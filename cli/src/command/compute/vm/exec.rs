@@ -34,8 +34,9 @@ pub struct Exec {
     command: Vec<String>,
 }
 
-pub(crate) async fn run(session: &Session, exec: Exec) -> Result<()> {
-    let mut guest = Guest::find(session, &exec.project, &exec.name, &exec.route).await?;
+pub(crate) async fn run(session: &Session, mut exec: Exec) -> Result<()> {
+    let name = super::guest::take_login(&exec.name, &mut exec.route.login);
+    let mut guest = Guest::find(session, &exec.project, name, &exec.route).await?;
     if exec.route.is_ssh() {
         let stdin = if exec.stdin { Stdio::inherit() } else { Stdio::null() };
         return over_ssh(&guest, &exec.command, stdin, &[]).await;

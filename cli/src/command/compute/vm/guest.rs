@@ -25,7 +25,14 @@ pub struct Route {
     ssh: bool,
     /// Use SSH, and log in as this user. The agent acts as root.
     #[arg(short, long, value_name = "USER")]
-    login: Option<String>,
+    pub(super) login: Option<String>,
+}
+
+/// Takes the user out of `USER@VM`, unless `--login` names one. Returns the VM.
+pub(super) fn take_login<'a>(target: &'a str, login: &mut Option<String>) -> &'a str {
+    let Some((user, vm)) = target.rsplit_once('@') else { return target };
+    login.get_or_insert_with(|| user.to_owned());
+    vm
 }
 
 impl Route {

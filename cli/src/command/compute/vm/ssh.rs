@@ -27,7 +27,7 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The options of `vm ssh`.
 #[derive(Clone, Debug, Args)]
 pub struct Ssh {
-    /// The name or id of the VM.
+    /// The name or id of the VM, or USER@VM.
     name: String,
     #[command(flatten)]
     project: Project,
@@ -46,8 +46,9 @@ pub struct Ssh {
 }
 
 /// Replaces this process with ssh, unless it is ssh's proxy.
-pub(crate) async fn run(session: &Session, ssh: Ssh) -> Result<()> {
-    let vm = vm::get(session, &ssh.project.resolve(session), &ssh.name).await?;
+pub(crate) async fn run(session: &Session, mut ssh: Ssh) -> Result<()> {
+    let name = super::guest::take_login(&ssh.name, &mut ssh.login);
+    let vm = vm::get(session, &ssh.project.resolve(session), name).await?;
     if ssh.stdio {
         let proxied = proxy(session, &vm).await;
         if let Err(error) = &proxied {

@@ -99,11 +99,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Update { target: Target { name, project }, vm, .. } => {
             let project = project.resolve(session);
             let request = v1::UpdateAddressRequest {
-                mutation: None,
                 project: project.clone(),
                 address: name.clone(),
                 vm: vm.unwrap_or_default(),
-                etag: 0,
+                ..Default::default()
             };
             Change::UpdateAddress(request).make(session).await?;
             report(session, &project, &name).await

@@ -187,11 +187,11 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let mut spec = spec.unwrap_or_default();
             rule.apply_to(&mut spec).map_err(Exit::Usage)?;
             let request = v1::UpdateFirewallRequest {
-                mutation: None,
                 project: project.clone(),
                 firewall: name.clone(),
                 spec: Some(spec),
                 etag,
+                ..Default::default()
             };
             Change::UpdateFirewall(request).make(session).await?;
             session.hint(&describe(&get(session, &project, &name).await?));

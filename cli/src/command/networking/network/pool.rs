@@ -85,6 +85,13 @@ pub(super) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 return Err(Exit::Usage(text).into());
             }
             let v1::AddressPool { first, last, mut quotas, .. } = old.unwrap_or_default();
+            if range.is_some_and(|(first, last)| first.octets()[3] == 0 || last.octets()[3] == 255)
+            {
+                eprintln!(
+                    "warning: VMs get every address of the range; leave out the network's own address, its broadcast \
+                     address and its gateway"
+                );
+            }
             let (first, last) =
                 range.map_or((first, last), |(first, last)| (first.to_string(), last.to_string()));
             for (project, count) in changes {

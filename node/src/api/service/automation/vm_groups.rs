@@ -58,21 +58,31 @@ impl VmGroups for Api {
     }
 
     async fn update_vm_group(&self, request: Request<v1::UpdateVmGroupRequest>) -> Reply {
-        self.change(request, |message, view, _| {
+        let unchanged = |message: &v1::UpdateVmGroupRequest, view: &CallerView| {
             let row = view.vm_group(&message.project, &message.vm_group)?;
-            let (template, rules) = view.read_group_spec(message.spec.as_ref())?;
-            // The current template would dismiss a rollback.
-            let keeps_rollback = row.rolled_back.is_some()
-                && !message.dismiss_rollback
-                && template == *row.template.spec;
-            Ok(Command::VmGroup(VmGroupCommand::Update {
-                group: row.id,
-                template: (!keeps_rollback).then(|| template.into()),
-                rules: Some(rules.into()),
-                // The template was compared with that of this row, which may be outdated.
-                etag: etag(message.etag).or(keeps_rollback.then_some(row.etag)),
-            }))
-        })
+            let spec = Some(convert::vm_group::spec(&row.template.spec, &row.rules));
+            Ok(v1::UpdateVmGroupRequest { spec, etag: row.etag.as_u64(), ..Default::default() })
+        };
+        self.update(
+            request,
+            &["project", "vmGroup", "dismissRollback"],
+            unchanged,
+            |message, view| {
+                let row = view.vm_group(&message.project, &message.vm_group)?;
+                let (template, rules) = view.read_group_spec(message.spec.as_ref())?;
+                // The current template would dismiss a rollback.
+                let keeps_rollback = row.rolled_back.is_some()
+                    && !message.dismiss_rollback
+                    && template == *row.template.spec;
+                Ok(Command::VmGroup(VmGroupCommand::Update {
+                    group: row.id,
+                    template: (!keeps_rollback).then(|| template.into()),
+                    rules: Some(rules.into()),
+                    // The template was compared with that of this row, which may be outdated.
+                    etag: etag(message.etag).or(keeps_rollback.then_some(row.etag)),
+                }))
+            },
+        )
         .await
     }
 

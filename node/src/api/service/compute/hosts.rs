@@ -29,6 +29,7 @@ use crate::api::{
     errors::Refused,
     find_by_id_or_name,
     list::{LazyRow, page},
+    mask,
     relay::{HostLocation, call_driver, forward},
     visible::CallerView,
 };
@@ -268,7 +269,8 @@ impl Hosts for Api {
         .await
     }
 
-    async fn update_host(&self, request: Request<v1::UpdateHostRequest>) -> Reply {
+    async fn update_host(&self, mut request: Request<v1::UpdateHostRequest>) -> Reply {
+        mask::keep_named(request.get_mut(), &["host"])?;
         self.change(request, |message, view, _| {
             let host = find_host(view, &message.host)?.id;
             let missing = || convert::invalid("description", "is required; send \"\" to remove it");

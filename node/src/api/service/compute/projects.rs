@@ -1,6 +1,6 @@
 //! Projects, and their networks.
 
-use domain::{envelope::Command, project::ProjectCommand};
+use domain::{envelope::Command, project::ProjectCommand, rejected::Rejected};
 use proto::{convert, v1, v1::projects_server::Projects};
 use tonic::{Request, Response};
 
@@ -9,7 +9,27 @@ use crate::api::{
     change::{etag, not_found},
     errors,
     list::{LazyRow, page},
+    mask,
+    visible::CallerView,
 };
+
+/// Returns the update that changes nothing. It has the present value of each whole field that `message` sets.
+fn unchanged(
+    message: &v1::UpdateProjectRequest,
+    view: &CallerView,
+) -> Result<v1::UpdateProjectRequest, Rejected> {
+    let state = view.full_state()?;
+    let row = state.projects.get(&convert::name("project", &message.project)?);
+    let row = row.ok_or_else(|| not_found("project", &message.project))?;
+    let v1::Project { quota, offers, advice, etag, .. } = convert::project::project(state, row);
+    Ok(v1::UpdateProjectRequest {
+        quota: quota.filter(|_| message.quota.is_some()),
+        offers: offers.filter(|_| message.offers.is_some()),
+        advice: advice.filter(|_| message.advice.is_some()),
+        etag,
+        ..Default::default()
+    })
+}
 
 impl Projects for Api {
     async fn create_project(&self, request: Request<v1::CreateProjectRequest>) -> Reply {
@@ -41,17 +61,17 @@ impl Projects for Api {
         Ok(Response::new(v1::ListProjectsResponse { projects, next_page_token, revision }))
     }
 
-    async fn update_project(&self, request: Request<v1::UpdateProjectRequest>) -> Reply {
-        let message = request.get_ref();
-        let name = convert::name("project", &message.project).map_err(errors::rejected)?;
-        let read_policy = |policy| convert::advice::read_policy(policy, crate::clock::wall_ms());
-        let advice = message.advice.as_ref().map(read_policy).transpose();
-        let advice = advice.map_err(errors::rejected)?;
-        self.change(request, |message, view, _| {
+    async fn update_project(&self, mut request: Request<v1::UpdateProjectRequest>) -> Reply {
+        mask::keep_named(request.get_mut(), &["project"])?;
+        self.update(request, &["project"], unchanged, |message, view| {
+            let name = convert::name("project", &message.project)?;
+            let read_policy =
+                |policy| convert::advice::read_policy(policy, crate::clock::wall_ms());
+            let advice = message.advice.as_ref().map(read_policy).transpose()?;
             let old = view.full_state()?.projects.get(&name).map(|project| &project.offers);
             let offers = message.offers.as_ref().map(|it| convert::project::read_offers(it, old));
             Ok(Command::Project(ProjectCommand::Update {
-                name: name.clone(),
+                name,
                 quota: message.quota.map(convert::project::read_quota),
                 offers: offers.transpose()?,
                 isolated: message.isolated,
@@ -59,7 +79,7 @@ impl Projects for Api {
                 budget_micros: convert::cost::read_budget(message.budget),
                 cost_label: convert::project::read_cost_label(message.cost_label.as_deref())?,
                 description: message.description.clone(),
-                advice: advice.clone(),
+                advice,
             }))
         })
         .await

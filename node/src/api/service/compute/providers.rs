@@ -27,6 +27,7 @@ use crate::{
         errors::{self, Refused},
         find_by_id_or_name,
         list::{LazyRow, page},
+        mask,
         visible::CallerView,
     },
     sealing::Sealer,
@@ -135,6 +136,7 @@ impl Providers for Api {
     }
 
     async fn update_provider(&self, mut request: Request<v1::UpdateProviderRequest>) -> Reply {
+        mask::keep_named(request.get_mut(), &["provider"])?;
         let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let access = AccessChange::take_from_update(&sealer, message);

@@ -68,7 +68,7 @@ impl Vms for Api {
     }
 
     async fn update_vm(&self, request: Request<v1::UpdateVmRequest>) -> Reply {
-        self.change(request, |message, view, _| update::command(message, view)).await
+        self.update(request, &["project", "vm"], update::unchanged, update::command).await
     }
 
     async fn rename_vm(&self, request: Request<v1::RenameVmRequest>) -> Reply {

@@ -10,6 +10,7 @@ use crate::api::{
     change::etag,
     errors,
     list::{LazyRow, page},
+    mask,
 };
 
 impl Volumes for Api {
@@ -58,7 +59,8 @@ impl Volumes for Api {
         Ok(Response::new(v1::ListVolumesResponse { volumes, next_page_token, revision }))
     }
 
-    async fn update_volume(&self, request: Request<v1::UpdateVolumeRequest>) -> Reply {
+    async fn update_volume(&self, mut request: Request<v1::UpdateVolumeRequest>) -> Reply {
+        mask::keep_named(request.get_mut(), &["project", "volume"])?;
         self.change(request, |message, view, _| {
             let volume = view.volume(&message.project, &message.volume)?.id;
             Ok(Command::Volume(VolumeCommand::Update {

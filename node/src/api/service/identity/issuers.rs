@@ -16,6 +16,7 @@ use crate::{
         change::{etag, not_found},
         errors::{self, Refused},
         list::{LazyRow, page},
+        mask,
         visible::CallerView,
     },
     sealing::Sealer,
@@ -86,6 +87,7 @@ impl Issuers for Api {
     }
 
     async fn update_issuer(&self, mut request: Request<v1::UpdateIssuerRequest>) -> Reply {
+        mask::keep_named(request.get_mut(), &["issuer"])?;
         let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let secret = message.client_secret.take();

@@ -57,7 +57,12 @@ impl Addresses for Api {
     }
 
     async fn update_address(&self, request: Request<v1::UpdateAddressRequest>) -> Reply {
-        self.change(request, |message, view, _| {
+        let unchanged = |message: &v1::UpdateAddressRequest, view: &CallerView| {
+            let v1::Address { vm_id, etag, .. } =
+                view.show_address(view.address(&message.project, &message.address)?);
+            Ok(v1::UpdateAddressRequest { vm: vm_id, etag, ..Default::default() })
+        };
+        self.update(request, &["project", "address"], unchanged, |message, view| {
             Ok(Command::Address(AddressCommand::Update {
                 address: view.address(&message.project, &message.address)?.key(),
                 vm: optional_vm(view, &message.project, &message.vm)?,

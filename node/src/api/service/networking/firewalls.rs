@@ -8,6 +8,7 @@ use crate::api::{
     Api, Reply,
     change::etag,
     list::{LazyRow, page},
+    visible::CallerView,
 };
 
 impl Firewalls for Api {
@@ -43,7 +44,12 @@ impl Firewalls for Api {
     }
 
     async fn update_firewall(&self, request: Request<v1::UpdateFirewallRequest>) -> Reply {
-        self.change(request, |message, view, _| {
+        let unchanged = |message: &v1::UpdateFirewallRequest, view: &CallerView| {
+            let v1::Firewall { spec, etag, .. } =
+                view.show_firewall(view.firewall(&message.project, &message.firewall)?);
+            Ok(v1::UpdateFirewallRequest { spec, etag, ..Default::default() })
+        };
+        self.update(request, &["project", "firewall"], unchanged, |message, view| {
             Ok(Command::Firewall(FirewallCommand::Update {
                 firewall: view.firewall(&message.project, &message.firewall)?.key(),
                 spec: read_firewall(message.spec.as_ref())?,

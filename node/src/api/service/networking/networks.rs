@@ -97,7 +97,12 @@ impl Networks for Api {
     }
 
     async fn update_network(&self, request: Request<v1::UpdateNetworkRequest>) -> Reply {
-        self.change(request, |message, view, _| {
+        let unchanged = |message: &v1::UpdateNetworkRequest, view: &CallerView| {
+            let v1::Network { routed, etag, .. } =
+                view.show_network(view.network(&message.project, &message.network)?);
+            Ok(v1::UpdateNetworkRequest { routed, etag, ..Default::default() })
+        };
+        self.update(request, &["project", "network"], unchanged, |message, view| {
             Ok(Command::Network(NetworkCommand::Update {
                 network: view.network(&message.project, &message.network)?.key(),
                 routed: convert::network::parse_all("routed", &message.routed)?,

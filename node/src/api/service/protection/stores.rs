@@ -20,6 +20,7 @@ use crate::{
         change::{new_id, not_found},
         errors::{self, Refused},
         list::{LazyRow, page},
+        mask,
         visible::CallerView,
     },
     backup_program::merge_secret,
@@ -118,6 +119,7 @@ impl Stores for Api {
     }
 
     async fn update_store(&self, mut request: Request<v1::UpdateStoreRequest>) -> Reply {
+        mask::keep_named(request.get_mut(), &["store"])?;
         let sealer = Sealer::new(&self.files.authority);
         let message = request.get_mut();
         let secret = take_secret(&sealer, &mut message.secret);

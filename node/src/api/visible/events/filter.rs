@@ -16,12 +16,7 @@ use domain::{
     volume::Volume,
 };
 use proto::{
-    convert::{
-        event::{
-            DeletedNames, author_name, author_of, is_bookkeeping, kinds as known_kinds, name_of,
-        },
-        invalid,
-    },
+    convert::event::{DeletedNames, author_name, author_of, is_bookkeeping, name_of, read_kinds},
     v1,
 };
 
@@ -51,19 +46,13 @@ impl<'a> EventFilter<'a> {
             "" | "-" => None,
             text => Some(view.project(text)?),
         };
-        let is_known = |kind: &str| known_kinds().any(|known| known == kind);
-        if let Some(kind) = request.kinds.iter().find(|kind| !is_known(kind)) {
-            let kind: String = kind.chars().take(64).collect();
-            let known = known_kinds().collect::<Vec<_>>().join(", ");
-            return Err(invalid("kinds", format!("{kind:?} is not a kind; use {known}")));
-        }
         Ok(EventFilter {
             view,
             period_ms: since_ms..=until_ms,
             until_revision: request.until_revision,
             project,
             object: request.object.clone(),
-            kinds: request.kinds.clone(),
+            kinds: read_kinds(&request.kinds)?,
             name: request.name.clone(),
             authors: (!request.by.is_empty()).then(|| authors(view, &request.by)),
         })
@@ -129,9 +118,9 @@ fn read_time_ms(field: &str, text: &str) -> Result<Option<u64>, Rejected> {
     if text.is_empty() {
         return Ok(None);
     }
-    let instant = text
-        .parse::<jiff::Timestamp>()
-        .map_err(|_| invalid(field, "is not a time; use the format 2026-12-19T14:00:00Z"))?;
+    let instant = text.parse::<jiff::Timestamp>().map_err(|_| {
+        proto::convert::invalid(field, "is not a time; use the format 2026-12-19T14:00:00Z")
+    })?;
     Ok(Some(u64::try_from(instant.as_millisecond()).unwrap_or(0)))
 }
 

@@ -221,6 +221,8 @@ async fn guest_is_refused_for_its_firmware_and_for_a_script_in_two_machines() {
         ("provider map-image sky tiny --region sim-1 --id tiny-uefi", 0, ""),
         (dry_run, 0, "needs a boot loader for UEFI"),
     ]);
+    // The script checks the guest's address, which the zone reports some time after the start.
+    rented.site.await_output("vm get web -p shop -o json", "\"198.19.").await;
     let known = rented.cloud.log().len();
     let operation = shell.ok("vm migrate web -p shop --to sky --async").out;
     let script = script();

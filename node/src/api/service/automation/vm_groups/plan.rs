@@ -32,7 +32,7 @@ fn create_or_update(
     let Ok(old) = view.vm_group(project, name) else {
         "create".clone_into(&mut row.action);
         let command = create_command(view, project, name, spec.as_ref())?;
-        return view.dry_run(None, command).map(drop);
+        return view.preview(None, command).map(|outcome| row.losses = outcome.losses);
     };
     let (template, rules) = view.read_group_spec(spec.as_ref())?;
     row.changes = changes(
@@ -48,7 +48,7 @@ fn create_or_update(
     (row.action, row.takes) = (action.to_owned(), takes.to_owned());
     let (template, rules) = (Some(template.into()), Some(rules.into()));
     let command = VmGroupCommand::Update { group: old.id, template, rules, etag: None };
-    view.dry_run(None, Command::VmGroup(command)).map(drop)
+    view.preview(None, Command::VmGroup(command)).map(|outcome| row.losses = outcome.losses)
 }
 
 fn changes(old: v1::VmGroupSpec, new: v1::VmGroupSpec) -> Vec<v1::FieldChange> {

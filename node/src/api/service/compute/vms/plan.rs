@@ -156,17 +156,14 @@ impl Plan {
         {
             let patch = update::patch(&self.view, VmSpec::clone(spec), is_exact);
             describe_update(row, &vm.spec, &patch.clone().apply(&vm.spec));
-            self.apply(VmCommand::Update { vm: vm.id, patch: Box::new(patch), etag: None })?;
+            let update = VmCommand::Update { vm: vm.id, patch: Box::new(patch), etag: None };
+            row.losses = self.view.preview(None, Command::Vm(update))?.losses;
             return Ok(vm.id);
         }
-        self.apply(command)?;
+        self.view.dry_run(None, Command::Vm(command))?;
         "create".clone_into(&mut row.action);
         self.has_clones |= request.from.is_some();
         Ok(id)
-    }
-
-    fn apply(&mut self, command: VmCommand) -> Result<(), Rejected> {
-        self.view.dry_run(None, Command::Vm(command)).map(drop)
     }
 
     /// Fills in each VM's current or planned host. Only callers with a cluster role see planned hosts, their prices,

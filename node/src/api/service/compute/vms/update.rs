@@ -6,9 +6,19 @@ use domain::{
     rejected::Rejected,
     vm::{SpecPatch, VmCommand, VmSpec},
 };
-use proto::v1;
+use proto::{convert, v1};
 
 use crate::api::{change::etag, visible::CallerView};
+
+/// Returns the update that changes nothing.
+pub(super) fn unchanged(
+    message: &v1::UpdateVmRequest,
+    view: &CallerView,
+) -> Result<v1::UpdateVmRequest, Rejected> {
+    let vm = view.vm(&message.project, &message.vm)?;
+    let (spec, etag) = (Some(convert::vm::spec(&vm.spec)), vm.revision.as_u64());
+    Ok(v1::UpdateVmRequest { spec, etag, exact: true, ..Default::default() })
+}
 
 /// Builds the command for `UpdateVm`.
 pub(super) fn command(

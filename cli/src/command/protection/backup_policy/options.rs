@@ -1,0 +1,157 @@
+//! The options of `backup-policy set` and `update`.
+
+use anyhow::Result;
+use clap::{Args, builder::NonEmptyStringValueParser};
+use client::v1;
+use domain::backup_policy::Rules;
+
+use crate::{
+    exit::Exit,
+    spec::{change_selector, read_selector, set},
+    unit::parse_bandwidth,
+    when,
+};
+
+/// A policy's selector, schedule and retention.
+#[derive(Args, Clone, Debug)]
+pub struct Policy {
+    /// The name of the policy.
+    pub(super) name: String,
+    /// Apply the policy to the VMs of this project. Default: all projects.
+    #[arg(short, long, value_name = "NAME")]
+    project: Option<String>,
+    /// Apply the policy to VMs with this label; repeat for VMs that have all of them.
+    #[arg(short, long = "label", value_name = "KEY=VALUE")]
+    labels: Vec<String>,
+    /// The store for the backups.
+    #[arg(long, value_name = "STORE", required_unless_present_any = ["snapshots", "replica"], value_parser = NonEmptyStringValueParser::new())]
+    store: Option<String>,
+    /// Take snapshots instead of backups. They are lost with the VM's disks.
+    #[arg(long, conflicts_with_all = ["store", "copy_to", "skip_disks", "bandwidth", "test_every"])]
+    snapshots: bool,
+    /// Keep a replica on another host instead. With `--failover restart` a VM restarts from it when its host is lost,
+    /// unless it is older than --max-age. The default interval is then 1m.
+    #[arg(long, conflicts_with_all = ["store", "snapshots"])]
+    replica: bool,
+    /// The interval, such as 1h or 7d. Default: 1d.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Schedule")]
+    every: Option<u32>,
+    /// The time of day in which backups may begin, such as 22:00-06:00. Default: any time.
+    #[arg(long, value_name = "FROM-UNTIL", help_heading = "Schedule")]
+    hours: Option<String>,
+    /// The time zone of --hours and of the days that are kept, such as Europe/Berlin. Default: UTC.
+    #[arg(long, value_name = "ZONE", help_heading = "Schedule")]
+    time_zone: Option<String>,
+    #[command(flatten)]
+    keep: Keep,
+    /// A second store, which gets a copy of each backup.
+    #[arg(long, value_name = "STORE")]
+    copy_to: Option<String>,
+    /// Leave out this disk: `root`, `disk-0`, or the name of a volume; repeat for more.
+    #[arg(long = "skip-disk", value_name = "NAME")]
+    skip_disks: Vec<String>,
+    /// The bandwidth limit of each backup per second: MiB, or with a unit as in 1G. Default: none.
+    #[arg(long, value_name = "MIB", value_parser = parse_bandwidth)]
+    bandwidth: Option<u32>,
+    /// Fail if the guest agent cannot freeze the file systems.
+    #[arg(long)]
+    must_freeze: bool,
+    /// Raise an alert when a VM's newest backup is older. Default: twice the interval, plus the time outside --hours.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Schedule")]
+    max_age: Option<u32>,
+    /// Boot each VM's newest backup as a test at this interval, such as 7d. Default: never.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Boot tests")]
+    test_every: Option<u32>,
+    /// The text on the serial console that proves a boot, for guests without an agent. Default: `login:`.
+    #[arg(long, value_name = "TEXT", help_heading = "Boot tests")]
+    test_console_text: Option<String>,
+    /// The time from its start in which the guest of a test must respond. Default: 10m.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Boot tests")]
+    test_timeout: Option<u32>,
+    /// Only check that the cluster would accept the policy.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+}
+
+/// The backups to keep, as restic counts them.
+#[derive(Args, Clone, Copy, Debug)]
+struct Keep {
+    /// Keep the newest N.
+    #[arg(long = "keep-last", value_name = "N", help_heading = "Retention")]
+    last: Option<u32>,
+    /// Keep the newest of each of the last N hours that have one.
+    #[arg(long = "keep-hourly", value_name = "N", help_heading = "Retention")]
+    hourly: Option<u32>,
+    /// Keep the newest of each of the last N days that have one.
+    #[arg(long = "keep-daily", value_name = "N", help_heading = "Retention")]
+    daily: Option<u32>,
+    /// Keep the newest of each of the last N weeks that have one.
+    #[arg(long = "keep-weekly", value_name = "N", help_heading = "Retention")]
+    weekly: Option<u32>,
+    /// Keep the newest of each of the last N months that have one.
+    #[arg(long = "keep-monthly", value_name = "N", help_heading = "Retention")]
+    monthly: Option<u32>,
+    /// Keep the newest of each of the last N years that have one.
+    #[arg(long = "keep-yearly", value_name = "N", help_heading = "Retention")]
+    yearly: Option<u32>,
+}
+
+impl Keep {
+    /// Changes the counts that are given. Without any, an absent retention stays absent, for the default.
+    fn apply_to(self, keep: &mut Option<v1::Retention>) {
+        let given = [self.last, self.hourly, self.daily, self.weekly, self.monthly, self.yearly];
+        if given.iter().any(Option::is_some) {
+            let v1::Retention { last, hours, days, weeks, months, years } =
+                keep.get_or_insert_default();
+            let counts = [last, hours, days, weeks, months, years];
+            counts.into_iter().zip(given).for_each(|(count, given)| set(count, given));
+        }
+    }
+}
+
+impl Policy {
+    /// Returns a policy with the defaults for the options that are not given.
+    pub(super) fn into_policy(self) -> Result<v1::BackupPolicy> {
+        let (replica, every_seconds) = (self.replica, if self.replica { 60 } else { 86_400 });
+        let mut policy = v1::BackupPolicy { replica, every_seconds, ..Default::default() };
+        read_selector(&self.labels, &mut policy.labels)?;
+        Ok(self.apply_to(policy))
+    }
+
+    /// Returns `old` with the options that are given.
+    pub(super) fn into_update(self, mut old: v1::BackupPolicy) -> Result<v1::BackupPolicy> {
+        let changes_kind = (self.replica && !old.replica)
+            || (self.snapshots && (old.replica || !old.store.is_empty()))
+            || (self.store.is_some() && old.store.is_empty());
+        if changes_kind {
+            let text = "a policy makes either backups, snapshots or replicas; add another one with `backup-policy set`";
+            return Err(Exit::Usage(text.to_owned()).into());
+        }
+        change_selector(&self.labels, &mut old.labels)?;
+        // An age that was not chosen follows the schedule.
+        if old.max_age_seconds
+            == Rules::default_max_age_s(old.every_seconds, old.hours.parse().ok())
+        {
+            old.max_age_seconds = 0;
+        }
+        Ok(self.apply_to(old))
+    }
+
+    fn apply_to(self, mut policy: v1::BackupPolicy) -> v1::BackupPolicy {
+        set(&mut policy.project, self.project);
+        set(&mut policy.store, self.store);
+        set(&mut policy.copy_to, self.copy_to);
+        set(&mut policy.every_seconds, self.every);
+        set(&mut policy.hours, self.hours);
+        set(&mut policy.time_zone, self.time_zone);
+        self.keep.apply_to(&mut policy.keep);
+        set(&mut policy.skip_disks, Some(self.skip_disks).filter(|disks| !disks.is_empty()));
+        set(&mut policy.bandwidth_mib_per_second, self.bandwidth);
+        policy.must_freeze |= self.must_freeze;
+        set(&mut policy.max_age_seconds, self.max_age);
+        set(&mut policy.test_every_seconds, self.test_every);
+        set(&mut policy.test_console_text, self.test_console_text);
+        set(&mut policy.test_timeout_seconds, self.test_timeout);
+        policy
+    }
+}

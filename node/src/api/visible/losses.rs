@@ -1,0 +1,221 @@
+//! What a change takes away. It is found by comparing two states, so no command has to know its consequences.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::Ipv4Addr,
+};
+
+use domain::{
+    Revision, State,
+    event::Change,
+    id::VmId,
+    network::Publish,
+    standby,
+    table::{Resource, Row},
+    vm::{Failover, Vm},
+    vm_group::VmGroup,
+};
+use proto::v1;
+
+use super::CallerView;
+
+const LOSSES_MAX: usize = 100;
+
+/// Something that a VM can lose.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Asset {
+    Backups,
+    Snapshots,
+    Replica,
+    Failover,
+    Standby,
+    Firewall,
+    /// It has a firewall, or no external address.
+    NotExposed,
+    Nic(usize),
+    Address(Ipv4Addr),
+    ExternalAddress(Ipv4Addr),
+    Port(Publish),
+    DnsName,
+}
+
+/// Which assets of a VM a change can affect. Comparing the others could take time for each firewall or policy.
+#[derive(Clone, Copy, Default)]
+struct Affected {
+    protection: bool,
+    network: bool,
+}
+
+const PROTECTION: Affected = Affected { protection: true, network: false };
+const NETWORK: Affected = Affected { protection: false, network: true };
+
+impl CallerView {
+    /// Adds the losses of the entry that has led from `before` to this view.
+    pub(in crate::api) fn add_losses(&self, before: &CallerView, outcome: &mut v1::Outcome) {
+        let (before, after) = (before.state(), self.state());
+        let revision = Revision::from_u64(outcome.revision);
+        let previous = Revision::from_u64(outcome.revision.saturating_sub(1));
+        let event = after.events.after(previous).ok().and_then(|mut events| events.next());
+        let is_new = revision > before.revision();
+        let Some(event) = event.filter(|event| is_new && event.revision == revision) else {
+            return;
+        };
+        let vms = affected_vms(before, &event.changes).into_iter().filter_map(|(id, affected)| {
+            let (old, new) = (before.vms.get(&id)?, after.vms.get(&id)?);
+            let remains = self.sees_row(&**new) && !new.deleting && new.passive().is_none();
+            remains.then(|| vm_losses((before, old), (after, new), affected))
+        });
+        let groups = event.changes.iter().filter_map(|change| {
+            let Change::VmGroup(Row::Put(new)) = change else { return None };
+            group_loss(before.vm_groups.get(&new.id)?, new).filter(|_| self.sees_row(&**new))
+        });
+        let mut losses: Vec<_> = groups.chain(vms.flatten()).collect();
+        losses.sort_by(|a, b| (&a.project, &a.name).cmp(&(&b.project, &b.name)));
+        let more = losses.len().saturating_sub(LOSSES_MAX);
+        losses.truncate(LOSSES_MAX);
+        (outcome.losses, outcome.more_losses) = (losses, u32::try_from(more).unwrap_or(u32::MAX));
+    }
+}
+
+/// Finds the VMs that depend on the changed rows.
+fn affected_vms(before: &State, changes: &[Change]) -> BTreeMap<VmId, Affected> {
+    let mut found = BTreeMap::<VmId, Affected>::new();
+    let mut add = |vms: &mut dyn Iterator<Item = VmId>, more: Affected| {
+        for vm in vms {
+            let affected = found.entry(vm).or_default();
+            affected.protection |= more.protection;
+            affected.network |= more.network;
+        }
+    };
+    for change in changes {
+        if let Change::Vm(Row::Put(vm)) = change {
+            add(&mut [vm.id].into_iter(), Affected { protection: true, network: true });
+        } else if let Change::BackupPolicy(_) | Change::Standby(Row::Delete(_)) = change {
+            add(&mut before.vms.keys().copied(), PROTECTION);
+        } else if let Change::Standby(Row::Put(row)) = change {
+            add(&mut before.vms_in(&row.project).map(|vm| vm.id), PROTECTION);
+        } else if let Change::Firewall(row) = change
+            && let Some(old) = before.firewalls.get(&key(row))
+        {
+            let vms = before.vms_labelled(&old.project, &old.spec.to);
+            add(&mut vms.into_iter().map(|vm| vm.id), NETWORK);
+        } else if let Change::Address(row) = change {
+            let old = before.addresses.get(&key(row)).and_then(|old| old.vm);
+            let new = if let Row::Put(new) = row { new.vm } else { None };
+            add(&mut old.into_iter().chain(new), NETWORK);
+        } else if let Change::VmGroup(Row::Put(group)) = change {
+            let namesake = before.vm_named(&group.project, &group.name);
+            add(&mut namesake.into_iter().map(|vm| vm.id), NETWORK);
+        }
+    }
+    found
+}
+
+fn key<R: Resource>(row: &Row<R>) -> R::Key {
+    match row {
+        Row::Put(row) => row.key(),
+        Row::Delete(key) => key.clone(),
+    }
+}
+
+fn protection(state: &State, vm: &Vm) -> impl Iterator<Item = Asset> + use<> {
+    let has_replica = state.replica_policy_of(vm).is_some();
+    let can_fail_over = has_replica || !vm.spec.restarts_from_replica();
+    let is_exempt = vm.spec.labels.keys().any(|key| key.as_str() == standby::EXEMPT_LABEL);
+    let all = [
+        (Asset::Backups, state.backup_policy_of(vm).is_some()),
+        (Asset::Snapshots, state.snapshot_policy_of(vm).is_some()),
+        (Asset::Replica, has_replica),
+        (Asset::Failover, vm.spec.failover != Failover::Stay && can_fail_over),
+        (Asset::Standby, state.outbound(&vm.project).is_some() && !is_exempt),
+    ];
+    all.into_iter().filter_map(|(asset, has_it)| has_it.then_some(asset))
+}
+
+fn network(state: &State, vm: &Vm) -> Vec<Asset> {
+    let external = state.external_address_of(vm.id).map(|address| address.ip);
+    let has_address = !vm.addresses.is_empty();
+    let has_firewall = has_address && state.firewalls_of(vm).next().is_some();
+    // A group's members answer to its name.
+    let group = state.vm_group_named(&vm.project, &vm.name);
+    let has_name = has_address && group.is_none_or(|it| it.template.spec.nics.is_empty());
+    let flags = [
+        has_firewall.then_some(Asset::Firewall),
+        (has_firewall || external.is_none()).then_some(Asset::NotExposed),
+        has_name.then_some(Asset::DnsName),
+        external.map(Asset::ExternalAddress),
+    ];
+    let nics = (0..vm.spec.nics.len()).map(Asset::Nic);
+    let addresses = vm.addresses.iter().map(|nic| Asset::Address(nic.ipv4));
+    let ports = vm.spec.publish.iter().copied().map(Asset::Port);
+    flags.into_iter().flatten().chain(nics).chain(addresses).chain(ports).collect()
+}
+
+fn assets((state, vm): (&State, &Vm), affected: Affected) -> BTreeSet<Asset> {
+    let protection = affected.protection.then(|| protection(state, vm)).into_iter().flatten();
+    protection.chain(affected.network.then(|| network(state, vm)).into_iter().flatten()).collect()
+}
+
+fn vm_losses(old: (&State, &Vm), new: (&State, &Vm), affected: Affected) -> Vec<v1::Loss> {
+    let mut kept = assets(new, affected);
+    if old.1.name != new.1.name {
+        kept.remove(&Asset::DnsName);
+    }
+    // Nothing reaches a VM without an address.
+    if new.1.addresses.is_empty() {
+        kept.insert(Asset::Firewall);
+    }
+    let mut lost = &assets(old, affected) - &kept;
+    if lost.contains(&Asset::Firewall) {
+        lost.remove(&Asset::NotExposed);
+    }
+    let loss = |asset| {
+        let (what, predicate) = describe(asset, old.1, new);
+        v1::Loss {
+            kind: Vm::KIND.to_owned(),
+            project: old.1.project.to_string(),
+            name: old.1.name.to_string(),
+            what: what.to_owned(),
+            message: format!("VM {} {predicate}", old.1.name),
+        }
+    };
+    lost.into_iter().map(loss).collect()
+}
+
+/// Returns the API's word for a loss, and the sentence without its subject.
+fn describe(asset: Asset, old: &Vm, (after, new): (&State, &Vm)) -> (&'static str, String) {
+    let open_at = || {
+        let ports = new.spec.publish.iter().map(|port| format!("its published port {port}"));
+        let external = after.external_address_of(new.id).map(|it| it.ip.to_string());
+        let ways = ["its network".to_owned()].into_iter().chain(external).chain(ports);
+        format!("accepts every connection through {}", ways.collect::<Vec<_>>().join(", "))
+    };
+    match asset {
+        Asset::Backups => ("backups", "gets no more backups".to_owned()),
+        Asset::Snapshots => ("snapshots", "gets no more scheduled snapshots".to_owned()),
+        Asset::Replica => ("replica", "loses its replica".to_owned()),
+        Asset::Failover => ("failover", "no longer fails over".to_owned()),
+        Asset::Standby => ("standby", "is no longer copied to its standby site".to_owned()),
+        Asset::Firewall => ("firewall", format!("loses its last firewall, and {}", open_at())),
+        Asset::NotExposed => ("firewall", format!("has no firewall, and {}", open_at())),
+        Asset::Nic(index) => ("nic", format!("loses its NIC number {}", index + 1)),
+        Asset::Address(ip) => ("address", format!("loses its address {ip}")),
+        Asset::ExternalAddress(ip) => {
+            ("external_address", format!("loses its external address {ip}"))
+        }
+        Asset::Port(port) => ("port", format!("loses its published port {port}")),
+        Asset::DnsName => {
+            ("dns_name", format!("loses its DNS name {}.{}.internal", old.name, old.project))
+        }
+    }
+}
+
+fn group_loss(old: &VmGroup, new: &VmGroup) -> Option<v1::Loss> {
+    (new.desired < old.desired).then(|| v1::Loss {
+        kind: VmGroup::KIND.to_owned(),
+        project: new.project.to_string(),
+        name: new.name.to_string(),
+        what: "vms".to_owned(),
+        message: format!("VM group {} shrinks from {} to {}", new.name, old.desired, new.desired),
+    })
+}
