@@ -1,5 +1,9 @@
 //! The spec: the configuration that a user wants for a VM.
 
+mod defaults;
+
+pub use defaults::VmDefaults;
+
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,11 @@
 //! The values that the command line and the dashboard propose for a new VM. API calls and manifests do not get them.
 
-use super::{Failover, Network, Nic};
-use crate::{State, name::Name, setting::Key};
+use crate::{
+    State,
+    name::Name,
+    setting::Key,
+    vm::{Failover, Network, Nic},
+};
 
 /// The values for a new VM that its user has not chosen.
 #[derive(Clone, Debug, PartialEq, Eq)]
