@@ -1,4 +1,4 @@
-//! Tells the user what a change takes away. The cluster finds the losses; on a terminal they are asked about first.
+//! Warns of the losses of a change. The cluster finds the losses; on a terminal they are asked about first.
 
 use std::sync::PoisonError;
 

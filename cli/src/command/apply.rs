@@ -95,7 +95,7 @@ impl Plan {
         steps.chain(self.vms.iter().map(|(_, row)| ("VM", row)))
     }
 
-    /// What the manifest would take away. The plan of a VM does not know the manifest's firewalls.
+    /// The losses that the manifest would cause. The plan of a VM does not know the manifest's firewalls.
     fn losses(&self) -> Vec<v1::Loss> {
         let has_firewalls =
             self.steps.iter().any(|it| it.kind == "firewall" && !it.changes.is_empty());

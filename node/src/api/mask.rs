@@ -77,7 +77,7 @@ fn bug(error: serde_json::Error) -> Rejected {
     Rejected::new(Reason::Bug, format!("cannot apply {FIELD}: {error}"))
 }
 
-/// Resolves a mask to paths in the JSON of `message`. `spec.` may be left out.
+/// Resolves a mask to paths in the JSON of `message`. The prefix `spec.` is optional.
 fn paths(mask: &str, message: &str) -> Result<Vec<Vec<String>>, Rejected> {
     if mask.split(',').count() > PATHS_MAX {
         return Err(invalid(FIELD, format!("must name at most {PATHS_MAX} fields")));
@@ -96,7 +96,7 @@ fn paths(mask: &str, message: &str) -> Result<Vec<Vec<String>>, Rejected> {
     mask.split(',').map(str::trim).map(resolve).collect()
 }
 
-/// Copies the value at a path. One that `source` lacks is removed, which resets it.
+/// Copies the value at a path. If `source` has no value there, the field is removed, which resets it.
 fn copy(source: &Value, target: &mut Value, path: &[String]) {
     let (Some((step, rest)), Some(fields)) = (path.split_first(), target.as_object_mut()) else {
         return;

@@ -1,4 +1,4 @@
-//! What a client meets that has only curl and the manual.
+//! The API as a client uses it with only curl and the manual.
 
 use domain::{
     envelope::{Command, Envelope},

@@ -2837,7 +2837,7 @@ export interface components {
             key?: string;
             /** @description The kind of object that changed, such as `vm` or `image`. */
             kind?: string;
-            /** @description What the change takes away, or in a dry run would: the first 100 losses. A retry has none. */
+            /** @description The first 100 losses of the change or its dry run. A retry has none. */
             losses?: components["schemas"]["Loss"][];
             /**
              * Format: uint32
@@ -2947,7 +2947,7 @@ export interface components {
             host?: string;
             /** @description Whether each host could take it, the best candidate first. Only if it is the only VM in the plan. */
             hosts?: components["schemas"]["HostVerdict"][];
-            /** @description What the change would take from it. */
+            /** @description The losses that the change would cause. */
             losses?: components["schemas"]["Loss"][];
             /** @description Why it is refused, or why no host can take it. */
             message?: string;

@@ -1,4 +1,4 @@
-//! What a change takes away. It is found by comparing two states, so no command has to know its consequences.
+//! The losses of a change. They are found by comparing two states, so no command has to know its consequences.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
