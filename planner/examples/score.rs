@@ -1,4 +1,4 @@
-//! `make score FILES=…` scores the planner's forecasts, sizes, VM groups and plans. docs/testing/scores.md has the formats.
+//! `make score FILES=…` scores the planner's forecasts, sizes, VM groups and plans.
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "the scores go to the terminal")]
 
 #[path = "score/report.rs"]
@@ -9,7 +9,7 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     let files: Vec<String> = std::env::args().skip(1).collect();
     if files.is_empty() {
-        eprintln!("usage: score FILE…; docs/testing/scores.md has the formats");
+        eprintln!("usage: score FILE…\n\n{}", include_str!("score/formats.md"));
         return ExitCode::from(2);
     }
     for file in files {
