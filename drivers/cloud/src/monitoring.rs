@@ -26,6 +26,32 @@ pub trait Monitoring: Send + Sync {
         ids: &[String],
         period_s: Range<u64>,
     ) -> Result<MachineHistories, DriverError>;
+
+    /// Whether machines of this type are held at a baseline when their CPU credits are used up.
+    fn has_credits(&self, _machine_type: &str) -> bool {
+        false
+    }
+
+    /// Like [`Monitoring::cpu_usage`] for the credits that such machines have left, in thousandths and up to one.
+    async fn credits(&self, _ids: &[String]) -> Result<MachineUsage, DriverError> {
+        Ok(MachineUsage::default())
+    }
+
+    /// Like [`Monitoring::cpu_history`], for the values of [`Monitoring::credits`].
+    async fn credit_history(
+        &self,
+        _ids: &[String],
+        _period_s: Range<u64>,
+    ) -> Result<MachineHistories, DriverError> {
+        Ok(MachineHistories::new())
+    }
+}
+
+/// Returns a machine's demand for CPU. Without credits it gets only its baseline, however much it needs, and so counts
+/// as fully used. A credit is a minute of one vCPU. An idle machine earns half of one in five minutes at least.
+pub(crate) fn demand(permille: u32, credits: Option<&u32>) -> u32 {
+    const USED_UP: u32 = 200;
+    if credits.is_some_and(|left| *left < USED_UP) { 1_000 } else { permille }
 }
 
 /// The result of [`Monitoring::cpu_history`], by the machines' ids.

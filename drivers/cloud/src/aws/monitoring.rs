@@ -17,6 +17,11 @@ const METRICS_MAX: usize = 500;
 /// USD 0.01 for 1,000 requested metrics.
 const NANOS_PER_METRIC: u64 = 10_000;
 
+/// The name of a metric, and the value that counts as a whole.
+type MetricKind = (&'static str, f64);
+const CPU: MetricKind = ("CPUUtilization", 100.0);
+const CREDITS: MetricKind = ("CPUCreditBalance", 1.0);
+
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Response {
@@ -42,7 +47,7 @@ struct Metric {
     id: String,
     status_code: String,
     timestamps: Members<String>,
-    /// Percent, one for each timestamp.
+    /// One for each timestamp.
     values: Members<f64>,
 }
 
@@ -56,28 +61,29 @@ impl Metric {
         Err(DriverError::new(kind, format!("CloudWatch returned {}", self.status_code)))
     }
 
-    fn history(&self, ids: &[String]) -> Option<(String, CpuHistory)> {
+    fn history(&self, ids: &[String], whole: f64) -> Option<(String, CpuHistory)> {
         let position: usize = self.id.strip_prefix('m')?.parse().ok()?;
         let pairs = self.timestamps.member.iter().zip(&self.values.member);
         let values =
-            pairs.filter_map(|(time, percent)| parse_time(time).zip(to_permille(percent / 100.0)));
+            pairs.filter_map(|(time, value)| parse_time(time).zip(to_permille(value / whole)));
         Some((ids.get(position)?.clone(), values.collect()))
     }
 }
 
 impl Aws {
     /// Returns the values, and their price in billionths of a US dollar.
-    async fn read_cpu(
+    async fn read_metric(
         &self,
+        (name, whole): MetricKind,
         ids: &[String],
         period: Period,
     ) -> Result<(MachineHistories, u64), DriverError> {
         let mut histories = MachineHistories::new();
         for ids in ids.chunks(METRICS_MAX) {
-            let response: Response = self.call(&query::cpu_usage(ids, period)).await?;
+            let response: Response = self.call(&query::metric(name, ids, period)).await?;
             for metric in response.get_metric_data_result.metric_data_results.member {
                 metric.check_status()?;
-                histories.extend(metric.history(ids));
+                histories.extend(metric.history(ids, whole));
             }
         }
         Ok((histories, NANOS_PER_METRIC * ids.len() as u64))
@@ -87,7 +93,7 @@ impl Aws {
 #[async_trait]
 impl Monitoring for Aws {
     async fn cpu_usage(&self, ids: &[String]) -> Result<MachineUsage, DriverError> {
-        self.read_cpu(ids, period(&self.session.http)).await.map(to_usage)
+        self.read_metric(CPU, ids, period(&self.session.http)).await.map(to_usage)
     }
 
     async fn cpu_history(
@@ -95,6 +101,22 @@ impl Monitoring for Aws {
         ids: &[String],
         period_s: Range<u64>,
     ) -> Result<MachineHistories, DriverError> {
-        Ok(self.read_cpu(ids, to_period(&period_s)).await?.0)
+        Ok(self.read_metric(CPU, ids, to_period(&period_s)).await?.0)
+    }
+
+    fn has_credits(&self, machine_type: &str) -> bool {
+        query::is_burstable(machine_type)
+    }
+
+    async fn credits(&self, ids: &[String]) -> Result<MachineUsage, DriverError> {
+        self.read_metric(CREDITS, ids, period(&self.session.http)).await.map(to_usage)
+    }
+
+    async fn credit_history(
+        &self,
+        ids: &[String],
+        period_s: Range<u64>,
+    ) -> Result<MachineHistories, DriverError> {
+        Ok(self.read_metric(CREDITS, ids, to_period(&period_s)).await?.0)
     }
 }

@@ -78,17 +78,17 @@ impl Query {
     }
 }
 
-/// Asks CloudWatch for the CPU usage of machines. Each result's id is `m` and the machine's position in `ids`.
-pub(super) fn cpu_usage(ids: &[String], (start, end): (Timestamp, Timestamp)) -> Query {
+/// Asks CloudWatch for a metric of machines. Each result's id is `m` and the machine's position in `ids`.
+pub(super) fn metric(name: &str, ids: &[String], (start, end): (Timestamp, Timestamp)) -> Query {
     let query = Query { service: CLOUDWATCH, ..Query::read("GetMetricData") };
     let query =
         query.with("StartTime", start).with("EndTime", end).with("ScanBy", "TimestampDescending");
     ids.iter().enumerate().fold(query, |query, (position, id)| {
-        let field = |name: &str| format!("MetricDataQueries.member.{}.{name}", position + 1);
+        let field = |field: &str| format!("MetricDataQueries.member.{}.{field}", position + 1);
         query
             .with(field("Id"), format!("m{position}"))
             .with(field("MetricStat.Metric.Namespace"), "AWS/EC2")
-            .with(field("MetricStat.Metric.MetricName"), "CPUUtilization")
+            .with(field("MetricStat.Metric.MetricName"), name)
             .with(field("MetricStat.Metric.Dimensions.member.1.Name"), "InstanceId")
             .with(field("MetricStat.Metric.Dimensions.member.1.Value"), id)
             .with(field("MetricStat.Period"), 300)

@@ -20,6 +20,8 @@ type UsageSource = dyn Fn(&Machine, u64) -> Option<u32> + Send + Sync;
 #[derive(Default)]
 pub(super) struct Monitor {
     source: Option<Arc<UsageSource>>,
+    /// Thousandths of a CPU credit that each machine has left. `None`: machines need no credits.
+    credits: Option<u32>,
     is_denied: bool,
     read_count: u64,
 }
@@ -36,6 +38,11 @@ impl Simulated {
         usage: impl Fn(&Machine, u64) -> Option<u32> + Send + Sync + 'static,
     ) {
         lock(&self.world).monitor.source = Some(Arc::new(usage));
+    }
+
+    /// Makes all machines depend on CPU credits, and sets the thousandths of one that each has left.
+    pub fn set_cpu_credits(&self, left: u32) {
+        lock(&self.world).monitor.credits = Some(left);
     }
 
     /// Sets whether the credentials lack the permission to read CPU usage.
@@ -85,5 +92,28 @@ impl Monitoring for Simulated {
     ) -> Result<MachineHistories, DriverError> {
         let ended = period_s.start.div_ceil(STEP_S)..period_s.end / STEP_S;
         self.read_cpu(ids, &ended.take(STEPS_MAX).map(|step| step * STEP_S).collect::<Vec<_>>())
+    }
+
+    fn has_credits(&self, _: &str) -> bool {
+        lock(&self.world).monitor.credits.is_some()
+    }
+
+    async fn credits(&self, ids: &[String]) -> Result<MachineUsage, DriverError> {
+        let left = lock(&self.world).monitor.credits.unwrap_or(0);
+        let permille = ids.iter().map(|id| (id.clone(), left)).collect();
+        Ok(MachineUsage { permille, price_nanos: NANOS_PER_MACHINE * ids.len() as u64 })
+    }
+
+    async fn credit_history(
+        &self,
+        ids: &[String],
+        period_s: Range<u64>,
+    ) -> Result<MachineHistories, DriverError> {
+        let left = lock(&self.world).monitor.credits.unwrap_or(0);
+        let steps = (period_s.start.div_ceil(STEP_S)..period_s.end / STEP_S).take(STEPS_MAX);
+        Ok(ids
+            .iter()
+            .map(|id| (id.clone(), steps.clone().map(|it| (it * STEP_S, left)).collect()))
+            .collect())
     }
 }

@@ -6,6 +6,7 @@ use domain::id::VmId;
 use drivers::{CpuHistory, CpuReading, DriverError, ErrorKind};
 
 use super::ZoneDriver;
+use crate::{Monitoring, monitoring::demand};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -21,9 +22,22 @@ impl ZoneDriver {
             return Ok(CpuReading::default());
         }
         let usage = with_timeout(monitoring.cpu_usage(&ids)).await?;
-        let values = vms.into_iter().zip(&ids);
-        let permille = values.filter_map(|(vm, id)| Some((vm, *usage.permille.get(id)?))).collect();
-        Ok(CpuReading { permille, price_nanos: usage.price_nanos })
+        let credits =
+            with_timeout(monitoring.credits(&self.with_credits(monitoring, &vms))).await?;
+        let values = vms.into_iter().zip(&ids).filter_map(|(vm, id)| {
+            Some((vm, demand(*usage.permille.get(id)?, credits.permille.get(id))))
+        });
+        Ok(CpuReading {
+            permille: values.collect(),
+            price_nanos: usage.price_nanos + credits.price_nanos,
+        })
+    }
+
+    /// The ids of those machines whose CPU is limited by credits.
+    fn with_credits(&self, monitoring: &dyn Monitoring, vms: &[VmId]) -> Vec<String> {
+        let records =
+            vms.iter().filter_map(|&vm| self.cache.with_entry(vm, |it| it.record.clone()));
+        records.filter(|it| monitoring.has_credits(&it.machine_type)).map(|it| it.id).collect()
     }
 
     /// A cloud without monitoring has no histories.
@@ -39,6 +53,12 @@ impl ZoneDriver {
         };
         let mut read = with_timeout(monitoring.cpu_history(&ids, period_s.clone())).await?;
         read.values_mut().for_each(|history| history.retain(|at_s, _| period_s.contains(at_s)));
+        let limited = self.with_credits(monitoring, &vms);
+        for (id, credits) in with_timeout(monitoring.credit_history(&limited, period_s)).await? {
+            for (at_s, permille) in read.get_mut(&id).into_iter().flatten() {
+                *permille = demand(*permille, credits.get(at_s));
+            }
+        }
         Ok(vms.into_iter().zip(&ids).filter_map(|(vm, id)| Some((vm, read.remove(id)?))).collect())
     }
 }

@@ -279,3 +279,32 @@ async fn cloud_without_monitoring_suggests_a_posted_load() {
     let error = api.driver().cpu_usage(&[id(1)]).await.unwrap_err();
     assert!(error.kind == ErrorKind::Permanent && error.message.contains("post a load"), "{error}");
 }
+
+#[tokio::test(start_paused = true)]
+async fn machine_without_credits_counts_as_fully_used() {
+    let (cloud, launch) = (region(), launch_spec(1, 2, 1));
+    let (node, vms) = (driver(&cloud), [launch.vm]);
+    rent(&node, &launch).await.unwrap();
+    node.observe(launch.vm).await.unwrap();
+    cloud.set_cpu_usage(|_| Some(200));
+    for (credits, expected) in [(1_000, 200), (30, 1_000)] {
+        cloud.set_cpu_credits(credits);
+        let reading = node.cpu_usage(&vms).await.unwrap();
+        assert_eq!((reading.permille[&launch.vm], reading.price_nanos), (expected, 20_000));
+        assert_eq!(node.cpu_history(&vms, 100..700).await.unwrap()[&launch.vm][&300], expected);
+    }
+}
+
+#[tokio::test]
+async fn credits_are_read_for_burstable_types() {
+    for (vendor, [burstable, other], metric) in [
+        (aws(), ["t3.medium", "trn1.2xlarge"], "MetricName=CPUCreditBalance"),
+        (azure(), ["Standard_B2s", "Standard_D2s_v5"], "metricnames=CPU%20Credits%20Remaining"),
+    ] {
+        let (api, cloud) = vendor.open((200, vendor.response.replace("42.5", "0.04"))).await;
+        let monitoring = cloud.monitoring().unwrap();
+        assert_eq!([burstable, other].map(|it| monitoring.has_credits(it)), [true, false]);
+        let credits = monitoring.credits(&[vendor.machine.to_owned()]).await.unwrap();
+        assert_eq!((credits.permille[vendor.machine], api.requests(metric).len()), (40, 1));
+    }
+}
