@@ -42,8 +42,8 @@ pub struct SpecFlags {
     /// follow the name: `lab,address=IP,mac=MAC,allow=PREFIX,bandwidth=100mbit`. It replaces all NICs.
     #[arg(long = "nic", value_name = "NETWORK", value_parser = nic::parse, help_heading = "Networks")]
     nics: Vec<v1::Nic>,
-    /// Lead a port of every host to the VM: `443`, `53/udp`, or `8443:443` with the hosts' port first; repeat for more.
-    /// `none` for no port. It replaces all published ports.
+    /// Lead a port of every host to the VM: `443`, `53/udp`, `6000-6009`, or `8443:443` with the hosts' port first;
+    /// repeat for more. `none` for no port. It replaces all published ports.
     #[arg(long, value_name = "PORT", value_delimiter = ',', value_parser = nic::parse_publish, help_heading = "Networks")]
     publish: Vec<nic::PublishFlag>,
     /// Text to append to the kernel command line, for images with a kernel.

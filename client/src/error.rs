@@ -66,6 +66,13 @@ impl Error {
         }
     }
 
+    /// The operation after whose end the same request may succeed.
+    #[must_use]
+    pub fn blocking_operation(&self) -> Option<String> {
+        let Error::Refused(status) = self else { return None };
+        status.get_details_error_info()?.metadata.remove("operation")
+    }
+
     /// Every invalid field, with its problem.
     #[must_use]
     pub fn violations(&self) -> Vec<(String, String)> {

@@ -227,6 +227,30 @@ impl Client {
         }
     }
 
+    /// Like [`Client::call`]. While the VM is busy, it waits for that operation and calls again, for up to `timeout`.
+    ///
+    /// # Errors
+    /// As [`Client::call`].
+    pub async fn call_when_idle<Q: Clone, A>(
+        &self,
+        message: Q,
+        timeout: Duration,
+        method: impl AsyncFn(Channel, Request<Q>) -> Result<Response<A>, Status>,
+    ) -> Result<A, Error> {
+        let deadline = Instant::now() + timeout;
+        loop {
+            let result = self.call(message.clone(), &method).await;
+            let left = deadline.saturating_duration_since(Instant::now());
+            let blocking = result.as_ref().err().and_then(Error::blocking_operation);
+            match blocking.filter(|_| !left.is_zero()) {
+                Some(operation) if self.wait(&operation, left, |_| ()).await.is_ok() => {}
+                Some(_) | None => return result,
+            }
+            // Other callers wait for the same operation.
+            tokio::time::sleep(Duration::from_millis(fastrand::u64(20..100))).await;
+        }
+    }
+
     fn request<Q>(&self, message: Q, timeout: Duration) -> Request<Q> {
         let mut request = Request::new(message);
         request.set_timeout(timeout);

@@ -3,6 +3,7 @@
 pub(crate) mod access;
 pub(crate) mod apply;
 pub mod cluster;
+pub mod conditional;
 pub mod conflicts;
 pub(crate) mod draft;
 pub mod envelope;

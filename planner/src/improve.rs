@@ -86,7 +86,9 @@ fn expected_load(state: &State, vm: &Vm, allocation: Capacity, host: &Host) -> C
 }
 
 fn may_migrate(state: &State, vm: &Vm) -> bool {
-    vm.group.is_none() && !state.is_resting(AdviceSubject::Vm(vm.id))
+    vm.group.is_none()
+        && !state.is_exempt_from_advice(vm)
+        && !state.is_resting(AdviceSubject::Vm(vm.id))
 }
 
 /// Whether the state machine accepts a change, and no user has declined it.

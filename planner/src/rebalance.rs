@@ -96,7 +96,8 @@ fn relieve(host: &Host, moves: &mut Moves, loads: &Loads) -> Option<Relief> {
     }
     let used = with_disk(host, *loads.hosts.get(&host.id)?);
     let shortage = shortage(host, used)?;
-    let rests = |vm| state.was_rebalanced(AdviceSubject::Vm(vm));
+    let is_exempt = |id| state.vms.get(&id).is_some_and(|vm| state.is_exempt_from_advice(vm));
+    let rests = |vm| state.was_rebalanced(AdviceSubject::Vm(vm)) || is_exempt(vm);
     let instances = state.instances_on(host.id).filter(|it| !rests(it.vm));
     let candidates: Vec<Mover> = instances
         .filter_map(|it| moves.migrating(state.vms.get(&it.vm)?, vm_load(state, it, loads, used)?))

@@ -205,7 +205,7 @@ fn open_zones(state: &mut State, zones: &[(u64, Offer)]) {
     let update = ProjectCommand::Update {
         name: name("default"),
         quota: None,
-        offers: Some(offers),
+        offers: Some(offers.into()),
         isolated: None,
         budget_micros: Default::default(),
         cost_label: Default::default(),

@@ -135,7 +135,7 @@ fn read_patch<T>(
 pub fn invalid(field: &str, message: impl std::fmt::Display) -> Rejected {
     let violation = Violation::new(field, message.to_string());
     let message = format!("{field}: {message}");
-    Rejected { reason: Reason::Invalid, message, violations: vec![violation] }
+    Rejected { operation: None, reason: Reason::Invalid, message, violations: vec![violation] }
 }
 
 /// Formats a wall time as RFC 3339; empty for 0.

@@ -45,6 +45,12 @@ impl LeaseClock {
         *term_start = Some(current);
         at_ms.max(now_ms)
     }
+
+    /// Moves a leader's lease time forward.
+    pub(crate) fn skip(&self, ms: u64) {
+        let mut term_start = self.term_start.lock().unwrap_or_else(PoisonError::into_inner);
+        term_start.iter_mut().for_each(|term_start| term_start.base_ms += ms);
+    }
 }
 
 #[cfg(test)]

@@ -88,6 +88,14 @@ pub struct Store {
     resources: Arc<Resources>,
 }
 
+impl Store {
+    /// For tests: makes the cluster older, if this node leads it. Leases end early, so guests could run twice.
+    #[doc(hidden)]
+    pub fn skip_lease_time(&self, ms: u64) {
+        self.core.clock.skip(ms);
+    }
+}
+
 /// The resources that are released at shutdown.
 struct Resources {
     log: Arc<dyn Journal>,

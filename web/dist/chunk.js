@@ -478,6 +478,7 @@ var ApiError = class _ApiError extends Error {
 };
 var lastSeen = { revision: "0" };
 var renewal = { ask: async () => void 0 };
+var lossyOutcome = new Cell(void 0);
 var noQuorum = new Cell(false);
 var reads = /* @__PURE__ */ new Set();
 noQuorum.listen(() => reads.forEach((read3) => read3.abort()));
@@ -498,12 +499,11 @@ async function poll(path, timeoutMs) {
 async function change(method, path, body = {}) {
   if (noQuorum.get()) throw new ApiError(0, "");
   const mutation = { requestId: crypto.randomUUID(), sinceRevision: lastSeen.revision };
-  if (method === "DELETE") {
-    const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
-    const joined = `${path}${path.includes("?") ? "&" : "?"}${query}`;
-    return await (await send(method, joined)).json();
-  }
-  return await (await send(method, path, { ...body, mutation })).json();
+  const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
+  const response = await (method === "DELETE" ? send(method, `${path}${path.includes("?") ? "&" : "?"}${query}`) : send(method, path, { ...body, mutation }));
+  const outcome = await response.json();
+  if (outcome.losses?.length) lossyOutcome.set(outcome);
+  return outcome;
 }
 async function post(path, body, signal) {
   return await (await send("POST", path, body, signal)).json();
@@ -841,6 +841,8 @@ var common = {
     lost: "No node answers. What you see may be outdated.",
     stalled: "No events arrive. What you see may be outdated.",
     frozen: (node) => `${node} answers, without a majority`,
+    moreLosses: (count2) => `Further losses: ${count2}.`,
+    dismiss: "Dismiss",
     noResponse: "No node has answered. Try again when the cluster is back.",
     other: (node) => `Continue at ${node}`,
     by: (node) => `${node} answers`,
@@ -1328,10 +1330,11 @@ var text = { ...common, ...actions, ...overview, ...vmTexts };
 
 // src/shell/notice.ts
 var SHOWN_MS = 12e3;
+var LOSSES_SHOWN = 3;
 var notices = new Cell(/* @__PURE__ */ new Map());
 var lastId = 0;
 var newNoticeId = () => ++lastId;
-var stays = ({ state }) => state === "underway" || state === "failed";
+var stays = ({ state }) => state !== void 0 && state !== "done";
 var removeNotice = (id) => notices.set(new Map([...notices.get()].filter(([other]) => other !== id)));
 function setNotice(id, notice) {
   const isNew = !notices.get().has(id);
@@ -1339,6 +1342,13 @@ function setNotice(id, notice) {
   if (!stays(notice)) setTimeout(() => notices.get().get(id) === notice && removeNotice(id), SHOWN_MS);
 }
 var showNotice = (what) => setNotice(newNoticeId(), { what: what || text.footer.noResponse });
+lossyOutcome.listen(() => {
+  const { losses = [], moreLosses = 0 } = lossyOutcome.get() ?? {};
+  const shown2 = losses.slice(0, LOSSES_SHOWN).map(({ message }) => `${message}.`);
+  const more = losses.length - shown2.length + moreLosses;
+  const [id, what] = [newNoticeId(), [...shown2, ...more ? [text.footer.moreLosses(more)] : []].join(" ")];
+  setNotice(id, { what, state: "warning", buttons: [[text.footer.dismiss, () => removeNotice(id)]] });
+});
 
 // src/live/freshness.ts
 var freshness = new Cell("waiting");

@@ -1065,12 +1065,14 @@ var networkTexts = {
     to: "Protect VMs labelled",
     toHint: "KEY=VALUE, one a line. Empty: all VMs of the project.",
     ports: "Ports",
-    portsHint: "Such as 443, 53/udp, 8000-8100 or icmp, with spaces between them. Empty: everything.",
+    portsHint: "Such as 443, 53/udp, 8000-8100 or icmp, with spaces between them. The word all, or empty in a new firewall: everything.",
+    emptiedPorts: "is empty, which would open everything. Write all if you mean that",
+    emptiedSources: "is empty, which would let in every source. Write any if you mean that",
     from: "Let in VMs labelled",
     fromAll: "Let in all VMs of the project",
     notBoth: "must be empty to let in all VMs of the project",
     prefixes: "Let in addresses",
-    prefixesHint: "Addresses and prefixes, of the outside or of other projects. Without VMs or addresses, it lets in every source.",
+    prefixesHint: "Addresses and prefixes, of the outside or of other projects. The word any, or no VMs and addresses in a new firewall: every source.",
     /** The rule as a sentence. */
     rule: (to, ports, from, prefixes2) => {
       const sources = [...from ? [from.length ? `VMs with ${from.join(", ")}` : "all VMs of the project"] : [], ...prefixes2];
@@ -4772,7 +4774,7 @@ var Policies2 = ({ setup }) => a("section", { children: [
 var t35 = text2.replicas;
 var c3 = text2.columns;
 var POLL_MS5 = 1e4;
-var ICONS2 = { ok: "done", copying: "underway", overdue: "warning", unsupported: "failed", waiting: "critical" };
+var ICONS2 = { ok: "done", copying: "underway", overdue: "warning", blocked: "warning", unsupported: "failed", waiting: "critical" };
 var page2 = ({ project, vm }) => urlPath`/vms/${project}/${vm}`;
 var path7 = ({ project, vm }) => urlPath`/v1/projects/${project}/vms/${vm}/replica`;
 var seconds = (value = 0) => Number(value) < 60 ? `${value} s` : formatDuration(1e3 * Number(value));
@@ -8351,15 +8353,20 @@ var fields5 = ({ to, from, fromPrefixes, ports } = {}) => [
   { name: "fromAll", label: t90.fromAll, kind: "check", value: from && !from.labels ? "true" : "" },
   { name: "fromPrefixes", label: t90.prefixes, hint: t90.prefixesHint, value: fromPrefixes?.join(" "), path: "spec.fromPrefixes" }
 ];
+var isWord = (typed, word) => typed?.trim().toLowerCase() === word;
+var hasSources = ({ from, fromPrefixes }) => Boolean(from || fromPrefixes?.length);
 var toSpec2 = (v2) => ({
   to: fromLines(v2.to),
   from: v2.fromAll || v2.from?.trim() ? { labels: fromLines(v2.from) } : void 0,
-  fromPrefixes: words(v2.fromPrefixes),
-  ports: words(v2.ports)
+  fromPrefixes: isWord(v2.fromPrefixes, "any") ? [] : words(v2.fromPrefixes),
+  ports: isWord(v2.ports, "all") ? [] : words(v2.ports)
 });
-function checkedSpec(v2) {
+function checkedSpec(v2, old = {}) {
+  const spec = toSpec2(v2);
   if (v2.fromAll && v2.from?.trim()) throw ApiError.invalid("spec.from", t90.notBoth);
-  return toSpec2(v2);
+  if (old.ports?.length && !v2.ports?.trim()) throw ApiError.invalid("spec.ports", t90.emptiedPorts);
+  if (hasSources(old) && !hasSources(spec) && !v2.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t90.emptiedSources);
+  return spec;
 }
 function options(v2) {
   const { to, from, fromPrefixes = [], ports = [] } = toSpec2(v2);
@@ -8403,7 +8410,7 @@ function changeFirewall(firewall) {
         fields: fields5(spec),
         preview: (v2) => a(Preview2, { project, spec: toSpec2(v2) }),
         command: (v2) => novacron("firewall update", [name], { project: inProject(project), ...options(v2) }),
-        run: saveWithMerge({ shown: firewall, read: () => get(path11(firewall)), fields: ({ spec: spec2 }) => fields5(spec2), send: ({ etag }, v2) => change("PATCH", path11(firewall), { spec: checkedSpec(v2), etag }) }),
+        run: saveWithMerge({ shown: firewall, read: () => get(path11(firewall)), fields: ({ spec: spec2 }) => fields5(spec2), send: ({ etag, spec: spec2 }, v2) => change("PATCH", path11(firewall), { spec: checkedSpec(v2, spec2), etag }) }),
         children: a("p", { children: t90.changeEffect })
       }
     )

@@ -166,9 +166,16 @@ test("a firewall is changed beside another user's change, and deleted", async ()
   await api("PATCH", `${SHOP}/firewalls/postgres`, { spec: { to: { app: "db" }, from: { labels: { app: "web" } }, ports: ["5432", "icmp"] } });
   await submit(dialog);
   await page.getByText("VMs with app=db accept ports 5432 and icmp from all VMs of the project and 192.0.2.0/24.").waitFor();
-  await actByCommand(button(rule(page, "postgres"), "Change"), { Protect: "", Ports: "", "Let in all": false, "Let in addresses": "" });
+  for (const [emptied, refusal] of [[{ Ports: "" }, "would open everything"], [{ "Let in all": false, "Let in addresses": "" }, "would let in every source"]]) {
+    const form = await fill(button(rule(page, "postgres"), "Change"), emptied);
+    await button(form, "Save").click();
+    await form.getByText(refusal).waitFor();
+    await button(form, "Cancel").click();
+  }
+  await actByCommand(button(rule(page, "postgres"), "Change"), { Protect: "", Ports: "all", "Let in all": false, "Let in addresses": "any" });
   await page.getByText("All VMs of the project accept everything from any source.").waitFor();
   await act(button(rule(page, "postgres"), "Delete"), { Type: "postgres" });
+  await page.getByText("VM db loses its last firewall").first().waitFor();
   await link(row(page, "Open to their network"), "db").waitFor();
 });
 

@@ -250,7 +250,8 @@ impl Field {
                     if let Some(fields) = value.as_object_mut() {
                         fields.retain(|_, value| !value.is_null());
                     }
-                    read.push(value);
+                    // A range of ports is read as a list.
+                    read.extend(value.as_array().cloned().unwrap_or_else(|| vec![value]));
                 }
                 read.retain(|value| !value.is_null());
                 read.into()
@@ -299,7 +300,9 @@ impl FieldType {
             FieldType::Ipv4 => canonical::<Ipv4Addr>(text),
             FieldType::Prefix => canonical::<Prefix>(text),
             FieldType::Ports => canonical::<Ports>(text),
-            FieldType::Publish => canonical::<Publish>(text),
+            FieldType::Publish => {
+                Some(Publish::parse_range(text).ok()?.iter().map(ToString::to_string).collect())
+            }
             FieldType::Bandwidth => text.parse().ok().or(parse_mbit(text).ok()).map(Json::from),
             FieldType::Milliseconds => parse_ms(text).map(Json::from),
             FieldType::Seconds => when::seconds(text).ok().map(Json::from),
@@ -334,7 +337,9 @@ impl FieldType {
             FieldType::Ipv4 => "use an IPv4 address".to_owned(),
             FieldType::Prefix => "use an address, or a prefix without host bits".to_owned(),
             FieldType::Ports => "use 443, 53/udp, 8000-8100 or icmp".to_owned(),
-            FieldType::Publish => "use a port, or the hosts' port and the guest's".to_owned(),
+            FieldType::Publish => {
+                "use a port, a range of up to 64, or the hosts' port and the guest's".to_owned()
+            }
             FieldType::Bandwidth => "use a number with mbit or gbit".to_owned(),
             FieldType::Map(_) | FieldType::Fields(_) => "use names and values".to_owned(),
             FieldType::List(_) => "use a list".to_owned(),

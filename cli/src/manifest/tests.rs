@@ -50,6 +50,7 @@ fn unset_fields_keep_their_values() {
             }}),
         ),
         ("{rent: null}", json!({"rent": null})),
+        ("{publish: [22, 90-91:80-81/UDP]}", json!({"publish": ["22", "90:80/udp", "91:81/udp"]})),
         ("{publish: [443, 8053:53/udp]}", json!({"publish": ["443", "8053:53/udp"]})),
         (
             "{nics: [lab, {network: nat, allow: 10.0.0.9/32, bandwidth: 1gbit}]}",
@@ -95,7 +96,7 @@ fn errors_name_the_field_and_a_remedy() {
         (other("firewall", "{ports: http}"), "use 443, 53/udp"),
         (other("address", "{ip: fd00::1}"), "use an IPv4 address"),
         ([other("network", "{}"), other("network", "~")].join("---\n"), "network a of project"),
-        (vm("{publish: [80-90]}"), "vms[0].spec.publish[0]: \"80-90\" is not valid"),
+        (vm("{publish: [80-900]}"), "vms[0].spec.publish[0]: \"80-900\" is not valid"),
         (vm("{vcpu: 1}"), "line 3: vms[0].spec.vcpu: is not a field; did you mean `vcpus`?"),
         (vm("{ram: 1}"), "use one of image, vcpus, memoryMib, memory"),
         (vm("{near: {app: db}}"), "belongs under `placement`"),

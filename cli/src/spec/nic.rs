@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, fmt::Display, net::Ipv4Addr, str::FromStr};
 
 use client::v1;
 use domain::{
-    network::{InvalidPublish, Prefix, Publish},
+    network::{Prefix, Publish},
     vm::Mac,
 };
 
@@ -63,14 +63,14 @@ pub(crate) fn on(network: &str) -> v1::Nic {
     v1::Nic { network: network.to_owned(), ..Default::default() }
 }
 
-/// Parses a port to publish. `None` stands for `none`.
-pub(super) fn parse_publish(text: &str) -> Result<PublishFlag, InvalidPublish> {
-    Ok(PublishFlag(if text == NONE { None } else { Some(text.parse()?) }))
+/// Parses a port or a range to publish, or `none`.
+pub(super) fn parse_publish(text: &str) -> Result<PublishFlag, String> {
+    Ok(PublishFlag(if text == NONE { Vec::new() } else { Publish::parse_range(text)? }))
 }
 
 /// A value of `--publish`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct PublishFlag(Option<Publish>);
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct PublishFlag(Vec<Publish>);
 
 /// Replaces the spec's NICs and its published ports, each only if its option was given.
 pub(super) fn apply(
@@ -86,11 +86,11 @@ pub(super) fn apply(
     } else if !nics.is_empty() {
         spec.nics = nics;
     }
-    if publish.len() > 1 && publish.contains(&PublishFlag(None)) {
+    if publish.len() > 1 && publish.contains(&PublishFlag(Vec::new())) {
         return Err(mixed("--publish"));
     }
     if !publish.is_empty() {
-        let ports: BTreeSet<Publish> = publish.iter().filter_map(|flag| flag.0).collect();
+        let ports: BTreeSet<Publish> = publish.iter().flat_map(|flag| flag.0.clone()).collect();
         spec.publish = ports.iter().map(ToString::to_string).collect();
     }
     Ok(())

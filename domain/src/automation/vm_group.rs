@@ -19,7 +19,7 @@ mod status;
 mod step;
 mod template;
 
-pub use command::{Scale, VmGroupCommand};
+pub use command::{Rollout, Scale, VmGroupCommand};
 pub use health::{Health, HealthReport};
 pub(crate) use health::{host_changed, reconcile_member};
 pub(crate) use kept::upgrade_kept;

@@ -11,11 +11,14 @@ pub use command::ProjectCommand;
 pub use offers::Offers;
 pub(crate) use offers::{forget_provider, is_project_scoped, offers_for_caller};
 pub use quota::Quota;
-pub(crate) use quota::{check_operation_quota, check_vm_quota, check_volume_quota};
-pub(crate) use share::{check_row_limit, check_share};
+pub(crate) use quota::{
+    check_operation_quota, check_snapshot_quota, check_vm_quota, check_volume_quota,
+};
+pub(crate) use share::{check_count, check_row_limit, check_share};
 pub use usage::Usage;
 pub(crate) use usage::{
-    allocation_before, allocation_changed, operation_changed, vm_changed, volume_changed,
+    allocation_before, allocation_changed, operation_changed, snapshot_changed, vm_changed,
+    volume_changed,
 };
 
 use std::sync::Arc;

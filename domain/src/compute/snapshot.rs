@@ -117,6 +117,7 @@ impl Resource for Snapshot {
         }
         let count_entry = |row: &Snapshot| (row.project.clone(), 1);
         state.indexes.snapshot_counts.shift(old.map(count_entry), new.map(count_entry));
+        crate::project::snapshot_changed(state, old, new);
         let expires = |row: &Snapshot| row.taken && row.until_ms > 0;
         let end = |row: &Snapshot| expires(row).then(|| (row.until_ms, row.key()));
         shift(&mut state.indexes.snapshots_by_expiry, old.and_then(end), new.and_then(end));

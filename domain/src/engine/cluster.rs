@@ -225,6 +225,7 @@ fn raise_protocol(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
     draft.raise_protocol(to);
     if !had_consent && draft.state().has(Feature::DataConsent) {
         draft.add_effect(Effect::UpgradeKeptVms);
+        draft.add_effect(Effect::UpgradeCosts);
     }
     reference::repair_all(draft);
     if !had_advice && draft.state().has(Feature::Advice) {

@@ -173,7 +173,11 @@ impl Condition {
         match self {
             Condition::Passive => remote::ensure_active(vm),
             Condition::Rehearsal => standby::ensure_connected(vm),
-            Condition::Busy => restore::ensure_not_stuck(vm).and(operation::ensure_none(vm)),
+            Condition::Busy => {
+                restore::ensure_not_stuck(vm)?;
+                let operation = vm.operation.filter(|_| state.has(Feature::Conditions));
+                operation::ensure_none(vm).map_err(|refusal| Rejected { operation, ..refusal })
+            }
             Condition::Migration => check_if(state.migration_of(vm.id).is_some()),
             Condition::Advice => {
                 check_if(state.running_advice_about(AdviceSubject::Vm(vm.id)).is_some())

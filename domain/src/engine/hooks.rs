@@ -5,7 +5,7 @@
 mod data_places;
 
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     advice::{self, AdviceSubject},
     alert, backup, backup_store, canary, cost, credential, deleted_vm, disk,
     host::Host,
@@ -21,6 +21,7 @@ use crate::{
     standby,
     vm::{self, Vm},
     volume,
+    weekly::Schedule,
 };
 
 /// A point in [`State::next_action`] at which a feature may take over.
@@ -129,7 +130,9 @@ pub(crate) fn operation_ended(draft: &mut Draft, ended: &Operation) {
 }
 
 /// Returns a VM that is being undeleted, without the knowledge that its deletion has outdated.
-pub(crate) fn undeleted(state: &State, vm: Vm) -> Vm {
+pub(crate) fn undeleted(state: &State, mut vm: Vm, is_stopped: bool) -> Vm {
+    // It would start the VM at its next period.
+    vm.schedule.take_if(|_| is_stopped && state.has(Feature::StoppedUndelete));
     standby::undeleted(state, vm)
 }
 
@@ -161,4 +164,14 @@ pub(crate) fn host_removed(draft: &mut Draft, host: HostId, drain: Option<Operat
     replica::host_removed(draft, host);
     draft.delete::<network::HostLink>(host);
     location::forget_removed_origins(draft);
+}
+
+/// The other host on which a VM would start if its own were lost.
+pub(crate) fn failover_host(state: &State, vm: &Vm) -> Option<HostId> {
+    Some(state.usable_checkpoint(vm)?.copy.host)
+}
+
+/// The times at which a VM runs, if a feature starts and stops it.
+pub(crate) fn running_times(vm: &Vm) -> Option<Schedule> {
+    vm.schedule.as_ref().map(|it| it.schedule.clone())
 }

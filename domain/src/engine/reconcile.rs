@@ -70,6 +70,7 @@ fn run_rechecks(draft: &mut Draft) {
             Some(Recheck::HostReachability(host)) => {
                 host::reachability_changed(draft, host);
                 vm_group::host_changed(draft, host);
+                cost::host_changed(draft, host);
                 advice::subject_changed(draft, AdviceSubject::Host(host));
             }
             Some(Recheck::GuestsEnded(host)) => host::guests_ended(draft, host),

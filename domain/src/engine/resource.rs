@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Draft, Revision, State, advice, alert, backup, backup_policy, backup_store, canary,
-    cloud_migration, cluster, cost, credential, data_key, deleted_vm, host, image, instance,
-    issuer, location, lock, member, migration_policy,
+    cloud_migration, cluster, conditional, cost, credential, data_key, deleted_vm, host, image,
+    instance, issuer, location, lock, member, migration_policy,
     name::Name,
     network, node, operation,
     principal::Access,
@@ -104,6 +104,15 @@ macro_rules! resources {
                 type Rows<'a> = Box<dyn Iterator<Item = Change> + Send + 'a>;
                 let tables: Vec<Rows<'_>> = vec![$(Box::new(rows_of::<$row>(self)),)+];
                 tables.into_iter().flatten()
+            }
+
+            /// The kind of a row, and its revision if it exists.
+            pub(crate) fn kind_and_revision(&self, key: &RowKey) -> (&'static str, Option<Revision>) {
+                match key {
+                    $(RowKey::$variant(key) => {
+                        (<$row as Resource>::KIND, self.$table.get(key).map(|row| row.revision))
+                    })+
+                }
             }
 
             /// Why `project` cannot be deleted, if it still has rows.
@@ -271,6 +280,7 @@ commands! {
         standby::Standby, vm::Vm, volume::Volume, snapshot::Snapshot, network::Network
     ],
     CloudMigration(cloud_migration::CloudCommand) since 6 writes [cloud_migration::CloudMigration, vm::Vm],
+    Conditional(conditional::Conditional) since 7 writes [],
 }
 
 fn rows_of<'a, R>(state: &'a State) -> impl Iterator<Item = Change> + Send + 'a

@@ -12,6 +12,7 @@
 mod bill;
 mod charge;
 mod command;
+mod hold;
 mod host_price;
 mod host_share;
 mod ledger;
@@ -25,10 +26,11 @@ pub(crate) use bill::{convert_bills, forget_project};
 pub use charge::{Charge, ChargeKey};
 pub(crate) use charge::{recheck_charges, reconcile_charges, was_stopped_by_cluster};
 pub use command::CostCommand;
+pub(crate) use hold::release_holds;
 pub use host_price::{HostPrice, HostPricePatch, PowerPrice};
-pub(crate) use host_share::{bill_hosts_until_now, host_removed};
-pub(crate) use ledger::Ledger;
+pub(crate) use host_share::{bill_hosts_until_now, host_changed, host_removed};
 pub use ledger::{BudgetUse, Payer};
+pub(crate) use ledger::{Ledger, budget_periods};
 pub use month::{InvalidMonth, Month};
 pub(crate) use reprice::{price_of_existing, reprice};
 #[doc(hidden)]
@@ -44,13 +46,20 @@ pub use crate::{
 
 use crate::{Draft, Feature};
 
-/// Bills own hosts when an hour has ended, and deletes old bills.
+/// Bills own hosts when an hour has ended, deletes old bills, and frees held money that nothing needs.
 pub(crate) fn tick(draft: &mut Draft) {
     if draft.state().has(Feature::Costs) {
         let now = draft.state().last_wall_ms;
         host_share::bill_hosts(draft, now - now % HOUR_MS);
         bill::prune(draft);
+        release_holds(draft);
     }
+}
+
+/// Brings charges and the prices of sleeping hosts to protocol 7.
+pub(crate) fn upgrade(draft: &mut Draft) {
+    recheck_charges(draft, None);
+    draft.state().host_prices.clone().keys().for_each(|host| host_changed(draft, *host));
 }
 
 /// Narrows an amount that was computed in 128 bits. It saturates at both ends.

@@ -37,14 +37,16 @@ pub(crate) use external::{vm_deleted, vm_undeleted};
 pub use firewall::{Firewall, FirewallCommand, FirewallSpec};
 pub use health::LinkHealth;
 pub use host_network::{
-    Allow, ExternalAddress, GATEWAY_IPV6, GATEWAY_MAC, GroupId, HostNetwork, HostNumber, LocalNic,
-    Move, NameRecord, Namespace, NetworkNumber, Peer, PublicKey, PublishedPort, SHARED, Via,
+    Allow, ExternalAddress, FirewallId, GATEWAY_IPV6, GATEWAY_MAC, GroupId, HostNetwork,
+    HostNumber, LocalNic, Move, NameRecord, Namespace, NetworkNumber, Peer, PublicKey,
+    PublishedPort, SHARED, Via,
 };
 pub(crate) use index::NetworkIndex;
 pub use link::{HostLink, LinkCommand, LinkReport};
 pub use nat::{Conversion, NAT, VmConversion, conversion};
 pub use plan::plan;
 pub use pool::{AddressPool, AddressPoolCommand};
+pub(crate) use publish::check_new_ports;
 pub use rented::ROUTED_OPTION;
 pub(crate) use rented::{port_obstacle, reconcile_member_address};
 pub(crate) use vm_group::{group_violations, reach_violations};

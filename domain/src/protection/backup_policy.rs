@@ -20,7 +20,7 @@ use crate::{
     Revision, State,
     backup::{EXEMPT_LABEL, TestOptions},
     disk::Layer,
-    label::Labels,
+    label::{self, Labels},
     name::Name,
     project::canary_name,
     table::{Resource, identify},
@@ -79,9 +79,15 @@ pub struct Rules {
     /// Whether it keeps a replica on another host instead. Only the interval, the age and the bandwidth apply then.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub replica: bool,
+    /// Whether it makes, tests and expires nothing for now. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub paused: bool,
+    /// The age of a deleted VM's newest backup at which all its backups expire, seconds. 0: never. Since protocol 7.
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+    pub keep_deleted_s: u32,
 }
 
-/// A time of day, in minutes since midnight. It spans midnight if `until` is before `from`.
+/// A time of day, in minutes since midnight. It spans midnight unless `until` is after `from`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Hours {
@@ -89,6 +95,9 @@ pub struct Hours {
     pub from: u16,
     /// The end, exclusive.
     pub until: u16,
+    /// The days on which it begins, as bits. The lowest is Monday. 0: every day. Since protocol 7.
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+    pub days: u8,
 }
 
 /// The backups to keep, as restic counts them: the newest of each of the last hours, days and so on that have one. A
@@ -142,14 +151,12 @@ impl BackupPolicy {
 impl Vm {
     /// The reason why it needs no backup, if it has [`EXEMPT_LABEL`] or is an unprotected member of a group.
     #[must_use]
-    pub fn backup_exemption(&self) -> Option<&str> {
-        let mut labels = self.spec.labels.iter();
-        let label = labels.find(|(key, _)| key.as_str() == EXEMPT_LABEL);
+    pub fn backup_exemption(&self, state: &State) -> Option<&str> {
         let member = self.group.as_ref().filter(|member| !member.protected);
         let member = member.map(|_| "its VM group can replace it at any time, so it keeps no data");
         let passive =
             self.is_passive().then_some("it is a passive copy of a VM in another cluster");
-        label.map(|(_, reason)| reason.as_str()).or(member).or(passive)
+        label::flag(state, &self.spec.labels, EXEMPT_LABEL).or(member).or(passive)
     }
 }
 
@@ -170,7 +177,7 @@ impl State {
     #[must_use]
     pub fn replica_policy_of(&self, vm: &Vm) -> Option<&Arc<BackupPolicy>> {
         // A VM whose failover needs a replica is never exempt.
-        let is_exempt = || vm.backup_exemption().is_some() && !vm.spec.restarts_from_replica();
+        let is_exempt = || vm.backup_exemption(self).is_some() && !vm.spec.restarts_from_replica();
         let policy = self.replica_policy_for(&vm.project, &vm.spec);
         policy.filter(|_| !vm.keeps_no_data(self) && !is_exempt() && !vm.is_passive())
     }
@@ -204,6 +211,6 @@ impl State {
             .values()
             .filter(|policy| is_wanted(&policy.rules) && policy.selector().selects(vm));
         let best = matching.max_by_key(|policy| policy.selector().rank(&policy.name));
-        best.filter(|_| vm.backup_exemption().is_none() && vm.project != canary_name())
+        best.filter(|_| vm.backup_exemption(self).is_none() && vm.project != canary_name())
     }
 }

@@ -53,13 +53,15 @@ impl FromStr for HealthCheck {
     type Err = String;
 
     fn from_str(text: &str) -> Result<HealthCheck, String> {
-        let parse = || match text.split_once(':') {
-            Some(("tcp", port)) => Some(HealthCheck::Tcp { port: port.parse().ok()? }),
-            Some(("http", rest)) => {
+        let (kind, rest) = text.split_once(':').map_or((text, None), |it| (it.0, Some(it.1)));
+        let parse = || match (kind.to_ascii_lowercase().as_str(), rest) {
+            ("tcp", Some(port)) => Some(HealthCheck::Tcp { port: port.parse().ok()? }),
+            ("http", Some(rest)) => {
                 let (port, path) = rest.split_once('/').unwrap_or((rest, ""));
                 Some(HealthCheck::Http { port: port.parse().ok()?, path: format!("/{path}") })
             }
-            Some(_) | None => (text == "agent").then_some(HealthCheck::Agent),
+            ("agent", None) => Some(HealthCheck::Agent),
+            _ => None,
         };
         parse().filter(HealthCheck::is_valid).ok_or_else(|| HealthCheck::EXPECTED.to_owned())
     }

@@ -1,11 +1,15 @@
 //! Label keys. Users bring them from other tools, so they allow more characters than names do.
 
+mod selectors;
+
+pub(crate) use selectors::{Label, Selectors, label_pairs};
+
 use std::collections::BTreeMap;
 
 use smol_str::SmolStr;
 
 use crate::{
-    Feature, limit,
+    Feature, State, limit,
     name::{Name, checked_text},
     rejected::Violation,
 };
@@ -72,6 +76,15 @@ pub(crate) fn violations(field: &str, labels: &Labels) -> Vec<Violation> {
 /// Whether `labels` has each of `wanted`, with the same value.
 pub(crate) fn has_all(labels: &Labels, wanted: &Labels) -> bool {
     wanted.iter().all(|(key, value)| labels.get(key) == Some(value))
+}
+
+/// Returns the value of a label that switches something off, such as `no-backup`. A value that means "no" counts as
+/// absent, since templates write such labels for every VM.
+#[must_use]
+pub fn flag<'a>(state: &State, labels: &'a Labels, key: &str) -> Option<&'a str> {
+    let (_, value) = labels.iter().find(|(it, _)| it.as_str() == key)?;
+    let is_no = ["false", "no", "off", "0"].iter().any(|no| value.trim().eq_ignore_ascii_case(no));
+    (!is_no || !state.has(Feature::FlagLabels)).then_some(value)
 }
 
 /// The protocol feature that these keys need, if one of them is not a valid [`Name`].

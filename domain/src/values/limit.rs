@@ -210,8 +210,8 @@ pub const MIGRATION_CONNECTIONS_MAX: u8 = 16;
 pub const MIGRATION_ROUNDS_MAX: u32 = 1_000;
 /// Most projects in a cluster.
 pub const PROJECTS_MAX: usize = 1_000;
-/// The percentage of a cluster's VMs, volumes, snapshots, images, credentials, members and locks that the users of one
-/// project can create. A project can also use this percentage of each queue while other projects have filled it.
+/// The percentage of each limit of the cluster that the users of one project can take, rounded up. A project can also
+/// use this percentage of each queue while other projects have filled it.
 pub const PROJECT_SHARE_PERCENT: usize = 10;
 /// Most credentials in a cluster, including revoked ones until they are deleted.
 pub const CREDENTIALS_MAX: usize = 10_000;

@@ -2,11 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::limit;
+
 /// A protocol above IP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[derive(strum::Display, strum::EnumString)]
-#[strum(serialize_all = "snake_case")]
+#[strum(serialize_all = "snake_case", ascii_case_insensitive)]
 pub enum Protocol {
     /// TCP.
     Tcp,
@@ -67,7 +69,7 @@ impl std::str::FromStr for Ports {
             let (first, last) = (first.parse().ok()?, last.parse().ok()?);
             Some(Ports { protocol: protocol.parse().ok()?, first, last })
         };
-        let ports = if text == "icmp" { Some(Ports::ICMP) } else { parse() };
+        let ports = if text.eq_ignore_ascii_case("icmp") { Some(Ports::ICMP) } else { parse() };
         let ports = ports.filter(|ports| ports.is_valid());
         ports.ok_or_else(|| InvalidPorts(text.chars().take(64).collect()))
     }
@@ -110,6 +112,31 @@ impl Publish {
     #[must_use]
     pub const fn outer(self) -> Ports {
         Ports::one(self.protocol, self.port)
+    }
+
+    /// Reads one port, or each port of a range such as `8000-8010` or `9000-9010:8000-8010`.
+    ///
+    /// # Errors
+    /// If the text is malformed, or a range has more ports than a VM can publish.
+    pub fn parse_range(text: &str) -> Result<Vec<Publish>, String> {
+        if !text.contains('-') {
+            return Ok(vec![text.parse().map_err(|error: InvalidPublish| error.to_string())?]);
+        }
+        let parse = || {
+            let (ranges, protocol) = text.split_once('/').unwrap_or((text, "tcp"));
+            let (outer, inner) = ranges.split_once(':').unwrap_or((ranges, ranges));
+            let [outer, inner] = [outer, inner].map(|it| format!("{it}/{protocol}").parse().ok());
+            let (Ports { protocol, first, last }, inner): (Ports, Ports) = outer.zip(inner)?;
+            let pairs = (first..=last).zip(inner.first..=inner.last);
+            let ports = pairs.map(move |(port, to_port)| Publish { protocol, port, to_port });
+            let is_valid = last - first == inner.last - inner.first
+                && usize::from(last - first) < limit::VM_PUBLISHED_PORTS_MAX;
+            is_valid.then(|| ports.collect())
+        };
+        parse().ok_or_else(|| {
+            let (text, max) = (limit::truncate_to(text, 64), limit::VM_PUBLISHED_PORTS_MAX);
+            format!("{text:?} is not a range of at most {max} ports: write 8000-8010, or 9000-9010:8000-8010")
+        })
     }
 
     pub(crate) fn is_valid(self) -> bool {

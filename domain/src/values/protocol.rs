@@ -210,28 +210,52 @@ features! {
     7 => {
         /// A cloud migration accepts each firmware for which the disk has a loader.
         BootLoaders,
+        /// A command can depend on the revision of a row, and a refusal names the operation to wait for.
+        Conditions,
         /// Only a user's own choice says that a VM keeps no data.
         DataConsent,
+        /// The end of a VM cancels its cloud migration.
+        EndsCancelMigrations,
+        /// A label such as `no-backup` has no effect with the value `false`, and `no-advice` exists.
+        FlagLabels,
         /// A restored guest keeps its instance id, its host name and the serial numbers of its volumes.
         GuestIdentity,
+        /// The money for a lost machine is held for its successor.
+        HeldMoney,
+        /// A second detach of a volume succeeds.
+        IdempotentDetach,
+        /// A VM is placed again if its machine ends before its guest has ever run.
+        LateRefusals,
+        /// Projects have a share of the ports and of the work in progress, offered ports, and a quota of snapshots.
+        MoreShares,
         /// Another cluster acts with the rights of one project, and offers name its projects.
         PeerRights,
         /// The rules for places hold for every copy of a VM's data.
         PlacedCopies,
         /// A new data key does not bring back a client secret that was removed in the meantime.
         RemovedSecrets,
+        /// Backup policies can pause, name days of the week, and expire the backups of deleted VMs.
+        PolicyCalendar,
         /// Rows declare their references, and deletions follow them.
         References,
         /// Each wait for another cluster has a remedy that needs no other cluster.
         Remedies,
         /// Replicas have volumes, and reuse the disks that a failover has left on the old host.
         ReplicaVolumes,
+        /// A replica on a host where its VM could not start is blocked.
+        ReplicaHosts,
+        /// A group can change the labels of its members in place, or replace them without a change.
+        Rollouts,
+        /// A sleeping host is not billed for power.
+        SleepSavesPower,
         /// A VM is deleted automatically only with a proof that it is spare.
         SpareProofs,
         /// Stores record missing and foreign backups, damaged files and their space, and can limit their uploads.
         StoreRecords,
         /// A standby site remembers its takeovers, and responds to each plan with them.
         Takeovers,
+        /// A VM that is undeleted as stopped loses its schedule.
+        StoppedUndelete,
         /// Hosts report the features of their CPUs, and the most vCPUs and the memory overhead of a guest.
         KvmGuests,
         /// A copy to a lost host is rolled back, and a new host can take the name of one that is gone.

@@ -269,13 +269,16 @@ pub struct Rejected {
     /// The invalid fields, if any, all at once.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub violations: Vec<Violation>,
+    /// The operation after whose end the same request may succeed. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub operation: Option<crate::id::OperationId>,
 }
 
 impl Rejected {
     /// Creates a refusal with a message about this specific case.
     #[must_use]
     pub fn new(reason: Reason, message: impl Into<String>) -> Rejected {
-        Rejected { reason, message: message.into(), violations: Vec::new() }
+        Rejected { reason, message: message.into(), violations: Vec::new(), operation: None }
     }
 
     /// Nothing called `name` exists.
@@ -337,6 +340,6 @@ impl Rejected {
         };
         let message = format!("{}: {}{more}", first.field, first.message);
         violations.truncate(limit::VIOLATIONS_MAX);
-        Err(Rejected { reason: Reason::Invalid, message, violations })
+        Err(Rejected { violations, ..Rejected::new(Reason::Invalid, message) })
     }
 }

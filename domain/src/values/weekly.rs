@@ -6,6 +6,7 @@ mod calendar;
 mod text;
 
 pub use calendar::Edge;
+pub(crate) use text::{format_days, parse_day_list, parse_time};
 
 use std::ops::Range;
 
@@ -15,7 +16,7 @@ use crate::limit;
 
 const DAY_MINUTES: u16 = 24 * 60;
 const WEEK_MINUTES: u16 = 7 * DAY_MINUTES;
-const EVERY_DAY: u8 = 0x7f;
+pub(crate) const EVERY_DAY: u8 = 0x7f;
 
 /// Times of the week, written as `mon-fri 7-20; sat,sun 9:30-14`. For a group each has a count: `mon-fri 7-20=4`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -63,7 +63,7 @@ fn hashes_of_long_histories_are_stable() {
 fn assert_charges_match_rentals(state: &State, what: &str) {
     let instances = state.instances.values().filter(|_| state.protocol_version >= 6);
     let rented: Vec<_> = instances.filter_map(|it| Some((it, it.rental.as_ref()?))).collect();
-    assert_eq!(state.charges.len(), rented.len(), "{what}");
+    assert_eq!(state.charges.values().filter(|it| !it.is_hold()).count(), rented.len(), "{what}");
     for (instance, rental) in rented {
         let charge = &state.charges[&(instance.vm, instance.id)];
         assert_eq!(charge.until_wall_ms, state.vms[&instance.vm].expires_wall_ms(), "{what}");

@@ -249,7 +249,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
             Command::Project(ProjectCommand::Update {
                 name,
                 quota,
-                offers,
+                offers: offers.map(Box::new),
                 isolated: None,
                 etag: None,
                 budget_micros: Default::default(),

@@ -100,7 +100,20 @@ pub fn commands() -> Vec<Command> {
     all.extend(advice::commands());
     all.extend(power::commands());
     all.extend(remote::commands());
+    all.extend(conditional());
     all
+}
+
+fn conditional() -> [Command; 2] {
+    use novacron_domain::{conditional::Conditional, event::RowKey};
+    let row = || Box::new(RowKey::Project(name("conditional")));
+    let create = Command::Project(ProjectCommand::Create { name: name("conditional") });
+    let delete = Command::Project(ProjectCommand::Delete { name: name("conditional") });
+    [
+        Conditional::IfAbsent(row(), create.into()),
+        Conditional::IfUnchanged(row(), fence(), delete.into()),
+    ]
+    .map(Command::Conditional)
 }
 
 /// An arbitrary revision, used as fencing token and as etag.
@@ -249,7 +262,7 @@ fn project() -> [ProjectCommand; 3] {
         ProjectCommand::Update {
             name: name.clone(),
             quota,
-            offers,
+            offers: offers.map(Box::new),
             isolated,
             etag,
             budget_micros: Default::default(),

@@ -285,7 +285,7 @@ impl World {
         self.apply_as_admin(Command::Project(ProjectCommand::Update {
             name: name("default"),
             quota: None,
-            offers: Some(Offers { providers, ..Offers::default() }),
+            offers: Some(Offers { providers, ..Offers::default() }.into()),
             isolated: None,
             etag: None,
             budget_micros: Default::default(),

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use domain::{
     Revision,
+    conditional::Conditional,
     envelope::{Command, Outcome, Request},
+    event::RowKey,
     id::{Digest, OperationId, RequestId},
     rejected::{Reason, Rejected},
     vm::VmCommand,
@@ -126,12 +128,12 @@ impl Api {
         request: Option<Request>,
         command: Command,
     ) -> Result<v1::Outcome, Status> {
-        // The first two are the most frequent changes. After the third, this node may get no more entries.
-        let takes_nothing = matches!(
-            command,
-            Command::Lock(_) | Command::Vm(VmCommand::Create { .. }) | Command::Node(_)
-        );
-        let before = (!takes_nothing).then(|| self.store.latest()).transpose()?;
+        // Locks and new VMs are the most frequent changes. After a change of nodes, this one may get no more entries.
+        let takes_nothing = matches!(command, Command::Lock(_) | Command::Node(_));
+        let mut before = (!takes_nothing).then(|| self.store.latest()).transpose()?;
+        if let Command::Vm(VmCommand::Create { project, name, .. }) = &command {
+            before = before.filter(|view| view.has_vm_group(project, name));
+        }
         let mut outcome = v1::Outcome::from(self.store.propose(request, command).await?);
         if let Some(before) = before {
             let after = self.store.read(Consistency::AtLeast(Revision::from_u64(outcome.revision)));
@@ -209,6 +211,27 @@ pub(crate) fn to_response(outcome: Outcome) -> Response<v1::Outcome> {
 /// Reads an etag; 0 matches any version.
 pub(crate) fn etag(etag: u64) -> Option<Revision> {
     (etag > 0).then(|| Revision::from_u64(etag))
+}
+
+/// Makes a command depend on its row, if the request has an etag or `create_only`.
+pub(super) fn conditional(
+    command: Command,
+    row: RowKey,
+    (etag, create_only): (u64, bool),
+) -> Result<Command, Rejected> {
+    Ok(match (self::etag(etag), create_only) {
+        (None, false) => command,
+        (None, true) => Command::Conditional(Conditional::IfAbsent(row.into(), command.into())),
+        (Some(etag), false) => {
+            Command::Conditional(Conditional::IfUnchanged(row.into(), etag, command.into()))
+        }
+        (Some(_), true) => {
+            return Err(proto::convert::invalid(
+                "create_only",
+                "conflicts with etag; use one of them",
+            ));
+        }
+    })
 }
 
 /// The error for an unknown name or id.

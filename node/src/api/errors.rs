@@ -12,12 +12,17 @@ use tonic_types::{ErrorDetails, StatusExt};
 /// `ErrorInfo.domain` of all reasons.
 pub(super) const DOMAIN: &str = "novacron";
 
+/// The delay for clients that repeat a request instead of waiting for the operation that blocks it.
+const BUSY_RETRY_DELAY: std::time::Duration = std::time::Duration::from_secs(1);
+
 pub(super) fn status(code: Code, message: &str, reason: &str) -> Status {
     with_details(code, message, reason, ErrorDetails::new())
 }
 
 fn with_details(code: Code, message: &str, reason: &str, mut details: ErrorDetails) -> Status {
-    details.set_error_info(reason, DOMAIN, HashMap::new());
+    if details.error_info().is_none() {
+        details.set_error_info(reason, DOMAIN, HashMap::new());
+    }
     Status::with_error_details(code, message.to_owned(), details)
 }
 
@@ -38,6 +43,11 @@ pub fn rejected(rejected: Rejected) -> Status {
     let mut details = ErrorDetails::new();
     for violation in &rejected.violations {
         details.add_bad_request_violation(&violation.field, &violation.message);
+    }
+    if let Some(operation) = rejected.operation {
+        let metadata = [("operation".to_owned(), operation.to_string())];
+        details.set_error_info(rejected.reason.code(), DOMAIN, metadata);
+        details.set_retry_info(Some(BUSY_RETRY_DELAY));
     }
     with_details(code, &rejected.message, rejected.reason.code(), details)
 }

@@ -36,6 +36,18 @@ enum Comparison {
     Contains,
 }
 
+impl Term {
+    /// JSON leaves out false and 0, so these equal an absent value.
+    fn equals(&self, found: &str) -> bool {
+        let omitted = match (self.schema["type"].as_str(), self.schema["format"].as_str()) {
+            (Some("boolean"), _) => "false",
+            (Some("integer"), _) | (_, Some("uint64" | "int64")) => "0",
+            _ => "",
+        };
+        found == self.value || (found.is_empty() && self.value == omitted)
+    }
+}
+
 impl Filter {
     /// Reads a page's filter for rows of `message`.
     pub(super) fn parse(text: &str, message: &str) -> Result<Filter, Rejected> {
@@ -94,8 +106,8 @@ impl Filter {
         self.0.iter().all(|term| {
             let found = text_at(row, &term.path);
             match term.comparison {
-                Comparison::Equals => found == term.value,
-                Comparison::Differs => found != term.value,
+                Comparison::Equals => term.equals(&found),
+                Comparison::Differs => !term.equals(&found),
                 Comparison::Contains => found.contains(&term.value),
             }
         })
@@ -243,6 +255,8 @@ mod tests {
             ("labels.tier=gold", true),
             ("spec.labels.tier=gold AND labels.none=", true),
             ("labels.tier!=gold", false),
+            ("adopted=false AND restarts=0 AND restart_needed!=false", true),
+            ("labels.none=false", false),
             ("labels.app.kubernetes.io/name=web AND spec.labels.Env=test", true),
             ("labels.app.kubernetes=", true),
             ("spec.vcpus=2", true),

@@ -1,5 +1,7 @@
 //! The REST API, and the few paths that are neither gRPC nor in a .proto file.
 
+mod precondition;
+
 use std::{sync::Arc, time::Duration};
 
 use axum::{
@@ -119,7 +121,10 @@ pub(super) async fn serve<F: Future<Output = Response>>(
     let compress = request.method() == Verb::GET && gzip::is_accepted(request.headers());
     let (verb, uri) = (request.method().clone(), request.uri().clone());
     let (response, body) = match buffer_body(request).await {
-        Ok((request, body)) => (next(request).await, body),
+        Ok((request, body)) => {
+            let (request, body) = precondition::move_into_message(request, body);
+            (next(request).await, body)
+        }
         Err(refusal) => (refusal, Bytes::new()),
     };
     finish_response(expand_error(response, &RequestCopy { verb, uri, body }).await, compress).await
@@ -270,7 +275,13 @@ fn bad_request<'a>(fields: impl Iterator<Item = (&'a String, &'a String)>) -> Va
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
 fn detail(detail: ErrorDetail) -> Option<Value> {
     match detail {
-        ErrorDetail::ErrorInfo(found) => Some(error_info(&found.reason)),
+        ErrorDetail::ErrorInfo(found) => {
+            let mut info = error_info(&found.reason);
+            if !found.metadata.is_empty() {
+                info["metadata"] = json!(found.metadata);
+            }
+            Some(info)
+        }
         ErrorDetail::BadRequest(request) => {
             let fields = request.field_violations.iter();
             Some(bad_request(fields.map(|field| (&field.field, &field.description))))

@@ -36,7 +36,11 @@ pub(super) enum ConfigVerb {
 
 pub(super) fn check(file: &ConfigFile) -> Result<()> {
     let file = file.find()?;
-    Config::read_for_setup(&file)?;
+    for command in Config::read_for_setup(&file)?.unsplit_commands() {
+        eprintln!(
+            "warning: no shell splits {command:?}; write the program and each argument as a text of its own"
+        );
+    }
     println!("{} is valid", file.display());
     Ok(())
 }

@@ -1,9 +1,23 @@
 //! The sections that name programs which the cluster runs.
 
-use std::{num::NonZeroU32, path::PathBuf};
+use std::{
+    num::NonZeroU32,
+    path::{Path, PathBuf},
+};
 
 use serde::Deserialize;
 use toml::Spanned;
+
+impl super::Config {
+    /// The programs that seem to include their arguments: they have a space, and this machine has no such file.
+    pub fn unsplit_commands(&self) -> impl Iterator<Item = &Path> {
+        let lists = self.power.iter().flat_map(|it| [&it.off, &it.wake]);
+        let lists = lists.chain(self.standby.iter().map(|it| it.program.get_ref()));
+        let programs = lists.filter_map(|words| words.first()).map(Path::new);
+        let programs = programs.chain(self.fencing.iter().map(|it| it.program.as_path()));
+        programs.filter(|it| it.to_string_lossy().contains(' ') && !it.exists())
+    }
+}
 
 /// A fencing agent: a program that powers a host off.
 #[derive(Clone, Debug, Deserialize)]

@@ -42,11 +42,27 @@ pub(super) async fn check(client: &Client, programs: Programs) -> Vec<Finding> {
             vec![Finding::skipped("backups", found, "retry in a moment")]
         }
     };
+    findings.extend(check_replicas(client).await);
     if let Some(stores) = stores.filter(|stores| !stores.is_empty()) {
         findings.extend(stores.iter().filter_map(check_store));
         findings.extend(check_programs(programs));
     }
     findings
+}
+
+async fn check_replicas(client: &Client) -> Option<Finding> {
+    let page =
+        v1::Page { page_size: NAMED_MAX, filter: "state=blocked".to_owned(), ..Default::default() };
+    let request =
+        v1::ListReplicasRequest { project: "-".to_owned(), page: Some(page), freshness: None };
+    let call = client.call(request, async |channel, request| {
+        v1::replicas_client::ReplicasClient::new(channel).list_replicas(request).await
+    });
+    let blocked = Some(call.await.ok()?.replicas).filter(|rows| !rows.is_empty())?;
+    let names = blocked.iter().map(|it| format!("{}/{} ({})", it.project, it.vm, it.message));
+    let found = format!("VMs that could not fail over: {}", Vec::from_iter(names).join(", "));
+    let remedy = "free or add a host that suits them; `novacron replica list -A` lists them all";
+    Some(Finding::warning("replicas", found, remedy))
 }
 
 async fn check_vms(client: &Client, has_no_store: bool) -> Result<Vec<Finding>, Error> {

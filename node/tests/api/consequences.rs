@@ -52,7 +52,7 @@ async fn outcome_lists_what_a_change_takes_away() {
         ("vm rename db old", &["db dns_name"]),
         ("vm-group create old --image tiny --nic lab --min 0 --max 1", &["old dns_name"]),
         ("vm update old --nic none", &["old nic", "old address"]),
-        ("vm-group update pool --min 1 --max 2", &["pool vms"]),
+        ("vm-group update pool --min 2 --max 2", &["pool vms"]),
         ("vm delete old", &[]),
     ];
     for (line, expected) in table {
@@ -109,6 +109,64 @@ async fn loss_is_a_question_on_a_terminal_and_a_warning_elsewhere() {
         ("plan -f db.yaml", 0, warning),
         ("backup-policy update hourly -l tier=x --dry-run", 0, warning),
         ("apply -f db.yaml", 0, warning),
+    ]);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn new_vm_is_told_what_it_does_not_get() {
+    let (lab, shell) = start(1).await;
+    for line in [
+        "vm schedule db mon-fri 9-17",
+        "vm delete db",
+        "vm update web --publish 5432",
+        "address update ip --vm web",
+        "vm-group create api --image tiny --nic lab --min 0 --max 1",
+    ] {
+        shell.ok(line);
+    }
+    let undeleted = shell.ok("vm undelete db --stopped").err;
+    for line in [
+        "VM db is back without its published port 5432; see `novacron vm update db --publish 5432`",
+        "its external address ip; see `novacron address update ip --vm db`",
+        "its schedule; see `novacron vm schedule db \"mon-fri 9-17\" --time-zone",
+    ] {
+        assert!(undeleted.contains(line), "{undeleted}");
+    }
+    let taken = "gets no DNS name: api.default.internal leads to VM group api";
+    shell.check(&[
+        ("vm rename web api", 0, taken),
+        ("vm rename api web", 0, "renamed"),
+        ("vm create api --image tiny --nic lab", 0, taken),
+    ]);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn policies_groups_and_projects_take_their_further_options() {
+    let (lab, shell) = start(1).await;
+    let policy = "backup-policy get hourly -o csv --no-headers --columns every,hours";
+    let group = "vm-group get pool -o json";
+    shell.check(&[
+        ("backup-policy update hourly --hours 22-6 --must-freeze", 0, "hours: - → 22:00-06:00"),
+        ("backup-policy update hourly --hours sun --must-freeze=false", 0, "must freeze: yes → no"),
+        ("backup-policy pause hourly", 0, "paused"),
+        (policy, 0, "1d (paused),sun 00:00-24:00"),
+        ("backup-policy resume hourly", 0, "resumed"),
+        ("backup-policy pause mirror", 2, "does not apply to replicas"),
+        ("firewall create mixed --to a=b --port 443/TCP --port ICMP", 0, "created"),
+        ("vm-group update pool --health AGENT --target CPU=80", 0, "updated"),
+        ("vm-group update pool --label team=shop", 0, "it keeps its VMs"),
+        (group, 0, "\"templateVersion\": 1"),
+        ("vm-group replace pool", 0, "a fifth at a time"),
+        (group, 0, "\"templateVersion\": 2"),
+        ("vm update web --publish 9000-9002:8000-8002", 0, "updated"),
+        ("vm get web -o json", 0, "\"9002:8002\""),
+        ("vm update web --publish 1000-2000", 2, "at most 64 ports"),
+        ("project update default --snapshots 0 --ports 443,8000-8999", 0, "updated"),
+        ("project update default --vms 50", 0, "updated"),
+        ("project get default -o csv --columns snapshots,ports", 0, "0 of 0,\"443,8000-8999\""),
+        ("snapshot create web now", 1, "1 snapshots (0 now, 0 allowed)"),
     ]);
     lab.cluster.stop().await;
 }

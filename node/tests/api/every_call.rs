@@ -223,7 +223,7 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("RebuildVm", json!({"project": "both", "name": "web", "image": "none"}), 404),
         ("RebuildVm", json!({"project": "both", "name": "web", "userData": ""}), 200),
         ("DetachVolume", volume(), 200),
-        ("DetachVolume", volume(), 400),
+        ("DetachVolume", volume(), 200),
         ("MoveVolume", json!({"project": "both", "volume": "data", "pool": "shared"}), 200),
         ("MoveVolume", json!({"project": "both", "volume": "data", "pool": "none"}), 400),
         // This cluster has no `novacron-backup`, and so no store. `backups.rs` tests with one.

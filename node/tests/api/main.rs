@@ -8,6 +8,7 @@ mod changes;
 mod cli_mistakes;
 mod cli_usage;
 mod compute;
+mod concurrency;
 mod confirmation;
 mod consequences;
 mod conventions;

@@ -64,6 +64,18 @@ pub(crate) async fn rest_as(
     read_response(send_with(lab, 1, &credential, method, path, body).await).await
 }
 
+/// Like `rest`, with a further header.
+pub(crate) async fn rest_with(
+    lab: &Lab,
+    (method, path): (Method, &str),
+    (name, value): (&str, &str),
+    body: Option<Value>,
+) -> (StatusCode, Value) {
+    let headers =
+        format!("authorization: Bearer {}\r\n{name}: {value}\r\n", lab.cluster.access.bearer);
+    read_response(send_with(lab, 1, &headers, method, path, body).await).await
+}
+
 async fn read_response(mut tls: TlsStream<TcpStream>) -> (StatusCode, Value) {
     let mut response = Vec::new();
     // The server may close the connection without a TLS `close_notify`.
@@ -185,11 +197,13 @@ async fn grpc_and_rest_give_the_same_response() {
     assert_eq!(status, StatusCode::OK, "{outcome}");
     let outcome: v1::Outcome = serde_json::from_value(outcome).unwrap();
     wait_done(&client, &outcome).await;
-    let (status, shown) = rest(&lab, Method::GET, &format!("{vms}/web"), None).await;
+    let (status, mut shown) = rest(&lab, Method::GET, &format!("{vms}/web"), None).await;
     assert_eq!(status, StatusCode::OK);
     assert_eq!(shown, serde_json::to_value(get_vm(&client, "web").await.unwrap()).unwrap());
     let (_, list) =
         rest(&lab, Method::GET, &format!("{vms}?page.filter=labels.tier%3Dgold"), None).await;
+    // Only `GetVm` computes it.
+    shown.as_object_mut().unwrap().remove("specEtag").unwrap();
     assert_eq!(list["vms"], json!([shown]));
     let (status, _) =
         rest(&lab, Method::POST, &format!("{vms}/web:stop"), Some(json!({"force": true}))).await;

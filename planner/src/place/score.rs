@@ -22,15 +22,22 @@ pub(super) enum Score {
 }
 
 /// Ranks a host for a VM; the highest is chosen. Machines come before zones, so `prefer_apart_from` never causes a machine
-/// to be rented. Then come the hosts with the fewest VMs that this rule names, and then the score decides. The members of
-/// a VM group spread over zones of equal price.
+/// to be rented. Then come the hosts with the fewest VMs that this rule names, then those where the VM blocks no
+/// other VM's replica, and then the score decides. The members of a VM group spread over zones of equal price.
 pub(super) fn rank(
     candidate: &Candidate,
     request: &PlacementRequest,
-) -> (bool, Reverse<usize>, Score, Reverse<usize>) {
+) -> (bool, Reverse<usize>, bool, Score, Reverse<usize>) {
     let (host, crowding) = (candidate.host, &request.crowding);
     let (before, after) = (crowding.before_score(host), crowding.at(host));
-    (host.machine().is_some(), Reverse(before), score(candidate, request), Reverse(after))
+    let spares_replicas = !request.affinity.blocks_replica(host);
+    (
+        host.machine().is_some(),
+        Reverse(before),
+        spares_replicas,
+        score(candidate, request),
+        Reverse(after),
+    )
 }
 
 fn score(candidate: &Candidate, request: &PlacementRequest) -> Score {

@@ -12,6 +12,8 @@ use super::*;
 fn with_policy(hosts: &[&str]) -> State {
     let mut state = build_state(hosts, &["1/512"]);
     let rules = Box::new(Rules {
+        paused: false,
+        keep_deleted_s: 0,
         store: None,
         copy_to: None,
         every_s: 60,
@@ -66,6 +68,17 @@ fn check_host(hosts: &[&str], events: &str, expected: Option<u64>) {
                 Principal::Node(1),
                 Command::Replica(ReplicaCommand::Failed { vm, goal, cause, message }),
             ),
+            "same-rack" => {
+                for host in [id(1), host] {
+                    let labels = [(name("rack").into(), Some("a".to_owned()))].into();
+                    apply(
+                        &mut state,
+                        Principal::Credential(id(1)),
+                        Command::Host(HostCommand::Label { host, labels }),
+                    );
+                }
+                continue;
+            }
             _ => {
                 let cordon =
                     HostCommand::Schedule { host, schedule: Schedule::Cordoned, operation: None };
@@ -86,7 +99,15 @@ fn replica_goes_where_the_vm_can_run_and_stays_there() {
     check_host(&two, "begun cordoned", Some(2));
     check_host(&two, "begun full", Some(2));
     check_host(&three, "", Some(3));
-    check_host(&three, "begun", Some(2));
+    check_host(&three, "begun", Some(3));
+    check_host(&["4/1024"; 3], "begun", Some(2));
     check_host(&three, "begun cordoned", Some(3));
     check_host(&three, "begun full", Some(3));
+}
+
+#[test]
+fn replica_leaves_the_rack_of_its_vm_if_it_can() {
+    check_host(&["4/1024"; 3], "same-rack", Some(3));
+    check_host(&["4/1024"; 3], "begun same-rack", Some(3));
+    check_host(&["4/1024", "4/1024", "4/256"], "begun same-rack", Some(2));
 }

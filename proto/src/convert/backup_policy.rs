@@ -60,6 +60,8 @@ pub fn backup_policy(policy: &BackupPolicy, vm_counts: &BTreeMap<&Name, u64>) ->
         vms: vm_counts.get(&policy.name).copied().unwrap_or(0),
         etag: policy.revision.as_u64(),
         replica: rules.replica,
+        paused: rules.paused,
+        keep_deleted_seconds: rules.keep_deleted_s,
     }
 }
 
@@ -85,7 +87,10 @@ fn read_rules(policy: &v1::BackupPolicy) -> Result<Rules, Rejected> {
     };
     let hours = (!policy.hours.is_empty()).then(|| policy.hours.parse::<Hours>()).transpose();
     let hours = hours.map_err(|_| {
-        invalid("policy.hours", "must be two different times of day, such as 22:00-06:00")
+        invalid(
+            "policy.hours",
+            "must be two different times of day, such as 22:00-06:00 or \"sat 2-5\"",
+        )
     })?;
     let keep = match (&policy.keep, &store) {
         (Some(keep), _) => read_retention(keep),
@@ -110,6 +115,8 @@ fn read_rules(policy: &v1::BackupPolicy) -> Result<Rules, Rejected> {
             max_age_s => max_age_s,
         },
         replica: policy.replica,
+        paused: policy.paused,
+        keep_deleted_s: policy.keep_deleted_seconds,
         test_every_s: policy.test_every_seconds,
         test: read_test(console_text, timeout_s, &TestOptions::default()),
     };

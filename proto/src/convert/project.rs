@@ -14,7 +14,11 @@ use domain::{
     vm::BridgeName,
 };
 
-use super::{advice, cost, invalid, label_key, name, read_patch};
+use super::{
+    advice, cost, invalid, label_key, name,
+    network::{parse_all, texts},
+    read_patch,
+};
 use crate::v1;
 
 /// A project as the API shows it.
@@ -36,6 +40,11 @@ pub fn project(state: &State, project: &Project) -> v1::Project {
                 .iter()
                 .map(|it| rent_offer(&project.offers, it))
                 .collect(),
+            ports: match &project.offers.ports {
+                None => "any".to_owned(),
+                Some(ports) if ports.is_empty() => "none".to_owned(),
+                Some(ports) => texts(ports).join(","),
+            },
         }),
         isolated: project.isolated,
         budget: cost::budget(state, &Payer::Project(project.name.clone())),
@@ -57,20 +66,20 @@ fn rent_offer(offers: &Offers, (provider, allowance): (&Name, &Allowance)) -> v1
 }
 
 fn quota(quota: &Quota) -> v1::Quota {
-    let Quota { vms, vcpus, memory_mib, disk_mib, operations } = *quota;
-    v1::Quota { vms, vcpus, memory_mib, disk_mib, operations }
+    let Quota { vms, vcpus, memory_mib, disk_mib, operations, snapshots } = *quota;
+    v1::Quota { vms, vcpus, memory_mib, disk_mib, operations, snapshots }
 }
 
 fn usage(usage: &Usage) -> v1::Usage {
-    let Usage { vms, vcpus, memory_mib, disk_mib, operations } = *usage;
-    v1::Usage { vms, vcpus, memory_mib, disk_mib, operations }
+    let Usage { vms, vcpus, memory_mib, disk_mib, operations, snapshots } = *usage;
+    v1::Usage { vms, vcpus, memory_mib, disk_mib, operations, snapshots }
 }
 
 /// Reads a quota.
 #[must_use]
 pub fn read_quota(quota: v1::Quota) -> Quota {
-    let v1::Quota { vms, vcpus, memory_mib, disk_mib, operations } = quota;
-    Quota { vms, vcpus, memory_mib, disk_mib, operations }
+    let v1::Quota { vms, vcpus, memory_mib, disk_mib, operations, snapshots } = quota;
+    Quota { vms, vcpus, memory_mib, disk_mib, operations, snapshots }
 }
 
 /// Reads a project's offers. An offer without the field `regions` keeps those in `old`: older clients drop the field.
@@ -103,7 +112,14 @@ pub fn read_offers(offers: &v1::Offers, old: Option<&Offers>) -> Result<Offers, 
             regions.entry(provider.clone()).or_default().insert(region.clone());
         }
     }
+    let ports = match offers.ports.to_ascii_lowercase().as_str() {
+        "" => old.and_then(|old| old.ports.clone()),
+        "any" => None,
+        "none" => Some(BTreeSet::new()),
+        list => Some(parse_all("offers.ports", &texts(list.split(',').map(str::trim)))?),
+    };
     Ok(Offers {
+        ports,
         regions,
         providers: providers.collect::<Result<_, _>>()?,
         bridges: bridges.collect::<Result<_, _>>()?,

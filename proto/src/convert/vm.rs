@@ -41,6 +41,7 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
     let external = has_address.then(|| state.external_address_of(vm.id)).flatten();
     v1::Vm {
         id: vm.id.to_string(),
+        spec_etag: 0,
         project: vm.project.to_string(),
         name: vm.name.to_string(),
         spec: Some(spec(&vm.spec)),

@@ -75,7 +75,14 @@ pub(super) fn membership(state: &State, vm: &Vm) -> Option<v1::VmMembership> {
     let member = vm.group.as_ref()?;
     let (status, message) = state.member_status(vm, member);
     let (template_version, protected) = (member.version, member.protected);
-    Some(v1::VmMembership { template_version, state: status.to_owned(), protected, message })
+    let paid_until = member.paid_until_wall_ms.map(format_time).unwrap_or_default();
+    Some(v1::VmMembership {
+        template_version,
+        state: status.to_owned(),
+        protected,
+        message,
+        paid_until,
+    })
 }
 
 /// The group's latest changes, newest first.

@@ -26,17 +26,23 @@ const fields = ({ to, from, fromPrefixes, ports }: FirewallSpec = {}): FieldSpec
   { name: "fromPrefixes", label: t.prefixes, hint: t.prefixesHint, value: fromPrefixes?.join(" "), path: "spec.fromPrefixes" },
 ];
 
+const isWord = (typed: string | undefined, word: string) => typed?.trim().toLowerCase() === word;
+const hasSources = ({ from, fromPrefixes }: FirewallSpec) => Boolean(from || fromPrefixes?.length);
+
 const toSpec = (v: Values): FirewallSpec => ({
   to: fromLines(v.to),
   from: v.fromAll || v.from?.trim() ? { labels: fromLines(v.from) } : undefined,
-  fromPrefixes: words(v.fromPrefixes),
-  ports: words(v.ports),
+  fromPrefixes: isWord(v.fromPrefixes, "any") ? [] : words(v.fromPrefixes),
+  ports: isWord(v.ports, "all") ? [] : words(v.ports),
 });
 
-/** Throws if the form lets in both all VMs and only some. */
-function checkedSpec(v: Values): FirewallSpec {
+/** Throws if the form lets in both all VMs and only some, or if an emptied list would let in more than `old`. */
+function checkedSpec(v: Values, old: FirewallSpec = {}): FirewallSpec {
+  const spec = toSpec(v);
   if (v.fromAll && v.from?.trim()) throw ApiError.invalid("spec.from", t.notBoth);
-  return toSpec(v);
+  if (old.ports?.length && !v.ports?.trim()) throw ApiError.invalid("spec.ports", t.emptiedPorts);
+  if (hasSources(old) && !hasSources(spec) && !v.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t.emptiedSources);
+  return spec;
 }
 
 /** An update keeps the value of an omitted option, so each one has a word for "all". */
@@ -81,7 +87,7 @@ export function changeFirewall(firewall: Firewall): void {
       fields={fields(spec)}
       preview={(v) => <Preview project={project} spec={toSpec(v)} />}
       command={(v) => novacron("firewall update", [name], { project: inProject(project), ...options(v) })}
-      run={saveWithMerge({ shown: firewall, read: () => get<Firewall>(path(firewall)), fields: ({ spec }) => fields(spec), send: ({ etag }, v) => change("PATCH", path(firewall), { spec: checkedSpec(v), etag }) })}
+      run={saveWithMerge({ shown: firewall, read: () => get<Firewall>(path(firewall)), fields: ({ spec }) => fields(spec), send: ({ etag, spec }, v) => change("PATCH", path(firewall), { spec: checkedSpec(v, spec), etag }) })}
     >
       <p>{t.changeEffect}</p>
     </ActionDialog>,

@@ -1,5 +1,6 @@
 // API requests, with timeouts, retries, request ids and session renewal.
 import { Cell } from "../live/cell";
+import type { Outcome } from "./schema";
 
 export interface Violation {
   field?: string;
@@ -36,6 +37,9 @@ export const lastSeen = { revision: "0" };
 /** Shows the sign-in dialog, and resolves when there is a session again. */
 export const renewal = { ask: async (): Promise<void> => undefined };
 
+/** The outcome of the last change that has taken something away. */
+export const lossyOutcome = new Cell<Outcome | undefined>(undefined);
+
 /** Whether the cluster has lost its majority. Reads then return one node's stale state. */
 export const noQuorum = new Cell(false);
 /** Pending reads. They are aborted and retried as stale reads as soon as the majority is lost. */
@@ -70,12 +74,11 @@ export async function change<T = unknown>(method: Method, path: string, body: ob
   // The request would wait for a majority, and could take effect long after the user has given up.
   if (noQuorum.get()) throw new ApiError(0, "");
   const mutation = { requestId: crypto.randomUUID(), sinceRevision: lastSeen.revision };
-  if (method === "DELETE") {
-    const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
-    const joined = `${path}${path.includes("?") ? "&" : "?"}${query}`;
-    return (await (await send(method, joined)).json()) as T;
-  }
-  return (await (await send(method, path, { ...body, mutation })).json()) as T;
+  const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
+  const response = await (method === "DELETE" ? send(method, `${path}${path.includes("?") ? "&" : "?"}${query}`) : send(method, path, { ...body, mutation }));
+  const outcome = (await response.json()) as Outcome;
+  if (outcome.losses?.length) lossyOutcome.set(outcome);
+  return outcome as T;
 }
 
 /** Sends a POST without a request id, for calls such as a plan that do not change the cluster's state. */

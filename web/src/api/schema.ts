@@ -492,10 +492,15 @@ export interface components {
              * @description The interval; 0 for a day, or for a minute with `replica`.
              */
             everySeconds?: number;
-            /** @description The time of day in which backups may begin, such as `22:00-06:00`; empty for any time. */
+            /** @description The times at which backups may begin, such as `22:00-06:00` or `sat 2-5`; empty for any time. */
             hours?: string;
             /** @description If absent: 7 days, 4 weeks and 6 months for backups, and the last 7 for snapshots. */
             keep?: components["schemas"]["Retention"];
+            /**
+             * Format: uint32
+             * @description All backups that it has made of a deleted VM expire when the newest has this age; 0 for never.
+             */
+            keepDeletedSeconds?: number;
             /** @description It applies to VMs that have all these labels. */
             labels?: {
                 [key: string]: string;
@@ -508,6 +513,8 @@ export interface components {
             /** @description Fail if the guest's agent cannot freeze the file systems. */
             mustFreeze?: boolean;
             name?: string;
+            /** @description While it is paused, it makes, tests and expires nothing. Alerts about old backups still fire. */
+            paused?: boolean;
             /** @description It applies to VMs of this project; empty for all projects. */
             project?: string;
             /** @description Keep a replica on another host, instead of backups or snapshots. Only every_seconds, max_age_seconds and bandwidth_mib_per_second apply then. A VM can have such a policy besides the two others. */
@@ -2368,10 +2375,10 @@ export interface components {
             name?: string;
             project?: string;
             /**
-             * @description backups, snapshots, replica, failover, standby, firewall, nic, address, external_address, port, dns_name or vms. firewall: no firewall filters what reaches it. vms: the group shrinks.
+             * @description backups, snapshots, replica, failover, standby, firewall, nic, address, external_address, port, dns_name, schedule, deletion_protection, volume, vms or budget. firewall: no firewall filters what reaches it. vms: the group shrinks. budget: VMs of the group's minimum are paid only by the hour.
              * @enum {string}
              */
-            what: "backups" | "snapshots" | "replica" | "failover" | "standby" | "firewall" | "nic" | "address" | "external_address" | "port" | "dns_name" | "vms";
+            what: "backups" | "snapshots" | "replica" | "failover" | "standby" | "firewall" | "nic" | "address" | "external_address" | "port" | "dns_name" | "schedule" | "deletion_protection" | "volume" | "vms" | "budget";
         };
         MapImageRequest: {
             /** @description Its name or id there, or a filter as in `newest:name=debian-13-*`; empty to remove the mapping. */
@@ -2737,6 +2744,8 @@ export interface components {
             hostLabels?: string[];
             /** @description Names of storage pools. */
             pools?: string[];
+            /** @description The ports of the hosts that may be published, such as `443,8000-8999,53/udp`, or `any` or `none`. In an update, an empty text keeps them. */
+            ports?: string;
             /** @description Providers that machines may be rented from. This applies to all VMs of the project, even those that a cluster admin creates. */
             providers?: components["schemas"]["RentOffer"][];
         };
@@ -3190,6 +3199,11 @@ export interface components {
              * @description Operations that have not ended.
              */
             operations?: string;
+            /**
+             * Format: uint64
+             * @description Snapshots that users have taken. Those of policies and backups do not count.
+             */
+            snapshots?: string;
             /** Format: uint64 */
             vcpus?: string;
             /** Format: uint64 */
@@ -3416,10 +3430,10 @@ export interface components {
              */
             sentBytes?: string;
             /**
-             * @description ok, copying, overdue, unsupported or waiting. With `waiting` the VM's host is lost, and the VM does not restart by itself.
+             * @description ok, copying, overdue, unsupported, blocked or waiting. With `blocked` the VM could not start on the replica's host. With `waiting` the VM's host is lost, and the VM does not restart by itself.
              * @enum {string}
              */
-            state: "ok" | "copying" | "overdue" | "unsupported" | "waiting";
+            state: "ok" | "copying" | "overdue" | "unsupported" | "blocked" | "waiting";
             /**
              * Format: uint64
              * @description The revision at which its last complete update began; 0 if there is none.
@@ -3865,6 +3879,13 @@ export interface components {
         SetAlertRuleRequest: {
             /** @description The rule's name. */
             alertRule?: string;
+            /** @description Refuse with NAME_TAKEN if it exists. */
+            createOnly?: boolean;
+            /**
+             * Format: uint64
+             * @description The request is refused unless the rule exists and has this etag; 0 to skip the check.
+             */
+            etag?: string;
             mutation?: components["schemas"]["Mutation"];
             /** @description The complete rule. Its name and etag are ignored. */
             rule?: components["schemas"]["AlertRule"];
@@ -3872,6 +3893,13 @@ export interface components {
         SetBackupPolicyRequest: {
             /** @description The policy's name. */
             backupPolicy?: string;
+            /** @description Refuse with NAME_TAKEN if it exists. */
+            createOnly?: boolean;
+            /**
+             * Format: uint64
+             * @description The request is refused unless the policy exists and has this etag; 0 to skip the check.
+             */
+            etag?: string;
             mutation?: components["schemas"]["Mutation"];
             /** @description The complete policy. Its name and etag are ignored. */
             policy?: components["schemas"]["BackupPolicy"];
@@ -3949,6 +3977,13 @@ export interface components {
             unset?: string[];
         };
         SetMigrationPolicyRequest: {
+            /** @description Refuse with NAME_TAKEN if it exists. */
+            createOnly?: boolean;
+            /**
+             * Format: uint64
+             * @description The request is refused unless the policy exists and has this etag; 0 to skip the check.
+             */
+            etag?: string;
             /** @description The policy's name. */
             migrationPolicy?: string;
             mutation?: components["schemas"]["Mutation"];
@@ -3986,6 +4021,13 @@ export interface components {
             value?: string;
         };
         SetSilenceRequest: {
+            /** @description Refuse with NAME_TAKEN if it exists. */
+            createOnly?: boolean;
+            /**
+             * Format: uint64
+             * @description The request is refused unless the silence exists and has this etag; 0 to skip the check.
+             */
+            etag?: string;
             mutation?: components["schemas"]["Mutation"];
             /** @description The silence's name. */
             silence?: string;
@@ -4648,6 +4690,11 @@ export interface components {
             /** @description See Store.cluster_backups. */
             clusterBackups?: boolean;
             /**
+             * Format: uint64
+             * @description The update is refused if the store has another etag; 0 to skip the check.
+             */
+            etag?: string;
+            /**
              * Format: uint32
              * @description See Store.max_uploads.
              */
@@ -4678,6 +4725,10 @@ export interface components {
             etag?: string;
             mutation?: components["schemas"]["Mutation"];
             project?: string;
+            /** @description If the template differs only in its labels and its description, change those in the VMs instead of replacing them. */
+            relabel?: boolean;
+            /** @description Replace all VMs, even if the template is unchanged. */
+            replaceVms?: boolean;
             /** @description The complete new spec. */
             spec?: components["schemas"]["VmGroupSpec"];
             /** @description The only fields that change, such as `spec.max,spec.template.memory_mib`. */
@@ -4697,6 +4748,11 @@ export interface components {
             project?: string;
             /** @description The complete new spec. */
             spec?: components["schemas"]["VmSpec"];
+            /**
+             * Format: uint64
+             * @description The update is refused if the VM has another `spec_etag`; 0 to skip the check. Unlike `etag`, it survives a migration.
+             */
+            specEtag?: string;
             /** @description The only fields that change, such as `spec.memory_mib,spec.labels.tier`. */
             updateMask?: string;
             /** @description Name or id. */
@@ -4773,6 +4829,11 @@ export interface components {
              * @description Operations that have not ended.
              */
             operations?: string;
+            /**
+             * Format: uint64
+             * @description Snapshots that users have taken.
+             */
+            snapshots?: string;
             /** Format: uint64 */
             vcpus?: string;
             /** Format: uint64 */
@@ -4893,6 +4954,11 @@ export interface components {
             schedule?: components["schemas"]["VmSchedule"];
             /** @description The desired configuration. */
             spec: components["schemas"]["VmSpec"];
+            /**
+             * Format: uint64
+             * @description Changes only with the spec. Only GetVm returns it, to those who may read the whole spec.
+             */
+            specEtag?: string;
         };
         VmActionRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -5159,6 +5225,8 @@ export interface components {
         VmMembership: {
             /** @description Why it is not healthy. */
             message?: string;
+            /** @description The end of the hour for which budgets cover its machine, RFC 3339; empty if they cover it without an end. */
+            paidUntil?: string;
             /** @description Whether the group never deletes or replaces it. */
             protected?: boolean;
             /**

@@ -1,13 +1,15 @@
 // Messages in the footer about the user's actions. Screen readers announce them.
+import { lossyOutcome } from "../api/call";
 import { Cell } from "../live/cell";
 import { text } from "../text";
 
 const SHOWN_MS = 12_000;
+const LOSSES_SHOWN = 3;
 
 export interface Notice {
   what: string;
-  /** Notices that are underway or have failed stay. The others are removed after a while, or by the next one. */
-  state?: "underway" | "done" | "failed";
+  /** Notices that are underway, warn or have failed stay. The others are removed after a while, or by the next one. */
+  state?: "underway" | "done" | "warning" | "failed";
   /** It changes often, so screen readers do not announce it. */
   progress?: string;
   /** The page with details. */
@@ -20,7 +22,7 @@ export const notices = new Cell<ReadonlyMap<number, Notice>>(new Map());
 let lastId = 0;
 
 export const newNoticeId = () => ++lastId;
-const stays = ({ state }: Notice) => state === "underway" || state === "failed";
+const stays = ({ state }: Notice) => state !== undefined && state !== "done";
 
 export const removeNotice = (id: number) => notices.set(new Map([...notices.get()].filter(([other]) => other !== id)));
 
@@ -33,3 +35,11 @@ export function setNotice(id: number, notice: Notice): void {
 
 /** Shows a short message. An empty one means that no node responded. */
 export const showNotice = (what: string) => setNotice(newNoticeId(), { what: what || text.footer.noResponse });
+
+lossyOutcome.listen(() => {
+  const { losses = [], moreLosses = 0 } = lossyOutcome.get() ?? {};
+  const shown = losses.slice(0, LOSSES_SHOWN).map(({ message }) => `${message}.`);
+  const more = losses.length - shown.length + moreLosses;
+  const [id, what] = [newNoticeId(), [...shown, ...(more ? [text.footer.moreLosses(more)] : [])].join(" ")];
+  setNotice(id, { what, state: "warning", buttons: [[text.footer.dismiss, () => removeNotice(id)]] });
+});

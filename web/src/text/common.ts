@@ -141,6 +141,8 @@ export const common = {
     lost: "No node answers. What you see may be outdated.",
     stalled: "No events arrive. What you see may be outdated.",
     frozen: (node: string) => `${node} answers, without a majority`,
+    moreLosses: (count: number) => `Further losses: ${count}.`,
+    dismiss: "Dismiss",
     noResponse: "No node has answered. Try again when the cluster is back.",
     other: (node: string) => `Continue at ${node}`,
     by: (node: string) => `${node} answers`,

@@ -83,12 +83,14 @@ export const networkTexts = {
     to: "Protect VMs labelled",
     toHint: "KEY=VALUE, one a line. Empty: all VMs of the project.",
     ports: "Ports",
-    portsHint: "Such as 443, 53/udp, 8000-8100 or icmp, with spaces between them. Empty: everything.",
+    portsHint: "Such as 443, 53/udp, 8000-8100 or icmp, with spaces between them. The word all, or empty in a new firewall: everything.",
+    emptiedPorts: "is empty, which would open everything. Write all if you mean that",
+    emptiedSources: "is empty, which would let in every source. Write any if you mean that",
     from: "Let in VMs labelled",
     fromAll: "Let in all VMs of the project",
     notBoth: "must be empty to let in all VMs of the project",
     prefixes: "Let in addresses",
-    prefixesHint: "Addresses and prefixes, of the outside or of other projects. Without VMs or addresses, it lets in every source.",
+    prefixesHint: "Addresses and prefixes, of the outside or of other projects. The word any, or no VMs and addresses in a new firewall: every source.",
     /** The rule as a sentence. */
     rule: (to: string[], ports: string[], from: string[] | undefined, prefixes: string[]) => {
       const sources = [...(from ? [from.length ? `VMs with ${from.join(", ")}` : "all VMs of the project"] : []), ...prefixes];

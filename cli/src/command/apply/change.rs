@@ -30,22 +30,6 @@ pub(crate) enum Change {
 }
 
 impl Change {
-    /// Returns the change that gives a group a spec that is based on `old`.
-    pub(crate) fn update_vm_group(
-        old: &v1::VmGroup,
-        spec: v1::VmGroupSpec,
-        dismiss_rollback: bool,
-    ) -> Change {
-        Change::UpdateVmGroup(Box::new(v1::UpdateVmGroupRequest {
-            project: old.project.clone(),
-            vm_group: old.name.clone(),
-            spec: Some(spec),
-            etag: old.etag,
-            dismiss_rollback,
-            ..Default::default()
-        }))
-    }
-
     /// Sends the request, and reports its result.
     pub(crate) async fn make(self, session: &Session) -> Result<()> {
         self.warn_of_long_periods();

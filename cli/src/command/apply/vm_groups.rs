@@ -40,7 +40,9 @@ pub(super) async fn plan(
     }
     let change = match old {
         _ if row.action == "unchanged" => None,
-        Some(old) => Some(Change::update_vm_group(&old, spec, ends_rollback)),
+        Some(old) => {
+            Some(Change::UpdateVmGroup(vm_group::update_request(&old, spec, ends_rollback).into()))
+        }
         None => {
             let request =
                 v1::CreateVmGroupRequest { mutation: None, project, name, spec: Some(spec) };

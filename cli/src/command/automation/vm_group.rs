@@ -31,6 +31,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Get(target) => show::group(session, &target.get(session).await?).await,
         Verb::List(options) => show::groups(session, &options).await,
         Verb::Update(options) => update(session, *options).await,
+        Verb::Replace(target) => replace(session, &target.get(session).await?).await,
         Verb::Wait(target) => wait(session, &target).await,
         Verb::Retry(target) => retry(session, &target.get(session).await?).await,
         Verb::Dismiss(target) => dismiss(session, target.get(session).await?).await,
@@ -145,9 +146,8 @@ async fn retry(session: &Session, group: &v1::VmGroup) -> Result<()> {
 
 async fn dismiss(session: &Session, group: v1::VmGroup) -> Result<()> {
     rollback_of(&group)?;
-    Change::update_vm_group(&group, group.spec.clone().unwrap_or_default(), true)
-        .make(session)
-        .await
+    let request = update_request(&group, group.spec.clone().unwrap_or_default(), true);
+    Change::UpdateVmGroup(request.into()).make(session).await
 }
 
 async fn replace_spec(
@@ -156,18 +156,54 @@ async fn replace_spec(
     spec: v1::VmGroupSpec,
     ends_rollback: bool,
 ) -> Result<()> {
-    Change::update_vm_group(old, spec, ends_rollback).make(session).await?;
+    let request =
+        v1::UpdateVmGroupRequest { relabel: true, ..update_request(old, spec, ends_rollback) };
+    change_spec(session, old, request).await
+}
+
+async fn replace(session: &Session, group: &v1::VmGroup) -> Result<()> {
+    session.ensure_protocol("`vm-group replace`", Feature::Rollouts.protocol()).await?;
+    let request = update_request(group, group.spec.clone().unwrap_or_default(), false);
+    change_spec(session, group, v1::UpdateVmGroupRequest { replace_vms: true, ..request }).await
+}
+
+/// Returns the request that gives a group a spec that is based on `old`.
+pub(crate) fn update_request(
+    old: &v1::VmGroup,
+    spec: v1::VmGroupSpec,
+    dismiss_rollback: bool,
+) -> v1::UpdateVmGroupRequest {
+    v1::UpdateVmGroupRequest {
+        project: old.project.clone(),
+        vm_group: old.name.clone(),
+        spec: Some(spec),
+        etag: old.etag,
+        dismiss_rollback,
+        ..Default::default()
+    }
+}
+
+async fn change_spec(
+    session: &Session,
+    old: &v1::VmGroup,
+    request: v1::UpdateVmGroupRequest,
+) -> Result<()> {
+    let ends_rollback = request.dismiss_rollback;
+    Change::UpdateVmGroup(request.into()).make(session).await?;
     let new = get(session, &old.project, &old.name).await?;
     if new.paused {
         let resume = command_line(session, "resume", &new);
         session.hint(&format!("the group is paused; its VMs change after {resume}"));
     } else if ends_rollback && new.template_version == old.template_version {
         session.hint("it keeps its VMs, and the template that failed is dismissed");
-    } else if new.spec == old.spec {
-        session.hint("it had these values already");
     } else if new.template_version != old.template_version {
         let wait = command_line(session, "wait", &new);
         session.hint(&format!("its VMs are replaced a fifth at a time; {wait} waits for that"));
+    } else if new.spec == old.spec {
+        session.hint("it had these values already");
+    } else if new.spec.as_ref().map(|it| &it.template) != old.spec.as_ref().map(|it| &it.template) {
+        let replace = command_line(session, "replace", &new);
+        session.hint(&format!("it keeps its VMs; {replace} replaces them"));
     }
     Ok(())
 }

@@ -170,6 +170,11 @@ impl Policy {
         };
         read_selector(&self.labels, &mut policy.labels)?;
         let (migration_policy, policy) = (self.name, Some(policy));
-        Ok(v1::SetMigrationPolicyRequest { mutation, migration_policy, policy })
+        Ok(v1::SetMigrationPolicyRequest {
+            mutation,
+            migration_policy,
+            policy,
+            ..Default::default()
+        })
     }
 }

@@ -97,6 +97,12 @@ pub struct UpdateFlags {
     /// The most unfinished operations.
     #[arg(long, value_name = "N", value_parser = count, help_heading = "Quotas")]
     operations: Option<Limit>,
+    /// The most snapshots that its users take.
+    #[arg(long, value_name = "N", value_parser = count, help_heading = "Quotas")]
+    snapshots: Option<Limit>,
+    /// The only ports that the project's own credentials may publish, such as 443,8000-8999; or `any` or `none`.
+    #[arg(long, value_name = "PORTS", value_parser = clap::builder::NonEmptyStringValueParser::new(), help_heading = "Permissions")]
+    ports: Option<String>,
     /// A bridge that the project's own credentials may connect VMs to; repeat for more. `none` for no bridge.
     #[arg(long = "bridge", value_name = "NAME", help_heading = "Permissions")]
     bridges: Vec<String>,
@@ -190,8 +196,10 @@ impl UpdateFlags {
                 memory_mib: changed(self.memory, quota.memory_mib),
                 disk_mib: changed(self.disk, quota.disk_mib),
                 operations: changed(self.operations, quota.operations),
+                snapshots: changed(self.snapshots, quota.snapshots),
             }),
             offers: Some(v1::Offers {
+                ports: self.ports.unwrap_or_default(),
                 bridges: replace_names(self.bridges, offers.bridges),
                 pools: replace_names(self.pools, offers.pools),
                 host_labels: replace_names(self.host_labels, offers.host_labels),
@@ -234,6 +242,8 @@ const COLUMNS: &[Column] = &[
     column("MEMORY", |row| used(row, "memoryMib", mib)),
     column("DISK", |row| used(row, "diskMib", mib)),
     wide("OPERATIONS", |row| used(row, "operations", |count| count.to_string())),
+    wide("SNAPSHOTS", |row| used(row, "snapshots", |count| count.to_string())),
+    wide("PORTS", |row| at(row, "offers.ports")),
     wide("BRIDGES", |row| list(&row["offers"], "bridges")),
     wide("POOLS", |row| list(&row["offers"], "pools")),
     wide("HOST LABELS", |row| list(&row["offers"], "hostLabels")),
@@ -311,6 +321,9 @@ async fn update(session: &Session, name: String, change: UpdateFlags, done: &str
     ];
     if let Some((option, _)) = newer.into_iter().find(|(_, is_given)| *is_given) {
         session.ensure_protocol(option, protocol::COSTS).await?;
+    }
+    if change.snapshots.is_some() || change.ports.is_some() {
+        session.ensure_protocol("--snapshots or --ports", Feature::MoreShares.protocol()).await?;
     }
     let mut regions = change.rents.iter().filter_map(|it| it.0.as_ref()?.regions.as_ref());
     if regions.any(|it| !it.names.is_empty()) {

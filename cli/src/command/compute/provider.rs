@@ -258,13 +258,21 @@ async fn create(session: &Session, new: NewProvider) -> Result<()> {
     let outcome = call!(session, ProvidersClient, create_provider, request).await?;
     if budget.is_some() {
         let mutation = session.client.new_mutation().await?;
+        let provider = provider.clone();
         let request =
             v1::UpdateProviderRequest { mutation, provider, budget, ..Default::default() };
         let updated = call!(session, ProvidersClient, update_provider, request).await;
         updated
             .with_context(|| format!("{what} without a budget; use `novacron provider update`"))?;
     }
-    session.finish(&what, Some(outcome)).await
+    session.finish(&what, Some(outcome)).await?;
+    // This only adds remarks, so errors are ignored.
+    if budget.is_some()
+        && let Ok(provider) = get(session, provider).await
+    {
+        budget::report(session, provider.budget);
+    }
+    Ok(())
 }
 
 async fn update(session: &Session, change: UpdateFlags) -> Result<()> {

@@ -202,6 +202,11 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     }
 }
 
+/// How long a change waits for the VM's present operation, so that several volumes can be attached at once.
+const fn patience(session: &Session) -> std::time::Duration {
+    if session.no_wait { std::time::Duration::ZERO } else { session.timeout }
+}
+
 /// Attaches a volume to a VM.
 pub(crate) async fn attach(
     session: &Session,
@@ -212,8 +217,11 @@ pub(crate) async fn attach(
     let done = format!("volume {volume} attached");
     let mutation = session.client.new_mutation().await?;
     let request = v1::AttachVolumeRequest { mutation, project, volume, vm };
-    let outcome = call!(session, VolumesClient, attach_volume, request).await?;
-    session.finish(&done, Some(outcome)).await
+    let call =
+        session.client.call_when_idle(request, patience(session), async |channel, request| {
+            VolumesClient::new(channel).attach_volume(request).await
+        });
+    session.finish(&done, Some(call.await?)).await
 }
 
 /// Detaches a volume from its VM.
@@ -221,8 +229,11 @@ pub(crate) async fn detach(session: &Session, project: String, volume: String) -
     let done = format!("volume {volume} detached");
     let mutation = session.client.new_mutation().await?;
     let request = v1::DetachVolumeRequest { mutation, project, volume };
-    let outcome = call!(session, VolumesClient, detach_volume, request).await?;
-    session.finish(&done, Some(outcome)).await
+    let call =
+        session.client.call_when_idle(request, patience(session), async |channel, request| {
+            VolumesClient::new(channel).detach_volume(request).await
+        });
+    session.finish(&done, Some(call.await?)).await
 }
 
 /// Returns all volumes of a project.

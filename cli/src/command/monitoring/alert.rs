@@ -319,7 +319,12 @@ impl Rule {
             ..Default::default()
         };
         read_selector(&self.labels, &mut rule.labels)?;
-        Ok(v1::SetAlertRuleRequest { mutation, alert_rule: self.name, rule: Some(rule) })
+        Ok(v1::SetAlertRuleRequest {
+            mutation,
+            alert_rule: self.name,
+            rule: Some(rule),
+            ..Default::default()
+        })
     }
 }
 
@@ -336,6 +341,11 @@ impl Silence {
             reason: self.reason,
             ..Default::default()
         };
-        Ok(v1::SetSilenceRequest { mutation, silence: self.name, what: Some(what) })
+        Ok(v1::SetSilenceRequest {
+            mutation,
+            silence: self.name,
+            what: Some(what),
+            ..Default::default()
+        })
     }
 }

@@ -1,6 +1,7 @@
 //! Backups of VMs.
 
 mod boot_test;
+mod delete;
 mod restore;
 mod status;
 
@@ -13,7 +14,6 @@ use serde_json::Value;
 use crate::{
     Session, all_pages, call,
     command::compute::vm::Project,
-    confirm::Confirm,
     exit::Exit,
     output::{Column, at, bytes, column, mib, plain, wide, yes_no},
     protocol, when,
@@ -93,14 +93,12 @@ pub enum Verb {
     Protect(BackupRef),
     /// End the protection of a backup. Its policy may then delete it.
     Unprotect(BackupRef),
-    /// Delete a backup from all stores that are not append-only. `store get` shows the ids of a cluster's backups.
-    #[command(visible_alias = "rm")]
-    Delete {
-        #[command(flatten)]
-        which: BackupRef,
-        #[command(flatten)]
-        confirm: Confirm,
-    },
+    /// Delete backups from all stores that are not append-only. `store get` shows the ids of a cluster's backups.
+    #[command(
+        visible_alias = "rm",
+        after_help = "Examples:\n  novacron backup delete 3f9c2a1b\n  novacron backup delete --vm old-web\n  novacron backup delete --filter vm_exists=false --dry-run"
+    )]
+    Delete(delete::Options),
 }
 
 impl Verb {
@@ -158,6 +156,8 @@ const COLUMNS: &[Column] = &[
         let mut texts = ["failure", "message", "test.message"].into_iter().map(|it| at(row, it));
         let otherwise = if row["foreign"] == true {
             "made by another cluster or an earlier project"
+        } else if row["vmExists"] != true {
+            "its VM was deleted"
         } else {
             "-"
         };
@@ -227,7 +227,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Test(test) => boot_test::run(session, test).await,
         Verb::Protect(which) => protect(session, which, true).await,
         Verb::Unprotect(which) => protect(session, which, false).await,
-        Verb::Delete { which, confirm } => delete(session, which, confirm).await,
+        Verb::Delete(options) => delete::run(session, options).await,
     }
 }
 
@@ -307,36 +307,6 @@ async fn protect(session: &Session, which: BackupRef, protected: bool) -> Result
     };
     let outcome = call!(session, VmBackupsClient, protect_backup, request).await?;
     session.finish(&done, Some(outcome)).await
-}
-
-async fn delete(session: &Session, which: BackupRef, confirm: Confirm) -> Result<()> {
-    let project = which.project.resolve(session);
-    let backup = match get(session, &project, &which.id).await {
-        Err(error) if is_not_found(&error) => {
-            confirm.ask(&format!("Delete backup {}, if it is one of a cluster?", which.id)).await?;
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteBackupRequest { mutation, project, backup: which.id.clone() };
-            let outcome = call!(session, VmBackupsClient, delete_backup, request).await?;
-            return session.finish(&format!("backup {} deleted", which.id), Some(outcome)).await;
-        }
-        found => found?,
-    };
-    // A name would select the newest backup, which is the one to keep.
-    if backup.vm == which.id {
-        let text = format!("name the backup by its id; see `novacron backup list {}`", which.id);
-        return Err(Exit::Usage(text).into());
-    }
-    confirm.ask(&format!("Delete {}?", describe(&backup))).await?;
-    let mutation = session.client.new_mutation().await?;
-    let request =
-        v1::DeleteBackupRequest { mutation, project: project.clone(), backup: backup.id.clone() };
-    let outcome = call!(session, VmBackupsClient, delete_backup, request).await?;
-    session.finish(&format!("{} deleted", describe(&backup)), Some(outcome)).await?;
-    let left = get(session, &project, &backup.id).await.map(|it| it.copies).unwrap_or_default();
-    for copy in left.iter().filter(|copy| copy.state != "deleting") {
-        session.hint(&format!("it stays in store {}, which is append-only or on hold", copy.store));
-    }
-    Ok(())
 }
 
 #[cfg(test)]

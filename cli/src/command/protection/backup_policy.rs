@@ -5,7 +5,7 @@ mod options;
 use anyhow::Result;
 use clap::{Subcommand, builder::Resettable};
 use client::v1::{self, backup_policies_client::BackupPoliciesClient};
-use domain::backup_policy::Retention;
+use domain::{Feature, backup_policy::Retention};
 use serde_json::Value;
 use tonic::Code;
 
@@ -32,6 +32,16 @@ pub enum Verb {
     /// Change some options of a policy, and keep the others. `--label KEY-` removes a label.
     #[command(mut_arg("store", |store| store.required_unless_present(Resettable::Reset)))]
     Update(Box<Policy>),
+    /// Let a policy make, test and expire nothing for now, as while its store is serviced.
+    Pause {
+        /// The name of the policy.
+        name: String,
+    },
+    /// End the pause of a policy.
+    Resume {
+        /// The name of the policy.
+        name: String,
+    },
     /// Show one policy.
     #[command(visible_alias = "show")]
     Get {
@@ -73,7 +83,9 @@ const COLUMNS: &[Column] = &[
         (store, "-") => store.to_owned(),
         (store, second) => format!("{store},{second}"),
     }),
-    column("EVERY", |row| duration(row, "everySeconds")),
+    column("EVERY", |row| {
+        duration(row, "everySeconds") + if row["paused"] == true { " (paused)" } else { "" }
+    }),
     column("HOURS", |row| at(row, "hours")),
     column("KEEP", |row| {
         let counts = PERIODS.map(|(field, option)| (number(&row["keep"], field), option));
@@ -83,6 +95,7 @@ const COLUMNS: &[Column] = &[
     column("TEST", |row| duration(row, "testEverySeconds")),
     wide("TIME ZONE", |row| at(row, "timeZone")),
     wide("MAX AGE", |row| duration(row, "maxAgeSeconds")),
+    wide("KEEP DELETED", |row| duration(row, "keepDeletedSeconds")),
     wide("SKIPPED DISKS", |row| list(row, "skipDisks")),
     wide("BANDWIDTH", |row| match number(row, "bandwidthMibPerSecond").as_str() {
         "0" => "all".to_owned(),
@@ -102,6 +115,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Set(options) => write(session, *options, false).await,
         Verb::Update(options) => write(session, *options, true).await,
+        Verb::Pause { name } => set_paused(session, name, true).await,
+        Verb::Resume { name } => set_paused(session, name, false).await,
         Verb::Get { name } => session.output.row(&get(session, name).await?, COLUMNS),
         Verb::List => {
             let request = v1::ListBackupPoliciesRequest::default();
@@ -129,6 +144,21 @@ async fn get(session: &Session, name: String) -> Result<v1::BackupPolicy, client
     call!(session, BackupPoliciesClient, get_backup_policy, request).await
 }
 
+async fn set_paused(session: &Session, name: String, paused: bool) -> Result<()> {
+    session.ensure_protocol("a pause", Feature::PolicyCalendar.protocol()).await?;
+    let old = get(session, name.clone()).await?;
+    let done = format!("backup policy {name} {}", if paused { "paused" } else { "resumed" });
+    let request = v1::SetBackupPolicyRequest {
+        mutation: session.mutation(false).await?,
+        backup_policy: name,
+        etag: old.etag,
+        policy: Some(v1::BackupPolicy { paused, ..old }),
+        create_only: false,
+    };
+    let outcome = call!(session, BackupPoliciesClient, set_backup_policy, request).await?;
+    session.finish(&done, Some(outcome)).await
+}
+
 async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()> {
     let (name, dry_run) = (options.name.clone(), options.dry_run);
     let old = match get(session, name.clone()).await {
@@ -139,11 +169,25 @@ async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()
         Some(old) => options.into_update(old)?,
         None => options.into_policy()?,
     };
+    let is_new_enough =
+        session.ensure_protocol("--keep-deleted", Feature::PolicyCalendar.protocol()).await;
+    // An update must not undo a concurrent one.
+    let etag =
+        old.as_ref().filter(|_| is_update && is_new_enough.is_ok()).map_or(0, |old| old.etag);
+    if policy.keep_deleted_seconds > 0 {
+        is_new_enough?;
+    }
     let warning = old.as_ref().and_then(|old| loss_warning(old, &policy));
     warning.iter().for_each(|warning| eprintln!("warning: {warning}"));
     let send = async |dry_run| {
         let (mutation, policy) = (session.mutation(dry_run).await?, Some(policy.clone()));
-        let request = v1::SetBackupPolicyRequest { mutation, backup_policy: name.clone(), policy };
+        let request = v1::SetBackupPolicyRequest {
+            mutation,
+            backup_policy: name.clone(),
+            policy,
+            etag,
+            create_only: false,
+        };
         anyhow::Ok(call!(session, BackupPoliciesClient, set_backup_policy, request).await?)
     };
     if dry_run || session.confirm.is_interactive() {

@@ -87,7 +87,7 @@ pub(super) fn apply(
                 });
             }
             None => {
-                run::ensure_capacity(state)?;
+                run::ensure_share(draft, &row)?;
                 run::apply(draft, row, seed);
             }
         }
@@ -112,7 +112,7 @@ pub(super) fn undo(draft: &mut Draft, id: AdviceId, seed: OperationId) -> Result
     }
     check_undo(draft.state(), &row.proposal.change)
         .map_err(|reason| refusal(id, &format!("cannot be undone: {reason}")))?;
-    run::ensure_capacity(draft.state())?;
+    run::ensure_share(draft, &row)?;
     run::undo(draft, Advice { message: String::new(), ..row }, seed, false);
     Ok(())
 }

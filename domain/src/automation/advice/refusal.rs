@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{AdviceChange, AdviceMode, AdviceSubject, HostGoal, Shape, replace, resize};
 use crate::{
-    State,
+    Feature, State,
     conflicts::Act,
     host::Capacity,
     id::{HostId, VmId},
     instance::Phase,
-    limit,
+    label, limit,
     rental::Rental,
     vm::{self, Desired, Vm},
 };
@@ -36,6 +36,12 @@ impl State {
             let is_recent = row.has_begun() && row.age_ms(self) < limit::REBALANCE_REST_MS;
             row.status.is_running() || (row.proposal.change.is_relief() && is_recent)
         })
+    }
+
+    /// Whether the label `no-advice` keeps advice from resizing or moving a VM.
+    #[must_use]
+    pub fn is_exempt_from_advice(&self, vm: &Vm) -> bool {
+        self.has(Feature::FlagLabels) && label::flag(self, &vm.spec.labels, "no-advice").is_some()
     }
 
     /// Whether advice may restart the VM with another size or machine type.
@@ -80,6 +86,7 @@ impl State {
         let is_on =
             self.projects.get(&vm.project).is_some_and(|it| it.advice.mode != AdviceMode::Off);
         require(is_on, "the project has switched advice off")?;
+        require(!self.is_exempt_from_advice(vm), "the VM has the label no-advice")?;
         require(vm.group.is_none(), "the VM belongs to a group")?;
         require(vm.spec.until_wall_ms.is_none(), "the VM expires")?;
         require(vm.spec.rent.as_ref().is_none_or(|rent| !rent.spot), "the VM uses spot machines")?;
@@ -157,6 +164,9 @@ impl State {
             let instance = self.instance_of(*vm).filter(|instance| instance.host == id);
             let (vm, instance) = self.vms.get(vm).zip(instance).ok_or("a VM has left the host")?;
             vm::ensure_migratable(self, vm).map_err(|rejected| rejected.message)?;
+            if self.is_exempt_from_advice(vm) {
+                return Err(format!("VM {} has the label no-advice", vm.name));
+            }
             if rests(AdviceSubject::Vm(vm.id)) {
                 return Err(format!("other advice has changed VM {} recently", vm.name));
             }

@@ -128,6 +128,20 @@ pub(super) fn ensure_capacity(state: &State) -> Result<(), Rejected> {
     Err(Rejected::new(Reason::QueueFull, message))
 }
 
+/// Like [`ensure_capacity`], for a change that a user requests. It also refuses beyond the project's share.
+pub(super) fn ensure_share(draft: &Draft, row: &Advice) -> Result<(), Rejected> {
+    ensure_capacity(draft.state())?;
+    let Some(project) = &row.project else { return Ok(()) };
+    let own = draft.state().running_advice().filter(|it| it.project == row.project).count();
+    crate::project::check_count(
+        draft,
+        project,
+        "changes in progress",
+        own,
+        limit::ADVICE_RUNNING_MAX,
+    )
+}
+
 /// Begins a change that the caller has checked, and takes its first step. The next check then sees the result.
 pub(super) fn apply(draft: &mut Draft, row: Advice, seed: OperationId) {
     let row = Advice { started_wall_ms: draft.wall_ms(), ..row };

@@ -13,7 +13,7 @@ use crate::{
     Draft, State,
     cost::{self, Payer},
     id::{VmGroupId, VmId},
-    reconcile::reconcile,
+    reconcile::{Effect, reconcile},
     rejected::Rejected,
     time::HOUR_MS,
     vm::Vm,
@@ -39,21 +39,49 @@ impl State {
         }
     }
 
-    /// Estimates the count that the project's budget covers for the next hour, up to the group's `max`. It assumes that
-    /// every further member is rented, at the newest one's price or else at the template's cap. `None` if the group
-    /// does not rent or the project has no budget.
+    /// The number of VMs of a group's minimum that are neither on an own host nor paid for without an end.
+    pub(crate) fn unfunded_minimum(&self, group: &VmGroup) -> usize {
+        let is_funded = |vm: &Vm| {
+            self.host_of(vm).is_some_and(|host| host.zone().is_none())
+                || self.charge_of(vm.id).is_some_and(|charge| charge.until_wall_ms.is_none())
+        };
+        let funded = self.memberships(group.id).filter(|(vm, it)| it.stays() && is_funded(vm));
+        let min = if group.template.spec.rent.is_some() { group.rules.min } else { 0 };
+        (min as usize).saturating_sub(funded.count())
+    }
+
+    /// The number of rented VMs that a group's minimum needs, but that the budgets cover only by the hour. They are
+    /// deleted when the money is used up.
+    #[must_use]
+    pub fn hourly_minimum(&self, group: &VmGroup) -> usize {
+        let members = self.memberships(group.id);
+        let hourly = members.filter(|(vm, it)| it.stays() && it.hourly && is_rented(self, vm));
+        hourly.count().min(self.unfunded_minimum(group))
+    }
+
+    /// Estimates the count that the project's budget covers, up to the group's `max`: the minimum without an end, and
+    /// further members for the next hour. It assumes that each is rented, at the newest one's price or else at the
+    /// template's cap. `None` if the group does not rent or the project has no budget.
     #[must_use]
     pub fn budget_allows(&self, group: &VmGroup) -> Option<u32> {
         let cap = group.template.spec.rent.as_ref()?.price_max_micros_per_hour;
         let used = self.budget_use(&Payer::Project(group.project.clone()));
-        let free = used.budget_micros?.saturating_sub(used.taken_micros);
-        let newest = self.group_members(group.id).filter_map(|vm| self.charge_of(vm.id)).last();
-        let price = newest.map_or(cap, |charge| charge.reserved_micros_per_hour);
+        let (budget, held) = (used.budget_micros?, self.holds_of(group.id).count() as u64);
+        let charges = self.group_members(group.id).filter_map(|vm| self.charge_of(vm.id));
+        let newest = self.holds_of(group.id).chain(charges).last();
+        let price = newest.map_or(cap, |charge| charge.reserved_micros_per_hour).max(1);
         let members = self.memberships(group.id);
         let placed = members.filter(|(vm, it)| it.stays() && self.instance_of(vm.id).is_some());
-        let hours = free / price.max(1);
-        let more = if hours > u64::from(group.removed_for_money) { hours } else { 0 };
-        let count = more.saturating_add(placed.count() as u64);
+        let paid = placed.count() as u64 + held;
+        let [hours, next_hours] =
+            [used.taken_micros, used.taken_next_micros].map(|it| budget.saturating_sub(it) / price);
+        let [rest, next] = cost::budget_periods(self.last_wall_ms)
+            .map(|period| (period.end - period.start).div_ceil(HOUR_MS).max(1));
+        let missing = u64::from(group.rules.min).saturating_sub(paid);
+        let lasting = (hours / rest).min(next_hours / next).min(missing);
+        let hours = if lasting < missing { 0 } else { hours - lasting * rest };
+        let hourly = if hours > u64::from(group.removed_for_money) { hours } else { 0 };
+        let count = hourly.saturating_add(paid + lasting);
         Some(u32::try_from(count).unwrap_or(u32::MAX).min(group.rules.max))
     }
 }
@@ -107,9 +135,10 @@ pub(super) fn assign(draft: &mut Draft, group: &VmGroup) {
     hourly.into_iter().for_each(|id| member::change(draft, id, |it| it.hourly = true));
     reconcile(draft);
     for id in lasting {
-        // If the budgets do not allow it, the member stays hourly, and each renewal tries again.
+        // If the budgets do not allow it, the member stays hourly, and each renewal tries again. See `hourly_minimum`.
         let _ = extend(draft, id, None);
     }
+    draft.add_effect(Effect::ReleaseHolds);
 }
 
 /// The end of a member's next hour, or of its release if that is earlier.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{HealthReport, ManualCount, Rules, decide, health, scale};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     id::{OperationId, VmGroupId, VmId},
     name::Name,
     rejected::Rejected,
@@ -43,6 +43,9 @@ pub enum VmGroupCommand {
         rules: Option<Arc<Rules>>,
         /// The revision the change is based on.
         etag: Option<Revision>,
+        /// When the members are replaced. Since protocol 7.
+        #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+        rollout: Rollout,
     },
     /// Overrides the desired number of VMs until a given time.
     SetCount {
@@ -80,6 +83,19 @@ pub enum VmGroupCommand {
     ReportHealth(Vec<HealthReport>),
 }
 
+/// The updates of a group that replace its members.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Rollout {
+    /// Each change of the template.
+    #[default]
+    IfChanged,
+    /// Each change but one of only the labels and the description, which the members get at once.
+    IfNeeded,
+    /// This one, even without a change.
+    Always,
+}
+
 /// The leader's request for a group's next step. The handler computes the step again, from the state that it finds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -97,12 +113,15 @@ pub struct Scale {
 impl ResourceCommand for VmGroupCommand {
     fn facts(&self) -> Facts {
         match self {
-            VmGroupCommand::Create { template, .. }
-            | VmGroupCommand::Update { template: Some(template), .. } => {
+            VmGroupCommand::Create { template, .. } => {
                 template.add_required_features(Facts::OPERATOR.grows())
             }
-            VmGroupCommand::Update { template: None, .. }
-            | VmGroupCommand::SetCount { .. }
+            VmGroupCommand::Update { template, rollout, .. } => {
+                let facts =
+                    Facts::OPERATOR.needs_if(*rollout != Rollout::IfChanged, Feature::Rollouts);
+                template.as_ref().map_or(facts, |it| it.add_required_features(facts.grows()))
+            }
+            VmGroupCommand::SetCount { .. }
             | VmGroupCommand::SetPaused { .. }
             | VmGroupCommand::Protect { .. }
             | VmGroupCommand::Delete { .. } => Facts::OPERATOR,
@@ -133,8 +152,8 @@ impl ResourceCommand for VmGroupCommand {
             VmGroupCommand::Create { group, project, name, template, rules } => {
                 decide::create(draft, group, (project, name), template, rules)
             }
-            VmGroupCommand::Update { group, template, rules, etag } => {
-                decide::update(draft, group, template, rules, etag)
+            VmGroupCommand::Update { group, template, rules, etag, rollout } => {
+                decide::update(draft, group, (template, rollout), rules, etag)
             }
             VmGroupCommand::SetCount { group, manual } => decide::set_count(draft, group, manual),
             VmGroupCommand::SetPaused { group, paused } => decide::set_paused(draft, group, paused),

@@ -2,18 +2,21 @@
 
 use std::sync::Arc;
 
-use super::{ManualCount, Rules, Template, VmGroup, budget, kept, member, scale, template};
+use super::{
+    ManualCount, Rollout, Rules, Template, VmGroup, budget, kept, member, scale, template,
+};
 use crate::{
     Draft, Revision,
     id::{VmGroupId, VmId},
-    limit,
+    label, limit,
     name::Name,
-    network, project,
-    reconcile::Recheck,
+    network::{self, Publish},
+    project,
+    reconcile::{Effect, Recheck},
     rejected::{Reason, Rejected, Violation},
     table::Resource,
     time::DAY_MS,
-    vm::{self, VmSpec},
+    vm::{self, Vm, VmSpec},
 };
 
 pub(super) fn find(
@@ -67,6 +70,8 @@ pub(super) fn create(
         violations.push(Violation::new("name", message));
     }
     Rejected::check_violations(violations)?;
+    let ports = Vec::from_iter(rules.publish.iter().copied());
+    network::check_new_ports(draft, &project, "template.publish", &ports)?;
     let group = VmGroup {
         id,
         project,
@@ -104,7 +109,7 @@ pub(super) fn create(
 pub(super) fn update(
     draft: &mut Draft,
     id: VmGroupId,
-    spec: Option<Arc<VmSpec>>,
+    (spec, rollout): (Option<Arc<VmSpec>>, Rollout),
     rules: Option<Arc<Rules>>,
     etag: Option<Revision>,
 ) -> Result<(), Rejected> {
@@ -115,11 +120,18 @@ pub(super) fn update(
     if unit(&group) != unit(&old) {
         group.load_since_wall_ms = draft.wall_ms();
     }
-    let sets_template = spec.is_some();
+    let sets_template = spec.is_some() || rollout == Rollout::Always;
     group.rolled_back.take_if(|_| sets_template);
-    if let Some(spec) = spec.filter(|spec| *spec != old.template.spec) {
+    let spec = spec.unwrap_or_else(|| old.template.spec.clone());
+    if rollout == Rollout::IfNeeded && spec.differs_only_in_labels(&old.template.spec) {
+        relabel_members(draft, &old, &spec)?;
+        group.template.spec = spec;
+    } else if rollout == Rollout::Always || spec != old.template.spec {
         set_template(draft, &mut group, spec)?;
     }
+    let is_own = |it: &Publish| old.rules.publish.iter().any(|own| own.outer() == it.outer());
+    let new_ports: Vec<_> = group.rules.publish.iter().copied().filter(|it| !is_own(it)).collect();
+    network::check_new_ports(draft, &group.project, "template.publish", &new_ports)?;
     // A template that is no longer valid must not block other changes, such as a lower count.
     if group.template != old.template || !group.rules.publish.is_subset(&old.rules.publish) {
         template::check(draft.state(), &group)?;
@@ -138,25 +150,46 @@ pub(super) fn update(
     Ok(())
 }
 
+/// Makes the changes from a group's template to `new` in its members. Their own labels stay.
+fn relabel_members(draft: &mut Draft, group: &VmGroup, new: &VmSpec) -> Result<(), Rejected> {
+    let old = &group.template.spec;
+    let members = draft.state().memberships(group.id);
+    let current = members.filter(|(_, it)| it.version == group.template.version && *new != **old);
+    for vm in current.map(|(vm, _)| vm.clone()).collect::<Vec<_>>() {
+        let mut spec = VmSpec::clone(&vm.spec);
+        spec.labels.retain(|key, _| new.labels.contains_key(key) || !old.labels.contains_key(key));
+        let changed = new.labels.iter().filter(|(key, value)| old.labels.get(*key) != Some(*value));
+        spec.labels.extend(changed.map(|(key, value)| (key.clone(), value.clone())));
+        if new.description != old.description {
+            spec.description.clone_from(&new.description);
+        }
+        Rejected::check_violations(label::violations("template.labels", &spec.labels))?;
+        draft.put(Vm { spec: Arc::new(spec), ..Vm::clone(&vm) });
+    }
+    Ok(())
+}
+
 fn set_template(draft: &Draft, group: &mut VmGroup, spec: Arc<VmSpec>) -> Result<(), Rejected> {
     let state = draft.state();
     let restricted = project::offers_for_caller(draft, &group.project)?.is_some();
     // A return to the last healthy template keeps the members that it still has.
-    let template = group.fallback.take_if(|it| it.spec == spec).unwrap_or_else(|| {
-        let is_proven = group.failures == 0 && state.is_rolled_out(group);
-        if is_proven || (group.fallback.is_none() && group.template.was_healthy) {
-            let previous = group.fallback.replace(group.template.clone());
-            group.older_fallback = group.older_fallback.take().or(previous);
-        }
-        group.last_version += 1;
-        Template {
-            version: group.last_version,
-            spec,
-            health_check: None,
-            restricted,
-            was_healthy: false,
-        }
-    });
+    let is_changed = spec != group.template.spec;
+    let template =
+        group.fallback.take_if(|it| is_changed && it.spec == spec).unwrap_or_else(|| {
+            let is_proven = group.failures == 0 && state.is_rolled_out(group);
+            if is_proven || (group.fallback.is_none() && group.template.was_healthy) {
+                let previous = group.fallback.replace(group.template.clone());
+                group.older_fallback = group.older_fallback.take().or(previous);
+            }
+            group.last_version += 1;
+            Template {
+                version: group.last_version,
+                spec,
+                health_check: None,
+                restricted,
+                was_healthy: false,
+            }
+        });
     group.fallback = group.fallback.take().or_else(|| group.older_fallback.take());
     group.record(state, format!("began to roll out template {}", template.version), false);
     group.switch_to(state, template);
@@ -242,6 +275,7 @@ pub(super) fn delete(
         }
     }
     draft.delete::<VmGroup>(id);
+    draft.add_effect(Effect::ReleaseHolds);
     reply(draft, id);
     Ok(())
 }

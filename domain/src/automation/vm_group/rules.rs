@@ -108,7 +108,7 @@ impl FromStr for Target {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Target, String> {
-        let parse = || match text.split_once('=')? {
+        let parse = || match text.to_ascii_lowercase().split_once('=')? {
             ("cpu", percent) => percent.trim_end_matches('%').parse().ok().map(Target::CpuPercent),
             ("load", load) => {
                 let (whole, fraction) = load.split_once('.').unwrap_or((load, ""));

@@ -51,7 +51,7 @@ pub(super) fn begin(
     let (project, spec, origin) =
         (old.project.clone(), spec_for_undelete(draft, old), Origin::Undeleted(old));
     let vm = NewVm { id: old.id, project, name, spec, start, operation, origin }.create(draft)?;
-    let vm = hooks::undeleted(draft.state(), with_old_disks(vm, row));
+    let vm = hooks::undeleted(draft.state(), with_old_disks(vm, row), stopped);
     // The row stays until here, so that its own disks count as free space.
     restore_volumes(draft, row, &vm, &host)?;
     draft.delete::<DeletedVm>(old.id);
@@ -77,7 +77,7 @@ pub(super) fn begin(
 fn spec_for_undelete(draft: &Draft, vm: &Vm) -> Arc<VmSpec> {
     let mut spec = VmSpec::clone(&vm.spec);
     spec.until_wall_ms = spec.until_wall_ms.filter(|end| *end > draft.wall_ms());
-    network::drop_unavailable(draft.state(), vm, &mut spec);
+    network::drop_unavailable(draft, vm, &mut spec);
     Arc::new(spec)
 }
 

@@ -36,12 +36,14 @@ pub(super) fn handle_missing_machine(
         super::remove(draft, old.id, RemovalProof::Absent);
         return true;
     }
-    let existed = match old.phase {
-        Phase::Ready | Phase::Running | Phase::Paused | Phase::Stopped => true,
-        Phase::Reserved | Phase::Failed | Phase::Arrived | Phase::Yielded => false,
-    };
-    if !existed {
-        return false;
+    match old.phase {
+        Phase::Ready | Phase::Running | Phase::Paused | Phase::Stopped => {}
+        // No machine has existed.
+        Phase::Reserved | Phase::Failed | Phase::Arrived | Phase::Yielded => return false,
+    }
+    if has_never_run(draft.state(), old, vm) {
+        super::remove(draft, old.id, RemovalProof::Absent);
+        return true;
     }
     let preempted =
         report.preempted.map(|operation| (operation, preemption_message(draft, rental)));
@@ -64,9 +66,8 @@ pub(super) fn handle_missing_machine(
         false => format!("{ended}, and its disks with it; `novacron vm start` rents a new one"),
     };
     let failure = Some(limit::truncate(&message));
-    let phase = Phase::Failed;
     let mut new = Instance {
-        phase,
+        phase: Phase::Failed,
         failure,
         ended: Some(EndReason::Killed),
         addresses: Vec::new(),
@@ -84,6 +85,16 @@ pub(super) fn handle_missing_machine(
         failure,
     }));
     true
+}
+
+/// Whether a machine has no data, because its guest never ran. A driver deletes such a machine if the provider finds no
+/// capacity for its first start, and an observation can report that before the driver's refusal does.
+fn has_never_run(state: &State, instance: &Instance, vm: &Vm) -> bool {
+    state.has(Feature::LateRefusals)
+        && instance.starts == 0
+        && instance.phase.is_powered_off()
+        && !vm.disks_created
+        && !vm.is_adopted_original()
 }
 
 /// Removes the rental of a missing machine, so that it no longer counts against spending limits. The next start chooses

@@ -31,7 +31,7 @@ pub enum ProjectCommand {
         /// See [`Project::quota`](super::Project::quota).
         quota: Option<Quota>,
         /// See [`Project::offers`](super::Project::offers).
-        offers: Option<Offers>,
+        offers: Option<Box<Offers>>,
         /// See [`Project::isolated`](super::Project::isolated).
         isolated: Option<bool>,
         /// The revision that the change is based on.
@@ -61,6 +61,7 @@ impl ResourceCommand for ProjectCommand {
         match self {
             ProjectCommand::Create { .. } => Facts::ADMIN.grows(),
             ProjectCommand::Update {
+                quota,
                 offers,
                 budget_micros,
                 cost_label,
@@ -76,6 +77,8 @@ impl ResourceCommand for ProjectCommand {
                     .needs_if(advice.is_some(), Feature::Advice)
                     .needs_if(bridges.any(BridgeName::needs_protocol_6), Feature::Bridges)
                     .needs_if(offers.iter().any(|it| !it.regions.is_empty()), Feature::PeerRights)
+                    .needs_if(offers.iter().any(|it| it.ports.is_some()), Feature::MoreShares)
+                    .needs_if(quota.is_some_and(|it| it.snapshots.is_some()), Feature::MoreShares)
             }
             ProjectCommand::Delete { .. } => Facts::ADMIN,
         }

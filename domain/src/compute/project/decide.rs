@@ -2,7 +2,7 @@
 
 use super::{Project, ProjectCommand, create, find_project};
 use crate::{
-    Draft, hooks,
+    Draft, hooks, limit,
     name::Name,
     provider::Provider,
     reconcile::Effect,
@@ -39,8 +39,12 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
             }
             offers.iter().try_for_each(|offers| offers.check_regions(draft.state()))?;
             let description = description.unwrap_or_else(|| old.description.clone());
-            let violation = Violation::check_description("description", &description);
-            Rejected::check_violations(violation.into_iter().collect())?;
+            let ports = offers.iter().flat_map(|offers| &offers.ports).flatten().count();
+            let violations = [
+                Violation::check_description("description", &description),
+                Violation::check_range("offers.ports", ports, 0..=limit::FIREWALL_ITEMS_MAX),
+            ];
+            Rejected::check_violations(violations.into_iter().flatten().collect())?;
             if let Some(policy) = &advice {
                 policy.check()?;
             }
@@ -49,7 +53,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
                 advice: advice.unwrap_or_else(|| old.advice.clone()),
                 description,
                 quota: quota.unwrap_or(old.quota),
-                offers: offers.unwrap_or_else(|| old.offers.clone()),
+                offers: offers.map_or_else(|| old.offers.clone(), |offers| *offers),
                 isolated: isolated.unwrap_or(old.isolated),
                 budget_micros: budget_micros.apply(old.budget_micros),
                 cost_label: cost_label.apply(old.cost_label.clone()),

@@ -12,6 +12,7 @@ use crate::{
     Draft, Feature, State,
     label::LabelKey,
     name::Name,
+    port::Ports,
     principal::Principal,
     provider::Provider,
     rejected::{Rejected, Violation},
@@ -38,14 +39,21 @@ pub struct Offers {
     /// The regions to which some of these providers are limited; see [`State::is_region_offered`]. Since protocol 7.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub regions: BTreeMap<Name, BTreeSet<String>>,
+    /// The only ports of the hosts that may be published. `None`: any. Since protocol 7.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ports: Option<BTreeSet<Ports>>,
 }
 
 impl Offers {
-    /// Whether nothing is offered.
+    /// Whether it has no entry.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        let Offers { bridges, pools, host_labels, providers, regions: _ } = self;
-        bridges.is_empty() && pools.is_empty() && host_labels.is_empty() && providers.is_empty()
+        let Offers { bridges, pools, host_labels, providers, regions: _, ports } = self;
+        ports.is_none()
+            && bridges.is_empty()
+            && pools.is_empty()
+            && host_labels.is_empty()
+            && providers.is_empty()
     }
 
     /// Refuses regions that are not those of an offered provider.

@@ -33,6 +33,9 @@ pub struct Quota {
     /// Unfinished operations.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operations: Option<u64>,
+    /// Snapshots that users have taken. Since protocol 7.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub snapshots: Option<u64>,
 }
 
 impl Quota {
@@ -50,6 +53,7 @@ impl Quota {
             ("MiB of memory", self.memory_mib, before.memory_mib, after.memory_mib),
             ("MiB of disks", self.disk_mib, before.disk_mib, after.disk_mib),
             ("unfinished operations", self.operations, before.operations, after.operations),
+            ("snapshots", self.snapshots, before.snapshots, after.snapshots),
         ];
         let exceeded = amounts.into_iter().filter_map(|(what, max, before, after)| {
             let max = max.filter(|max| after > before && after > *max)?;
@@ -81,6 +85,13 @@ pub(crate) fn check_volume_quota(state: &State, volume: &Volume) -> Result<(), R
     let before = state.usage_of(&volume.project);
     let old = state.volumes.get(&volume.id).map(|old| Usage::of_volume(old)).unwrap_or_default();
     quota.check(&volume.project, before, before.minus(old).plus(Usage::of_volume(volume)))
+}
+
+/// Refuses one more snapshot by a user that would exceed the project's quota.
+pub(crate) fn check_snapshot_quota(state: &State, project: &Name) -> Result<(), Rejected> {
+    let Some(quota) = quota_of(state, project) else { return Ok(()) };
+    let before = state.usage_of(project);
+    quota.check(project, before, Usage { snapshots: before.snapshots + 1, ..before })
 }
 
 /// Refuses one more operation if its project has too many that are unfinished.

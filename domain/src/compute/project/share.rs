@@ -3,7 +3,7 @@
 
 use super::offers::is_project_scoped;
 use crate::{
-    Draft, State, limit,
+    Draft, Feature, State, limit,
     name::Name,
     rejected::{Reason, Rejected},
     resource::Registered,
@@ -30,7 +30,7 @@ pub(crate) fn check_share<R: Registered>(
     what: &str,
     max: usize,
 ) -> Result<(), Rejected> {
-    let share = max * limit::PROJECT_SHARE_PERCENT / 100;
+    let share = share_of(max);
     if R::table(state).len() < share || R::count_in(state, project) < share {
         return Ok(());
     }
@@ -39,4 +39,28 @@ pub(crate) fn check_share<R: Registered>(
          admin of the cluster"
     );
     Err(Rejected::new(Reason::QuotaExceeded, message))
+}
+
+/// Refuses one more of something that is no row, such as a boot test, if `project` has `count` of them and that is its
+/// share of `max`. Callers with a role in the cluster may exceed the share.
+pub(crate) fn check_count(
+    draft: &Draft,
+    project: &Name,
+    what: &str,
+    count: usize,
+    max: usize,
+) -> Result<(), Rejected> {
+    let share = share_of(max);
+    if count < share || !is_project_scoped(draft) || !draft.state().has(Feature::MoreShares) {
+        return Ok(());
+    }
+    let message = format!(
+        "project {project} would have more {what} than {share}, which is the most that its own credentials can have at \
+         a time; wait or remove some, or ask an admin of the cluster"
+    );
+    Err(Rejected::new(Reason::QuotaExceeded, message))
+}
+
+const fn share_of(max: usize) -> usize {
+    (max * limit::PROJECT_SHARE_PERCENT).div_ceil(100)
 }

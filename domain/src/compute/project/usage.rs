@@ -8,6 +8,7 @@ use crate::{
     instance::Instance,
     name::Name,
     operation::Operation,
+    snapshot::Snapshot,
     table::{Amount, Resource},
     vm::Vm,
     volume::Volume,
@@ -26,9 +27,9 @@ pub struct Usage {
     pub disk_mib: u64,
     /// Unfinished operations.
     pub operations: u64,
+    /// Snapshots that only a user deletes. The others have limits of their own.
+    pub snapshots: u64,
 }
-
-const ONE_OPERATION: Usage = Usage { vms: 0, vcpus: 0, memory_mib: 0, disk_mib: 0, operations: 1 };
 
 impl Usage {
     /// The usage of a VM, given the capacity allocated to its instance. A VM that was made smaller keeps its old size
@@ -40,7 +41,7 @@ impl Usage {
             vcpus: needed.cpu_millicores / 1000,
             memory_mib: needed.memory_mib,
             disk_mib: needed.disk_mib.max(vm.pooled_mib()),
-            operations: 0,
+            ..Usage::default()
         }
     }
 
@@ -56,6 +57,7 @@ impl Usage {
             memory_mib: op(self.memory_mib, other.memory_mib),
             disk_mib: op(self.disk_mib, other.disk_mib),
             operations: op(self.operations, other.operations),
+            snapshots: op(self.snapshots, other.snapshots),
         }
     }
 }
@@ -126,7 +128,16 @@ pub(crate) fn operation_changed(
     let usage_entry = |operation: &Operation| {
         let is_counted = !operation.status.is_final() && !operation.is_parent();
         let project = operation.project().filter(|_| is_counted)?;
-        Some((project.clone(), ONE_OPERATION))
+        Some((project.clone(), Usage { operations: 1, ..Usage::default() }))
+    };
+    state.indexes.usage.shift(old.and_then(usage_entry), new.and_then(usage_entry));
+}
+
+/// Counts a snapshot whose row has changed.
+pub(crate) fn snapshot_changed(state: &mut State, old: Option<&Snapshot>, new: Option<&Snapshot>) {
+    let usage_entry = |row: &Snapshot| {
+        let is_counted = row.purpose.is_none() && row.until_ms == 0;
+        is_counted.then(|| (row.project.clone(), Usage { snapshots: 1, ..Usage::default() }))
     };
     state.indexes.usage.shift(old.and_then(usage_entry), new.and_then(usage_entry));
 }

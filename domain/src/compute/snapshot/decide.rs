@@ -51,6 +51,7 @@ fn create(
         return Err(Rejected::new(Reason::NameTaken, message));
     }
     ensure_not_rebuilt(state, &vm)?;
+    project::check_snapshot_quota(state, &vm.project)?;
     take(draft, &vm, name.clone(), must_freeze, None, operation)?;
     draft.reply_operation(operation);
     draft.reply_object("snapshot", name);

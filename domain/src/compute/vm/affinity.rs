@@ -149,6 +149,8 @@ impl Domain {
 pub struct Affinity {
     /// Forbidden domains, each with the VM that causes it.
     forbidden: Vec<(Domain, Name)>,
+    /// The domains of those VMs' replicas.
+    replicas: Vec<Domain>,
     /// The VM must be in one of these domains. `None`: any domain.
     near: Option<Vec<(Domain, Name)>>,
     /// See [`Affinity::vms_read`].
@@ -175,16 +177,21 @@ impl Affinity {
         let domain_and_name = |other: &Vm, host: &Host, rules: &PlacementRules| {
             Some((Domain::of(host, rules.domain.as_ref())?, other.name.clone()))
         };
-        let avoiding = avoiding
-            .into_iter()
-            .map(|(other, host)| domain_and_name(other, host, &other.spec.placement));
-        let avoided = avoided.into_iter().map(|(other, host)| domain_and_name(other, host, rules));
+        let avoiding =
+            avoiding.into_iter().map(|(other, host)| (other, host, &other.spec.placement));
+        let apart = avoiding.chain(avoided.into_iter().map(|(other, host)| (other, host, rules)));
+        let replicas = apart.clone().filter_map(|(other, _, rules)| {
+            let host = state.hosts.get(&crate::hooks::failover_host(state, other)?)?;
+            Domain::of(host, rules.domain.as_ref())
+        });
+        let forbidden =
+            apart.filter_map(|(other, host, rules)| domain_and_name(other, host, rules));
         // A VM on a host that takes no more VMs does not attract others.
         let near = near.into_iter().filter(|(_, host)| host.is_schedulable());
         let near: Vec<_> =
             near.filter_map(|(other, host)| domain_and_name(other, host, rules)).collect();
         let near = Some(near).filter(|near| !near.is_empty());
-        Affinity { forbidden: avoiding.chain(avoided).flatten().collect(), near, vms_read }
+        Affinity { forbidden: forbidden.collect(), replicas: replicas.collect(), near, vms_read }
     }
 
     /// The number of VMs that were read to evaluate the rules.
@@ -223,14 +230,21 @@ impl Affinity {
     /// …".
     #[must_use]
     pub fn refusal(&self, host: &Host) -> Option<String> {
-        if let Some((domain, other)) =
-            self.forbidden.iter().find(|(domain, _)| domain.contains(host))
-        {
-            return Some(format!(
-                "excluded by anti-affinity to VM {other}, which is {}",
-                domain.describe()
-            ));
-        }
+        self.anti_affinity_refusal(host).or_else(|| self.affinity_refusal(host))
+    }
+
+    pub(crate) fn anti_affinity_refusal(&self, host: &Host) -> Option<String> {
+        let (domain, other) = self.forbidden.iter().find(|(domain, _)| domain.contains(host))?;
+        Some(format!("excluded by anti-affinity to VM {other}, which is {}", domain.describe()))
+    }
+
+    /// Whether the VM on `host` would keep another VM from starting from its replica.
+    #[must_use]
+    pub fn blocks_replica(&self, host: &Host) -> bool {
+        self.replicas.iter().any(|domain| domain.contains(host))
+    }
+
+    fn affinity_refusal(&self, host: &Host) -> Option<String> {
         let near = self.near.as_ref()?;
         if near.iter().any(|(domain, _)| domain.contains(host)) {
             return None;

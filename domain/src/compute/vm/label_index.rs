@@ -3,28 +3,20 @@
 
 use imbl::OrdSet;
 use newtype_uuid::GenericUuid;
-use smol_str::SmolStr;
 
 use super::Vm;
 use crate::{
     id::VmId,
-    label::{LabelKey, Labels},
+    label::{Label, Labels, Selectors, label_pairs},
     name::Name,
-    table::shift,
 };
-
-type Label = (LabelKey, SmolStr);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LabelIndex {
     /// One entry for each label of a VM, by project.
     labels: OrdSet<(Name, Label, VmId)>,
-    /// One entry for each VM with `apart_from`, by project. The labels are sorted.
-    selectors: OrdSet<(Name, Vec<Label>, VmId)>,
-}
-
-fn label_pairs(labels: &Labels) -> impl Iterator<Item = Label> {
-    labels.iter().map(|(key, value)| (key.clone(), SmolStr::new(value)))
+    /// The `apart_from` of each VM that has one.
+    selectors: Selectors<VmId>,
 }
 
 fn first_id() -> VmId {
@@ -61,11 +53,11 @@ impl LabelIndex {
             self.labels.remove(&entry);
         }
         self.labels.extend(new.into_iter().flat_map(labels));
-        let selector = |vm: &Vm| {
-            let selector: Vec<Label> = label_pairs(&vm.spec.placement.apart_from).collect();
-            (!selector.is_empty()).then(|| (vm.project.clone(), selector, vm.id))
-        };
-        shift(&mut self.selectors, old.and_then(selector), new.and_then(selector));
+        let avoiding =
+            [old, new].map(|vm| vm.filter(|vm| !vm.spec.placement.apart_from.is_empty()));
+        self.selectors.shift(
+            avoiding.map(|vm| vm.map(|vm| (&vm.project, &vm.spec.placement.apart_from, vm.id))),
+        );
     }
 
     /// The VMs of a project that have the rarest label of a selector. They include all VMs that match it.
@@ -94,27 +86,6 @@ impl LabelIndex {
 
     /// The VMs of a project whose `apart_from` matches these labels.
     pub(super) fn vms_avoiding(&self, project: &Name, labels: &Labels) -> Vec<VmId> {
-        let labels: Vec<Label> = label_pairs(labels).collect();
-        let mut found = Vec::new();
-        // A matching selector is a subset of the labels. A subset grows only while some selector begins with it.
-        let mut subsets = vec![(Vec::new(), labels.as_slice())];
-        while let Some((subset, rest)) = subsets.pop() {
-            for (index, label) in rest.iter().enumerate() {
-                let subset = [subset.as_slice(), std::slice::from_ref(label)].concat();
-                let entries = self.selectors.range((project.clone(), subset.clone(), first_id())..);
-                let mut entries = entries
-                    .take_while(|(owner, selector, _)| {
-                        owner == project && selector.starts_with(&subset)
-                    })
-                    .peekable();
-                while let Some((_, _, vm)) = entries.next_if(|(_, it, _)| *it == subset) {
-                    found.push(*vm);
-                }
-                if entries.next().is_some() {
-                    subsets.push((subset.clone(), &rest[index + 1..]));
-                }
-            }
-        }
-        found
+        self.selectors.matching(project, labels)
     }
 }

@@ -84,16 +84,21 @@ pub(super) fn update(
     Ok(())
 }
 
+impl VmSpec {
+    /// Whether all but the labels and the description is as in `other`.
+    pub(crate) fn differs_only_in_labels(&self, other: &VmSpec) -> bool {
+        let (labels, description) = (other.labels.clone(), other.description.clone());
+        *other == VmSpec { labels, description, ..self.clone() }
+    }
+}
+
 /// Refuses to change more than the labels and the description, unless that is allowed.
 fn check_spec_change(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
-    let rest = |spec: &VmSpec| VmSpec {
-        labels: Default::default(),
-        description: String::new(),
-        ..spec.clone()
-    };
     // Comparing the specs is slower than the check.
     let allowed = state.ensure_allowed(vm, Act::ChangeSpec);
-    allowed.or_else(|refusal| if rest(spec) == rest(&vm.spec) { Ok(()) } else { Err(refusal) })
+    allowed.or_else(
+        |refusal| if spec.differs_only_in_labels(&vm.spec) { Ok(()) } else { Err(refusal) },
+    )
 }
 
 /// Gives the NICs of a VM that has its new spec their MAC and IP addresses, and checks that its host can connect them.

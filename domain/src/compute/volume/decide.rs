@@ -311,6 +311,10 @@ pub(super) fn ensure_fits(
 fn detach(draft: &mut Draft, id: VolumeId, operation: OperationId) -> Result<(), Rejected> {
     let volume = find_volume(draft.state(), id, None)?;
     let Some(attached) = volume.attached else {
+        if draft.state().has(crate::Feature::IdempotentDetach) {
+            draft.reply_object("volume", id);
+            return Ok(());
+        }
         let message = format!("volume {} is not attached to a VM", volume.name);
         return Err(Rejected::new(Reason::VmState, message));
     };

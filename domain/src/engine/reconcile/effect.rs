@@ -39,6 +39,10 @@ pub(crate) enum Effect {
     BeginAdvice,
     /// Protocol 7 has come into force, so the VMs that were kept from groups get failover `stay`.
     UpgradeKeptVms,
+    /// Protocol 7 has begun, which changes charges and the prices of hosts.
+    UpgradeCosts,
+    /// A VM group may need less of the money that is held for it.
+    ReleaseHolds,
     /// A node joined with this token.
     TokenUsed(TokenId, NodeId),
     /// A node was removed: no node drives its hosts, and its copies of images are lost.
@@ -184,6 +188,8 @@ impl Effect {
             Effect::BeginCharges => cost::recheck_charges(draft, None),
             Effect::BeginAdvice => setting::keep_rebalancing_manual(draft),
             Effect::UpgradeKeptVms => crate::vm_group::upgrade_kept(draft),
+            Effect::UpgradeCosts => cost::upgrade(draft),
+            Effect::ReleaseHolds => cost::release_holds(draft),
             Effect::TokenUsed(id, by) => token::mark_used(draft, id, by),
             Effect::NodeRemoved(id) => {
                 host::node_removed(draft, id);

@@ -135,7 +135,7 @@ fn ambiguous_project_error(scopes: &[&Scope]) -> Rejected {
     let projects = projects.map(Name::as_str).collect::<Vec<_>>().join(", ");
     let violation = Violation::new("project", format!("choose one of your projects: {projects}"));
     let message = format!("you have roles in several projects; choose one of {projects}");
-    Rejected { reason: Reason::Invalid, message, violations: vec![violation] }
+    Rejected { violations: vec![violation], ..Rejected::new(Reason::Invalid, message) }
 }
 
 /// Builds an error with a command that the user can forward to an admin.

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
-use super::{Account, Source, StoppedBilling, bill};
+use super::{Account, Source, StoppedBilling, bill, hold};
 use crate::{
     Draft, Feature, Revision, State,
-    id::{InstanceId, VmId},
+    id::{InstanceId, VmGroupId, VmId},
     instance::Instance,
     limit,
     name::Name,
@@ -26,7 +26,7 @@ pub type ChargeKey = (VmId, InstanceId);
 pub struct Charge {
     /// The VM that the machine is rented for.
     pub vm: VmId,
-    /// The instance that has the machine.
+    /// The instance that has the machine. Nil for a hold.
     pub instance: InstanceId,
     /// The account that pays.
     pub account: Account,
@@ -46,6 +46,9 @@ pub struct Charge {
     pub stopped_is_free: Option<bool>,
     /// The entry that changed it last.
     pub revision: Revision,
+    /// The VM's group, which gets the money when the machine ends. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<VmGroupId>,
 }
 
 impl Charge {
@@ -80,7 +83,8 @@ impl State {
 
     fn charges_of(&self, vm: VmId) -> impl Iterator<Item = &Arc<Charge>> {
         let key = |uuid| (vm, InstanceId::from_untyped_uuid(uuid));
-        self.charges.range(key(uuid::Uuid::nil())..=key(uuid::Uuid::max())).map(|(_, row)| row)
+        let all = self.charges.range(key(uuid::Uuid::nil())..=key(uuid::Uuid::max()));
+        all.map(|(_, row)| row).filter(|row| !row.is_hold())
     }
 }
 
@@ -112,13 +116,17 @@ pub(crate) fn reconcile_charges(draft: &mut Draft, id: VmId) {
             continue;
         }
         bill::add(draft, &old.account, old.micros_per_hour, since_wall_ms..now);
-        match new {
+        match new.clone() {
             // If the clock went back, the time in between must not be billed twice.
             Some(new) => draft.put(Charge { since_wall_ms: since_wall_ms.max(now), ..new }),
             None => draft.delete::<Charge>(old.key()),
         }
+        hold::follow(draft, Some(&old), new.as_ref());
     }
-    wanted.into_iter().for_each(|new| draft.put(new));
+    for new in wanted {
+        hold::follow(draft, None, Some(&new));
+        draft.put(new);
+    }
 }
 
 /// Builds a charge that begins now, if the instance has a rented machine.
@@ -152,6 +160,7 @@ fn new_charge(state: &State, instance: &Instance) -> Option<Charge> {
         until_wall_ms: state.budget_end(vm),
         stopped_is_free,
         revision: Revision::ZERO,
+        group: vm.group.as_ref().map(|it| it.group).filter(|_| state.has(Feature::HeldMoney)),
     })
 }
 

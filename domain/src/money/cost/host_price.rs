@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{HOUR_MS, HOURS_PER_MONTH};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     id::HostId,
     limit,
     provider::check_plausible,
@@ -32,6 +32,9 @@ pub struct HostPrice {
     pub monthly_micros: u64,
     /// The entry that changed it last.
     pub revision: Revision,
+    /// Whether the host has been asleep since it was last billed, and so draws no power. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_asleep: bool,
 }
 
 /// A change to a [`HostPrice`]. Fields that are `None` stay unchanged.
@@ -67,14 +70,13 @@ impl HostPrice {
         self.bought_wall_ms.saturating_add(u64::from(self.years) * HOURS_PER_YEAR * HOUR_MS)
     }
 
-    /// The full hourly price at `wall_ms`: purchase, power and the monthly amount.
+    /// The full hourly price at `wall_ms`: purchase, the monthly amount, and power unless the host sleeps.
     #[must_use]
     pub fn micros_per_hour(&self, micros_per_kwh: u64, wall_ms: u64) -> u64 {
         let hours = u64::from(self.years.max(1)) * HOURS_PER_YEAR;
         let purchase = if wall_ms < self.written_off_wall_ms() { self.purchase_micros } else { 0 };
-        purchase / hours
-            + self.power_micros_per_hour(micros_per_kwh)
-            + self.monthly_micros / HOURS_PER_MONTH
+        let power = if self.is_asleep { 0 } else { self.power_micros_per_hour(micros_per_kwh) };
+        purchase / hours + power + self.monthly_micros / HOURS_PER_MONTH
     }
 
     /// The hourly price of its power: the only part that switching it off would save.
@@ -97,6 +99,7 @@ impl HostPricePatch {
             watts: self.watts.or(old.map(|it| it.watts)).unwrap_or(0),
             monthly_micros: self.monthly_micros.or(old.map(|it| it.monthly_micros)).unwrap_or(0),
             revision: Revision::ZERO,
+            is_asleep: state.saves_power(host),
         }
     }
 
@@ -140,6 +143,10 @@ impl Resource for PowerPrice {
 }
 
 impl State {
+    pub(super) fn saves_power(&self, host: HostId) -> bool {
+        self.has(Feature::SleepSavesPower) && self.hosts.get(&host).is_some_and(|it| it.is_asleep())
+    }
+
     /// The price of one kWh, millionths of the cluster's currency; 0 if none was entered.
     #[must_use]
     pub fn power_micros_per_kwh(&self) -> u64 {

@@ -113,6 +113,16 @@ pub(crate) fn bill_hosts_until_now(draft: &mut Draft) {
     }
 }
 
+/// Bills a host that has fallen asleep or woken up to now, and changes its price.
+pub(crate) fn host_changed(draft: &mut Draft, host: HostId) {
+    let is_asleep = draft.state().saves_power(host);
+    let row = draft.state().host_prices.get(&host).filter(|row| row.is_asleep != is_asleep);
+    if let Some(row) = row.map(|row| HostPrice { is_asleep, ..HostPrice::clone(row) }) {
+        bill_hosts_until_now(draft);
+        draft.put(row);
+    }
+}
+
 /// Bills a removed host for the last time, and deletes its price.
 pub(crate) fn host_removed(draft: &mut Draft, host: HostId) {
     if draft.state().host_prices.contains_key(&host) {

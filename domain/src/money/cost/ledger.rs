@@ -10,6 +10,7 @@ use imbl::OrdSet;
 use super::{Account, Bill, Charge, ChargeKey, DAY_MS, HOUR_MS, Month, Source, narrow};
 use crate::{
     State,
+    id::VmGroupId,
     name::Name,
     table::{Amount, Resource, Sums, shift},
 };
@@ -88,10 +89,12 @@ pub(crate) struct Ledger {
     /// The reserved prices, by the month in which the VMs expire.
     ends: Sums<(Payer, Month), Moments>,
     by_end: OrdSet<(u64, ChargeKey)>,
+    /// The holds, by their group.
+    pub(super) holds: OrdSet<(Option<VmGroupId>, ChargeKey)>,
 }
 
 /// The project and the provider that have an account's costs in their budgets. Own hosts are in no budget.
-fn payers(account: &Account) -> [Option<Payer>; 2] {
+pub(super) fn payers(account: &Account) -> [Option<Payer>; 2] {
     match &account.source {
         Source::OwnHosts => [None, None],
         Source::Provider(name) => {
@@ -134,6 +137,8 @@ impl Ledger {
         shift_payers(&mut self.ends, old.map(end), new.map(end));
         let by_end = |charge: &Charge| Some((charge.until_wall_ms?, charge.key()));
         shift(&mut self.by_end, old.and_then(by_end), new.and_then(by_end));
+        let hold = |charge: &Charge| charge.is_hold().then(|| (charge.group, charge.key()));
+        shift(&mut self.holds, old.and_then(hold), new.and_then(hold));
     }
 
     /// The cost of the open charges from the start of `month` until `now`, which is in it: millionths × ms per hour.
@@ -159,7 +164,7 @@ impl Ledger {
 }
 
 /// The two periods that budgets cover: the rest of this month, and the next month with 31 days.
-pub(super) fn budget_periods(now: u64) -> [Range<u64>; 2] {
+pub(crate) fn budget_periods(now: u64) -> [Range<u64>; 2] {
     let end = Month::of(now).end_wall_ms().max(now);
     [now..end, end..end.saturating_add(31 * DAY_MS)]
 }

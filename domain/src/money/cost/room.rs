@@ -5,7 +5,11 @@
 
 use std::ops::Range;
 
-use super::{BudgetUse, Charge, HOUR_MS, Payer, format_cents, ledger::budget_periods, narrow};
+use super::{
+    BudgetUse, Charge, HOUR_MS, Payer, format_cents,
+    ledger::{self, budget_periods},
+    narrow,
+};
 use crate::{
     State,
     host::Zone,
@@ -80,9 +84,12 @@ impl<'a> Budgets<'a> {
         let payers = payers.into_iter().filter(|payer| state.budget_of(payer).is_some());
         let is_here = state.host_of(vm).and_then(|host| host.zone());
         let is_here = is_here.is_some_and(|zone| zone.provider == provider.id);
+        let is_hourly = vm.group.as_ref().is_some_and(|member| member.hourly);
+        let is_funded = state.charge_of(vm.id).is_some_and(|charge| charge.is_lasting());
+        let hold = state.hold_for(vm).filter(|_| !is_hourly && !is_funded).map(|hold| &**hold);
         Budgets {
             until_wall_ms: state.budget_end(vm),
-            uses: payers.map(|payer| (payer.clone(), state.budget_use(&payer))).collect(),
+            uses: payers.map(|payer| (payer.clone(), use_without(state, &payer, hold))).collect(),
             own: state.charge_of(vm.id).filter(|_| is_here).map(|charge| &**charge),
             extras_micros_per_hour: state.extra_prices(vm, zone).total(),
             now: state.last_wall_ms,
@@ -108,6 +115,22 @@ impl<'a> Budgets<'a> {
             })
         })
     }
+}
+
+/// The use of a budget without the hold that a machine would take over.
+fn use_without(state: &State, payer: &Payer, hold: Option<&Charge>) -> BudgetUse {
+    let mut used = state.budget_use(payer);
+    let is_paid =
+        |hold: &&Charge| ledger::payers(&hold.account).iter().flatten().any(|it| it == payer);
+    if let Some(Charge { reserved_micros_per_hour: price, until_wall_ms, .. }) =
+        hold.filter(is_paid)
+    {
+        let periods = budget_periods(state.last_wall_ms);
+        let [now, next] = periods.map(|period| narrow(cost(*price, *until_wall_ms, &period)));
+        used.taken_micros = used.taken_micros.saturating_sub(now);
+        used.taken_next_micros = used.taken_next_micros.saturating_sub(next);
+    }
+    used
 }
 
 /// The cost of a machine within `period`, millionths. It is rounded down, like bills.

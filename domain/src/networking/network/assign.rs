@@ -1,12 +1,12 @@
 //! Gives NICs their addresses, and checks the addresses that a spec asks for.
 
-use std::{net::Ipv4Addr, sync::Arc};
+use std::{net::Ipv4Addr, ops::Range, sync::Arc};
 
 use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    GATEWAY_MAC, Network, NetworkNumber, Prefix,
+    GATEWAY_MAC, Network, NetworkNumber, Prefix, Publish,
     draw::{self, Obstacles},
     nat, publish,
 };
@@ -110,14 +110,20 @@ pub(crate) fn assign(draft: &mut Draft, vm: &mut Vm, previous: Previous) -> Resu
     }
     vm.addresses = addresses;
     let state = draft.state();
+    let is_own =
+        |it: &Publish| state.indexes.networks.publisher(it.protocol, it.port) == Some(vm.id);
+    let new_ports: Vec<_> = vm.spec.publish.iter().copied().filter(|it| !is_own(it)).collect();
+    publish::check_new_ports(draft, &vm.project, "spec.publish", &new_ports)?;
     let mut violations = allowed_violations(state, vm.id, &requests);
     violations.extend(publish::violations(state, vm));
     Rejected::check_violations(violations)
 }
 
 /// Removes the ports, MAC addresses and IP addresses that a deleted VM can no longer have from its spec.
-pub(crate) fn drop_unavailable(state: &State, vm: &Vm, spec: &mut VmSpec) {
-    spec.publish.retain(|publish| !state.is_port_taken(*publish));
+pub(crate) fn drop_unavailable(draft: &Draft, vm: &Vm, spec: &mut VmSpec) {
+    let state = draft.state();
+    let is_offered = |it: Publish| publish::is_offered(draft, &vm.project, it);
+    spec.publish.retain(|publish| !state.is_port_taken(*publish) && is_offered(*publish));
     for nic in &mut spec.nics {
         nic.mac = nic.mac.filter(|mac| !state.is_mac_of_other_vm(*mac, vm.id));
         let key = match &nic.network {
@@ -199,7 +205,7 @@ fn is_free(state: &State, vm: VmId, all: &[Request], network: &Network, ipv4: Ip
     let Some(prefix) = prefix else { return false };
     !all.iter().any(|other| other.network.number == number && other.ipv4 == Some(ipv4))
         && index.assigned_in(number, ipv4.into()).all(|(_, holder)| holder == vm)
-        && index.allowed_in(number, prefix).all(|(it, holder)| holder == vm || !it.contains(ipv4))
+        && index.allowed_around((number, prefix), ipv4, vm).is_none()
 }
 
 fn take_fixed(state: &State, vm: VmId, requests: &mut [Request]) -> Result<(), Rejected> {
@@ -264,12 +270,13 @@ fn take_new(
         let same_network = requests.iter().filter(|other| other.network.number == number);
         let allowed = same_network.flat_map(|other| other.nic.allowed.iter().copied());
         let allowed: Vec<Prefix> = allowed.filter(|it| network.prefix_of(*it).is_some()).collect();
-        let mut candidates = network.prefixes.iter().rev().flat_map(|prefix| {
+        let candidates = network.prefixes.iter().rev().flat_map(|prefix| {
             let (first, last) = prefix.nic_bits().into_inner();
             let middle = first + start % (last - first + 1);
-            (middle..=last).chain(first..middle).map(Ipv4Addr::from_bits)
+            let ranges = [middle..last + 1, first..middle].into_iter();
+            ranges.flat_map(move |range| without_allowed(state, vm, (number, *prefix), range))
         });
-        let found = candidates.find(|ipv4| {
+        let found = candidates.into_iter().find(|ipv4| {
             is_free(state, vm, requests, network, *ipv4)
                 && !state.indexes.networks.is_retained(number, *ipv4)
                 && !allowed.iter().any(|prefix| prefix.contains(*ipv4))
@@ -285,6 +292,24 @@ fn take_new(
         }
         draft.put(grown);
     }
+}
+
+/// The addresses of a range, without those that are allowed to other VMs. It skips each such prefix in one step.
+fn without_allowed(
+    state: &State,
+    vm: VmId,
+    within: (NetworkNumber, Prefix),
+    mut range: Range<u32>,
+) -> impl Iterator<Item = Ipv4Addr> {
+    std::iter::from_fn(move || {
+        loop {
+            let ipv4 = Ipv4Addr::from_bits(range.next()?);
+            match state.indexes.networks.allowed_around(within, ipv4, vm) {
+                Some(prefix) => range.start = prefix.ipv4_bits().end().saturating_add(1),
+                None => return Some(ipv4),
+            }
+        }
+    })
 }
 
 fn allowed_violations(state: &State, vm: VmId, requests: &[Request]) -> Vec<Violation> {

@@ -85,6 +85,12 @@ impl Resource for Firewall {
     fn rows_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Firewall>> {
         state.firewalls_in(project)
     }
+
+    fn reindex(state: &mut State, old: Option<&Firewall>, new: Option<&Firewall>) {
+        let entries =
+            [old, new].map(|row| row.map(|it| (&it.project, &it.spec.to, it.name.clone())));
+        state.indexes.networks.firewalls.shift(entries);
+    }
 }
 
 impl State {
@@ -111,7 +117,9 @@ impl State {
 
     /// The firewalls that protect a VM's NICs on networks that span hosts, by name.
     pub fn firewalls_of<'a>(&'a self, vm: &'a Vm) -> impl Iterator<Item = &'a Arc<Firewall>> {
-        self.firewalls_in(&vm.project).filter(|firewall| firewall.selects(vm))
+        let mut names = self.indexes.networks.firewalls.matching(&vm.project, &vm.spec.labels);
+        names.sort_unstable();
+        names.into_iter().filter_map(|name| self.firewalls.get(&(vm.project.clone(), name)))
     }
 }
 

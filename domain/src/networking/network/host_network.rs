@@ -19,6 +19,9 @@ pub type NetworkNumber = u32;
 /// The id of a group of source addresses. It stays when the members change.
 pub type GroupId = u64;
 
+/// The id of a firewall in a plan.
+pub type FirewallId = u64;
+
 /// The key of the namespace that has all networks except the private ones.
 pub const SHARED: NetworkNumber = 1;
 
@@ -93,6 +96,9 @@ pub struct Namespace {
     pub pairs: BTreeSet<(Prefix, Prefix)>,
     /// The sources that [`Allow`] refers to. The members of one group do not overlap.
     pub groups: BTreeMap<GroupId, BTreeSet<Prefix>>,
+    /// The firewalls that [`LocalNic::shared_firewalls`] refers to.
+    #[serde(default)]
+    pub firewalls: BTreeMap<FirewallId, BTreeSet<Allow>>,
     /// The names on each network that a NIC here can reach, sorted.
     pub names: BTreeMap<NetworkNumber, Vec<NameRecord>>,
     /// The serving members of VM groups on those networks, under their groups' names, sorted.
@@ -142,6 +148,10 @@ pub struct LocalNic {
     pub bandwidth_mbit: Option<u32>,
     /// The only new connections that it accepts. `None`: no firewall applies.
     pub firewall: Option<BTreeSet<Allow>>,
+    /// Further firewalls whose connections it accepts. Large ones stand only once in a plan. An older program ignores
+    /// them, and so accepts less.
+    #[serde(default)]
+    pub shared_firewalls: BTreeSet<FirewallId>,
     /// The migration in progress.
     pub moving: Option<Move>,
     /// The host that the guest left in its last live migration. That host has the NAT state of older connections.

@@ -9,8 +9,9 @@ use uuid::Uuid;
 use super::{Address, Network, NetworkNumber, Prefix, ProjectKey, Protocol, nat};
 use crate::{
     id::{VmGroupId, VmId},
+    label::Selectors,
     name::Name,
-    table::{ByName, Resource, replace_name},
+    table::{ByName, Resource, Sums, replace_name},
     vm::{self, Vm},
     vm_group::VmGroup,
 };
@@ -31,6 +32,10 @@ pub(crate) struct NetworkIndex {
     pub(super) published: OrdSet<(Protocol, u16, VmId)>,
     /// The hosts' ports that lead to VM groups.
     pub(super) published_by_groups: OrdMap<(Protocol, u16), VmGroupId>,
+    /// The number of both in each project.
+    pub(super) published_counts: Sums<Name, u64>,
+    /// The names of firewalls, by the labels of the VMs that they protect.
+    pub(super) firewalls: Selectors<Name>,
     /// Each network with the names and ids of the VMs that have a NIC on it.
     users: OrdSet<(ProjectKey, Name, VmId)>,
     pub(super) external: ByName<Ipv4Addr, ProjectKey>,
@@ -57,6 +62,8 @@ impl NetworkIndex {
     }
 
     pub(crate) fn update_group(&mut self, old: Option<&VmGroup>, new: Option<&VmGroup>) {
+        let count = |group: &VmGroup| (group.project.clone(), group.rules.publish.len() as u64);
+        self.published_counts.shift(old.map(count), new.map(count));
         for publish in old.iter().flat_map(|old| &old.rules.publish) {
             self.published_by_groups.remove(&(publish.protocol, publish.port));
         }
@@ -78,10 +85,9 @@ impl NetworkIndex {
             });
             allowed.collect()
         });
-        replace(&mut self.published, [old, new], |vm| {
-            let ports = vm.spec.publish.iter().filter(|_| !vm.deleting && !vm.addresses.is_empty());
-            ports.map(|publish| (publish.protocol, publish.port, vm.id)).collect()
-        });
+        replace(&mut self.published, [old, new], published_ports);
+        let count = |vm: &Vm| (vm.project.clone(), published_ports(vm).len() as u64);
+        self.published_counts.shift(old.map(count), new.map(count));
     }
 
     pub(crate) fn update_retained(&mut self, old: Option<&Vm>, new: Option<&Vm>) {
@@ -113,6 +119,20 @@ impl NetworkIndex {
         inside(&self.allowed, network, prefix)
     }
 
+    /// The widest prefix inside `whole` that has `address`, and is allowed to a VM other than `vm`.
+    pub(super) fn allowed_around(
+        &self,
+        (network, whole): (NetworkNumber, Prefix),
+        address: Ipv4Addr,
+        vm: VmId,
+    ) -> Option<Prefix> {
+        self.allowed_in(network, whole).next()?;
+        (whole.length()..=32).map(|length| Prefix::around(address, length)).find(|prefix| {
+            let [first, last] = all_vms().map(|vm| (network, *prefix, vm));
+            self.allowed.range(first..=last).any(|(.., holder)| *holder != vm)
+        })
+    }
+
     /// Whether a VM that can be undeleted had this address.
     pub(super) fn is_retained(&self, network: NetworkNumber, address: Ipv4Addr) -> bool {
         inside(&self.retained, network, address.into()).next().is_some()
@@ -142,6 +162,11 @@ fn inside(
     let [first, last] = all_vms();
     let range = (network, prefix, first)..=(network, prefix.last().into(), last);
     holdings.range(range).map(|(_, prefix, vm)| (*prefix, *vm))
+}
+
+fn published_ports(vm: &Vm) -> Vec<(Protocol, u16, VmId)> {
+    let ports = vm.spec.publish.iter().filter(|_| !vm.deleting && !vm.addresses.is_empty());
+    ports.map(|publish| (publish.protocol, publish.port, vm.id)).collect()
 }
 
 fn own_addresses(vm: &Vm) -> Vec<(NetworkNumber, Prefix, VmId)> {

@@ -25,6 +25,9 @@ use crate::{
     vm::Vm,
 };
 
+/// The entries of a NIC's own firewall beyond which it refers to shared ones.
+const OWN_ALLOWS_MAX: usize = 32;
+
 /// Returns the desired state of a host's kernel, DHCP server and DNS server. `None` until the host has reported its link.
 #[must_use]
 pub fn plan(state: &State, host: HostId) -> Option<HostNetwork> {
@@ -119,9 +122,9 @@ impl<'a> Planner<'a> {
         for (address, network) in self.nics(vm) {
             let namespace = namespace_of(plan, network);
             self.add_pairs(namespace, network);
-            let firewall = self.allows(namespace, network.namespace(), vm);
-            if let Some(nic) = self.local_nic(vm, instance, address, network) {
-                namespace.nics.insert(address.mac, LocalNic { firewall, ..nic });
+            if let Some(mut nic) = self.local_nic(vm, instance, address, network) {
+                self.add_firewalls(namespace, network.namespace(), vm, &mut nic);
+                namespace.nics.insert(address.mac, nic);
             }
         }
         if let Some((external, nic)) = state.external_address_of(vm.id).zip(state.outward_nic(vm)) {
@@ -181,6 +184,7 @@ impl<'a> Planner<'a> {
             allowed: spec.allowed.clone(),
             bandwidth_mbit: spec.bandwidth_mbit,
             firewall: None,
+            shared_firewalls: BTreeSet::new(),
             moving: self.moving(instance),
             came_from: instance.came_from.iter().find_map(|host| self.number_of(*host)),
         })
@@ -207,22 +211,34 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Returns what a VM's firewalls accept, and adds the groups that this refers to.
-    fn allows(
+    /// Adds a VM's firewalls to its NIC, and adds the groups and firewalls that they refer to.
+    fn add_firewalls(
         &self,
         namespace: &mut Namespace,
         key: NetworkNumber,
         vm: &Vm,
-    ) -> Option<BTreeSet<Allow>> {
-        let mut allows: Option<BTreeSet<Allow>> = None;
+        nic: &mut LocalNic,
+    ) {
         for firewall in self.state.firewalls_of(vm) {
-            let ports = &firewall.spec.ports;
-            for from in self.sources(namespace, key, firewall) {
+            let (own, ports) = (nic.firewall.get_or_insert_default(), &firewall.spec.ports);
+            let allows = |namespace: &mut Namespace| -> BTreeSet<Allow> {
                 let ports = ports.iter().copied().map(Some).chain(ports.is_empty().then_some(None));
-                allows.get_or_insert_default().extend(ports.map(|ports| Allow { from, ports }));
+                let sources = self.sources(namespace, key, firewall).into_iter();
+                sources
+                    .flat_map(|from| ports.clone().map(move |ports| Allow { from, ports }))
+                    .collect()
+            };
+            if own.len() + ports.len() < OWN_ALLOWS_MAX {
+                own.extend(allows(namespace));
+                continue;
+            }
+            let id = group_id(&codec::encode(&(&firewall.project, &firewall.name)));
+            nic.shared_firewalls.insert(id);
+            if !namespace.firewalls.contains_key(&id) {
+                let allows = allows(namespace);
+                namespace.firewalls.insert(id, allows);
             }
         }
-        allows
     }
 
     fn sources(

@@ -3,7 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::{NicAddress, Publish};
-use crate::{State, limit, rejected::Violation, vm::Vm};
+use crate::{
+    Draft, Feature, State, limit,
+    name::Name,
+    project,
+    rejected::{Rejected, Violation},
+    vm::Vm,
+};
 
 impl State {
     /// The NIC to which a VM's published ports and external address lead. It is the first one that is not on a private
@@ -35,6 +41,44 @@ impl State {
                 .contains_key(&(publish.protocol, publish.port))
             || self.host_links.values().any(|link| link.uses_port(publish.protocol, publish.port))
     }
+}
+
+/// Whether the command's author may publish this port in the project.
+pub(super) fn is_offered(draft: &Draft, project: &Name, publish: Publish) -> bool {
+    let offers = project::offers_for_caller(draft, project).ok().flatten();
+    let offered = offers.and_then(|offers| offers.ports.as_ref());
+    offered.is_none_or(|offered| offered.iter().any(|ports| ports.contains(publish.outer())))
+}
+
+/// Refuses further ports that are not offered to a project, or that exceed its share or the cluster's limit.
+pub(crate) fn check_new_ports(
+    draft: &Draft,
+    project: &Name,
+    field: &str,
+    ports: &[Publish],
+) -> Result<(), Rejected> {
+    let state = draft.state();
+    let is_checked = (1..=limit::VM_PUBLISHED_PORTS_MAX).contains(&ports.len());
+    if !is_checked || !state.has(Feature::MoreShares) {
+        return Ok(());
+    }
+    let refused = ports.iter().filter(|it| !is_offered(draft, project, **it)).map(|publish| {
+        let message = format!(
+            "port {} is not offered to project {project}; see `novacron project get`, or ask an admin of the cluster",
+            publish.outer()
+        );
+        Violation::new(field, message)
+    });
+    Rejected::check_violations(refused.collect())?;
+    let (index, what, max) =
+        (&state.indexes.networks, "published ports", limit::PUBLISHED_PORTS_MAX);
+    let (total, own) = (
+        index.published.len() + index.published_by_groups.len(),
+        usize::try_from(index.published_counts.of(project)).unwrap_or(max),
+    );
+    let others = ports.len() - 1;
+    draft.ensure_below_limit(what, (total + others).min(max), max)?;
+    project::check_count(draft, project, what, own.saturating_add(others), max)
 }
 
 /// Checks the ways in of a VM that has its new addresses. Ports that it has published before stay valid.

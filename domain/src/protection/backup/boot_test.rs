@@ -140,6 +140,9 @@ pub(crate) fn begin_test(
         let message = format!("{max} boot tests are running, which is the limit; try again later");
         return Err(Rejected::new(Reason::LimitReached, message));
     }
+    let project = &row.manifest.project;
+    let own = draft.state().backups_under_test().filter(|it| it.manifest.project == *project);
+    crate::project::check_count(draft, project, "boot tests", own.count(), max)?;
     let result = TestResult::Running(vm, options);
     draft.put(Backup {
         test: Some(BootTest { begun_wall_ms: draft.wall_ms(), result }),

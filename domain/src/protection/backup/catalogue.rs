@@ -127,7 +127,7 @@ pub(super) fn expire(draft: &mut Draft, backups: &[BackupId]) -> Result<(), Reje
 
 impl State {
     /// Whether [`BackupCommand::Expire`](super::BackupCommand::Expire) would change this backup. It never touches one
-    /// that a user made or protected, one that is in use, or a VM's newest.
+    /// that a user made or protected, one that is in use, or the newest of a VM that may still be wanted.
     #[must_use]
     pub fn can_expire(&self, row: &Backup) -> bool {
         let is_newest =
@@ -137,7 +137,7 @@ impl State {
                 && copies_after_deletion(self, row) != row.copies
                 && row.test_vm().is_none()
                 && ensure_unused(self, row).is_ok()
-                && !is_newest()
+                && (!is_newest() || self.has_outlived_its_vm(row))
     }
 }
 

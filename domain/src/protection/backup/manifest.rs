@@ -16,6 +16,7 @@ use crate::{
     name::Name,
     vm::{Mac, Vm, VmSpec},
     volume::Volume,
+    weekly::Schedule,
 };
 
 /// Everything about a VM that a restore needs besides the data.
@@ -66,6 +67,12 @@ pub struct Manifest {
     /// The cluster and the project that made it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<Owner>,
+    /// The VM's schedule. A restore names it, but does not set it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<Schedule>,
+    /// The external address that led to the VM. A restore names it, but does not attach it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_address: Option<Name>,
 }
 
 /// Identifies a project. Its name does not, since other clusters and later projects can have it too.
@@ -146,6 +153,8 @@ impl Manifest {
             first_name: vm.first_name.clone(),
             rebuilt_from: rebuilt_from.map(|image| ImageManifest::of(Some(image))),
             owner: Owner::of(state, &vm.project),
+            schedule: crate::hooks::running_times(vm),
+            external_address: state.external_address_of(vm.id).map(|it| it.name.clone()),
         };
         manifest.for_protocol_of(state)
     }
@@ -165,6 +174,8 @@ impl Manifest {
             first_name: None,
             rebuilt_from: None,
             owner: None,
+            schedule: None,
+            external_address: None,
             ..self.clone()
         }
     }

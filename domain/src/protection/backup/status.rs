@@ -133,7 +133,7 @@ fn mark(row: &Backup) -> DayMark {
 }
 
 fn exemption(state: &State, vm: &Vm) -> Option<String> {
-    let reason = match vm.backup_exemption() {
+    let reason = match vm.backup_exemption(state) {
         Some("") => return Some(format!("it has the label {EXEMPT_LABEL}")),
         Some(reason) => reason,
         None if vm.deleting => "it is being deleted",
@@ -209,6 +209,9 @@ fn obstacle(state: &State, vm: &Vm, policy: Option<&BackupPolicy>) -> Option<Str
             ))
         });
     };
+    if let Some(BackupPolicy { name, .. }) = policy.filter(|policy| policy.rules.paused) {
+        return Some(format!("its policy is paused; run `novacron backup-policy resume {name}`"));
+    }
     let is_busy = vm.operation.is_some();
     let refusal = ensure_can_back_up(state, vm, store).err().filter(|refusal| {
         refusal.reason != Reason::VmBusy && !(refusal.reason == Reason::VmState && is_busy)

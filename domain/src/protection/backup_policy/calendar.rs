@@ -8,7 +8,12 @@ use jiff::{
 };
 
 use super::{Hours, Rules};
-use crate::time::{DAY_S, FIRST_MONDAY_S, HOUR_S, local_s};
+use crate::{
+    time::{DAY_S, FIRST_MONDAY_S, HOUR_S, local_s},
+    weekly::{EVERY_DAY, format_days, parse_day_list, parse_time},
+};
+
+const MINUTES_PER_DAY: u16 = 24 * 60;
 
 /// The inverse of [`local_s`]. For a time that the zone skips or repeats, it returns the earlier candidate.
 fn wall_ms(zone: &TimeZone, local_s: i64) -> u64 {
@@ -23,13 +28,33 @@ impl Hours {
     }
 
     fn length_s(self) -> i64 {
-        (i64::from(self.until) * 60 - self.start_s()).rem_euclid(DAY_S)
+        (i64::from(self.until) * 60 - self.start_s() - 1).rem_euclid(DAY_S) + 1
+    }
+
+    /// The number of days from the last window until this day, which counts from a Monday.
+    fn days_since_window(self, day: i64) -> i64 {
+        (0..7).find(|back| self.days & (1 << (day - back).rem_euclid(7)) != 0).unwrap_or(0)
+    }
+
+    /// The longest time between two windows, seconds.
+    fn closed_s(self) -> i64 {
+        let days = (0..7).map(|day| self.days_since_window(day)).max().unwrap_or(0);
+        (days + 1) * DAY_S - self.length_s()
+    }
+
+    pub(super) fn is_valid(self) -> bool {
+        let Hours { from, until, days } = self;
+        (from != until || days > 0) && from.max(until) < MINUTES_PER_DAY && days < EVERY_DAY
     }
 }
 
 impl fmt::Display for Hours {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Hours { from, until } = self;
+        let Hours { from, until, days } = *self;
+        if days > 0 {
+            write!(f, "{} ", format_days(days))?;
+        }
+        let until = if from == 0 && until == 0 { MINUTES_PER_DAY } else { until };
         write!(f, "{:02}:{:02}-{:02}:{:02}", from / 60, from % 60, until / 60, until % 60)
     }
 }
@@ -38,21 +63,20 @@ impl FromStr for Hours {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Hours, String> {
-        let minutes = |time: &str| {
-            let (hour, minute) = time.split_once(':').filter(|(_, minute)| minute.len() == 2)?;
-            match (hour.parse::<u16>().ok()?, minute.parse::<u16>().ok()?) {
-                (24, 0) => Some(0),
-                (hour, minute) => (hour < 24 && minute < 60).then(|| hour * 60 + minute),
-            }
+        let minutes = |time| parse_time(time).filter(|it| *it <= MINUTES_PER_DAY);
+        let lower = text.trim().to_ascii_lowercase();
+        let parse = || {
+            let whole_days = parse_day_list(&lower).map(|_| (lower.as_str(), "0-24"));
+            let (days, times) = whole_days.or(lower.rsplit_once(' ')).unwrap_or(("daily", &lower));
+            let (from, until) = times.split_once('-')?;
+            let [from, until] = [minutes(from)?, minutes(until)?].map(|it| it % MINUTES_PER_DAY);
+            Some(Hours { from, until, days: parse_day_list(days)? % EVERY_DAY })
         };
-        let times =
-            text.split_once('-').and_then(|(from, until)| minutes(from).zip(minutes(until)));
-        match times {
-            Some((from, until)) if from != until => Ok(Hours { from, until }),
-            Some(_) | None => {
-                Err(format!("{text:?} must be two different times of day, such as 22:00-06:00"))
-            }
-        }
+        parse().filter(|hours| hours.is_valid()).ok_or_else(|| {
+            format!(
+                "{text:?} must be two different times of day, such as 22:00-06:00 or \"sat 2-5\""
+            )
+        })
     }
 }
 
@@ -68,10 +92,10 @@ pub(super) struct Period {
 }
 
 impl Rules {
-    /// The default of [`Rules::max_age_s`]: twice the interval, plus the part of a day outside `hours`.
+    /// The default of [`Rules::max_age_s`]: twice the interval, plus the longest time outside `hours`.
     #[must_use]
     pub fn default_max_age_s(every_s: u32, hours: Option<Hours>) -> u32 {
-        let closed_s = hours.and_then(|hours| u32::try_from(DAY_S - hours.length_s()).ok());
+        let closed_s = hours.and_then(|hours| u32::try_from(hours.closed_s()).ok());
         every_s.saturating_mul(2).saturating_add(closed_s.unwrap_or(0))
     }
 
@@ -89,7 +113,9 @@ impl Rules {
     pub(super) fn period(&self, zone: &TimeZone, now_ms: u64) -> Period {
         let (now, every) = (local_s(zone, now_ms), i64::from(self.every_s.max(1)));
         let (from, length) = self.hours.map_or((0, DAY_S), |it| (it.start_s(), it.length_s()));
-        let opened = now - (now - from).rem_euclid(DAY_S);
+        let day = (now - from - FIRST_MONDAY_S).div_euclid(DAY_S);
+        let day = day - self.hours.map_or(0, |hours| hours.days_since_window(day));
+        let opened = FIRST_MONDAY_S + day * DAY_S + from;
         let last_open = now.min(opened + length - 1);
         let origin = if every < DAY_S { opened } else { FIRST_MONDAY_S + from };
         let start = last_open - (last_open - origin).rem_euclid(every);

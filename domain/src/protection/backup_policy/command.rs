@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{BackupPolicy, Hours, Rules};
+use super::{BackupPolicy, Rules};
 use crate::{
-    Draft, Revision, State, backup_store,
+    Draft, Feature, Revision, State, backup_store,
     disk::Layer,
     label::{self, Labels},
     limit,
@@ -13,8 +13,6 @@ use crate::{
     resource::{Facts, ResourceCommand},
     table::Resource,
 };
-
-const MINUTES_PER_DAY: u16 = 24 * 60;
 
 /// A command for backup policies. Since protocol 6.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +39,11 @@ pub enum BackupPolicyCommand {
 impl ResourceCommand for BackupPolicyCommand {
     fn facts(&self) -> Facts {
         match self {
-            BackupPolicyCommand::Set { .. } => Facts::ADMIN.grows(),
+            BackupPolicyCommand::Set { rules, .. } => {
+                let has_days = rules.hours.is_some_and(|hours| hours.days > 0);
+                let is_used = has_days || rules.paused || rules.keep_deleted_s > 0;
+                Facts::ADMIN.grows().needs_if(is_used, Feature::PolicyCalendar)
+            }
             BackupPolicyCommand::Delete { .. } => Facts::ADMIN,
         }
     }
@@ -95,16 +97,22 @@ fn range_violations(rules: &Rules) -> impl Iterator<Item = Violation> {
         None => ("snapshots", limit::SCHEDULED_SNAPSHOTS_MAX),
     };
     let kept = rules.keep.total();
-    let is_invalid = |Hours { from, until }| from == until || from.max(until) >= MINUTES_PER_DAY;
     let found = [
         Violation::check_range("policy.every_seconds", rules.every_s, intervals.clone()),
         Violation::check_range("policy.max_age_seconds", rules.max_age_s, rules.every_s..=u32::MAX),
         tests.and_then(|it| Violation::check_range("policy.test_every_seconds", it, intervals)),
+        (1..rules.max_age_s).contains(&rules.keep_deleted_s).then(|| {
+            let message = format!(
+                "must be at least {} s, which is the age that a newest backup may have",
+                rules.max_age_s
+            );
+            Violation::new("policy.keep_deleted_seconds", message)
+        }),
         (!rules.replica && !(1..=kept_max).contains(&kept)).then(|| {
             let message = format!("keeps up to {kept} {what} of a VM; it must be 1 to {kept_max}");
             Violation::new("policy.keep", message)
         }),
-        rules.hours.is_some_and(is_invalid).then(|| {
+        rules.hours.is_some_and(|hours| !hours.is_valid()).then(|| {
             Violation::new(
                 "policy.hours",
                 "must be two different times of day, such as 22:00-06:00",
@@ -129,6 +137,8 @@ fn replica_violations(rules: &Rules) -> Vec<Violation> {
         ("policy.keep", rules.keep.total() > 0),
         ("policy.skip_disks", !rules.skip_disks.is_empty()),
         ("policy.must_freeze", rules.must_freeze),
+        ("policy.paused", rules.paused),
+        ("policy.keep_deleted_seconds", rules.keep_deleted_s > 0),
         ("policy.test_every_seconds", rules.test_every_s > 0),
     ];
     let used = used.into_iter().filter(|(_, is_used)| *is_used);
@@ -145,6 +155,7 @@ fn store_violations(state: &State, rules: &Rules) -> Vec<Violation> {
             ("policy.copy_to", rules.copy_to.is_some()),
             ("policy.skip_disks", !rules.skip_disks.is_empty()),
             ("policy.bandwidth_mib_per_second", rules.bandwidth_mib_s > 0),
+            ("policy.keep_deleted_seconds", rules.keep_deleted_s > 0),
             ("policy.test_every_seconds", rules.test_every_s > 0),
         ];
         let message = "does not apply to snapshots; name a store, or leave it out";

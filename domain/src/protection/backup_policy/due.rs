@@ -37,7 +37,7 @@ struct Attempt {
 pub(super) fn due_vms<'a>(state: &'a State, attended: &mut BTreeMap<Name, u64>) -> Vec<Due<'a>> {
     attended.retain(|name, _| state.backup_policies.contains_key(name));
     let mut periods = BTreeMap::new();
-    for policy in state.backup_policies.values() {
+    for policy in state.backup_policies.values().filter(|policy| !policy.rules.paused) {
         // A backup at the wrong hour is better than none.
         let zone = policy.rules.zone().unwrap_or(TimeZone::UTC);
         let period = policy.rules.period(&zone, state.last_wall_ms);
@@ -141,9 +141,8 @@ fn is_unchanged(state: &State, vm: &Vm, policy: &BackupPolicy) -> bool {
 pub(super) fn due_tests(state: &State) -> Vec<(&Backup, &BackupPolicy)> {
     let mut due = Vec::new();
     for vm in state.vms.values().filter(|vm| !vm.deleting) {
-        let Some(policy) = state.backup_policy_of(vm).filter(|it| it.rules.test_every_s > 0) else {
-            continue;
-        };
+        let policy = state.backup_policy_of(vm).filter(|it| !it.rules.paused);
+        let Some(policy) = policy.filter(|it| it.rules.test_every_s > 0) else { continue };
         let every_ms = u64::from(policy.rules.test_every_s) * 1_000;
         let last = state.boot_tests_of(vm.id).map(|(_, test)| test).next();
         let is_due = last.is_none_or(|test| {

@@ -1,6 +1,9 @@
 //! Finds the backups and snapshots that their policies no longer keep.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use jiff::tz::TimeZone;
 
@@ -54,11 +57,12 @@ impl Retention {
     }
 }
 
-/// Each policy with its zone, by name. A policy whose zone is unknown is left out, and so deletes nothing.
+/// Each policy with its zone, by name. A policy that is paused, or whose zone is unknown, is left out, and so deletes nothing.
 type Policies<'a> = BTreeMap<&'a Name, (&'a BackupPolicy, TimeZone)>;
 
 fn policies(state: &State, is_wanted: fn(&Rules) -> bool) -> Policies<'_> {
-    let wanted = state.backup_policies.values().filter(|policy| is_wanted(&policy.rules));
+    let wanted =
+        state.backup_policies.values().filter(|it| is_wanted(&it.rules) && !it.rules.paused);
     wanted.filter_map(|it| Some((&it.name, (&**it, it.rules.zone()?)))).collect()
 }
 
@@ -80,10 +84,28 @@ impl State {
                         && (row.is_complete() || row.is_damaged())
                 };
                 let rows: Vec<_> = of_vm.iter().rev().copied().filter(is_its).collect();
-                expired.extend(surplus(self, &policy.rules, zone, &rows));
+                match rows.first().is_some_and(|row| self.has_outlived_its_vm(row)) {
+                    true => expired.extend(rows),
+                    false => expired.extend(surplus(self, &policy.rules, zone, &rows)),
+                }
             }
         }
         expired.into_iter().filter(|row| self.can_expire(row)).map(Backup::id).collect()
+    }
+
+    /// Whether a backup's VM is gone for good, and the VM's newest backup is older than [`Rules::keep_deleted_s`]. The VM
+    /// of another cluster's backup may still exist there.
+    pub(crate) fn has_outlived_its_vm(&self, Backup { manifest, .. }: &Backup) -> bool {
+        let policy = manifest.policy.as_ref().and_then(|name| self.backup_policies.get(name));
+        let keep_ms = policy.map_or(0, |policy| u64::from(policy.rules.keep_deleted_s) * 1_000);
+        let own = self.cluster.as_ref().map(|cluster| cluster.id);
+        let is_recent =
+            |row: &Arc<Backup>| row.manifest.taken_wall_ms + keep_ms > self.last_wall_ms;
+        keep_ms > 0
+            && !self.vms.contains_key(&manifest.vm)
+            && !self.deleted_vms.contains_key(&manifest.vm)
+            && manifest.owner.is_none_or(|owner| Some(owner.cluster) == own)
+            && !self.newest_backup(manifest.vm).is_some_and(is_recent)
     }
 
     /// The scheduled snapshots to expire.

@@ -1,7 +1,14 @@
 //! A replica's state and age, for users and alerts.
 
 use super::{Checkpoint, Moment, failover_obstacle};
-use crate::{State, id::HostId, variants::variants, vm::Vm};
+use crate::{
+    Feature, State,
+    host::Host,
+    id::HostId,
+    network::network_refusal,
+    variants::variants,
+    vm::{Affinity, Vm, hardware_refusal, label_refusal, vm_demand_refusal},
+};
 
 /// How well a replica protects its VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -15,6 +22,8 @@ pub enum ReplicaState {
     Overdue,
     /// The VM cannot be replicated.
     Unsupported,
+    /// It is current, but the VM could not start on its host.
+    Blocked,
     /// The VM's host is lost, and the VM does not restart by itself.
     Waiting,
 }
@@ -83,10 +92,19 @@ impl State {
         let row = self.replicas.get(&vm.id);
         let problem = row.and_then(|row| row.problem.clone());
         let missing = checkpoint.and_then(|it| it.missing_volumes(self, vm.id).next());
+        let blockage =
+            || self.replica_blockage(vm, host.filter(|_| self.has(Feature::ReplicaHosts))?);
         let state = if self.is_replica_too_old(vm) || (checkpoint.is_none() && problem.is_some()) {
             ReplicaState::Overdue
         } else if checkpoint.is_none_or(|it| self.is_superseded(vm, it)) || missing.is_some() {
             ReplicaState::Copying
+        } else if let Some(reason) = blockage() {
+            let next =
+                problem.unwrap_or_else(|| "it moves when another host suits the VM".to_owned());
+            return (
+                ReplicaState::Blocked,
+                format!("the VM could not start on the replica's host, which is {reason}; {next}"),
+            );
         } else {
             ReplicaState::Ok
         };
@@ -105,6 +123,27 @@ impl State {
 
     /// Whether the VM lacks the replica that it should have. `None` if it needs none.
     pub(crate) fn is_replica_overdue(&self, vm: &Vm) -> Option<bool> {
-        Some(!matches!(self.replica_status(vm)?.state, ReplicaState::Ok | ReplicaState::Copying))
+        Some(match self.replica_status(vm)?.state {
+            ReplicaState::Ok | ReplicaState::Copying => false,
+            ReplicaState::Blocked => vm.spec.restarts_from_replica(),
+            ReplicaState::Overdue | ReplicaState::Unsupported | ReplicaState::Waiting => true,
+        })
+    }
+
+    /// Returns why the VM could not start on `host` if its own host were lost now, worded to follow "which is". The VMs
+    /// that it must be near do not count, since they would be lost too.
+    #[must_use]
+    pub fn replica_blockage(&self, vm: &Vm, host: &Host) -> Option<String> {
+        let is_pinned = vm.spec.host.as_ref().is_some_and(|name| *name != host.name);
+        let shortage =
+            vm.required_capacity().shortage(host.allocatable(), self.allocated_on(host.id));
+        is_pinned
+            .then(|| "not the host to which the VM is pinned".to_owned())
+            .or_else(|| label_refusal(&vm.spec.placement, host))
+            .or_else(|| vm_demand_refusal(self, vm, host))
+            .or_else(|| hardware_refusal(&vm.spec, None, host))
+            .or_else(|| network_refusal(self, vm, host))
+            .or_else(|| Affinity::of(self, vm, &[]).anti_affinity_refusal(host))
+            .or_else(|| Some(format!("without enough {}", shortage?)))
     }
 }

@@ -13,6 +13,7 @@ use crate::{
     limit,
     name::Name,
     operation::{self, Kind},
+    project,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     snapshot,
@@ -37,8 +38,7 @@ impl Source<'_> {
 
 pub(super) fn begin(draft: &mut Draft, request: &RestoreRequest) -> Result<(), Rejected> {
     let (row, store) = backup::find_complete(draft.state(), request.backup, request.store.clone())?;
-    let restores = draft.state().indexes.restoring_vms.len();
-    draft.ensure_below_limit("unfinished restores", restores, limit::RESTORES_MAX)?;
+    check_limits(draft, &row.manifest.project)?;
     let source = Source { request, manifest: &row.manifest, store };
     match &request.target {
         RestoreTarget::NewVm { project, name, spec, start } => {
@@ -51,6 +51,15 @@ pub(super) fn begin(draft: &mut Draft, request: &RestoreRequest) -> Result<(), R
             new_vm::create_for_test(draft, &source)
         }
     }
+}
+
+fn check_limits(draft: &Draft, project: &Name) -> Result<(), Rejected> {
+    let (state, what, max) = (draft.state(), "unfinished restores", limit::RESTORES_MAX);
+    let restoring = &state.indexes.restoring_vms;
+    draft.ensure_below_limit(what, restoring.len(), max)?;
+    let own =
+        restoring.iter().filter(|id| state.vms.get(*id).is_some_and(|vm| vm.project == *project));
+    project::check_count(draft, project, what, own.count(), max)
 }
 
 pub(super) fn begin_due_test(draft: &mut Draft, request: &RestoreRequest) -> Result<(), Rejected> {
@@ -68,8 +77,15 @@ pub(super) fn begin_due_test(draft: &mut Draft, request: &RestoreRequest) -> Res
 /// Returns a VM of the backup's project with its host, if the host can write its disks now.
 fn find_target(draft: &Draft, source: &Source, id: VmId) -> Result<(Vm, Arc<Host>), Rejected> {
     let state = draft.state();
-    if state.vms.get(&id).is_none_or(|vm| vm.project != source.manifest.project) {
-        let message = "the VM does not exist in the backup's project; restore to a new VM instead";
+    let Manifest { project, name, .. } = source.manifest;
+    if state.vms.get(&id).is_none_or(|vm| vm.project != *project) {
+        let message = match state.vm_named(project, name).filter(|_| id == source.manifest.vm) {
+            Some(_) => format!(
+                "the backup is of an earlier VM {name}, which was deleted; restore to a new VM instead"
+            ),
+            None => "the VM does not exist in the backup's project; restore to a new VM instead"
+                .to_owned(),
+        };
         return Err(Rejected::new(Reason::NotFound, message));
     }
     let vm = vm::find_vm(draft, id, None)?;

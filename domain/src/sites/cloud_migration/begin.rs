@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{BootDisk, CloudMigration, Options, Place, Role, Rounds, Step};
 use crate::{
-    Draft, Revision, State,
+    Draft, Feature, Revision, State,
     admission::{self, Admitted},
     conflicts::Act,
     health_check::HealthCheck,
@@ -57,14 +57,15 @@ pub(super) fn begin(
     (target, creation): (VmId, OperationId),
 ) -> Result<(), Rejected> {
     let (vm, state) = (vm::find_vm(draft, source, None)?, draft.state());
-    validate(&options, draft.wall_ms())?;
+    let end = vm.expires_wall_ms().filter(|_| state.has(Feature::EndsCancelMigrations));
+    validate(&options, draft.wall_ms(), end)?;
     let unfinished =
         state.cloud_migrations.values().filter(|row| !matches!(row.step, Step::Keep(..)));
-    draft.ensure_below_limit(
-        "migrations to and from clouds",
-        unfinished.count(),
-        limit::CLOUD_MIGRATIONS_MAX,
-    )?;
+    let projects: Vec<_> = unfinished.map(|row| &row.project).collect();
+    let (what, max) = ("migrations to and from clouds", limit::CLOUD_MIGRATIONS_MAX);
+    draft.ensure_below_limit(what, projects.len(), max)?;
+    let own = projects.iter().filter(|project| ***project == vm.project);
+    project::check_count(draft, &vm.project, what, own.count(), max)?;
     state.estimate(&vm, &options.to, options.image.as_ref())?;
     let is_from_cloud = state.host_of(&vm).is_some_and(|host| host.zone().is_some());
     if !is_from_cloud {
@@ -97,7 +98,7 @@ pub(super) fn begin(
     Ok(())
 }
 
-fn validate(options: &Options, wall_ms: u64) -> Result<(), Rejected> {
+fn validate(options: &Options, wall_ms: u64, end_wall_ms: Option<u64>) -> Result<(), Rejected> {
     let Options { to, via, check, is_test, at_wall_ms, .. } = options;
     let is_host = |text: &str| {
         (1..=253).contains(&text.len())
@@ -129,6 +130,11 @@ fn validate(options: &Options, wall_ms: u64) -> Result<(), Rejected> {
             *at_wall_ms > wall_ms + limit::CUT_OVER_WAIT_MS_MAX,
             "cloud.at",
             "must be within 7 days",
+        ),
+        refuse(
+            end_wall_ms.is_some_and(|end| *at_wall_ms >= end),
+            "cloud.at",
+            "must be before the VM's end; extend that with `novacron vm update --until`",
         ),
         refuse(
             to.rent().is_some_and(|it| it.spot),

@@ -8,7 +8,7 @@ use super::{
     steps::{enter, set_desired},
 };
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     conflicts::Act,
     id::VmId,
     instance::Phase,
@@ -132,6 +132,22 @@ pub(super) fn fail(draft: &mut Draft, row: CloudMigration, reason: &str) {
         draft.add_effect(Effect::Reconfigure(row.target, None));
     }
     enter(draft, row, Step::Return(limit::truncate(reason)));
+}
+
+/// Whether the migration keeps its VM beyond its end.
+pub(super) fn has_expired(state: &State, row: &CloudMigration) -> bool {
+    let end = state.vms.get(&row.source).and_then(|vm| vm.expires_wall_ms());
+    state.has(Feature::EndsCancelMigrations)
+        && !matches!(row.step, Step::Keep(..))
+        && end.is_some_and(|end| end <= state.last_wall_ms)
+}
+
+/// Ends a migration at any step, because budgets count on the VM's end. The source is left, and expires like any VM.
+pub(super) fn expire(draft: &mut Draft, row: &CloudMigration) {
+    if !row.step.is_before_boot() && !row.options.is_test {
+        switch(draft, row, row.target, row.source, "failed");
+    }
+    discard(draft, row, Status::RolledBack, "the VM has reached its end");
 }
 
 /// Whether the VM's guest does not run, and is not about to start.

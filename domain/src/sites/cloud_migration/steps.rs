@@ -228,6 +228,9 @@ fn advance(draft: &mut Draft, id: OperationId) {
     let Some(row) = state.cloud_migrations.get(&id).map(|row| CloudMigration::clone(row)) else {
         return;
     };
+    if finish::has_expired(state, &row) {
+        return finish::expire(draft, &row);
+    }
     if matches!(row.step, Step::Return(_) | Step::Keep(..)) {
         return finish::advance(draft, row);
     }

@@ -145,7 +145,7 @@ pub(super) fn reconcile(draft: &mut Draft, id: VmId) {
         return;
     }
     let mut spec = VmSpec::clone(&isolation.spec);
-    network::drop_unavailable(state, &old, &mut spec);
+    network::drop_unavailable(draft, &old, &mut spec);
     // If a network was deleted meanwhile, the VM stays on the private one, and the next round reports that.
     let vm = connected(draft, &old, spec, &isolation.addresses).unwrap_or_else(|_| Vm::clone(&old));
     draft.put(Vm { desired: Desired::Stopped, ..vm.with_remote(|remote| remote.isolation = None) });

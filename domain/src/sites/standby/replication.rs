@@ -96,7 +96,7 @@ impl State {
     pub(super) fn belongs_in_standby(&self, vm: &Vm) -> bool {
         !vm.deleting
             && (vm.passive().is_none() || vm.handover().is_some())
-            && vm.spec.labels.keys().all(|key| key.as_str() != EXEMPT_LABEL)
+            && crate::label::flag(self, &vm.spec.labels, EXEMPT_LABEL).is_none()
             && !(self.has(Feature::SpareProofs) && self.is_temporary(vm))
     }
 

@@ -35,10 +35,15 @@ fn parse_window(text: &str) -> Option<Window> {
         None => (text, None),
     };
     let (days, times) = text.rsplit_once(' ').unwrap_or(("daily", text));
-    let days = days.split(',').try_fold(0, |all, part| Some(all | parse_days(part.trim())?))?;
+    let days = parse_day_list(days)?;
     let (from, until) = times.split_once('-')?;
     let window = Window { days, from: parse_time(from)?, until: parse_time(until)?, count };
     window.is_valid().then_some(window)
+}
+
+/// Reads days in lower case, such as `mon-wed,sat`.
+pub(crate) fn parse_day_list(text: &str) -> Option<u8> {
+    text.split(',').try_fold(0, |all, part| Some(all | parse_days(part.trim())?))
 }
 
 /// Reads `daily`, `mon`, or a range such as `fri-mon`.
@@ -53,13 +58,13 @@ fn parse_days(text: &str) -> Option<u8> {
     Some((first..=last).fold(0, |days, day| days | (1 << (day % 7))))
 }
 
-fn parse_time(text: &str) -> Option<u16> {
+pub(crate) fn parse_time(text: &str) -> Option<u16> {
     let (hour, digits) = text.split_once(':').unwrap_or((text, "00"));
     let (hour, minute) = (hour.parse::<u16>().ok()?, digits.parse::<u16>().ok()?);
     (hour <= 24 && minute < 60 && digits.len() == 2).then(|| hour * 60 + minute)
 }
 
-fn format_days(days: u8) -> String {
+pub(crate) fn format_days(days: u8) -> String {
     if days == EVERY_DAY {
         return "daily".to_owned();
     }

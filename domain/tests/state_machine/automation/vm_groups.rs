@@ -251,12 +251,24 @@ fn create(template: VmSpec, rules: Rules) -> Command {
 
 fn roll_out(template: VmSpec) -> Command {
     let template = Some(template.into());
-    Command::VmGroup(VmGroupCommand::Update { group: id(1), template, rules: None, etag: None })
+    Command::VmGroup(VmGroupCommand::Update {
+        rollout: Default::default(),
+        group: id(1),
+        template,
+        rules: None,
+        etag: None,
+    })
 }
 
 fn set_rules(rules: Rules) -> Command {
     let rules = Some(rules.into());
-    Command::VmGroup(VmGroupCommand::Update { group: id(1), template: None, rules, etag: None })
+    Command::VmGroup(VmGroupCommand::Update {
+        rollout: Default::default(),
+        group: id(1),
+        template: None,
+        rules,
+        etag: None,
+    })
 }
 
 fn pause(paused: bool) -> Command {

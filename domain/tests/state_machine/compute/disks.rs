@@ -205,7 +205,8 @@ fn invalid_volume_commands_are_refused_with_advice() {
     volume(&mut world, 1, Some("fast")).unwrap();
     check(volume(&mut world, 1, Some("fast")).unwrap_err(), Reason::NameTaken, "another name");
     check(attach(&mut world, 1, 2).unwrap_err(), Reason::HostUnfit, "does not have pool fast");
-    check(detach(&mut world, 1).unwrap_err(), Reason::VmState, "not attached");
+    // A second detach succeeds.
+    detach(&mut world, 1).unwrap();
     attach(&mut world, 1, 1).unwrap();
     assert_eq!(world.state.volumes[&id(1)].place, Some(Lies::Pool(id(7))));
     let delete = VolumeCommand::Delete { volume: id(1), etag: None };

@@ -349,3 +349,30 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn sleeping_host_is_not_billed_for_power() {
+    use novacron_domain::cost::{CostCommand, HostPricePatch};
+    let mut site = Site::new();
+    let patch = HostPricePatch {
+        watts: Some(1_000),
+        monthly_micros: Some(730 * 3_600),
+        ..Default::default()
+    };
+    site.apply(Command::Cost(CostCommand::SetHostPrices {
+        hosts: vec![id(4)],
+        patch: Some(patch),
+    }))
+    .unwrap();
+    site.apply(Command::Cost(CostCommand::SetPowerPrice { micros_per_kwh: 360_000 })).unwrap();
+    // A second costs 1 without power, and 101 with it.
+    for (steps, expected) in [(&[][..], 1_010), (ASLEEP, 10), (&[Wake, Reboot], 1_010)] {
+        steps.iter().for_each(|step| site.take(*step).unwrap());
+        let spent = |state: &novacron_domain::State| {
+            state.statement(state.month()).values().map(|it| it.spent.total()).sum::<u64>()
+        };
+        let before = spent(&site.world.state);
+        site.take(Wait(10)).unwrap();
+        assert_eq!(spent(&site.world.state) - before, expected, "{steps:?}");
+    }
+}

@@ -34,7 +34,7 @@ fn set_quota(quota: Quota) -> Command {
     Command::Project(ProjectCommand::Update {
         name,
         quota,
-        offers,
+        offers: offers.map(Box::new),
         isolated,
         etag,
         budget_micros: Default::default(),

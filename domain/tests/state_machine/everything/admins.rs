@@ -48,6 +48,7 @@ impl Walk {
             return self.try_send(
                 at,
                 Command::VmGroup(VmGroupCommand::Update {
+                    rollout: Default::default(),
                     group,
                     template: None,
                     rules,

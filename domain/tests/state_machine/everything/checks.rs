@@ -40,6 +40,7 @@ pub enum Violation {
     BackupStops,
     TemporaryVmIsCopied,
     NoWayOut,
+    ExceedsBudget,
 }
 
 /// The reasons for an old copy that a user has caused, and that name their remedy.
@@ -137,6 +138,13 @@ impl Walk {
                 Target::Outbound(_) => Violation::MissingStandby,
             };
             self.violate(kind, format!("site {at}: {row:?} refers to {target:?}"));
+        }
+        // Budgets count a machine only until its VM's end, so no feature may delay the deletion.
+        for vm in state.charges.values().filter_map(|it| state.vms.get(&it.vm)) {
+            let has_ended = vm.expires_wall_ms().is_some_and(|end| end < state.last_wall_ms);
+            if has_ended && !vm.deleting && state.expired_vms().all(|it| it.id != vm.id) {
+                self.violate(Violation::ExceedsBudget, format!("{} outlives its end", vm.name));
+            }
         }
         for (vm, _) in state.backups_under_test().filter_map(|it| it.test_vm()) {
             if state.vms.get(&vm).is_some_and(|it| it.replication().is_some()) {

@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use newtype_uuid::GenericUuid;
+use novacron_domain::conditional::Conditional;
 use novacron_domain::{alert::RuleCondition, operation::Status};
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -49,6 +50,7 @@ const SEQUENCES: &[&str] = &[
     "backup-store.create backup-store.job-done backup-store.delete",
     "backup-store.record backup-store.delete-cluster-backup backup.absent backup.accept-loss",
     "host.confirm-dead host.remove",
+    "conditional.if-absent conditional.if-unchanged",
 ];
 
 static SAMPLES: LazyLock<Vec<(String, Command)>> = LazyLock::new(|| {
@@ -72,6 +74,10 @@ impl Walk {
             if let Ok(mut value) = serde_json::to_value(sample) {
                 self.retarget(at, kind, "", &mut value, &mut None);
                 command = serde_json::from_value(value).expect(kind);
+            }
+            if let Command::Conditional(Conditional::IfUnchanged(_, etag, _)) = &mut command {
+                let row = self.sites[at].state.projects.get(&name("conditional"));
+                *etag = row.map_or(*etag, |row| row.revision);
             }
             if self.is_true(at, &command)
                 && command.protocol() <= self.sites[at].state.protocol_version

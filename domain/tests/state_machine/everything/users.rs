@@ -20,6 +20,7 @@ use super::{
     setup::{destination, set_standby},
     *,
 };
+use crate::world::rented_spec;
 
 /// The VMs that users keep at one site.
 const VMS_MAX: usize = 6;
@@ -67,6 +68,8 @@ impl Walk {
             until_wall_ms: self.rng.one_in(8).then_some(FIRST_WALL_MS + self.now_ms + 200_000),
             ..VmSpec::new(name("disk2"), 2, 64)
         };
+        let rented = VmSpec { until_wall_ms: spec.until_wall_ms, ..rented_spec(30_000) };
+        let spec = if rented.until_wall_ms.is_some() && n >= 2 { rented } else { spec };
         if state.vms.values().filter(|vm| vm.passive().is_none()).count() < VMS_MAX {
             let (vm, operation, name, spec) =
                 (self.new_id(), self.new_id(), own_name(at, format_args!("vm{n}")), spec.into());

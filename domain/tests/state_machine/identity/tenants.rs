@@ -80,7 +80,7 @@ fn update_project(project_name: &str, isolated: Option<bool>, offers: Option<Off
     Command::Project(ProjectCommand::Update {
         name,
         quota,
-        offers,
+        offers: offers.map(Box::new),
         isolated,
         etag,
         budget_micros: Default::default(),

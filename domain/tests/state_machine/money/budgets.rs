@@ -192,9 +192,11 @@ fn refused_machine_costs_nothing() {
         With(|world| {
             let failure = Failure { permanent: false, message: "full".to_owned(), refused: true };
             report(world, 1, ObservedState::Absent, |report| report.failure = Some(failure));
-            assert_eq!((world.state.charges.len(), world.state.bills.len()), (0, 0));
+            assert!(world.state.charges.values().all(|it| it.is_hold()));
+            assert_eq!(world.state.bills.len(), 0);
         }),
-        Use("shop", ["0", "0", "0"]),
+        // The money stays taken for the VM's next machine.
+        Use("shop", ["0", "743.9", "744"]),
     ]);
 }
 
@@ -405,4 +407,37 @@ fn no_month_exceeds_a_budget_in_random_histories() {
         assert!(world.state.last_wall_ms > start + 744 * HOUR_MS, "seed {seed} ends in December");
     }
     assert!(highest_percent >= 90, "no budget was nearly used: {highest_percent} %");
+}
+
+#[test]
+fn vm_that_loses_its_machine_keeps_its_money() {
+    let rebuilt = || VmSpec { failover: novacron_domain::vm::Failover::Rebuild, ..vm(1) };
+    let lose = |world: &mut World| {
+        report(world, 1, novacron_domain::instance::ObservedState::Absent, |_| ())
+    };
+    let full = "over the budget of project shop (744.00 of 744.00 are taken)";
+    check([
+        Do(budget("shop", "744")),
+        Run(1, rebuilt()),
+        With(lose),
+        Waits(2, vm(1), full),
+        Run(1, rebuilt()),
+        Use("shop", ["0", "744", "744"]),
+        With(lose),
+        Do(crate::protection::backups::delete_vm(id(1))),
+        At("2026-12-01T00:01"),
+        Run(2, vm(1)),
+    ]);
+}
+
+#[test]
+fn vm_is_placed_again_if_its_machine_ends_before_it_has_run() {
+    use novacron_domain::instance::{EndReason, ObservedState};
+    for has_run in [false, true] {
+        let mut world = check([if has_run { Run(1, vm(1)) } else { Place(1, vm(1)) }]);
+        for observed in [ObservedState::Stopped(EndReason::Crashed), ObservedState::Absent] {
+            report(&mut world, 1, observed, |_| ());
+        }
+        assert_eq!(world.state.unplaced().count(), usize::from(!has_run));
+    }
 }

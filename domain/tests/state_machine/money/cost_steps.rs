@@ -222,7 +222,7 @@ fn update_project(
     Command::Project(ProjectCommand::Update {
         name: name(project),
         quota: None,
-        offers,
+        offers: offers.map(Box::new),
         isolated: None,
         etag: None,
         budget_micros,

@@ -2,7 +2,7 @@
 //! `lab` with 10.200.0.0/24. VM n is named `vm{n}`. Credential 1 is the cluster's admin.
 
 mod addresses;
-mod commands;
+pub mod commands;
 mod health;
 mod nat;
 mod packet;
@@ -10,6 +10,7 @@ mod plans;
 mod prefixes;
 mod property;
 mod rented;
+mod shares;
 mod vm_groups;
 mod ways_in;
 mod why;

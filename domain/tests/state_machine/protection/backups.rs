@@ -152,6 +152,8 @@ pub(crate) fn finish_job(world: &mut World, store: &str) {
 /// Daily backups to `vault`.
 pub(crate) fn daily() -> Rules {
     Rules {
+        paused: false,
+        keep_deleted_s: 0,
         store: Some(name("vault")),
         copy_to: None,
         every_s: 86_400,
@@ -179,7 +181,7 @@ pub(crate) fn update_project(world: &mut World, quota: Option<Quota>, offers: Op
     let update = ProjectCommand::Update {
         name: name("default"),
         quota,
-        offers,
+        offers: offers.map(Box::new),
         isolated: None,
         etag: None,
         budget_micros: Default::default(),

@@ -339,3 +339,34 @@ fn host_with_the_only_replica_does_not_sleep() {
         assert_eq!(refusal.map(|it| it.contains("the only replica")), is_refused.then_some(true));
     }
 }
+
+#[test]
+fn replica_is_blocked_where_its_vm_could_not_start() {
+    use novacron_domain::vm::{Affinity, PlacementRules};
+    let labels = || [(name("app").into(), "db".to_owned())].into();
+    let apart = VmSpec {
+        placement: PlacementRules { apart_from: labels(), ..Default::default() },
+        ..vm_spec()
+    };
+    let free_mib =
+        u32::try_from(World::new().state.hosts[&id(2)].allocatable().memory_mib).unwrap();
+    for (other, reason) in [
+        (apart, "anti-affinity to VM vm2"),
+        (VmSpec { memory_mib: free_mib, ..vm_spec() }, "without enough memory"),
+    ] {
+        let mut world = replicated();
+        let patch = Box::new(SpecPatch { labels: Some(labels()), ..SpecPatch::default() });
+        send(&mut world, Command::Vm(VmCommand::Update { vm: id(1), patch, etag: None })).unwrap();
+        let mut world = add_running_vms(world, &[(2, 2)], &other);
+        let status = world.state.replica_status(vm(&world)).unwrap();
+        assert!(
+            status.state == ReplicaState::Blocked && status.message.contains(reason),
+            "{status:?}"
+        );
+        let affinity = Affinity::of(&world.state, &world.state.vms[&id(2)], &[]);
+        let blocks = [2, 3].map(|host| affinity.blocks_replica(&world.state.hosts[&id(host)]));
+        assert_eq!(blocks, [other.placement.has_affinity(), false]);
+        update(&mut world, 3);
+        assert_eq!(state_and_age(&world).0, ReplicaState::Ok);
+    }
+}

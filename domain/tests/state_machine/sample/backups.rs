@@ -71,6 +71,8 @@ pub fn manifest() -> Manifest {
         first_id: None,
     };
     Manifest {
+        schedule: None,
+        external_address: None,
         id: id(9),
         vm: id(2),
         project: name("default"),
@@ -135,10 +137,12 @@ fn store() -> [StoreCommand; 8] {
 
 fn policy() -> [BackupPolicyCommand; 2] {
     let rules = Box::new(Rules {
+        paused: false,
+        keep_deleted_s: 0,
         store: Some(name("vault")),
         copy_to: Some(name("offsite")),
         every_s: 3_600,
-        hours: Some(Hours { from: 1_320, until: 360 }),
+        hours: Some(Hours { days: 0, from: 1_320, until: 360 }),
         time_zone: "Europe/Berlin".to_owned(),
         keep: Retention { last: 1, hours: 2, days: 3, weeks: 4, months: 5, years: 6 },
         skip_disks: [name("disk-1")].into(),

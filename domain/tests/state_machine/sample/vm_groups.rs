@@ -33,6 +33,7 @@ pub fn commands() -> Vec<Command> {
             rules: rules("cpu=90", "http:80/health").into(),
         },
         VmGroupCommand::Update {
+            rollout: Default::default(),
             group,
             template: Some(spec().into()),
             rules: Some(rules("load=2.5", "tcp:22").into()),

@@ -278,3 +278,44 @@ fn boot_loaders_need_protocol_7() {
         assert_eq!(Command::CloudMigration(command).protocol(), 7);
     }
 }
+
+#[test]
+fn end_of_the_vm_cancels_its_migration_at_any_step() {
+    use novacron_domain::vm::SpecPatch;
+    for (mut world, options) in
+        [(at_home(), to_cloud()), (rented(), to_cloud()), (rented(), to_own())]
+    {
+        let vm = world.state.vm_named(&name("default"), &name("vm1")).unwrap().clone();
+        let end = world.state.last_wall_ms + 20_000;
+        let full_spec =
+            Some(Box::new(VmSpec { until_wall_ms: Some(end), ..VmSpec::clone(&vm.spec) }));
+        let patch = Box::new(SpecPatch { full_spec, ..SpecPatch::default() });
+        send(&mut world, Command::Vm(VmCommand::Update { vm: vm.id, patch, etag: None })).unwrap();
+        let late = Options { at_wall_ms: end, ..options.clone() }.into();
+        let begin = CloudCommand::Begin {
+            vm: vm.id,
+            options: late,
+            operation: new_id(),
+            target: (new_id(), new_id()),
+        };
+        let refusal = send(&mut world, Command::CloudMigration(begin)).unwrap_err();
+        assert!(refusal.message.contains("before the VM's end"), "{refusal}");
+        let mut healthy = Migration::begin(world, options);
+        while let Some(row) = healthy.row() {
+            let mut migration = healthy.clone();
+            pass(&mut migration.world, 30_000);
+            assert_eq!(
+                migration.operation().message,
+                "the VM has reached its end",
+                "{:?}",
+                row.step
+            );
+            let expired = migration.world.state.expired_vms().map(|vm| (vm.id, new_id())).collect();
+            send(&mut migration.world, Command::Vm(VmCommand::Expire(expired))).unwrap();
+            run_hosts(&mut migration.world);
+            let state = &migration.world.state;
+            assert_eq!((state.vms.len(), state.charges.len()), (0, 0), "{:?}", row.step);
+            healthy.advance();
+        }
+    }
+}

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use drivers::{DriverError, ErrorKind};
 use quick_xml::{
-    Reader, Writer,
+    Reader, Writer, XmlVersion,
     events::{BytesStart, Event},
 };
 
@@ -18,11 +18,11 @@ pub(crate) fn with_top_layers(definition: &str) -> Result<String, DriverError> {
     loop {
         let event = match reader.read_event().map_err(|error| xml_error(&error))? {
             Event::Eof => break,
-            Event::Start(chain) if chain.name().as_ref() == b"backingStore" => {
+            Event::Start(chain) if chain.name().as_ref() == "backingStore" => {
                 reader.read_to_end(chain.name()).map_err(|error| xml_error(&error))?;
                 continue;
             }
-            Event::Empty(chain) if chain.name().as_ref() == b"backingStore" => continue,
+            Event::Empty(chain) if chain.name().as_ref() == "backingStore" => continue,
             Event::Start(element) => Event::Start(update_source(element)?),
             Event::Empty(element) => Event::Empty(update_source(element)?),
             other => other,
@@ -39,7 +39,7 @@ pub(crate) fn without_nics(definition: &str) -> Result<String, DriverError> {
     loop {
         let event = reader.read_event().map_err(|error| xml_error(&error))?;
         if let Event::Start(nic) = &event
-            && nic.name().as_ref() == b"interface"
+            && nic.name().as_ref() == "interface"
         {
             reader.read_to_end(nic.name()).map_err(|error| xml_error(&error))?;
         } else if event == Event::Eof {
@@ -52,7 +52,7 @@ pub(crate) fn without_nics(definition: &str) -> Result<String, DriverError> {
 
 fn update_source(element: BytesStart<'_>) -> Result<BytesStart<'_>, DriverError> {
     let file = file_attribute(&element)?;
-    let Some(file) = file.filter(|file| element.name().as_ref() == b"source" && is_qcow2(file))
+    let Some(file) = file.filter(|file| element.name().as_ref() == "source" && is_qcow2(file))
     else {
         return Ok(element);
     };
@@ -61,7 +61,7 @@ fn update_source(element: BytesStart<'_>) -> Result<BytesStart<'_>, DriverError>
     for attribute in element.attributes() {
         let attribute = attribute.map_err(|error| xml_error(&error))?;
         match attribute.key.as_ref() {
-            b"file" => updated.push_attribute(("file", &*top_file.to_string_lossy())),
+            "file" => updated.push_attribute(("file", &*top_file.to_string_lossy())),
             _ => updated.push_attribute(attribute),
         }
     }
@@ -75,7 +75,8 @@ fn is_qcow2(file: &str) -> bool {
 /// The `file` attribute of an element.
 pub(crate) fn file_attribute(element: &BytesStart) -> Result<Option<String>, DriverError> {
     let file = element.try_get_attribute("file").map_err(|error| xml_error(&error))?;
-    let text = file.map(|file| file.unescape_value().map(|text| text.into_owned()));
+    let text = file
+        .map(|file| file.normalized_value(XmlVersion::Implicit1_0).map(|text| text.into_owned()));
     text.transpose().map_err(|error| xml_error(&error))
 }
 

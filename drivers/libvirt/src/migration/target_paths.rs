@@ -208,7 +208,7 @@ impl TargetPaths {
         let mut with_target_path = BytesStart::new(name(&element));
         for attribute in element.attributes() {
             let attribute = attribute.map_err(|error| protocol_error(&error))?;
-            if attribute.key.as_ref() == key.as_bytes() {
+            if attribute.key.as_ref() == key {
                 with_target_path.push_attribute((key, value.as_str()));
             } else {
                 with_target_path.push_attribute(attribute);
@@ -243,15 +243,15 @@ fn is_at(path: &[String], wanted: &[&str]) -> bool {
 }
 
 fn name(element: &BytesStart) -> String {
-    String::from_utf8_lossy(element.name().as_ref()).into_owned()
+    element.name().as_ref().to_owned()
 }
 
 fn is_backing_store(path: &[String], element: &BytesStart) -> bool {
-    is_at(path, &["domain", "devices", "disk"]) && element.name().as_ref() == b"backingStore"
+    is_at(path, &["domain", "devices", "disk"]) && element.name().as_ref() == "backingStore"
 }
 
 fn is_screen(path: &[String], element: &BytesStart) -> bool {
-    is_at(path, &["domain", "devices"]) && element.name().as_ref() == b"graphics"
+    is_at(path, &["domain", "devices"]) && element.name().as_ref() == "graphics"
 }
 
 fn path_to_str(path: &Path) -> Result<&str, DriverError> {

@@ -1,5 +1,7 @@
 //! The losses of a change. They are found by comparing two states, so no command has to know its consequences.
 
+mod new_vm;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     net::Ipv4Addr,
@@ -9,6 +11,7 @@ use domain::{
     Revision, State,
     event::Change,
     id::VmId,
+    label,
     network::Publish,
     standby,
     table::{Resource, Row},
@@ -61,15 +64,19 @@ impl CallerView {
             return;
         };
         let vms = affected_vms(before, &event.changes).into_iter().filter_map(|(id, affected)| {
-            let (old, new) = (before.vms.get(&id)?, after.vms.get(&id)?);
+            let new = after.vms.get(&id)?;
             let remains = self.sees_row(&**new) && !new.deleting && new.passive().is_none();
-            remains.then(|| vm_losses((before, old), (after, new), affected))
+            remains.then(|| match before.vms.get(&id) {
+                Some(old) => vm_losses((before, old), (after, new), affected),
+                None => new_vm::losses(before, after, new),
+            })
         });
         let groups = event.changes.iter().filter_map(|change| {
             let Change::VmGroup(Row::Put(new)) = change else { return None };
-            group_loss(before.vm_groups.get(&new.id)?, new).filter(|_| self.sees_row(&**new))
+            let old = before.vm_groups.get(&new.id).filter(|_| self.sees_row(&**new))?;
+            Some(group_losses((before, old), (after, new)))
         });
-        let mut losses: Vec<_> = groups.chain(vms.flatten()).collect();
+        let mut losses: Vec<_> = groups.chain(vms).flatten().collect();
         losses.sort_by(|a, b| (&a.project, &a.name).cmp(&(&b.project, &b.name)));
         let more = losses.len().saturating_sub(LOSSES_MAX);
         losses.truncate(LOSSES_MAX);
@@ -121,7 +128,7 @@ fn key<R: Resource>(row: &Row<R>) -> R::Key {
 fn protection(state: &State, vm: &Vm) -> impl Iterator<Item = Asset> + use<> {
     let has_replica = state.replica_policy_of(vm).is_some();
     let can_fail_over = has_replica || !vm.spec.restarts_from_replica();
-    let is_exempt = vm.spec.labels.keys().any(|key| key.as_str() == standby::EXEMPT_LABEL);
+    let is_exempt = label::flag(state, &vm.spec.labels, standby::EXEMPT_LABEL).is_some();
     let all = [
         (Asset::Backups, state.backup_policy_of(vm).is_some()),
         (Asset::Snapshots, state.snapshot_policy_of(vm).is_some()),
@@ -136,9 +143,7 @@ fn network(state: &State, vm: &Vm) -> Vec<Asset> {
     let external = state.external_address_of(vm.id).map(|address| address.ip);
     let has_address = !vm.addresses.is_empty();
     let has_firewall = has_address && state.firewalls_of(vm).next().is_some();
-    // A group's members answer to its name.
-    let group = state.vm_group_named(&vm.project, &vm.name);
-    let has_name = has_address && group.is_none_or(|it| it.template.spec.nics.is_empty());
+    let has_name = has_address && !new_vm::has_name_of_group(state, vm);
     let flags = [
         has_firewall.then_some(Asset::Firewall),
         (has_firewall || external.is_none()).then_some(Asset::NotExposed),
@@ -169,17 +174,20 @@ fn vm_losses(old: (&State, &Vm), new: (&State, &Vm), affected: Affected) -> Vec<
     if lost.contains(&Asset::Firewall) {
         lost.remove(&Asset::NotExposed);
     }
-    let loss = |asset| {
-        let (what, predicate) = describe(asset, old.1, new);
-        v1::Loss {
-            kind: Vm::KIND.to_owned(),
-            project: old.1.project.to_string(),
-            name: old.1.name.to_string(),
-            what: what.to_owned(),
-            message: format!("VM {} {predicate}", old.1.name),
-        }
-    };
-    lost.into_iter().map(loss).collect()
+    let is_renamed = old.1.name != new.1.name;
+    let lost = lost.into_iter().map(|asset| describe(asset, old.1, new));
+    let lost = lost.chain(new_vm::taken_name(new.0, new.1).filter(|_| is_renamed));
+    lost.map(|loss| vm_loss(old.1, loss)).collect()
+}
+
+fn vm_loss(vm: &Vm, (what, predicate): (&str, String)) -> v1::Loss {
+    v1::Loss {
+        kind: Vm::KIND.to_owned(),
+        project: vm.project.to_string(),
+        name: vm.name.to_string(),
+        what: what.to_owned(),
+        message: format!("VM {} {predicate}", vm.name),
+    }
 }
 
 /// Returns the API's word for a loss, and the sentence without its subject.
@@ -210,12 +218,28 @@ fn describe(asset: Asset, old: &Vm, (after, new): (&State, &Vm)) -> (&'static st
     }
 }
 
-fn group_loss(old: &VmGroup, new: &VmGroup) -> Option<v1::Loss> {
-    (new.desired < old.desired).then(|| v1::Loss {
-        kind: VmGroup::KIND.to_owned(),
-        project: new.project.to_string(),
-        name: new.name.to_string(),
-        what: "vms".to_owned(),
-        message: format!("VM group {} shrinks from {} to {}", new.name, old.desired, new.desired),
-    })
+fn group_losses(old: (&State, &VmGroup), (after, new): (&State, &VmGroup)) -> Vec<v1::Loss> {
+    let (desired, hourly) = (old.1.desired, after.hourly_minimum(new));
+    let unpaid = || {
+        format!(
+            "has {hourly} of its minimum's VMs paid only by the hour, and loses them when the budget is used up"
+        )
+    };
+    let all = [
+        (
+            "vms",
+            (new.desired < desired).then(|| format!("shrinks from {desired} to {}", new.desired)),
+        ),
+        ("budget", (hourly > old.0.hourly_minimum(old.1)).then(unpaid)),
+    ];
+    let losses = all.into_iter().filter_map(|(what, predicate)| {
+        Some(v1::Loss {
+            kind: VmGroup::KIND.to_owned(),
+            project: new.project.to_string(),
+            name: new.name.to_string(),
+            what: what.to_owned(),
+            message: format!("VM group {} {}", new.name, predicate?),
+        })
+    });
+    losses.collect()
 }

@@ -52,7 +52,13 @@ impl CallerView {
         &self,
         spec: Option<&v1::VmGroupSpec>,
     ) -> Result<(VmSpec, Rules), Rejected> {
-        convert::vm_group::read_spec(self.state(), spec, wall_ms())
+        let mut spec = spec.cloned();
+        spec.iter_mut().flat_map(|it| &mut it.template).for_each(|it| self.replace_ids(it));
+        convert::vm_group::read_spec(self.state(), spec.as_ref(), wall_ms())
+    }
+
+    pub(in crate::api) fn has_vm_group(&self, project: &Name, name: &Name) -> bool {
+        self.state().vm_group_named(project, name).is_some()
     }
 
     /// A group as the caller may see it. Its templates are redacted like the spec of a VM.

@@ -2,7 +2,7 @@
 
 use domain::{
     host::{Capability, Host},
-    id::{HostId, NodeId, VmId},
+    id::{HostId, ImageId, NodeId, VmId},
     instance::Instance,
     name::Name,
     principal::Role,
@@ -127,8 +127,31 @@ impl CallerView {
     }
 
     /// Reads the spec in a request. Every caller may name the territories.
-    pub(in crate::api) fn read_spec(&self, spec: Option<v1::VmSpec>) -> Result<VmSpec, Rejected> {
+    pub(in crate::api) fn read_spec(
+        &self,
+        mut spec: Option<v1::VmSpec>,
+    ) -> Result<VmSpec, Rejected> {
+        spec.iter_mut().for_each(|spec| self.replace_ids(spec));
         convert::vm::read_spec(self.state(), spec)
+    }
+
+    /// Replaces the id of an image or a host with its name, if the caller sees that object. An image keeps its id if
+    /// another one has the same name, since the name could lead to either.
+    pub(super) fn replace_ids(&self, spec: &mut v1::VmSpec) {
+        let state = self.state();
+        let image = spec.image.parse().ok().and_then(|id: ImageId| state.images.get(&id));
+        if let Some(image) = image.filter(|it| it.project.is_none() || self.sees_row(&***it)) {
+            let mut others = state.images.values().filter(|it| it.id != image.id);
+            if !others
+                .any(|it| it.name == image.name && (it.project.is_none() || self.sees_row(&**it)))
+            {
+                spec.image = image.name.to_string();
+            }
+        }
+        let host = spec.host.parse().ok().and_then(|id: HostId| state.hosts.get(&id));
+        if let Some(host) = host.filter(|_| self.full_state().is_ok()) {
+            spec.host = host.name.to_string();
+        }
     }
 
     /// See [`domain::State::vm_micros_per_hour`].

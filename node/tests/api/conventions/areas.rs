@@ -86,6 +86,7 @@ const EXCEPTIONS: &str = "
     networking/network/vm_group     vm_group       a group's name and ports lead to its serving members
     networking/network/why          vm_group       a connection can come through a group
     money/cost/charge               vm_group       a member reserves budget only for its paid time
+    money/cost/hold                 vm_group       money is held for a group's minimum
     money/cost/room                 vm_group       a member reserves budget only for its paid time
     sites/remote/passive            vm_group       a VM that another site has taken over leaves its group
 ";

@@ -1,15 +1,19 @@
 //! Tests the commands in the documentation.
 //!
-//! The `sh` blocks of each page in docs/ run in order, in one shell, against a fresh cluster. Commands that need root,
+//! The `sh` blocks of each page in docs/ run in order, in one shell, against an empty cluster. Commands that need root,
 //! several machines or a long time are in `console` blocks, after `$ ` or `# `. For these the test only checks that
 //! `novacron` parses them. sample.rs runs the README's tour.
 
 use std::{
     path::{Path, PathBuf},
     process::{Command, Output},
+    sync::Arc,
+    time::Duration,
 };
 
-use crate::harness::Lab;
+use domain::{State, host::Host, limit::REQUEST_WINDOW_MS};
+
+use crate::{harness::Lab, shell::Shell};
 
 /// With a name to look up in a new `PATH`, `Command` would fork this large process, which is slow.
 const BASH: &str = "/bin/bash";
@@ -83,6 +87,26 @@ fn assert_success(what: &str, output: &Output) {
     );
 }
 
+/// Starts a cluster that has forgotten a request, as every cluster has after ten minutes.
+async fn old_cluster() -> Lab {
+    let lab = Lab::start(1, 3, 0).await;
+    let (shell, store) = (Shell::new(&lab), &lab.cluster.daemons[0].as_ref().unwrap().store);
+    shell.ok("project create forgotten");
+    shell.ok("project delete forgotten");
+    store.skip_lease_time(REQUEST_WINDOW_MS + 1);
+    let is_old = |state: &State| {
+        let has_lease = |host: &Arc<Host>| host.is_reachable() && !state.misses_renewals(host.id);
+        state.requests.floor() > 0 && state.hosts.values().all(has_lease)
+    };
+    let aged = async {
+        while !is_old(&store.view().state) {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), aged).await.unwrap();
+    lab
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn shell_examples_in_the_docs_work() {
     let mut ran = 0;
@@ -91,7 +115,7 @@ async fn shell_examples_in_the_docs_work() {
         if blocks.is_empty() {
             continue;
         }
-        let lab = Lab::start(1, 3, 0).await;
+        let lab = old_cluster().await;
         let directory = tempfile::tempdir().unwrap();
         let access = directory.path().join("access.json");
         std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();

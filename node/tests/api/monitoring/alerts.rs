@@ -129,8 +129,13 @@ async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
 
 async fn set_rule(client: &Client, name: &str, rule: v1::AlertRule) {
     let mutation = client.new_mutation().await.unwrap();
-    let request =
-        v1::SetAlertRuleRequest { mutation, alert_rule: name.to_owned(), rule: Some(rule) };
+    let request = v1::SetAlertRuleRequest {
+        etag: 0,
+        create_only: false,
+        mutation,
+        alert_rule: name.to_owned(),
+        rule: Some(rule),
+    };
     let call = client.call(request, async |channel, request| {
         AlertsClient::new(channel).set_alert_rule(request).await
     });

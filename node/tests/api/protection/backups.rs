@@ -362,3 +362,27 @@ fn cluster_is_restored_from_the_store_with_its_images() {
     until("the new host", || machine.run("host get h2").code == Some(0));
     machine.ok("vm create again --image disk --memory 64 --host h2");
 }
+
+#[test]
+fn restore_of_a_deleted_vm_names_what_it_leaves_out_and_its_backups_can_be_deleted() {
+    let (_directory, url) = store_directory();
+    let Some(machine) = Machine::with_vm(&url) else { return };
+    for line in [
+        "vm schedule web daily 0-23:59",
+        "backup create web",
+        "backup create web",
+        "vm delete web --now",
+    ] {
+        machine.ok(line);
+    }
+    let restored = machine.run("backup restore web --network").err;
+    assert!(restored.contains("VM web is back without its schedule"), "{restored}");
+    machine.refused("backup restore web --in-place", "the backup is of an earlier VM web");
+    assert!(machine.ok("backup list web").contains("its VM was deleted"));
+    let ids = machine.column("backup list", "id");
+    machine.ok(&format!("backup protect {}", ids[0]));
+    assert_eq!(machine.column("backup delete --filter vm_exists=false --dry-run", "id"), ids[1..]);
+    machine.ok("backup delete --vm web");
+    until("the deletion", || machine.column("backup list", "id") == ids[..1]);
+    machine.refused("backup delete --vm web", "no backup matches");
+}

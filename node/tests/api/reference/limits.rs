@@ -39,7 +39,7 @@ fn rows() -> Vec<(&'static str, String)> {
         ("projects", format_count(limit::PROJECTS_MAX)),
         ("credentials", format_count(limit::CREDENTIALS_MAX)),
         (
-            "VMs, volumes, snapshots, images, credentials, members and locks that one project's users create",
+            "each limit that has a [share](#shares-of-projects), for one project's users",
             format!("{} % of each", limit::PROJECT_SHARE_PERCENT),
         ),
         ("size of a secret", format_size(limit::SECRET_BYTES_MAX)),
@@ -344,6 +344,30 @@ fn limits_are_documented() {
         "a constant in INTERNAL no longer exists"
     );
 }
+
+/// A new limit of the cluster needs a share for each project, or a reason in the page why it has none.
+#[test]
+fn every_limit_of_the_cluster_has_a_share_or_a_reason() {
+    let page = std::fs::read_to_string(path("reference/limits.md")).unwrap();
+    let section =
+        page.split("## Shares of projects").nth(1).unwrap().split("\n## ").next().unwrap();
+    let (shared, unshared) = section.split_once("The others have none").unwrap();
+    let sources = std::process::Command::new("grep")
+        .args(["-rhzoP", CHECKS])
+        .arg(path("../domain/src"))
+        .output();
+    let checks = String::from_utf8(sources.unwrap().stdout).unwrap();
+    let checks: Vec<_> = checks.split_terminator('\0').collect();
+    assert!(checks.len() > 25, "{checks:?}");
+    for check in checks {
+        let what = check.rsplit('"').nth(1).unwrap();
+        let has_share = shared.contains(what);
+        assert!(has_share || check.starts_with("ensure") && unshared.contains(what), "{check}");
+    }
+}
+
+/// The calls that check a limit of the cluster, up to the plural that names it.
+const CHECKS: &str = r#"(ensure_below_limit|check_row_limit::<\w+>|check_count)\([^";{]*"[^"]+""#;
 
 fn format_count(number: impl TryInto<u64>) -> String {
     let number = number.try_into().ok().unwrap();

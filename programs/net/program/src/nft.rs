@@ -26,7 +26,7 @@ pub struct Table {
     elements: BTreeMap<&'static str, BTreeSet<String>>,
     /// Further sets of single addresses. Each has at least one, and all of one family.
     groups: BTreeMap<String, BTreeSet<Prefix>>,
-    /// Further chains, and their rules.
+    /// Further chains, and their rules. A chain may jump only to those whose names sort before its own.
     chains: BTreeMap<String, Vec<String>>,
 }
 
@@ -62,7 +62,7 @@ impl Table {
         for name in self.elements.keys().chain(old.elements.keys()).collect::<BTreeSet<_>>() {
             script += &element_changes(name, old.elements.get(name), self.elements.get(name));
         }
-        for name in old.chains.keys().filter(|name| !self.chains.contains_key(*name)) {
+        for name in old.chains.keys().rev().filter(|name| !self.chains.contains_key(*name)) {
             script += &format!("flush chain {TABLE} {name}\ndelete chain {TABLE} {name}\n");
         }
         for name in old.groups.keys().filter(|name| !self.groups.contains_key(*name)) {

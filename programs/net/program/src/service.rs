@@ -96,7 +96,7 @@ impl Runtime {
         let tasks = netns.run(|| {
             let _runtime = self.handle.enter();
             let mut tasks = JoinSet::new();
-            tasks.spawn(dhcp4::serve(Datagrams::udp4(67)?, views.clone()));
+            tasks.spawn(dhcp4::serve(Datagrams::udp4(67)?, Datagrams::raw4()?, views.clone()));
             tasks.spawn(dhcp6::serve(Datagrams::udp6(547)?, views.clone()));
             tasks.spawn(router::serve(Datagrams::icmp6()?, views.clone(), claims.clone()));
             tasks.spawn(claims::watch_arp(Datagrams::arp()?, views.clone(), claims.clone()));

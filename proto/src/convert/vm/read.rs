@@ -1,11 +1,13 @@
 //! Reads the spec of a VM from a request.
 
+use std::collections::BTreeSet;
+
 use domain::{
     Feature, State,
     label::{LabelKey, Labels},
-    limit::PRIORITY_MAX,
+    limit::{PRIORITY_MAX, PUBLISHED_PORTS_MAX},
     name::Name,
-    network::NAT,
+    network::{NAT, Publish},
     rejected::{Rejected, Violation},
     rental::RentalPolicy,
     vm::{
@@ -62,7 +64,7 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         failover_after.extend(problems.name("spec.failover_after", name));
     }
     let nics = read_nics(&mut problems, &spec.nics);
-    let publish = problems.or_default(parse_all("spec.publish", &spec.publish));
+    let publish = problems.or_default(read_publish(&spec.publish));
     let user_data = read_user_data(&mut problems, spec.user_data, &spec.user_data_bytes);
     let labels = problems.labels("spec.labels", spec.labels);
     let placement = read_rules(&mut problems, state, spec.placement.unwrap_or_default());
@@ -137,6 +139,13 @@ fn check_protocol(state: &State, spec: &v1::VmSpec) -> Result<(), Rejected> {
         return Ok(());
     }
     state.ensure_protocol(Feature::Costs.protocol())
+}
+
+fn read_publish(texts: &[String]) -> Result<BTreeSet<Publish>, Rejected> {
+    // Further ranges would be refused anyway, and each can have many ports.
+    let ranges = texts.iter().take(PUBLISHED_PORTS_MAX).map(|text| Publish::parse_range(text));
+    let ranges: Result<Vec<_>, _> = ranges.collect();
+    Ok(ranges.map_err(|problem| invalid("spec.publish", problem))?.into_iter().flatten().collect())
 }
 
 fn read_user_data(problems: &mut Problems, text: String, bytes: &[u8]) -> UserData {

@@ -23,7 +23,7 @@ const t = text.replicas;
 const c = text.columns;
 /** A replica ages without events. */
 const POLL_MS = 10_000;
-const ICONS: Record<Replica["state"], string> = { ok: "done", copying: "underway", overdue: "warning", unsupported: "failed", waiting: "critical" };
+const ICONS: Record<Replica["state"], string> = { ok: "done", copying: "underway", overdue: "warning", blocked: "warning", unsupported: "failed", waiting: "critical" };
 
 const page = ({ project, vm }: Replica) => urlPath`/vms/${project}/${vm}`;
 const path = ({ project, vm }: Replica) => urlPath`/v1/projects/${project}/vms/${vm}/replica`;

@@ -55,7 +55,12 @@ const MEMBER_COLUMNS: &[Column] = &[
     column("TEMPLATE", |row| number(row, "membership.templateVersion")),
     column("HOST", |row| at(row, "host")),
     column("PROTECTED", |row| yes_no(&row["membership"], "protected")),
-    column("MESSAGE", |row| at(row, "membership.message")),
+    column("MESSAGE", |row| match at(row, "membership.message") {
+        none if none == "-" && at(row, "membership.paidUntil") != "-" => {
+            "paid by the hour".to_owned()
+        }
+        message => message,
+    }),
 ];
 
 const ACTIVITY_COLUMNS: &[Column] =

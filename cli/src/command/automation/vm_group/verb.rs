@@ -37,11 +37,13 @@ pub enum Verb {
     /// Change a group. Options that are not given keep their values.
     ///
     /// Options for the VMs make a new template, which replaces a fifth of them at a time. If three new VMs fail, the
-    /// last healthy template returns.
+    /// last healthy template returns. The VMs get new labels and a new description without being replaced.
     #[command(
         after_help = "Examples:\n  novacron vm-group update web --max 40\n  novacron vm-group update web --image shop-v2 && novacron vm-group wait web"
     )]
     Update(Box<Update>),
+    /// Replace all VMs of a group, a fifth at a time, without changing its template. Protected VMs stay.
+    Replace(Target),
     /// Wait until a group has all its VMs, healthy and from its template. Fails if the template was rolled back.
     Wait(Target),
     /// Try a template again that was rolled back.

@@ -7,7 +7,7 @@ use domain::backup_policy::Rules;
 
 use crate::{
     exit::Exit,
-    spec::{change_selector, read_selector, set},
+    spec::{change_selector, place::replace_names, read_selector, set},
     unit::parse_bandwidth,
     when,
 };
@@ -36,7 +36,7 @@ pub struct Policy {
     /// The interval, such as 1h or 7d. Default: 1d.
     #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Schedule")]
     every: Option<u32>,
-    /// The time of day in which backups may begin, such as 22:00-06:00. Default: any time.
+    /// The times at which backups may begin, such as 22:00-06:00, "sat 2-5" or sun. Default: any time.
     #[arg(long, value_name = "FROM-UNTIL", help_heading = "Schedule")]
     hours: Option<String>,
     /// The time zone of --hours and of the days that are kept, such as Europe/Berlin. Default: UTC.
@@ -44,18 +44,21 @@ pub struct Policy {
     time_zone: Option<String>,
     #[command(flatten)]
     keep: Keep,
+    /// Delete the backups of a deleted VM when its newest one has this age, such as 90d. Default: never.
+    #[arg(long, value_name = "TIME", value_parser = keep_deleted, help_heading = "Retention", conflicts_with_all = ["snapshots", "replica"])]
+    keep_deleted: Option<u32>,
     /// A second store, which gets a copy of each backup.
     #[arg(long, value_name = "STORE")]
     copy_to: Option<String>,
-    /// Leave out this disk: `root`, `disk-0`, or the name of a volume; repeat for more.
+    /// Leave out this disk: `root`, `disk-0`, or the name of a volume; repeat for more. `none` for no disk.
     #[arg(long = "skip-disk", value_name = "NAME")]
     skip_disks: Vec<String>,
     /// The bandwidth limit of each backup per second: MiB, or with a unit as in 1G. Default: none.
     #[arg(long, value_name = "MIB", value_parser = parse_bandwidth)]
     bandwidth: Option<u32>,
     /// Fail if the guest agent cannot freeze the file systems.
-    #[arg(long)]
-    must_freeze: bool,
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    must_freeze: Option<bool>,
     /// Raise an alert when a VM's newest backup is older. Default: twice the interval, plus the time outside --hours.
     #[arg(long, value_name = "TIME", value_parser = when::seconds, help_heading = "Schedule")]
     max_age: Option<u32>,
@@ -71,6 +74,10 @@ pub struct Policy {
     /// Only check that the cluster would accept the policy.
     #[arg(long)]
     pub(super) dry_run: bool,
+}
+
+fn keep_deleted(text: &str) -> Result<u32, String> {
+    if text == "never" { Ok(0) } else { when::seconds(text) }
 }
 
 /// The backups to keep, as restic counts them.
@@ -145,9 +152,10 @@ impl Policy {
         set(&mut policy.hours, self.hours);
         set(&mut policy.time_zone, self.time_zone);
         self.keep.apply_to(&mut policy.keep);
-        set(&mut policy.skip_disks, Some(self.skip_disks).filter(|disks| !disks.is_empty()));
+        policy.skip_disks = replace_names(self.skip_disks, policy.skip_disks);
         set(&mut policy.bandwidth_mib_per_second, self.bandwidth);
-        policy.must_freeze |= self.must_freeze;
+        set(&mut policy.must_freeze, self.must_freeze);
+        set(&mut policy.keep_deleted_seconds, self.keep_deleted);
         set(&mut policy.max_age_seconds, self.max_age);
         set(&mut policy.test_every_seconds, self.test_every);
         set(&mut policy.test_console_text, self.test_console_text);

@@ -1,6 +1,6 @@
 //! Rented members and budgets. A member costs 1.00/h, so 744.00 for all of December.
 
-use novacron_domain::cost::BudgetUse;
+use novacron_domain::{cost::BudgetUse, instance::EndReason};
 
 use super::{Step::*, *};
 use crate::money::cost_steps::{budget, micros, payer};
@@ -94,4 +94,72 @@ fn unused_parts_of_hours_rent_no_machine_but_a_higher_budget_does() {
     }
     cluster.run([Has("8 v1 waiting"), Do(budget("shop", "100")), Has("8 v1 healthy")]);
     assert_eq!(cluster.group().removed_for_money, 0);
+}
+
+/// Creates VM 100 of project `blog` or `shop`, which needs an hour, and returns whether it gets a machine.
+fn rents_an_hour(cluster: &mut Cluster, project: &str) -> bool {
+    let until_wall_ms = Some(cluster.world.state.last_wall_ms + 3_600_000);
+    cost_steps::place(
+        &mut cluster.world,
+        100,
+        project,
+        VmSpec { until_wall_ms, ..rented("") },
+        NORTH,
+    )
+}
+
+#[test]
+fn minimum_keeps_its_money_however_a_member_ends() {
+    let ends: [fn(&mut Cluster); 4] = [
+        |it| report(&mut it.world, 1, ObservedState::Absent, |_| ()),
+        |it| report(&mut it.world, 1, ObservedState::Stopped(EndReason::Shutdown), |_| ()),
+        |it| it.apply(crate::protection::backups::delete_vm(id(1))),
+        |it| _ = it.failing.insert(1),
+    ];
+    for (holder, rival) in [("shop", "shop"), ("cloud", "blog")] {
+        for (number, end) in ends.into_iter().enumerate() {
+            let group = create(rented("a"), rules(1, 1));
+            let mut cluster = check([Do(budget(holder, "744")), Do(group), Has("1 v1 healthy")]);
+            // The rival is placed before the successor exists.
+            cluster.task_is_down = true;
+            cluster.run([With(end)]);
+            assert!(!rents_an_hour(&mut cluster, rival), "{holder}, end {number}");
+            cluster.task_is_down = false;
+            cluster.run([Wait(60), Wait(60), Has("1 v1 healthy")]);
+            let state = &cluster.world.state;
+            assert!(
+                state.instance_of(id(100)).is_none() && state.charges.len() == 1,
+                "{holder}, end {number}"
+            );
+        }
+    }
+}
+
+#[test]
+fn money_is_held_only_while_the_minimum_needs_it() {
+    for release in [set_rules(rules(0, 1)), roll_out(own("b")), delete(false)] {
+        let mut cluster = check([Do(budget("shop", "744")), Do(create(rented("a"), rules(1, 1)))]);
+        cluster.task_is_down = true;
+        cluster.run([Do(crate::protection::backups::delete_vm(id(1)))]);
+        assert_eq!(used(&cluster).taken_micros, micros("744"));
+        assert_eq!(cluster.world.state.budget_allows(&cluster.group()), Some(1));
+        cluster.run([Do(release)]);
+        assert!(rents_an_hour(&mut cluster, "shop"));
+    }
+}
+
+#[test]
+fn minimum_that_the_budget_does_not_cover_is_named() {
+    let mut cluster = check([Do(budget("shop", "100")), Do(create(rented("a"), rules(1, 2)))]);
+    assert_eq!(cluster.world.state.budget_allows(&cluster.group()), Some(0));
+    cluster.run([
+        Do(set_rules(rules(0, 2))),
+        Needs(2),
+        Has("2 v1 healthy"),
+        Do(set_rules(rules(2, 2))),
+        Problem("covers 2 VMs of the minimum only by the hour"),
+        Do(budget("shop", "2000")),
+        Wait(3_600),
+    ]);
+    assert_eq!(cluster.world.state.group_problem(&cluster.group()), None);
 }

@@ -113,7 +113,13 @@ fn rollout_waits_for_quota_and_takes_that_of_a_kept_member() {
 fn health_check_is_rolled_out_and_back_with_its_template() {
     let template = Some(own("broken").into());
     let new = Some(Rules { health_check: Some(HealthCheck::Agent), ..rules(1, 1) }.into());
-    let both = VmGroupCommand::Update { group: id(1), template, rules: new, etag: None };
+    let both = VmGroupCommand::Update {
+        rollout: Default::default(),
+        group: id(1),
+        template,
+        rules: new,
+        etag: None,
+    };
     let mut cluster = check([Do(create(own("a"), rules(1, 1))), Do(Command::VmGroup(both))]);
     let state = &cluster.world.state;
     let checks = [1, 2].map(|n| state.health_check_of(&state.vms[&id(n)]).unwrap().to_string());
@@ -146,4 +152,38 @@ fn template_that_was_replaced_during_its_trial_can_still_be_rolled_back() {
         Wait(60),
         Has("3 v1 healthy, 1 v3 kept"),
     ]);
+}
+
+#[test]
+fn labels_change_in_place_and_members_are_replaced_on_request() {
+    use novacron_domain::vm_group::Rollout;
+    let labelled =
+        |text| VmSpec { labels: crate::networking::networks::commands::labels(text), ..own("a") };
+    let update = |template: Option<VmSpec>, rollout| {
+        let template = template.map(Into::into);
+        Command::VmGroup(VmGroupCommand::Update {
+            group: id(1),
+            template,
+            rules: None,
+            etag: None,
+            rollout,
+        })
+    };
+    let mut cluster = check([
+        Do(create(labelled("old=1"), rules(2, 2))),
+        Do(cost_steps::update(1, labelled("old=1,own=1"))),
+        Do(update(Some(labelled("team=shop")), Rollout::IfNeeded)),
+        Has("2 v1 healthy"),
+    ]);
+    for (n, expected) in [(1, "own=1,team=shop"), (2, "team=shop")] {
+        assert_eq!(cluster.world.state.vms[&id(n)].spec.labels, labelled(expected).labels);
+    }
+    for (command, expected) in [
+        (update(None, Rollout::Always), "2 v2 healthy"),
+        (update(None, Rollout::Always), "2 v3 healthy"),
+        (update(Some(labelled("team=blog")), Rollout::IfChanged), "2 v4 healthy"),
+        (update(Some(own("b")), Rollout::IfNeeded), "2 v5 healthy"),
+    ] {
+        cluster.run([Do(command), Wait(30), Wait(30), Wait(30), Has(expected)]);
+    }
 }

@@ -91,7 +91,13 @@ fn hosts_forward_only_to_assigned_addresses_that_mean_no_other_machine() {
 fn member_without_an_address_replaces_no_other_and_is_blocked_after_its_grace_time() {
     let mut world = with_group();
     let template = Some(vm_spec("nat rent:any app=new").into());
-    let update = VmGroupCommand::Update { group: id(1), template, rules: None, etag: None };
+    let update = VmGroupCommand::Update {
+        rollout: Default::default(),
+        group: id(1),
+        template,
+        rules: None,
+        etag: None,
+    };
     admin(&mut world, Command::VmGroup(update)).unwrap();
     world.apply_as_node(scale(&world.state, 1, 2, 3)).unwrap();
     place(&mut world, id(3), 11);
@@ -148,7 +154,13 @@ fn checks_and_ports_that_could_reach_no_member_are_refused() {
     admin(&mut world, create_network("office", NetworkSpec { vlan, ..NetworkSpec::default() }))
         .unwrap();
     let rules = Some(Rules { health_check: "tcp:81".parse().ok(), ..Rules::new(0, 9) }.into());
-    let new_check = VmGroupCommand::Update { group: id(1), template: None, rules, etag: None };
+    let new_check = VmGroupCommand::Update {
+        rollout: Default::default(),
+        group: id(1),
+        template: None,
+        rules,
+        etag: None,
+    };
     for (command, expected) in [
         (create_group(2, "api", "office"), "health_check: cannot reach VMs that are only on VLANs"),
         (

@@ -102,6 +102,7 @@ fn port_belongs_to_one_group_vm_or_host() {
             ..Rules::clone(&world.state.vm_groups[&id(1)].rules)
         };
         let update = VmGroupCommand::Update {
+            rollout: Default::default(),
             group: id(1),
             template: None,
             rules: Some(rules.into()),

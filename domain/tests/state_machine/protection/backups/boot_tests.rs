@@ -129,3 +129,43 @@ fn scheduled_tests_leave_capacity_for_one_of_a_user() {
         assert_eq!(begin_due(&mut world, &mut Scheduler::default()), expected);
     }
 }
+
+#[test]
+fn project_runs_only_its_share_of_the_tests() {
+    let mut world = cluster_with(&[(1, 1), (2, 2)], &vm_spec());
+    let isolate = ProjectCommand::Update {
+        name: name("default"),
+        quota: None,
+        offers: None,
+        isolated: Some(true),
+        etag: None,
+        budget_micros: Default::default(),
+        cost_label: Default::default(),
+        description: None,
+        advice: None,
+    };
+    send(&mut world, Command::Project(isolate)).unwrap();
+    let tests = [1, 2].map(|vm| {
+        let backup = send(&mut world, create_backup(vm, None)).unwrap().object.parse().unwrap();
+        run_hosts(&mut world);
+        report_upload(&mut world, backup);
+        restore(backup, RestoreTarget::Test(TestOptions::default()))
+    });
+    let replies = tests.clone().map(|test| send_as_member(&mut world, "default", test).map(drop));
+    assert_eq!(replies, [Ok(()), Err(Reason::QuotaExceeded)]);
+    send(&mut world, tests[1].clone()).unwrap();
+}
+
+#[test]
+fn quota_counts_only_the_snapshots_of_users() {
+    let mut world = cluster();
+    update_project(&mut world, Some(Quota { snapshots: Some(1), ..Quota::default() }), None);
+    set_policy(&mut world, daily());
+    for (snapshot, expected) in [("a", None), ("b", Some(Reason::QuotaExceeded))] {
+        back_up(&mut world);
+        let refusal = crate::compute::disks::snapshot(&mut world, 1, snapshot).err();
+        assert_eq!(refusal.map(|it| it.reason), expected);
+        run_hosts(&mut world);
+    }
+    assert_eq!(world.state.usage_of(&name("default")).snapshots, 1);
+}

@@ -22,6 +22,11 @@ fn backup(template: &Backup, text: &str) -> Backup {
         "former" => manifest.policy = Some(name("deleted")),
         "namesake" => manifest.layer = novacron_domain::disk::Layer::FIRST,
         "other-vm" => manifest.vm = id(2),
+        "gone" => manifest.vm = id(9),
+        "gone-manual" => (manifest.vm, manifest.policy) = (id(9), None),
+        "gone-elsewhere" => {
+            (manifest.vm, manifest.owner.as_mut().unwrap().cluster) = (id(9), id(9))
+        }
         "protected" => row.protected = true,
         "failed" => (row.copies, row.failure) = ([].into(), Some(String::new())),
         "damaged" => row.copies = [(name("vault"), CopyState::Damaged)].into(),
@@ -149,4 +154,15 @@ fn scheduled_snapshots_expire_and_those_of_users_stay() {
     }
     let names: Vec<_> = world.state.snapshots_of(id(1)).map(|row| row.name.as_str()).collect();
     assert_eq!(names, ["auto-20260124-0000", "auto-20260125-0000", "mine"]);
+}
+
+#[test]
+fn backups_of_a_deleted_vm_expire_with_its_newest() {
+    let rules = || Rules { keep_deleted_s: 10 * 86_400, ..last(2) };
+    check(rules(), "2026-01-02 2026-01-03 -2026-01-20/gone -2026-01-21/gone");
+    check(rules(), "-2026-01-01/gone 2026-01-02/gone 2026-01-22/gone");
+    check(rules(), "-2026-01-01/gone 2026-01-02/gone-manual");
+    check(rules(), "2026-01-01/gone-elsewhere");
+    check(last(2), "2026-01-01/gone");
+    check(Rules { paused: true, ..rules() }, "2026-01-01 2026-01-02 2026-01-03 2026-01-04/gone");
 }

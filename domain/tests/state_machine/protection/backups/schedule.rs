@@ -88,6 +88,39 @@ fn backups_begin_within_their_hours() {
 }
 
 #[test]
+fn backups_begin_only_on_their_days() {
+    check(
+        24,
+        "sat 2-5",
+        "",
+        "01-05T03:00 01-10T01:59 +01-10T02:00 01-11T03:00 01-16T03:00 +01-17T04:59",
+    );
+    check(168, "SUN 22-6", "", "01-05T23:00 +01-11T22:00 01-12T05:00 01-17T23:00 +01-19T01:00");
+    check(
+        12,
+        "sat,sun",
+        "Asia/Tokyo",
+        "01-09T14:59 +01-09T15:00 +01-10T03:00 +01-10T15:00 +01-11T14:59 01-11T15:00",
+    );
+    for (text, shown) in
+        [("22-6", "22:00-06:00"), ("sun", "sun 00:00-24:00"), ("daily 2-24", "02:00-00:00")]
+    {
+        let hours: Hours = text.parse().unwrap();
+        assert_eq!((hours.to_string().as_str(), shown.parse()), (shown, Ok(hours)));
+    }
+    assert_eq!(Rules::default_max_age_s(86_400, "sat 0-12".parse().ok()), 17 * 43_200);
+}
+
+#[test]
+fn paused_policy_begins_nothing() {
+    let mut world = cluster();
+    for (paused, expected) in [(true, 0), (false, 1)] {
+        set_policy(&mut world, Rules { paused, ..daily() });
+        assert_eq!(begin_due(&mut world, &mut Scheduler::default()).len(), expected);
+    }
+}
+
+#[test]
 fn missed_window_is_caught_up_at_once() {
     let hour = "02:00-03:00";
     check(24, hour, "", "01-05T01:00 +01-05T04:00 01-05T05:00 +01-06T02:00");
@@ -276,7 +309,7 @@ fn hours_are_parsed_and_set_the_default_age() {
         ("06:00-06:00", None),
         ("22:60-06:00", None),
         ("25:00-06:00", None),
-        ("22-06", None),
+        ("22-06", Some(("22:00-06:00", 64))),
         ("", None),
     ] {
         let hours = text.parse::<Hours>().ok();

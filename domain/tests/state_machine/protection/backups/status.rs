@@ -197,3 +197,28 @@ fn stores_with_a_problem_or_little_space_raise_alerts() {
         assert!(expected.is_none_or(|text| alerts[0].contains(text)), "{alerts:?}");
     }
 }
+
+#[test]
+fn label_that_says_no_exempts_nothing() {
+    for (value, is_exempt) in [
+        ("", true),
+        ("true", true),
+        ("not needed", true),
+        ("false", false),
+        ("No", false),
+        (" 0", false),
+        ("OFF", false),
+    ] {
+        let mut world = cluster();
+        let labels =
+            [EXEMPT_LABEL, "no-advice"].map(|key| (name(key).into(), value.to_owned())).into();
+        crate::compute::disks::create(&mut world, 2, VmSpec { labels, ..vm_spec() });
+        set_policy(&mut world, daily());
+        let (state, vm) = (&world.state, &world.state.vms[&id(2)]);
+        assert_eq!(
+            [state.backup_policy_of(vm).is_none(), state.is_exempt_from_advice(vm)],
+            [is_exempt; 2],
+            "{value:?}"
+        );
+    }
+}

@@ -154,7 +154,7 @@ fn allow_provider() -> Result<Command> {
     Ok(Command::Project(ProjectCommand::Update {
         name: Name::default_project(),
         quota: None,
-        offers: Some(Offers { providers, ..Offers::default() }),
+        offers: Some(Offers { providers, ..Offers::default() }.into()),
         isolated: None,
         etag: None,
         budget_micros: Default::default(),

@@ -27,6 +27,7 @@ const ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 200, 0, 5);
 /// A plan with the guest's only NIC.
 fn plan(launch: &LaunchSpec) -> HostNetwork {
     let nic = LocalNic {
+        shared_firewalls: Default::default(),
         vm: launch.vm,
         name: launch.name.clone(),
         project: launch.project.clone(),

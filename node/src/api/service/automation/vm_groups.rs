@@ -4,9 +4,10 @@ mod loads;
 mod plan;
 
 use domain::{
+    Feature,
     envelope::Command,
     rejected::Rejected,
-    vm_group::{ManualCount, VmGroupCommand},
+    vm_group::{ManualCount, Rollout, VmGroupCommand},
 };
 use proto::{convert, v1, v1::vm_groups_server::VmGroups};
 use tonic::{Request, Response, Status};
@@ -65,7 +66,7 @@ impl VmGroups for Api {
         };
         self.update(
             request,
-            &["project", "vmGroup", "dismissRollback"],
+            &["project", "vmGroup", "dismissRollback", "relabel", "replaceVms"],
             unchanged,
             |message, view| {
                 let row = view.vm_group(&message.project, &message.vm_group)?;
@@ -80,6 +81,11 @@ impl VmGroups for Api {
                     rules: Some(rules.into()),
                     // The template was compared with that of this row, which may be outdated.
                     etag: etag(message.etag).or(keeps_rollback.then_some(row.etag)),
+                    rollout: match (message.replace_vms, message.relabel) {
+                        (true, _) => Rollout::Always,
+                        (false, true) if view.has(Feature::Rollouts) => Rollout::IfNeeded,
+                        (false, _) => Rollout::IfChanged,
+                    },
                 }))
             },
         )

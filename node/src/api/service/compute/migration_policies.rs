@@ -1,24 +1,32 @@
 //! Migration policies.
 
-use domain::{envelope::Command, migration_policy::MigrationPolicyCommand};
+use domain::{envelope::Command, event::RowKey, migration_policy::MigrationPolicyCommand};
 use proto::{convert, v1, v1::migration_policies_server::MigrationPolicies};
 use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    change::not_found,
+    change::{conditional, not_found},
     errors,
     list::{LazyRow, page},
 };
 
 impl MigrationPolicies for Api {
     async fn set_migration_policy(&self, request: Request<v1::SetMigrationPolicyRequest>) -> Reply {
-        let message = request.get_ref();
-        let missing = || convert::invalid("policy", "is required");
-        let policy = message.policy.clone().ok_or_else(|| errors::rejected(missing()))?;
-        let command = convert::migration_policy::read(&message.migration_policy, policy);
-        let command = Command::MigrationPolicy(command.map_err(errors::rejected)?);
-        self.change(request, |_, _, _| Ok(command.clone())).await
+        self.change(request, |message, _, _| {
+            let policy =
+                message.policy.clone().ok_or_else(|| convert::invalid("policy", "is required"))?;
+            let command = Command::MigrationPolicy(convert::migration_policy::read(
+                &message.migration_policy,
+                policy,
+            )?);
+            let row = RowKey::MigrationPolicy(convert::name(
+                "migration_policy",
+                &message.migration_policy,
+            )?);
+            conditional(command, row, (message.etag, message.create_only))
+        })
+        .await
     }
 
     async fn get_migration_policy(

@@ -73,7 +73,7 @@ impl Projects for Api {
             Ok(Command::Project(ProjectCommand::Update {
                 name,
                 quota: message.quota.map(convert::project::read_quota),
-                offers: offers.transpose()?,
+                offers: offers.transpose()?.map(Box::new),
                 isolated: message.isolated,
                 etag: etag(message.etag),
                 budget_micros: convert::cost::read_budget(message.budget),

@@ -60,15 +60,18 @@ impl Vms for Api {
     async fn get_vm(&self, request: Request<v1::GetVmRequest>) -> Reply<v1::Vm> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
-        Ok(Response::new(view.show_vm(view.vm(&message.project, &message.vm)?)))
+        let vm = view.vm(&message.project, &message.vm)?;
+        Ok(Response::new(update::with_spec_etag(view.show_vm(vm), &vm.spec)))
     }
 
     async fn list_vms(&self, request: Request<v1::ListVmsRequest>) -> Reply<v1::ListVmsResponse> {
         Ok(Response::new(self.list_vm_page(request.into_inner()).await?))
     }
 
-    async fn update_vm(&self, request: Request<v1::UpdateVmRequest>) -> Reply {
-        self.update(request, &["project", "vm"], update::unchanged, update::command).await
+    async fn update_vm(&self, mut request: Request<v1::UpdateVmRequest>) -> Reply {
+        update::mask_for_spec_etag(request.get_mut());
+        self.update(request, &["project", "vm", "specEtag"], update::unchanged, update::command)
+            .await
     }
 
     async fn rename_vm(&self, request: Request<v1::RenameVmRequest>) -> Reply {

@@ -5,6 +5,7 @@ mod receivers;
 use domain::{
     alert::{Alert, AlertCommand},
     envelope::Command,
+    event::RowKey,
     table::Resource,
 };
 use proto::{convert, v1, v1::alerts_server::Alerts};
@@ -12,7 +13,7 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    change::not_found,
+    change::{conditional, not_found},
     errors,
     list::{LazyRow, page},
 };
@@ -55,12 +56,14 @@ impl Alerts for Api {
     }
 
     async fn set_alert_rule(&self, request: Request<v1::SetAlertRuleRequest>) -> Reply {
-        let message = request.get_ref();
-        let missing = || convert::invalid("rule", "is required");
-        let rule = message.rule.clone().ok_or_else(|| errors::rejected(missing()))?;
-        let command = convert::alert::read_rule(&message.alert_rule, rule);
-        let command = Command::Alert(command.map_err(errors::rejected)?);
-        self.change(request, |_, _, _| Ok(command.clone())).await
+        self.change(request, |message, _, _| {
+            let rule =
+                message.rule.clone().ok_or_else(|| convert::invalid("rule", "is required"))?;
+            let command = Command::Alert(convert::alert::read_rule(&message.alert_rule, rule)?);
+            let row = RowKey::AlertRule(convert::name("alert_rule", &message.alert_rule)?);
+            conditional(command, row, (message.etag, message.create_only))
+        })
+        .await
     }
 
     async fn get_alert_rule(
@@ -99,12 +102,14 @@ impl Alerts for Api {
     }
 
     async fn set_silence(&self, request: Request<v1::SetSilenceRequest>) -> Reply {
-        let message = request.get_ref();
-        let missing = || convert::invalid("what", "is required");
-        let silence = message.what.clone().ok_or_else(|| errors::rejected(missing()))?;
-        let command = convert::alert::read_silence(&message.silence, silence);
-        let command = Command::Alert(command.map_err(errors::rejected)?);
-        self.change(request, |_, _, _| Ok(command.clone())).await
+        self.change(request, |message, _, _| {
+            let silence =
+                message.what.clone().ok_or_else(|| convert::invalid("what", "is required"))?;
+            let command = Command::Alert(convert::alert::read_silence(&message.silence, silence)?);
+            let row = RowKey::Silence(convert::name("silence", &message.silence)?);
+            conditional(command, row, (message.etag, message.create_only))
+        })
+        .await
     }
 
     async fn list_silences(

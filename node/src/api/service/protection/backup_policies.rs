@@ -1,6 +1,6 @@
 //! Backup policies.
 
-use domain::{backup_policy::BackupPolicyCommand, envelope::Command};
+use domain::{backup_policy::BackupPolicyCommand, envelope::Command, event::RowKey};
 use proto::{
     convert::{
         self,
@@ -13,7 +13,7 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    change::not_found,
+    change::{conditional, not_found},
     errors,
     list::{LazyRow, page},
 };
@@ -23,7 +23,9 @@ impl BackupPolicies for Api {
         self.change(request, |message, _, _| {
             let policy = message.policy.clone();
             let policy = policy.ok_or_else(|| convert::invalid("policy", "is required"))?;
-            convert::backup_policy::read(&message.backup_policy, policy).map(Command::BackupPolicy)
+            let command = convert::backup_policy::read(&message.backup_policy, policy)?;
+            let row = RowKey::BackupPolicy(convert::name("backup_policy", &message.backup_policy)?);
+            conditional(Command::BackupPolicy(command), row, (message.etag, message.create_only))
         })
         .await
     }

@@ -7,6 +7,7 @@ use domain::{
     backup::BackupCommand,
     backup_store::{BackupStore, NewStore, StoreCommand},
     envelope::Command,
+    event::RowKey,
     label::Labels,
     name::Name,
     rejected::Rejected,
@@ -17,7 +18,7 @@ use tonic::{Request, Response};
 use crate::{
     api::{
         Api, Reply,
-        change::{new_id, not_found},
+        change::{conditional, new_id, not_found},
         errors::{self, Refused},
         list::{LazyRow, page},
         mask,
@@ -141,14 +142,15 @@ impl Stores for Api {
             let (state, old) = (newest.full_state()?, find_store(&newest, &message.store)?);
             let secret =
                 access.as_ref().map(|it| it.seal(&sealer, state, &old.name)).transpose()?;
-            Ok(Command::BackupStore(StoreCommand::Update {
+            let command = Command::BackupStore(StoreCommand::Update {
                 store: old.name.clone(),
                 access: access.as_ref().map(Access::url).zip(secret),
                 append_only: message.append_only,
                 labels: updated_labels(old, message)?,
                 cluster_backups: message.cluster_backups,
                 max_uploads: message.max_uploads,
-            }))
+            });
+            conditional(command, RowKey::BackupStore(old.name.clone()), (message.etag, false))
         })
         .await
     }

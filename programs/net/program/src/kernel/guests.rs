@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, net::SocketAddrV4, path::Path, sync::Arc};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use domain::{
     network::{GATEWAY_MAC, HostNetwork, LocalNic, Namespace, NetworkNumber},
     vm::Mac,
@@ -75,6 +75,11 @@ impl Guests {
         plan: &Arc<HostNetwork>,
         runtime: &Runtime,
     ) -> Result<Guests> {
+        ensure!(
+            Path::new("/proc/sys/net/ipv6").exists(),
+            "the kernel has no IPv6, which networks need; boot without ipv6.disable=1. The sysctl \
+             net.ipv6.conf.all.disable_ipv6 still keeps IPv6 off the host's own devices"
+        );
         let netns = Netns::open_or_create(path)?;
         let mut rules = Rules::open(&netns)?;
         rules.update(&netns, nft::guests::table(plan, number, namespace(plan, number)))?;

@@ -18,6 +18,9 @@ pub fn table(plan: &HostNetwork, number: NetworkNumber, namespace: &Namespace) -
     let mut table = Table { fixed: include_str!("guests.nft"), ..Table::default() };
     let groups = namespace.groups.iter().map(|(id, members)| (*id, table.add_group(*id, members)));
     let groups = groups.collect();
+    for (id, allows) in &namespace.firewalls {
+        table.chains.insert(format!("allow_{id}"), accepting_rules(allows, &groups));
+    }
     for (mac, nic) in &namespace.nics {
         table.add_addresses(*mac, nic);
         table.add_limit(*mac, nic);
@@ -118,15 +121,8 @@ impl Table {
 
     fn add_firewall(&mut self, mac: Mac, nic: &LocalNic, groups: &BTreeMap<GroupId, Vec<String>>) {
         let Some(allows) = &nic.firewall else { return };
-        let (any, mut rules) = ([String::new()], Vec::new());
-        for Allow { from, ports } in allows {
-            let sources = match from {
-                Some(group) => groups.get(group).map(Vec::as_slice).unwrap_or_default(),
-                None => &any,
-            };
-            let ports = ports.map(port_condition).unwrap_or_default();
-            rules.extend(sources.iter().map(|source| format!("{source} {ports} accept")));
-        }
+        let mut rules = accepting_rules(allows, groups);
+        rules.extend(nic.shared_firewalls.iter().map(|id| format!("jump allow_{id}")));
         rules.push("counter drop".to_owned());
         let tap = mac.tap_name();
         self.add("firewalls", format!("\"{tap}\" : goto firewall_{tap}"));
@@ -134,10 +130,44 @@ impl Table {
     }
 }
 
-fn port_condition(Ports { protocol, first, last }: Ports) -> String {
-    match protocol {
-        Protocol::Icmp => "meta l4proto { icmp, ipv6-icmp }".to_owned(),
-        Protocol::Tcp | Protocol::Udp if first == last => format!("{protocol} dport {first}"),
-        Protocol::Tcp | Protocol::Udp => format!("{protocol} dport {first}-{last}"),
+/// Returns one rule for each kind of source and each protocol.
+fn accepting_rules(
+    allows: &BTreeSet<Allow>,
+    groups: &BTreeMap<GroupId, Vec<String>>,
+) -> Vec<String> {
+    let (allows, any, mut rules) = (Vec::from_iter(allows), [String::new()], Vec::new());
+    let kind = |allow: &Allow| (allow.from, allow.ports.map(|ports| ports.protocol));
+    for alike in allows.chunk_by(|a, b| kind(a) == kind(b)) {
+        let (from, protocol) = kind(alike[0]);
+        let sources = match from {
+            Some(group) => groups.get(&group).map(Vec::as_slice).unwrap_or_default(),
+            None => &any,
+        };
+        let ports = match protocol {
+            None => String::new(),
+            Some(Protocol::Icmp) => "meta l4proto { icmp, ipv6-icmp }".to_owned(),
+            Some(protocol) => {
+                format!(
+                    "{protocol} dport {{ {} }}",
+                    port_set(alike.iter().filter_map(|it| it.ports))
+                )
+            }
+        };
+        rules.extend(sources.iter().map(|source| format!("{source} {ports} accept")));
     }
+    rules
+}
+
+/// Lists sorted ranges as the elements of a set. Those that overlap are merged, as nftables requires.
+fn port_set(ranges: impl Iterator<Item = Ports>) -> String {
+    let mut merged: Vec<(u16, u16)> = Vec::new();
+    for Ports { first, last, .. } in ranges {
+        match merged.last_mut() {
+            Some((_, end)) if first <= *end => *end = last.max(*end),
+            Some(_) | None => merged.push((first, last)),
+        }
+    }
+    let text =
+        |(first, last)| if first == last { format!("{first}") } else { format!("{first}-{last}") };
+    merged.into_iter().map(text).collect::<Vec<_>>().join(", ")
 }

@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddrV4};
 
 use dhcproto::{
     Decodable, Encodable,
-    v4::{CLIENT_PORT, DhcpOption, Message, MessageType, Opcode, OptionCode},
+    v4::{CLIENT_PORT, DhcpOption, Message, MessageType, Opcode, OptionCode, SERVER_PORT},
 };
 use domain::{network::LocalNic, vm::Mac};
 use ipnet::Ipv4Net;
@@ -17,7 +17,9 @@ const MESSAGE_BYTES_MIN: usize = 300;
 /// More would not fit into one packet.
 const ROUTES_MAX: usize = 90;
 
-pub async fn serve(socket: Datagrams, views: Views) {
+/// Responses leave through `raw`. Those of a UDP socket would reach a guest with an unfinished checksum, which FreeBSD's
+/// client takes for a wrong one.
+pub async fn serve(socket: Datagrams, raw: Datagrams, views: Views) {
     loop {
         let packet = socket.receive().await;
         let view = current(&views);
@@ -30,8 +32,25 @@ pub async fn serve(socket: Datagrams, views: Views) {
         let Some((mut bytes, client)) = response else { continue };
         bytes.resize(bytes.len().max(MESSAGE_BYTES_MIN), 0);
         let to = if client == nic.ipv4 { client } else { Ipv4Addr::BROADCAST };
-        socket.send4(&bytes, packet.device, nic.gateway, SocketAddrV4::new(to, CLIENT_PORT));
+        let response = ip_packet(nic.gateway, to, &bytes);
+        raw.send4(&response, packet.device, nic.gateway, SocketAddrV4::new(to, 0));
     }
+}
+
+/// Adds the headers of IP and UDP. The kernel fills in the length, id and checksum of IP.
+fn ip_packet(from: Ipv4Addr, to: Ipv4Addr, message: &[u8]) -> Vec<u8> {
+    const UDP: u8 = 17;
+    /// Version 4 without options, and a time to live of 64.
+    const IP: [u8; 12] = [0x45, 0, 0, 0, 0, 0, 0, 0, 64, UDP, 0, 0];
+    let addresses = [from.octets(), to.octets()].concat();
+    let length = u16::try_from(8 + message.len()).unwrap_or(u16::MAX);
+    let header = [SERVER_PORT, CLIENT_PORT, length].map(u16::to_be_bytes).concat();
+    let covered = [&addresses[..], &[0, UDP], &length.to_be_bytes(), &header, message].concat();
+    let words = covered.chunks(2).map(|it| u16::from_be_bytes([it[0], *it.get(1).unwrap_or(&0)]));
+    // The one's complement of the sum. It is never 0, which would mean that there is no checksum.
+    let sum = words.map(u64::from).sum::<u64>() % 0xffff;
+    let checksum = u16::try_from(0xffff - sum).unwrap_or(u16::MAX);
+    [&IP[..], &addresses, &header, &checksum.to_be_bytes(), message].concat()
 }
 
 fn respond(request: &Message, mac: Mac, nic: &LocalNic, mtu: u16) -> Option<Message> {

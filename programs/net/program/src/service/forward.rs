@@ -14,13 +14,16 @@ use domain::vm::Mac;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpStream, UdpSocket},
+    task::JoinSet,
     time::timeout,
 };
 
 use super::lock;
 
-/// For each resolver. A guest's own timeout is usually 5 s.
-const TIMEOUT: Duration = Duration::from_secs(2);
+/// A guest's own timeout is usually as long.
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// The silence after which the next resolver is asked too.
+const NEXT_AFTER: Duration = Duration::from_secs(1);
 /// As in the C library.
 const RESOLVERS_MAX: usize = 3;
 const PERMITS_MAX: usize = 2048;
@@ -66,24 +69,43 @@ impl Forwarder {
         Some(Permit(self.clone(), nic))
     }
 
-    /// Tries the resolvers in order, and returns the first response.
+    /// Asks the resolvers in order, and returns the first response that is no failure; or else the last failure.
     pub async fn ask(&self, query: &[u8], transport: Transport) -> Option<Vec<u8>> {
-        for resolver in self.resolvers() {
-            if let Ok(Ok(response)) = timeout(TIMEOUT, ask(resolver, query, transport)).await {
-                return Some(response);
+        let (mut unasked, mut asked) = (self.resolvers().into_iter(), JoinSet::new());
+        let mut failure = None;
+        let first = async {
+            loop {
+                if let Some(resolver) = unasked.next() {
+                    let query = query.to_vec();
+                    asked.spawn(async move { ask(resolver, &query, transport).await });
+                }
+                match timeout(NEXT_AFTER, asked.join_next()).await {
+                    Ok(None) => return None,
+                    Ok(Some(Ok(Ok(response)))) if is_failure(&response) => failure = Some(response),
+                    Ok(Some(Ok(Ok(response)))) => return Some(response),
+                    Ok(Some(_)) | Err(_) => {}
+                }
             }
-        }
-        None
+        };
+        timeout(TIMEOUT, first).await.ok().flatten().or(failure)
     }
 
-    /// Reads the file each time, because DHCP clients and VPNs rewrite it.
+    /// Reads the file each time, because DHCP clients and VPNs rewrite it. As in the C library, a file without a resolver
+    /// means this machine's.
     fn resolvers(&self) -> Vec<SocketAddr> {
         let text = std::fs::read_to_string(&self.resolv_conf).unwrap_or_default();
         let addresses = text.lines().filter_map(|line| {
             line.strip_prefix("nameserver")?.split_whitespace().next()?.parse::<IpAddr>().ok()
         });
-        addresses.take(RESOLVERS_MAX).map(|address| SocketAddr::new(address, 53)).collect()
+        let mut addresses = Vec::from_iter(addresses.take(RESOLVERS_MAX));
+        addresses.extend(addresses.is_empty().then_some(IpAddr::from(Ipv4Addr::LOCALHOST)));
+        addresses.into_iter().map(|address| SocketAddr::new(address, 53)).collect()
     }
+}
+
+/// Whether a response says nothing about the name: SERVFAIL, NOTIMP or REFUSED.
+fn is_failure(response: &[u8]) -> bool {
+    response.get(3).is_none_or(|flags| matches!(flags & 0xf, 2 | 4 | 5))
 }
 
 async fn ask(resolver: SocketAddr, query: &[u8], transport: Transport) -> io::Result<Vec<u8>> {

@@ -51,6 +51,13 @@ impl Datagrams {
         Datagrams::new(socket)
     }
 
+    /// A socket that only sends, and takes whole IPv4 packets.
+    pub fn raw4() -> io::Result<Datagrams> {
+        let socket = Socket::new(Domain::IPV4, Type::RAW, Some(libc::IPPROTO_RAW.into()))?;
+        socket.set_broadcast(true)?;
+        Datagrams::new(socket)
+    }
+
     pub fn udp6(port: u16) -> io::Result<Datagrams> {
         let socket = Socket::new(Domain::IPV6, Type::DGRAM, None)?;
         socket.set_only_v6(true)?;

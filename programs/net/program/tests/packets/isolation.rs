@@ -269,3 +269,27 @@ fn bandwidth_is_limited_in_both_directions() {
         }
     });
 }
+
+#[test]
+fn nics_share_large_firewalls() {
+    isolated(|| {
+        let mut lab = Lab::start(false, 2, GUESTS);
+        let allow = |ports: &str| Allow { from: None, ports: ports.parse().ok() };
+        let overlapping = ["80", "8000-8100", "8050-8200", "8060", "8201", "53/udp"].map(allow);
+        lab.model.firewalls = [(1, overlapping.into()), (2, [allow("22")].into())].into();
+        for (guest, shared) in [("db", &[1, 2][..]), ("cache", &[1])] {
+            lab.guest(guest).firewall = Some([allow("5432")].into());
+            lab.guest(guest).shared_firewalls = shared.iter().copied().collect();
+        }
+        lab.apply();
+        check(
+            &lab,
+            "yes web db 22\nno web cache 22\nyes web cache 8200\nno web db 8202\nyes web db 5432\nyes web db 53/udp",
+        );
+        lab.model.firewalls.clear();
+        (lab.guest("db").firewall, lab.guest("db").shared_firewalls) = (None, [].into());
+        lab.guest("cache").shared_firewalls.clear();
+        lab.apply();
+        check(&lab, "yes web db 8202\nno web cache 80");
+    });
+}

@@ -34,6 +34,7 @@ pub struct Guest {
     /// The hosts that it has left live, latest first.
     pub earlier: Vec<u16>,
     pub firewall: Option<BTreeSet<Allow>>,
+    pub shared_firewalls: BTreeSet<u64>,
     pub allowed: BTreeSet<Prefix>,
     pub bandwidth_mbit: Option<u32>,
     pub external: Option<Ipv4Addr>,
@@ -47,6 +48,7 @@ pub struct Model {
     pub hosts: BTreeMap<u16, Peer>,
     pub guests: BTreeMap<String, Guest>,
     pub groups: BTreeMap<u64, BTreeSet<Prefix>>,
+    pub firewalls: BTreeMap<u64, BTreeSet<Allow>>,
     pub published: BTreeSet<PublishedPort>,
     /// The guest to which an allowed prefix leads, if several have it.
     pub holders: BTreeMap<Prefix, String>,
@@ -139,7 +141,11 @@ impl Model {
 
     fn namespace(&self, host: u16, number: u32) -> Namespace {
         let networks = if number == SHARED { vec![RED, BLUE] } else { vec![number] };
-        let mut namespace = Namespace { groups: self.groups.clone(), ..Namespace::default() };
+        let mut namespace = Namespace {
+            groups: self.groups.clone(),
+            firewalls: self.firewalls.clone(),
+            ..Namespace::default()
+        };
         for network in networks {
             namespace.prefixes.extend(prefixes(network));
             for other in self.networks(network) {
@@ -170,6 +176,7 @@ impl Model {
         let is_target = guest.target == Some(host);
         let networks = self.networks(guest.network);
         LocalNic {
+            shared_firewalls: guest.shared_firewalls.clone(),
             vm: guest.vm(),
             name: name(text),
             project: guest.project(),

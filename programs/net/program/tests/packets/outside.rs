@@ -179,3 +179,20 @@ fn connections_of_an_external_address_outlive_the_old_host() {
         connections[1].exchange(false, "the guest first");
     });
 }
+
+/// A container in a guest has an MTU of 1,500, and does not know that of the guest.
+#[test]
+fn segments_from_the_outside_fit_whatever_the_guest_announces() {
+    isolated(|| {
+        let _lab = start(2);
+        sh(
+            "db",
+            "ip link set eth0 mtu 1500; ip route replace 10.77.0.200 via 10.202.0.1 advmss 1460",
+        );
+        let _connection = Connection::open("db", "outside@10.77.0.200", 80, 80);
+        let info = sh("outside", "ss -Hti state established");
+        let mss =
+            info.split_whitespace().find_map(|word| word.strip_prefix("mss:")?.parse::<u16>().ok());
+        assert!(mss.is_some_and(|mss| (1_300..=1_410).contains(&mss)), "{info}");
+    });
+}

@@ -113,6 +113,25 @@ fn dhcp_gives_each_nic_its_addresses_on_any_host() {
     });
 }
 
+/// A raw socket sees the bytes that a guest with checksum offload sees.
+#[test]
+fn dhcp_responses_have_a_finished_checksum() {
+    use socket2::{Domain, Protocol, Socket, Type};
+    isolated(|| {
+        let _lab = Lab::start(false, 2, GUESTS);
+        let mut raw =
+            within("web", || Socket::new(Domain::IPV4, Type::RAW, Some(Protocol::UDP)).unwrap());
+        raw.set_read_timeout(Some(TIMEOUT)).unwrap();
+        dhcp4("web", "");
+        let mut packet = [0; 1_500];
+        let length = raw.read(&mut packet).unwrap();
+        assert_eq!(packet[20..24], [0, 67, 0, 68]);
+        let covered = [&[0, 17], &packet[24..26], &packet[12..length.next_multiple_of(2)]].concat();
+        let sum: u32 = covered.chunks(2).map(|it| u32::from(it[0]) * 256 + u32::from(it[1])).sum();
+        assert_eq!(sum % 0xffff, 0);
+    });
+}
+
 /// Encodes a question such as `db A`.
 pub fn query(question: &str) -> Vec<u8> {
     let (name, kind) = question.split_once(' ').unwrap();
@@ -222,5 +241,53 @@ fn dns_has_the_names_of_reachable_networks_and_forwards_others() {
         fs::write("/run/resolv.conf", "nameserver 10.202.0.1\nsearch red.internal\n").unwrap();
         let ping = "unshare --mount sh -ec 'mkdir /run/etc; mv /run/resolv.conf /run/etc; mount --bind /run/etc /etc; ping -4 -c1 db'";
         assert!(sh("web", ping).contains("from db.red.internal (10.202.0.12)"));
+    });
+}
+
+#[test]
+fn dns_outlives_resolvers_that_fail_or_are_slow() {
+    use hickory_proto::op::ResponseCode::{NXDomain, NoError, Refused, ServFail};
+    isolated(|| {
+        let lab = Lab::start(false, 2, GUESTS);
+        // The last part of each resolver's address, its response, and its delay.
+        for (number, code, delay_ms) in [
+            (1, NoError, 0),
+            (2, ServFail, 0),
+            (3, Refused, 0),
+            (4, NXDomain, 0),
+            (5, NoError, 2_500),
+            (6, NXDomain, 60_000),
+        ] {
+            let socket = within("h1", || UdpSocket::bind(format!("127.0.0.{number}:53")).unwrap());
+            std::thread::spawn(move || {
+                let mut query = [0; 512];
+                while let Ok((length, client)) = socket.recv_from(&mut query) {
+                    let mut response = Message::from_vec(&query[..length]).unwrap().into_response();
+                    response.metadata.response_code = code;
+                    std::thread::sleep(std::time::Duration::from_millis(delay_ms));
+                    socket.send_to(&response.to_vec().unwrap(), client).unwrap();
+                }
+            });
+        }
+        for (resolvers, expected) in [
+            (&[2, 3, 1][..], NoError),
+            (&[4, 1], NXDomain),
+            (&[2, 3], Refused),
+            (&[5, 2], NoError),
+            (&[6, 1], NoError),
+            (&[], NoError),
+        ] {
+            let lines = resolvers.iter().map(|number| format!("nameserver 127.0.0.{number}\n"));
+            fs::write("/run/h1/resolv.conf", lines.collect::<String>()).unwrap();
+            let socket = within("web", || UdpSocket::bind("0.0.0.0:0").unwrap());
+            socket.set_read_timeout(Some(std::time::Duration::from_secs(10))).unwrap();
+            socket
+                .send_to(&query("www.example.org A"), (lab.model.guests["web"].gateway(), 53))
+                .unwrap();
+            let mut response = [0; 512];
+            let length = socket.recv(&mut response).unwrap();
+            let code = Message::from_vec(&response[..length]).unwrap().metadata.response_code;
+            assert_eq!(code, expected, "{resolvers:?}");
+        }
     });
 }

@@ -47,7 +47,13 @@ fn create_or_update(
     };
     (row.action, row.takes) = (action.to_owned(), takes.to_owned());
     let (template, rules) = (Some(template.into()), Some(rules.into()));
-    let command = VmGroupCommand::Update { group: old.id, template, rules, etag: None };
+    let command = VmGroupCommand::Update {
+        group: old.id,
+        template,
+        rules,
+        etag: None,
+        rollout: Default::default(),
+    };
     view.preview(None, Command::VmGroup(command)).map(|outcome| row.losses = outcome.losses)
 }
 

@@ -1,14 +1,35 @@
 //! Turns a complete spec into an update.
 
 use domain::{
-    Feature,
+    Feature, codec,
     envelope::Command,
-    rejected::Rejected,
+    id::Digest,
+    rejected::{Reason, Rejected},
     vm::{SpecPatch, VmCommand, VmSpec},
 };
 use proto::{convert, v1};
 
 use crate::api::{change::etag, visible::CallerView};
+
+/// A digest of the spec. It is never 0, and fits into a number of JSON.
+fn spec_etag(spec: &VmSpec) -> u64 {
+    let digest = Digest::sha256(&codec::encode(spec));
+    digest.as_bytes()[..6].iter().fold(1, |etag, byte| (etag << 8) | u64::from(*byte))
+}
+
+/// Adds the `spec_etag`, unless a part of the spec is hidden: the caller could test guesses of it.
+pub(super) fn with_spec_etag(shown: v1::Vm, spec: &VmSpec) -> v1::Vm {
+    let is_whole = shown.spec == Some(convert::vm::spec(spec));
+    v1::Vm { spec_etag: if is_whole { spec_etag(spec) } else { 0 }, ..shown }
+}
+
+/// Gives an update with a `spec_etag` a mask. It is then proposed with the etag of the row that was compared, and built
+/// again if that row changes.
+pub(super) fn mask_for_spec_etag(message: &mut v1::UpdateVmRequest) {
+    if message.spec_etag != 0 && message.update_mask.is_empty() {
+        "spec,exact".clone_into(&mut message.update_mask);
+    }
+}
 
 /// Returns the update that changes nothing.
 pub(super) fn unchanged(
@@ -26,8 +47,14 @@ pub(super) fn command(
     view: &CallerView,
 ) -> Result<Command, Rejected> {
     let spec = view.read_spec(message.spec.clone())?;
+    let vm = view.vm(&message.project, &message.vm)?;
+    if message.spec_etag != 0 && message.spec_etag != spec_etag(&vm.spec) {
+        let message =
+            format!("the spec of VM {} has changed since you read it; read it again", vm.name);
+        return Err(Rejected::new(Reason::EtagMismatch, message));
+    }
     Ok(Command::Vm(VmCommand::Update {
-        vm: view.vm(&message.project, &message.vm)?.id,
+        vm: vm.id,
         patch: Box::new(patch(view, spec, message.exact)),
         etag: etag(message.etag),
     }))
