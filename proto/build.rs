@@ -7,20 +7,21 @@ mod access;
 mod changes;
 #[path = "build/fields.rs"]
 mod fields;
+#[path = "build/kinds.rs"]
+mod kinds;
+#[path = "build/openapi.rs"]
+mod openapi;
 #[path = "build/services.rs"]
 mod services;
 
 use std::{
-    collections::HashMap,
     env,
     error::Error,
     fs,
     path::{Path, PathBuf},
 };
 
-use protox::prost_reflect::DescriptorPool;
-
-use fields::comment;
+use protox::prost_reflect::{DescriptorPool, DynamicMessage, Value, prost::Message};
 
 /// The protocols that are used only within the cluster.
 const INTERNAL: &[&str] = &["novacron/peer/v1/peer.proto", "novacron/driver/v1/driver.proto"];
@@ -66,7 +67,8 @@ fn api_files(root: &Path) -> Result<Vec<PathBuf>, Box<dyn Error>> {
 fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
     use rest_over_grpc::build::{DescriptorOptions, Generator, OpenApiInfo, ServiceDefinition};
     let mut files = api_files(root)?;
-    let mut all = compiler(root, &files)?;
+    let all = compiler(root, &files)?;
+    kinds::check(&all.descriptor_pool())?;
     let code = tonic_prost_build::configure().build_client(false).build_server(false);
     let code = code.btree_map(".").extern_path(
         format!(".{PACKAGE}.{WATCH_RESPONSE}"),
@@ -94,7 +96,7 @@ fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
         .build()
         .add_all(ServiceDefinition::from_fds(&descriptors, &options)?)
         .write(out)?;
-    openapi(&compiler.descriptor_pool(), out)?;
+    openapi::write(&compiler.descriptor_pool(), out)?;
     fs::write(out.join("methods.rs"), access::methods(&all.descriptor_pool())?)?;
     fs::write(out.join("routes.rs"), access::routes(&compiler.descriptor_pool())?)?;
     fs::write(out.join("changes.rs"), changes::impls(&all.descriptor_pool()))?;
@@ -102,55 +104,27 @@ fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
     fs::write(out.join("clients.rs"), services::clients(&all.descriptor_pool())?)?;
     fs::write(out.join("grpc_routes.rs"), services::grpc_routes(&all.descriptor_pool())?)?;
     fs::write(out.join("rest_routes.rs"), services::rest_routes(&compiler.descriptor_pool())?)?;
-    let reflection = all.include_source_info(false).encode_file_descriptor_set();
-    fs::write(out.join("descriptors.bin"), reflection)?;
+    let set = with_comments_only(&all.descriptor_pool(), &all.encode_file_descriptor_set())?;
+    fs::write(out.join("descriptors.bin"), set)?;
     Ok(())
 }
 
-/// Adds what the generator leaves out: descriptions, tags, access rules, the media type of streams, enum values and
-/// required fields.
-fn openapi(pool: &DescriptorPool, out: &Path) -> Result<(), Box<dyn Error>> {
-    use serde_json::{Value, json};
-    let generated = fs::read(out.join(format!("{PACKAGE}.openapi.json")))?;
-    let mut document: Value = serde_json::from_slice(&generated)?;
-    document["components"]["securitySchemes"] =
-        json!({"bearer": {"type": "http", "scheme": "bearer"}});
-    document["security"] = json!([{"bearer": []}]);
-    for message in pool.all_messages() {
-        if let Some(schema) = document["components"]["schemas"].get_mut(message.full_name()) {
-            fields::describe(&message, schema)?;
-        }
+/// Removes the source locations without a comment, which are most of the set.
+fn with_comments_only(pool: &DescriptorPool, set: &[u8]) -> Result<Vec<u8>, Box<dyn Error>> {
+    // prost's own types would drop the options.
+    let message = pool.get_message_by_name("google.protobuf.FileDescriptorSet");
+    let mut set = DynamicMessage::decode(message.ok_or("descriptor.proto is missing")?, set)?;
+    let files = set.get_field_by_name_mut("file").and_then(Value::as_list_mut);
+    for file in files.into_iter().flatten().filter_map(Value::as_message_mut) {
+        let name = file.get_field_by_name("name");
+        let is_own =
+            name.is_some_and(|it| it.as_str().is_some_and(|it| it.starts_with("novacron/")));
+        let source = file.get_field_by_name_mut("source_code_info").and_then(Value::as_message_mut);
+        let locations = source.and_then(|it| it.get_field_by_name_mut("location")?.as_list_mut());
+        let is_commented = |location: &Value| {
+            location.as_message().is_some_and(|it| it.has_field_by_name("leading_comments"))
+        };
+        locations.into_iter().for_each(|all| all.retain(|it| is_own && is_commented(it)));
     }
-    let mut methods = HashMap::new();
-    for service in access::services(pool) {
-        for method in service.methods() {
-            methods.insert(method.name().to_owned(), method);
-        }
-    }
-    for (_, path) in document["paths"].as_object_mut().into_iter().flatten() {
-        for (_, operation) in path.as_object_mut().into_iter().flatten() {
-            let id = operation["operationId"].as_str().unwrap_or_default().to_owned();
-            let Some(method) = methods.get(&id) else { continue };
-            let service = method.parent_service();
-            operation["tags"] = json!([service.name()]);
-            if let Some(text) = comment(service.parent_file_descriptor_proto(), method.path()) {
-                operation["description"] = text.into();
-            }
-            if method.is_server_streaming() {
-                let content = &mut operation["responses"]["200"]["content"];
-                let item = content["application/json"]["schema"]["items"].clone();
-                content["text/event-stream"] = json!({"schema": item});
-            }
-            let (role, scope) = access::declared(method)?;
-            operation["x-novacron-access"] = json!({
-                "role": role.to_lowercase(),
-                "scope": scope.to_lowercase(),
-            });
-            if matches!(role.as_str(), "NONE" | "JOIN_TOKEN" | "SIGN_IN") {
-                operation["security"] = json!([]);
-            }
-        }
-    }
-    fs::write(out.join("openapi.json"), serde_json::to_string_pretty(&document)?)?;
-    Ok(())
+    Ok(set.encode_to_vec())
 }

@@ -159,12 +159,15 @@ pub(crate) fn router(api: Api, store: Store) -> axum::Router {
     let (health, health_service) = tonic_health::server::health_reporter();
     drop(health);
     let mut grpc = tonic::service::Routes::default().add_service(health_service);
-    let reflection = tonic_reflection::server::Builder::configure()
-        .register_encoded_file_descriptor_set(proto::DESCRIPTORS)
-        .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
-        .build_v1();
-    match reflection {
-        Ok(reflection) => grpc = grpc.add_service(reflection),
+    let reflection = || {
+        tonic_reflection::server::Builder::configure()
+            .register_encoded_file_descriptor_set(proto::DESCRIPTORS)
+            .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
+            .register_encoded_file_descriptor_set(tonic_types::pb::FILE_DESCRIPTOR_SET)
+    };
+    // Python's client knows only v1alpha.
+    match reflection().build_v1().and_then(|v1| Ok((v1, reflection().build_v1alpha()?))) {
+        Ok((v1, v1alpha)) => grpc = grpc.add_service(v1).add_service(v1alpha),
         Err(error) => tracing::error!(%error, "gRPC reflection is unavailable"),
     }
     let plain = rest::plain_routes(&api, &store);

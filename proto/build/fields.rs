@@ -5,13 +5,16 @@ use std::error::Error;
 use protox::prost_reflect::{FieldDescriptor, MessageDescriptor, prost_types::FileDescriptorProto};
 use serde_json::{Value, json};
 
+use crate::kinds;
+
 /// Completes the schema of one message.
 pub fn describe(message: &MessageDescriptor, schema: &mut Value) -> Result<(), Box<dyn Error>> {
     let file = message.parent_file_descriptor_proto();
     if let Some(text) = comment(file, message.path()) {
         schema["description"] = text.into();
     }
-    let mut required = Vec::new();
+    schema["title"] = message.name().into();
+    let (is_request, mut required) = (message.name().ends_with("Request"), Vec::new());
     for field in message.fields() {
         let Some(property) = schema["properties"].get_mut(field.json_name()) else { continue };
         let text = comment(file, field.path());
@@ -20,9 +23,22 @@ pub fn describe(message: &MessageDescriptor, schema: &mut Value) -> Result<(), B
         }
         if has_option(&field, "novacron.listed") {
             let missing = || format!("the comment of {} has no list", field.full_name());
-            property["enum"] = json!(text.as_deref().and_then(listed_values).ok_or_else(missing)?);
+            // A generated client would fail on a word that a later release adds to a response.
+            let key = if is_request { "enum" } else { "x-extensible-enum" };
+            property[key] = json!(text.as_deref().and_then(listed_values).ok_or_else(missing)?);
         }
-        if has_option(&field, "novacron.always_set") {
+        if property["type"] == "string" && text.is_some_and(|it| it.contains("RFC 3339")) {
+            property["format"] = "date-time".into();
+        }
+        let is_object =
+            kinds::option(message.parent_pool(), &message.options(), "resource").is_some();
+        let is_input = kinds::option(message.parent_pool(), &field.options(), "input").is_some();
+        if is_object && !is_input && field.name() != "spec" {
+            property["readOnly"] = true.into();
+        }
+        let is_new_name =
+            message.name().starts_with("Create") && is_request && field.name() == "name";
+        if is_new_name || has_option(&field, "novacron.always_set") {
             required.push(field.json_name().to_owned());
         }
     }

@@ -40,7 +40,7 @@ fn undecodable(error: prost::DecodeError) -> Status {
 }
 
 /// Passes messages through in their encoded form.
-struct BytesCodec;
+pub struct BytesCodec;
 
 impl Codec for BytesCodec {
     type Encode = Bytes;

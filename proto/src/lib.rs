@@ -7,7 +7,7 @@ mod method;
 mod shared;
 mod transcoder;
 
-pub use grpc::{AnyApi, Messages, Pending, Reply, serve};
+pub use grpc::{AnyApi, BytesCodec, Messages, Pending, Reply, serve};
 pub use method::{METHODS, Method, Needs, Reach};
 pub use shared::Shared;
 pub use transcoder::Transcoder;
@@ -90,7 +90,7 @@ pub trait UpdateRequest: ChangeRequest + serde::Serialize + serde::de::Deseriali
 
 include!(concat!(env!("OUT_DIR"), "/changes.rs"));
 
-/// The public API's descriptors, for gRPC reflection.
+/// The public API's descriptors, with their comments and options.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 
 /// The OpenAPI 3.1 document of the REST API.

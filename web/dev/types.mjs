@@ -7,7 +7,8 @@ import { callApi, start } from "./cluster.mjs";
 
 const cluster = await start("--nodes", "1", "--hosts", "1");
 const response = await callApi(cluster, { path: "/openapi.json" });
-const text = (await response.text()).replaceAll("novacron.v1.", "");
+// The pages come with the program, so they know all values of a field.
+const text = (await response.text()).replaceAll("novacron.v1.", "").replaceAll("x-extensible-enum", "enum").replaceAll(/,\s*"title": "\w+"/g, "");
 await cluster.end();
 const document = JSON.parse(text);
 // Only the message types are needed: the pages hard-code their paths.

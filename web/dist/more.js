@@ -4620,10 +4620,6 @@ var PERIODS = Object.keys(KEEP);
 var interval = (seconds4 = 0) => seconds4 ? durationInput(seconds4 * 1e3) : "";
 var toSeconds = (typed = "") => toMs(typed) / 1e3 || 0;
 var intervalField = (name, label3, seconds4, hint) => ({ name, label: label3, hint, value: interval(seconds4), format: [/^\d+[smhd]$/, t33.noInterval] });
-function ownMaxAge({ maxAgeSeconds, everySeconds = 0, hours }) {
-  const [from = 0, until2 = 0] = (hours?.split("-") ?? []).map((time2) => Date.parse(`1970-01-01T${time2}Z`) / 1e3);
-  return maxAgeSeconds === 2 * everySeconds + (from - until2 + DAY_S) % DAY_S ? void 0 : maxAgeSeconds;
-}
 var fields3 = (policy, stores2) => [
   ...policy.name ? [] : [{ name: "name", label: text2.columns.name, required: true, path: "backupPolicy" }],
   { name: "store", label: t33.target, kind: "select", options: [...stores2, ["", t33.snapshots]], value: policy.store },
@@ -4634,7 +4630,7 @@ var fields3 = (policy, stores2) => [
 var bandwidthField = (policy) => ({ name: "bandwidthMibPerSecond", label: text2.policies.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), placeholder: text2.policies.unlimited });
 var replicaFields = (policy) => [
   ...fields3(policy, []).filter(({ name }) => name !== "store"),
-  intervalField("maxAgeSeconds", text2.replicas.maxAge, ownMaxAge(policy), text2.replicas.maxAgeHint),
+  intervalField("maxAgeSeconds", text2.replicas.maxAge, policy.maxAgeSeconds, text2.replicas.maxAgeHint),
   bandwidthField(policy)
 ];
 var groups2 = (policy, stores2) => [
@@ -4651,7 +4647,7 @@ var groups2 = (policy, stores2) => [
       { name: "timeZone", label: t33.timeZone, value: policy.timeZone },
       intervalField("testEverySeconds", t33.testEvery, policy.testEverySeconds, t33.testEveryHint),
       { name: "testConsoleText", label: text2.backupActions.consoleText, value: policy.testConsoleText, placeholder: "login:" },
-      intervalField("maxAgeSeconds", t33.maxAge, ownMaxAge(policy), t33.maxAgeHint)
+      intervalField("maxAgeSeconds", t33.maxAge, policy.maxAgeSeconds, t33.maxAgeHint)
     ]
   },
   {

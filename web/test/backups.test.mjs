@@ -112,7 +112,7 @@ test("a policy's default age follows its interval, and a new policy does not rep
   const dialog = await fill(button(page, "Change"), { Every: "7d", Daily: "30" });
   await dryRun(dialog);
   await submit(dialog);
-  const { keep, maxAgeSeconds, labels } = await api("GET", "/v1/backup-policies/nightly");
+  const { keep, effectiveMaxAgeSeconds: maxAgeSeconds, labels } = await api("GET", "/v1/backup-policies/nightly");
   assert.deepEqual({ keep, maxAgeSeconds, labels }, { keep: { days: 30, weeks: 4, months: 6 }, maxAgeSeconds: (14 * 24 + 16) * 3600, labels: { backup: "nightly" } });
   await row(page, "Policies", "30 daily").waitFor();
   await button(await fill(button(page, "Create policy"), { Name: "nightly" }), "Save").click();

@@ -60,7 +60,7 @@ test("the form refuses bad input at its field, and creates the same group as its
   await button(form, "Create group").click();
   await heading(page, "web");
   assert.deepEqual((await complete(2)).spec, (await read("twin")).spec);
-  assert.equal((await read()).spec.template.failover, "rebuild");
+  assert.equal((await read()).failover, "rebuild");
   await shows("2 VMs, complete");
 });
 

@@ -33,7 +33,7 @@ test("a replica policy stays one when the form or its command changes it", async
   await actByCommand(button(row(page, "Policies", /replicaevery 5m/), "Change"), { Every: "10m" });
   await act(button(row(page, "Policies", /replicaevery 10m/), "Change"), { Every: "1d" });
   const [policy] = (await api("GET", "/v1/backup-policies")).backupPolicies;
-  assert.deepEqual([policy.replica, policy.everySeconds, policy.maxAgeSeconds], [true, 86_400, 172_800]);
+  assert.deepEqual([policy.replica, policy.everySeconds, policy.effectiveMaxAgeSeconds], [true, 86_400, 172_800]);
 });
 
 test("the list and the VM's page have the replica's host and age, and update it", async () => {

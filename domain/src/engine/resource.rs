@@ -115,6 +115,19 @@ macro_rules! resources {
                 }
             }
 
+            /// Whether the change writes a row that this state has already, apart from its revision.
+            #[must_use]
+            pub fn has_row(&self, change: &Change) -> bool {
+                match change {
+                    $(Change::$variant(Row::Put(new)) => self.$table.get(&new.key()).is_some_and(|old| {
+                        let mut new = <$row>::clone(new);
+                        new.set_revision(old.revision);
+                        new == **old
+                    }),)+
+                    _ => false,
+                }
+            }
+
             /// Why `project` cannot be deleted, if it still has rows.
             pub(crate) fn first_deletion_blocker(&self, project: &Name) -> Option<String> {
                 None$(.or_else(|| deletion_blocker::<$row>(self, project)))+

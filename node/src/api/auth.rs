@@ -29,7 +29,7 @@ use tonic::{Code, Status, transport::server::TcpConnectInfo};
 
 use identity::identify;
 
-use super::{CallerStore, discovery, errors, pages, rest, websocket};
+use super::{CallerStore, errors, pages, rest, websocket};
 
 /// An authenticated caller.
 #[derive(Clone, Debug)]
@@ -92,9 +92,9 @@ fn access_rule(verb: &Verb, path: &str, is_loopback: bool) -> Needs {
         // A websocket is authenticated by its ticket, and a disk agent by its key.
         websocket::PATH | disk_agent::PATH => Needs::Nothing,
         "/metrics" if is_loopback => Needs::Nothing,
-        "/metrics" | discovery::PATH => Needs::Role(Role::Viewer, Reach::Cluster),
+        "/metrics" => Needs::Role(Role::Viewer, Reach::Cluster),
         _ if pages::is_dashboard_request(verb, path) => Needs::Nothing,
-        // The API's descriptions, and unknown paths.
+        // Service discovery, the API's descriptions, and unknown paths.
         _ => Needs::Role(Role::Viewer, Reach::Project),
     }
 }
@@ -247,7 +247,7 @@ pub(super) mod tests {
             ("POST", "/novacron.v1.Hosts/ListHosts", viewer(Reach::Cluster)),
             ("GET", "/healthz", Needs::Nothing),
             ("GET", "/v1/relay", Needs::Nothing),
-            ("GET", "/v1/prometheus/sd", viewer(Reach::Cluster)),
+            ("GET", "/v1/prometheus/sd", viewer(Reach::Project)),
             ("GET", "/metrics", viewer(Reach::Cluster)),
             ("GET", "/v1/whatever", viewer(Reach::Project)),
             ("POST", "/whatever", viewer(Reach::Project)),

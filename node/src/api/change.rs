@@ -234,6 +234,11 @@ pub(super) fn conditional(
     })
 }
 
+/// Responds with the object that a `Get…` call has found.
+pub(crate) fn found<M>(object: Option<M>, noun: &str, text: &str) -> proto::Reply<M> {
+    object.map(Response::new).ok_or_else(|| errors::rejected(not_found(noun, text)))
+}
+
 /// The error for an unknown name or id.
 pub(crate) fn not_found(noun: &str, text: &str) -> Rejected {
     let text: String = text.chars().take(64).collect();

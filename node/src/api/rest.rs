@@ -1,5 +1,6 @@
 //! The REST API, and the few paths that are neither gRPC nor in a .proto file.
 
+mod empty_lists;
 mod precondition;
 
 use std::{sync::Arc, time::Duration};
@@ -120,10 +121,13 @@ pub(super) async fn serve<F: Future<Output = Response>>(
     // could leak it (BREACH).
     let compress = request.method() == Verb::GET && gzip::is_accepted(request.headers());
     let (verb, uri) = (request.method().clone(), request.uri().clone());
+    // The dashboard needs no empty lists, and reads the longest responses.
+    let is_dashboard = request.headers().contains_key("x-novacron-ui");
+    let method = proto::Method::of(verb.as_str(), uri.path()).filter(|_| !is_dashboard);
     let (response, body) = match buffer_body(request).await {
         Ok((request, body)) => {
             let (request, body) = precondition::move_into_message(request, body);
-            (next(request).await, body)
+            (empty_lists::add(method, next(request).await).await, body)
         }
         Err(refusal) => (refusal, Bytes::new()),
     };

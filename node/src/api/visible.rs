@@ -29,6 +29,7 @@ use std::sync::Arc;
 use domain::{
     Feature, Revision, State,
     envelope::{Command, Envelope, Outcome, Request},
+    event::Change,
     lock::{Lock, LockKey},
     name::Name,
     principal::Role,
@@ -37,6 +38,7 @@ use domain::{
     scope::Scope,
     setting::Key,
     table::Resource,
+    table::Row,
     vm::redact_hosts,
 };
 use proto::{convert, v1};
@@ -191,6 +193,10 @@ impl CallerView {
         convert::lock::lock(self.state(), row)
     }
 
+    pub(super) fn cluster_name(&self) -> &str {
+        self.state().cluster.as_ref().map_or("", |cluster| cluster.name.as_str())
+    }
+
     /// Whether the protocol in force has the feature.
     pub(super) fn has(&self, feature: Feature) -> bool {
         self.state().has(feature)
@@ -226,15 +232,27 @@ impl CallerView {
         applied.reply
     }
 
-    /// Like [`CallerView::dry_run`], but the outcome lists what the command takes away.
+    /// Like [`CallerView::dry_run`], but the outcome says what the command takes away, and whether it changes anything.
     pub(super) fn preview(
         &mut self,
         request: Option<Request>,
         command: Command,
     ) -> Result<v1::Outcome, Rejected> {
         let before = self.clone();
-        let mut outcome = self.dry_run(request, command)?.into();
+        let mut outcome: v1::Outcome = self.dry_run(request, command)?.into();
         self.add_losses(&before, &mut outcome);
-        Ok(outcome)
+        let events = self.state().events.after(before.state().revision());
+        let mut changes = events.into_iter().flatten().flat_map(|event| &event.changes);
+        let unchanged = changes.all(|change| is_known(before.state(), change));
+        Ok(v1::Outcome { operation: String::new(), unchanged, ..outcome })
     }
+}
+
+/// Whether a change writes a row that the state has already, apart from the time of the write.
+fn is_known(state: &State, change: &Change) -> bool {
+    let Change::BackupPolicy(Row::Put(new)) = change else { return state.has_row(change) };
+    let old = state.backup_policies.get(&new.name);
+    old.is_some_and(|it| {
+        (&it.project, &it.labels, &it.rules) == (&new.project, &new.labels, &new.rules)
+    })
 }

@@ -16,7 +16,8 @@ fn check_at(schemas: &Value, name: &str, value: &Value) {
     }
     for (field, property) in schema["properties"].as_object().into_iter().flatten() {
         let value = &value[field];
-        if let (Some(allowed), false) = (property["enum"].as_array(), value.is_null()) {
+        let listed = property.get("enum").unwrap_or(&property["x-extensible-enum"]);
+        if let (Some(allowed), false) = (listed.as_array(), value.is_null()) {
             assert!(
                 allowed.contains(value),
                 "{name}.{field} is {value}, and not one of {allowed:?}"

@@ -30,6 +30,7 @@ pub fn backup(state: &State, row: &Backup) -> v1::Backup {
     let vm = state.vms.get(&manifest.vm).filter(|vm| vm.project == manifest.project);
     let upload = row.upload.as_ref().and_then(|upload| state.operations.get(&upload.operation));
     v1::Backup {
+        hidden: Vec::new(),
         id: manifest.id.to_string(),
         project: manifest.project.to_string(),
         vm: vm.map_or(&manifest.name, |vm| &vm.name).to_string(),

@@ -53,7 +53,12 @@ pub fn backup_policy(policy: &BackupPolicy, vm_counts: &BTreeMap<&Name, u64>) ->
         skip_disks: rules.skip_disks.iter().map(ToString::to_string).collect(),
         bandwidth_mib_per_second: rules.bandwidth_mib_s,
         must_freeze: rules.must_freeze,
-        max_age_seconds: rules.max_age_s,
+        // The default follows the interval, also when a client writes the policy back.
+        max_age_seconds: match Rules::default_max_age_s(rules.every_s, rules.hours) {
+            default if default == rules.max_age_s => 0,
+            _ => rules.max_age_s,
+        },
+        effective_max_age_seconds: rules.max_age_s,
         test_every_seconds: rules.test_every_s,
         test_console_text: rules.test.console_text.clone(),
         test_timeout_seconds: rules.test.timeout_s,

@@ -50,6 +50,8 @@ pub fn network(state: &State, row: &Network) -> v1::Network {
         vms: Some(vms),
         mtu: if row.vlan.is_some() { 0 } else { state.guest_mtu().into() },
         etag: row.revision.as_u64(),
+        private: row.private,
+        prefix: text_or_empty(row.prefixes.first()),
     }
 }
 

@@ -38,6 +38,7 @@ pub fn location(location: &Location) -> v1::Location {
         at: at.unwrap_or_default(),
         address: location.address.clone().unwrap_or_default(),
         round_trips: Vec::new(),
+        ms: BTreeMap::new(),
         etag: location.revision.as_u64(),
     }
 }

@@ -1,11 +1,12 @@
 //! Providers, and what they offer.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use domain::{
     Feature, State,
     cost::{Extra, Payer, StoppedBilling},
     host::{Capability, Host},
+    id::ProviderId,
     provider::{Currency, Provider},
     region::{self, Region},
     rejected::Rejected,
@@ -44,7 +45,15 @@ pub fn provider(state: &State, provider: &Provider) -> v1::Provider {
         budget: cost::budget(state, &Payer::Provider(provider.name.clone())),
         tariffs: tariffs(state, provider),
         options: provider.options.clone().into_iter().collect(),
+        regions: regions(state, provider.id).into_iter().collect(),
     }
+}
+
+/// The regions in which a provider has zones.
+#[must_use]
+pub fn regions(state: &State, provider: ProviderId) -> BTreeSet<String> {
+    let zones = state.zones_of(provider).filter_map(|host| host.zone());
+    zones.map(|zone| zone.region.clone()).collect()
 }
 
 /// The tariffs of a provider's regions. None are read before protocol 6.
@@ -154,7 +163,9 @@ fn zone(state: &State, provider: &Provider, host: &Host) -> Option<v1::Zone> {
     })
 }
 
-fn images(state: &State, provider: &Provider) -> Vec<v1::MappedImage> {
+/// The images that a provider has names for.
+#[must_use]
+pub fn images(state: &State, provider: &Provider) -> Vec<v1::MappedImage> {
     let all = provider.images.iter();
     let all = all.flat_map(|(region, images)| images.iter().map(move |image| (region, image)));
     let known = all.filter_map(|(region, (image, remote_name))| {
@@ -162,6 +173,7 @@ fn images(state: &State, provider: &Provider) -> Vec<v1::MappedImage> {
             image: state.images.get(image)?.name.to_string(),
             region: region.clone(),
             called: remote_name.clone(),
+            provider: provider.name.to_string(),
         })
     });
     known.collect()

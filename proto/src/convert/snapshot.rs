@@ -29,6 +29,7 @@ pub fn snapshot(state: &State, snapshot: &Snapshot) -> v1::Snapshot {
         Some(Purpose::Backup(_) | Purpose::Checkpoint | Purpose::Diverged) | None => None,
     };
     v1::Snapshot {
+        hidden: Vec::new(),
         taken_for_backup: text_or_empty(snapshot.backup()),
         taken_for_policy: text_or_empty(policy),
         volumes,

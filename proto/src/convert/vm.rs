@@ -9,16 +9,20 @@ pub use read::{read_network, read_rebuild, read_spec};
 pub use remote::read_destination;
 pub(super) use remote::read_remote_options;
 
+use std::mem::take;
+
 use domain::{
     State,
+    disk::CloneSource,
+    id::Digest,
     limit::{DOWNTIME_MS_MAX, PRIORITY_MAX},
     operation::{CopyOverrides, Status},
     rejected::Rejected,
     rental::{Rental, RentalPolicy},
     restore::Mode,
     vm::{
-        FIELDS, Network, Nic, PlacementRules, RunPolicy, TakesEffect, Vm, VmDefaults, VmSpec,
-        is_down_with_host, why_unknown,
+        Desired, FIELDS, Network, Nic, PlacementRules, RunPolicy, TakesEffect, Vm, VmDefaults,
+        VmSpec, is_down_with_host, why_unknown,
     },
 };
 
@@ -80,7 +84,50 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
             times: it.schedule.to_string(),
             time_zone: it.schedule.time_zone.clone(),
         }),
+        power: power(vm.desired).to_owned(),
+        cloned_from: vm.origin.map(|origin| cloned_from(state, origin)),
+        hidden: Vec::new(),
+        user_data_sha256: match vm.spec.user_data.as_bytes() {
+            [] => String::new(),
+            data => Digest::sha256(data).to_string(),
+        },
     }
+}
+
+const fn power(desired: Desired) -> &'static str {
+    match desired {
+        Desired::Running => "running",
+        Desired::Paused => "paused",
+        Desired::Stopped | Desired::Killed => "stopped",
+    }
+}
+
+fn cloned_from(state: &State, origin: CloneSource) -> v1::SnapshotOfVm {
+    let snapshot = state.snapshots_of(origin.vm).find(|it| it.layer == origin.to);
+    v1::SnapshotOfVm {
+        vm: text_or_empty(state.vms.get(&origin.vm).map(|it| &it.name)),
+        snapshot: text_or_empty(snapshot.map(|it| &it.name)),
+    }
+}
+
+/// The fields of a spec that may hold secrets.
+pub const SECRET_FIELDS: [&str; 4] = ["cmdline", "network_config", "user_data", "user_data_bytes"];
+
+/// Clears the fields that may hold secrets. Returns the paths of those that had a value, below `path`.
+pub fn hide_secrets(spec: &mut v1::VmSpec, path: &str) -> Vec<String> {
+    let were_empty = [
+        take(&mut spec.cmdline).is_empty(),
+        take(&mut spec.network_config).is_empty(),
+        take(&mut spec.user_data).is_empty(),
+        take(&mut spec.user_data_bytes).is_empty(),
+    ];
+    let hidden = SECRET_FIELDS.iter().zip(were_empty).filter(|(_, was_empty)| !was_empty);
+    hidden.map(|(field, _)| format!("{path}.{field}")).collect()
+}
+
+/// Clears the secrets of a VM, and lists them in `hidden`.
+pub fn omit_secrets(vm: &mut v1::Vm) {
+    vm.hidden.extend(vm.spec.iter_mut().flat_map(|spec| hide_secrets(spec, "spec")));
 }
 
 /// Explains that a restore keeps the guest from running.

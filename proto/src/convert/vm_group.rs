@@ -67,6 +67,8 @@ pub fn vm_group(state: &State, group: &VmGroup) -> v1::VmGroup {
         created_at: format_time(group.created_wall_ms),
         etag: group.etag.as_u64(),
         activities: Vec::new(),
+        failover: group.template.spec.failover.as_str().to_owned(),
+        hidden: Vec::new(),
     }
 }
 
@@ -120,9 +122,15 @@ fn summarize(group: &VmGroup, status: &GroupStatus, has_problem: bool) -> (&'sta
     }
 }
 
-/// The API has the group's published ports in the template, where a single VM has them.
+/// The API has the group's published ports in the template, where a single VM has them. It leaves out the default
+/// failover, so that a spec which is written back with a pool gets the default for that.
 fn template(spec: &VmSpec, rules: &Rules) -> v1::VmSpec {
-    v1::VmSpec { publish: texts(&rules.publish), ..vm::spec(spec) }
+    let failover = (spec.failover != default_failover(spec)).then(|| spec.failover.as_str());
+    v1::VmSpec {
+        publish: texts(&rules.publish),
+        failover: text_or_empty(failover),
+        ..vm::spec(spec)
+    }
 }
 
 /// A group's template and rules as the API shows them.

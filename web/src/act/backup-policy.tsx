@@ -27,12 +27,6 @@ const toSeconds = (typed = "") => toMs(typed) / 1000 || 0;
 /** An interval needs its unit, because a plain number would be read as milliseconds. */
 const intervalField = (name: string, label: string, seconds?: number, hint?: string): FieldSpec => ({ name, label, hint, value: interval(seconds), format: [/^\d+[smhd]$/, t.noInterval] });
 
-/** The API returns the default as a number. The form leaves it empty, so that it follows a new interval. */
-function ownMaxAge({ maxAgeSeconds, everySeconds = 0, hours }: BackupPolicy): number | undefined {
-  const [from = 0, until = 0] = (hours?.split("-") ?? []).map((time) => Date.parse(`1970-01-01T${time}Z`) / 1000);
-  return maxAgeSeconds === 2 * everySeconds + ((from - until + DAY_S) % DAY_S) ? undefined : maxAgeSeconds;
-}
-
 type Options = [value: string, label: string][];
 
 const fields = (policy: BackupPolicy, stores: Options): FieldSpec[] => [
@@ -47,7 +41,7 @@ const bandwidthField = (policy: BackupPolicy): FieldSpec => ({ name: "bandwidthM
 
 const replicaFields = (policy: BackupPolicy): FieldSpec[] => [
   ...fields(policy, []).filter(({ name }) => name !== "store"),
-  intervalField("maxAgeSeconds", text.replicas.maxAge, ownMaxAge(policy), text.replicas.maxAgeHint),
+  intervalField("maxAgeSeconds", text.replicas.maxAge, policy.maxAgeSeconds, text.replicas.maxAgeHint),
   bandwidthField(policy),
 ];
 
@@ -65,7 +59,7 @@ const groups = (policy: BackupPolicy, stores: Options): Group[] => [
       { name: "timeZone", label: t.timeZone, value: policy.timeZone },
       intervalField("testEverySeconds", t.testEvery, policy.testEverySeconds, t.testEveryHint),
       { name: "testConsoleText", label: text.backupActions.consoleText, value: policy.testConsoleText, placeholder: "login:" },
-      intervalField("maxAgeSeconds", t.maxAge, ownMaxAge(policy), t.maxAgeHint),
+      intervalField("maxAgeSeconds", t.maxAge, policy.maxAgeSeconds, t.maxAgeHint),
     ],
   },
   {

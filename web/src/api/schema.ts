@@ -99,7 +99,7 @@ export interface components {
              * Format: uint64
              * @description Changes with the address. An update that carries it is refused if the address has changed since.
              */
-            etag: string;
+            readonly etag: string;
             /** @description The IPv4 address. */
             ip: string;
             /** @description Unique in the project. */
@@ -110,7 +110,7 @@ export interface components {
             /** @description The name of the VM that it leads to, and that sends from it; empty for none. */
             vm?: string;
             /** @description The id of the VM that it leads to. */
-            vmId?: string;
+            readonly vmId?: string;
         };
         /** @description A range of the existing network from which projects get external addresses. */
         AddressPool: {
@@ -127,7 +127,7 @@ export interface components {
              * Format: uint32
              * @description How many of its addresses are taken. For members of a project, by that project.
              */
-            used?: number;
+            readonly used?: number;
         };
         AdjustPricesRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -180,7 +180,10 @@ export interface components {
             before?: components["schemas"]["AdviceSize"];
             /** @description The change in a few words: `m5.xlarge → r6a.large`. */
             change: string;
-            /** @description When it got its status, RFC 3339. */
+            /**
+             * Format: date-time
+             * @description When it got its status, RFC 3339.
+             */
             changedAt: string;
             /** @description For the kind migrate: the command that begins it. `ApplyAdvice` refuses that kind. */
             command?: string;
@@ -285,11 +288,17 @@ export interface components {
         Alert: {
             /** @description The name of the credential that acknowledged it; empty if it is not acknowledged. */
             acknowledgedBy?: string;
-            /** @description RFC 3339: when the condition began. */
+            /**
+             * Format: date-time
+             * @description RFC 3339: when the condition began.
+             */
             beganAt?: string;
             /** Format: uint64 */
             etag?: string;
-            /** @description RFC 3339: when the alert fired; empty if it has not. */
+            /**
+             * Format: date-time
+             * @description RFC 3339: when the alert fired; empty if it has not.
+             */
             firedAt?: string;
             /** @description Its id, as in events. It distinguishes alerts about two objects with the same name. */
             id?: string;
@@ -304,7 +313,10 @@ export interface components {
             of: "cluster" | "node" | "host" | "vm" | "queue" | "provider" | "pool" | "project" | "store" | "credential" | "vm-group";
             /** @description The project, if it is about a VM. */
             project?: string;
-            /** @description RFC 3339: when the condition ended; empty if it has not. */
+            /**
+             * Format: date-time
+             * @description RFC 3339: when the condition ended; empty if it has not.
+             */
             resolvedAt?: string;
             rule: string;
             /**
@@ -335,7 +347,7 @@ export interface components {
         /** @description A condition that raises an alert. */
         AlertRule: {
             /** Format: uint64 */
-            etag?: string;
+            readonly etag?: string;
             /**
              * Format: uint64
              * @description How long the condition must hold before the alert fires, in milliseconds.
@@ -420,6 +432,8 @@ export interface components {
             foreign?: boolean;
             /** @description Whether the file systems were frozen by the guest's agent. If not, the disks are as after a power failure. */
             frozen?: boolean;
+            /** @description The fields with secrets that have a value and were left out, such as `spec.user_data`. */
+            hidden?: string[];
             id?: string;
             /** @description The error of the last attempt, while its upload is retried. */
             message?: string;
@@ -447,7 +461,10 @@ export interface components {
              * @enum {string}
              */
             state?: "uploading" | "complete" | "failed" | "damaged" | "missing" | "deleting";
-            /** @description The moment that it preserves, RFC 3339. */
+            /**
+             * Format: date-time
+             * @description The moment that it preserves, RFC 3339.
+             */
             takenAt?: string;
             /** @description Its latest boot test. */
             test?: components["schemas"]["BootTest"];
@@ -485,8 +502,13 @@ export interface components {
             bandwidthMibPerSecond?: number;
             /** @description A second store that gets a copy of each backup. */
             copyTo?: string;
+            /**
+             * Format: uint32
+             * @description The age at which an alert fires, also if `max_age_seconds` is 0. Ignored in requests.
+             */
+            readonly effectiveMaxAgeSeconds?: number;
             /** Format: uint64 */
-            etag?: string;
+            readonly etag?: string;
             /**
              * Format: uint32
              * @description The interval; 0 for a day, or for a minute with `replica`.
@@ -541,7 +563,7 @@ export interface components {
              * Format: uint64
              * @description The number of VMs to which it applies. Ignored in requests.
              */
-            vms?: string;
+            readonly vms?: string;
         };
         /** @description How well a VM is backed up. */
         BackupStatus: {
@@ -551,7 +573,10 @@ export interface components {
             frozen?: boolean;
             /** @description The reason for any state but `recent`, with the remedy if there is one. */
             message?: string;
-            /** @description The time of that backup, RFC 3339. */
+            /**
+             * Format: date-time
+             * @description The time of that backup, RFC 3339.
+             */
             newestAt?: string;
             /** @description The id of its newest complete backup. */
             newestBackup?: string;
@@ -563,7 +588,10 @@ export interface components {
              * @enum {string}
              */
             state?: "missing" | "failed_test" | "pending" | "recent" | "exempt";
-            /** @description When one of its backups last passed a boot test, RFC 3339. */
+            /**
+             * Format: date-time
+             * @description When one of its backups last passed a boot test, RFC 3339.
+             */
             testedAt?: string;
             /** @description The VM's name. */
             vm?: string;
@@ -614,7 +642,10 @@ export interface components {
         };
         /** @description A test of a backup: a temporary VM without a network is restored from it, and must respond. */
         BootTest: {
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             begunAt?: string;
             /** @description Why it did not pass. */
             message?: string;
@@ -635,7 +666,10 @@ export interface components {
             budgetMicros?: string;
             /** @description The cluster's currency, such as EUR. */
             currency?: string;
-            /** @description The end of this month, RFC 3339. */
+            /**
+             * Format: date-time
+             * @description The end of this month, RFC 3339.
+             */
             endsAt?: string;
             /** @description The current month: `2026-12`. */
             month?: string;
@@ -760,7 +794,10 @@ export interface components {
         };
         /** @description The options of a migration to or from a cloud. */
         CloudOptions: {
-            /** @description The earliest time for the cut-over, RFC 3339, within 7 days; empty for as soon as the disk is copied. */
+            /**
+             * Format: date-time
+             * @description The earliest time for the cut-over, RFC 3339, within 7 days; empty for as soon as the disk is copied.
+             */
             at?: string;
             /** @description The check that the guest must pass at the target, or the VM returns: `tcp:PORT` or `http:PORT/PATH`. Empty for none. */
             check?: string;
@@ -847,7 +884,10 @@ export interface components {
             id?: string;
             /** @description complete, damaged, deleting or missing. */
             state?: string;
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             takenAt?: string;
         };
         /** @description CPUs of a machine family that are paid for whether or not they are used, such as reserved instances. */
@@ -855,17 +895,20 @@ export interface components {
             /** @description Such as m7i. */
             family: string;
             /** @description `PROVIDER/REGION/FAMILY`. */
-            name: string;
+            readonly name: string;
             /** @description The provider's name. */
             provider: string;
             region: string;
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             until: string;
             /**
              * Format: uint32
              * @description The virtual CPUs of the family's machines that are rented in the region. It can exceed vcpus.
              */
-            usedVcpus?: number;
+            readonly usedVcpus?: number;
             /**
              * Format: uint32
              * @description The virtual CPUs that are paid for.
@@ -1050,7 +1093,7 @@ export interface components {
             /** @description An address of the pool; empty for the lowest free one. */
             ip?: string;
             mutation?: components["schemas"]["Mutation"];
-            name?: string;
+            name: string;
             /** @description The address pool's name. */
             pool?: string;
             /** @description Empty for `default` or, with the credential of a project, for that one. */
@@ -1070,7 +1113,7 @@ export interface components {
         };
         CreateCredentialRequest: {
             mutation?: components["schemas"]["Mutation"];
-            name?: string;
+            name: string;
             /** @description `load:GROUP` for a credential that may only post the load of that VM group of the project. Leave `role` empty then, so that a node of an older release refuses the request. */
             only?: string;
             /** @description The only project in which it holds the role: it is then a service account of the project, and sees nothing else. Empty for the scope of the caller's own credential. */
@@ -1112,7 +1155,7 @@ export interface components {
         };
         CreateFirewallRequest: {
             mutation?: components["schemas"]["Mutation"];
-            name?: string;
+            name: string;
             /** @description Empty for `default` or, with the credential of a project, for that one. */
             project?: string;
             spec?: components["schemas"]["FirewallSpec"];
@@ -1123,7 +1166,7 @@ export interface components {
             /** @description The node that has the files: the response of UploadImageFile names it. */
             holder?: string;
             mutation?: components["schemas"]["Mutation"];
-            name?: string;
+            name: string;
             /** @description Where it came from, as a note for users. */
             origin?: string;
             /** @description The only project that may use it. Empty for all projects or, with the credential of a project, for that one. */
@@ -1136,7 +1179,7 @@ export interface components {
             /** @description Empty for `groups`. */
             groupsClaim?: string;
             mutation?: components["schemas"]["Mutation"];
-            name?: string;
+            name: string;
             /** @description Absent for `profile`. */
             scopes?: string;
             /** @description Its issuer identifier: where `/.well-known/openid-configuration` is found. */
@@ -1146,7 +1189,7 @@ export interface components {
             /** @description The /64 of a private network; empty for one that the cluster chooses. */
             ipv6?: string;
             mutation?: components["schemas"]["Mutation"];
-            name?: string;
+            name: string;
             /** @description Its first IPv4 prefix, /16 to /29, such as 10.1.0.0/24; empty for one that the cluster chooses. */
             prefix?: string;
             /** @description Give it no way in or out. Its prefixes may then equal those of other networks. */
@@ -1160,7 +1203,7 @@ export interface components {
         };
         CreateProjectRequest: {
             mutation?: components["schemas"]["Mutation"];
-            name?: string;
+            name: string;
         };
         CreateProviderRequest: {
             /**
@@ -1173,7 +1216,7 @@ export interface components {
             /** @description aws, azure, google, hetzner, openstack, proxmox, novacron or simulator. */
             kind?: string;
             mutation?: components["schemas"]["Mutation"];
-            name?: string;
+            name: string;
             /** @description Whether nodes log in with the role of the machine that they run on, instead of `credentials`. */
             nodeRole?: boolean;
             /** @description Options by `NAME`, or by `REGION/NAME` for one region: `network`, `subnet`, `security-groups`, `public-address`, `floating-network`, `routed`, `vlan`, `proxy`, `metadata-address` and `endpoint.SERVICE`. One that the kind lacks is refused. */
@@ -1210,7 +1253,7 @@ export interface components {
             mustFreeze?: boolean;
             mutation?: components["schemas"]["Mutation"];
             /** @description The new snapshot's name. */
-            name?: string;
+            name: string;
             project?: string;
             /** @description Name or id of the VM. */
             vm?: string;
@@ -1231,9 +1274,10 @@ export interface components {
             maxUploads?: number;
             mutation?: components["schemas"]["Mutation"];
             /** @description The new store's name. */
-            name?: string;
+            name: string;
             /** @description Do not back up the cluster to it every day. */
             noClusterBackups?: boolean;
+            /** @description The password of the repository, and the credentials for its server. */
             secret?: components["schemas"]["StoreSecret"];
             /** @description See Store.url. */
             url?: string;
@@ -1263,7 +1307,7 @@ export interface components {
         CreateVmGroupRequest: {
             mutation?: components["schemas"]["Mutation"];
             /** @description The new group's name. Its VMs are named `NAME-SUFFIX`. */
-            name?: string;
+            name: string;
             /** @description Empty for `default` or, with the credential of a project, for that one. */
             project?: string;
             spec?: components["schemas"]["VmGroupSpec"];
@@ -1273,7 +1317,7 @@ export interface components {
             from?: components["schemas"]["SnapshotOfVm"];
             mutation?: components["schemas"]["Mutation"];
             /** @description The new VM's name. */
-            name?: string;
+            name: string;
             /** @description Empty for `default` or, with the credential of a project, for that one. */
             project?: string;
             /** @description The new VM's configuration. */
@@ -1285,7 +1329,7 @@ export interface components {
             /** @description Delete it with the VM that has it. */
             deleteWithVm?: boolean;
             mutation?: components["schemas"]["Mutation"];
-            name?: string;
+            name: string;
             /** @description A storage pool, so that VMs on any host with that pool can have it. Empty for a volume on the host of the first VM that has it. */
             pool?: string;
             /** @description Empty for `default` or, with the credential of a project, for that one. */
@@ -1299,25 +1343,28 @@ export interface components {
         /** @description A bearer credential. */
         Credential: {
             /** @description For emergency access: the reason that was given. */
-            emergency?: string;
-            /** @description RFC 3339; empty for never. */
-            expiresAt?: string;
-            id: string;
+            readonly emergency?: string;
+            /**
+             * Format: date-time
+             * @description RFC 3339; empty for never.
+             */
+            readonly expiresAt?: string;
+            readonly id: string;
             /** @description The issuer, if the credential was created by a sign-in. */
-            issuer?: string;
+            readonly issuer?: string;
             name: string;
             /** @description `load:GROUP` if it may only post the load of that VM group; empty if it may do all that its role allows. */
             only?: string;
             /** @description The only project in which it holds the role; empty for the whole cluster. */
             project?: string;
-            revoked?: boolean;
+            readonly revoked?: boolean;
             /**
              * @description viewer, operator or admin.
              * @enum {string}
              */
             role: "viewer" | "operator" | "admin";
             /** @description The user's subject (`sub`) at that issuer. */
-            subject?: string;
+            readonly subject?: string;
         };
         /** @description The currency of all prices and limits in the cluster. */
         Currency: {
@@ -1328,12 +1375,18 @@ export interface components {
              * @description The price of one US dollar, millionths of the currency. Providers' list prices are in US dollars.
              */
             dollarMicros?: string;
-            /** @description When that was set, RFC 3339; empty if it never was. */
+            /**
+             * Format: date-time
+             * @description When that was set, RFC 3339; empty if it never was.
+             */
             ratedAt?: string;
         };
         /** @description The key with which the cluster encrypts secrets, such as the credentials of providers. */
         DataKey: {
-            /** @description When it was created, RFC 3339. */
+            /**
+             * Format: date-time
+             * @description When it was created, RFC 3339.
+             */
             createdAt?: string;
             /** @description The owners of secrets that were discarded and must be entered again, such as `store nas`. */
             discarded?: string[];
@@ -1354,7 +1407,10 @@ export interface components {
         DeleteSessionResponse: Record<string, never>;
         /** @description A VM that was deleted, and can be brought back. It counts in no quota, and its name is free. */
         DeletedVm: {
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             deletedAt?: string;
             /**
              * Format: uint64
@@ -1423,7 +1479,10 @@ export interface components {
         };
         /** @description The changes that one log entry made. */
         Event: {
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             at: string;
             /** @description The principal that caused it: `node:3`, `credential:ID`. */
             author?: string;
@@ -1484,17 +1543,17 @@ export interface components {
              * Format: uint64
              * @description Changes with the spec. An update that carries it is refused if the firewall has changed since.
              */
-            etag: string;
+            readonly etag: string;
             /** @description Unique in the project. */
             name: string;
             project: string;
             /** @description The VMs that `to` selects and that have a NIC on a network that spans hosts. */
-            protectedVms?: components["schemas"]["VmSelection"];
+            readonly protectedVms?: components["schemas"]["VmSelection"];
             /** @description The VMs that `from` selects, likewise; absent without `from`. */
-            sourceVms?: components["schemas"]["VmSelection"];
+            readonly sourceVms?: components["schemas"]["VmSelection"];
             spec: components["schemas"]["FirewallSpec"];
             /** @description The VMs that `to` selects, and that have a NIC which firewalls do not protect: on a bridge, a VLAN or a host's NAT. */
-            unprotectedVms?: components["schemas"]["VmSelection"];
+            readonly unprotectedVms?: components["schemas"]["VmSelection"];
         };
         /** @description The connections that a firewall accepts. Without `from` and `from_prefixes`, it accepts every source. */
         FirewallSpec: {
@@ -1642,114 +1701,114 @@ export interface components {
              * Format: uint64
              * @description Its node was stopped cleanly, and for this many milliseconds the host does not count as lost; 0 if it is not away.
              */
-            awayMs?: string;
+            readonly awayMs?: string;
             /** @description Names of its network bridges, if bridges_known. */
-            bridges?: string[];
+            readonly bridges?: string[];
             /** @description Whether its driver reports its bridges. If not, placement assumes that it has every bridge. */
-            bridgesKnown?: boolean;
+            readonly bridgesKnown?: boolean;
             /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas or replica_volumes. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes. */
-            capabilities?: string[];
+            readonly capabilities?: string[];
             /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
-            cpu?: string;
+            readonly cpu?: string;
             /**
              * Format: uint64
              * @description CPU that VMs can use, in thousandths of a core: with overcommit, without what is reserved for the machine. This and the next two are 0 for a zone of a provider, which has no size: the provider's limits apply there.
              */
-            cpuMillicores?: string;
+            readonly cpuMillicores?: string;
             /** @description CPU levels and models that its guests can use. */
-            cpuModels?: string[];
+            readonly cpuModels?: string[];
             /** @description Notes for people. */
-            description?: string;
+            readonly description?: string;
             /**
              * Format: uint64
              * @description Disk space that VMs can use, MiB.
              */
-            diskMib?: string;
+            readonly diskMib?: string;
             /** @description libvirt or simulator. */
-            driver?: string;
+            readonly driver?: string;
             /**
              * @description guard, agent or person: how it is known that the guests of a lost host have ended; empty if it is not known.
              * @enum {string}
              */
-            ended?: "guard" | "agent" | "person";
+            readonly ended?: "guard" | "agent" | "person";
             /** Format: uint64 */
-            etag: string;
+            readonly etag: string;
             /**
              * @description none, guard or watchdog: what ends its guests when it cannot renew its lease.
              * @enum {string}
              */
-            fencing?: "none" | "guard" | "watchdog";
+            readonly fencing?: "none" | "guard" | "watchdog";
             /**
              * Format: uint32
              * @description VMs on it that do not belong to the cluster. They are never touched.
              */
-            foreign?: number;
+            readonly foreign?: number;
             /**
              * Format: uint64
              * @description Free space on the disk that it keeps VMs on, MiB; absent until it has reported it. Disks take only what was written to them, so this differs from what is not allocated.
              */
-            freeDiskMib?: string;
+            readonly freeDiskMib?: string;
             /** @description Whether its node has a program that powers it off. */
-            hasOffProgram?: boolean;
-            id: string;
+            readonly hasOffProgram?: boolean;
+            readonly id: string;
             /** @description Labels, for the placement rules of VMs. */
-            labels?: {
+            readonly labels?: {
                 [key: string]: string;
             };
             /** @description Absent until its `novacron-net` has reported. VMs on networks that span hosts need it, and the capability networks. */
-            link?: components["schemas"]["HostLink"];
+            readonly link?: components["schemas"]["HostLink"];
             /**
              * Format: uint64
              * @description Memory that VMs can use, MiB.
              */
-            memoryMib?: string;
-            name: string;
+            readonly memoryMib?: string;
+            readonly name: string;
             /** @description Why its part of the networks that span hosts is not in effect; empty if it is. */
-            networkProblem?: string;
+            readonly networkProblem?: string;
             /** @description The node that drives it. */
-            node?: string;
+            readonly node?: string;
             /** @description Names of the storage pools that it can reach. */
-            pools?: string[];
+            readonly pools?: string[];
             /** @description awake, testing, emptying, asleep or waking. testing: the leader tests its wake program. emptying: it sleeps once its VMs have left. */
-            power?: string;
+            readonly power?: string;
             /** @description The last failure to power it off or on; empty if there is none. */
-            powerFailure?: string;
+            readonly powerFailure?: string;
             /** @description Why it was woken, or why it did not fall asleep or has not yet. */
-            powerReason?: string;
+            readonly powerReason?: string;
             /**
              * @description open, cordoned, draining or drained. cordoned: it gets no new VMs. draining: its VMs are migrated away as well. drained: no VM is left on it.
              * @enum {string}
              */
-            schedule: "open" | "cordoned" | "draining" | "drained";
+            readonly schedule: "open" | "cordoned" | "draining" | "drained";
             /** @description Why it could not sleep even if its VMs left; empty if it could. */
-            sleepRefusal?: string;
+            readonly sleepRefusal?: string;
             /**
              * @description ready, lost, unattended or asleep.
              * @enum {string}
              */
-            status: "ready" | "lost" | "unattended" | "asleep";
+            readonly status: "ready" | "lost" | "unattended" | "asleep";
             /** @description The other hosts that it has not heard for 30 seconds. */
-            unreachablePeers?: components["schemas"]["UnreachablePeer"][];
+            readonly unreachablePeers?: components["schemas"]["UnreachablePeer"][];
             /**
              * Format: uint64
              * @description CPU allocated to VMs.
              */
-            usedCpuMillicores?: string;
+            readonly usedCpuMillicores?: string;
             /**
              * Format: uint64
              * @description Disk space allocated to VMs, MiB.
              */
-            usedDiskMib?: string;
+            readonly usedDiskMib?: string;
             /**
              * Format: uint64
              * @description Memory allocated to VMs, MiB.
              */
-            usedMemoryMib?: string;
+            readonly usedMemoryMib?: string;
             /**
              * Format: uint32
              * @description Instances on it.
              */
-            vms?: number;
+            readonly vms?: number;
         };
         /** @description A host's end of the tunnels between hosts. */
         HostLink: {
@@ -1765,7 +1824,10 @@ export interface components {
         };
         /** @description The price of one of the cluster's own hosts. Amounts are millionths of the cluster's currency. */
         HostPrice: {
-            /** @description When these years began, RFC 3339. */
+            /**
+             * Format: date-time
+             * @description When these years began, RFC 3339.
+             */
             boughtAt?: string;
             /**
              * Format: uint64
@@ -1842,14 +1904,14 @@ export interface components {
              * Format: uint32
              * @description Size of its disk, MiB; 0 if it has none, or if it has not been measured yet. A VM's root disk is at least as large.
              */
-            diskMib?: number;
+            readonly diskMib?: number;
             /** Format: uint64 */
-            etag: string;
+            readonly etag: string;
             /** @description Its files; none for an image that only simulated hosts use. */
-            files?: components["schemas"]["ImageFile"][];
+            readonly files?: components["schemas"]["ImageFile"][];
             /** @description The nodes that have a copy. Others fetch one when their hosts need it. */
-            holders?: string[];
-            id: string;
+            readonly holders?: string[];
+            readonly id: string;
             name: string;
             /** @description Where it came from. */
             origin?: string;
@@ -1859,7 +1921,7 @@ export interface components {
              * Format: uint32
              * @description Number of VMs that use it.
              */
-            vms?: number;
+            readonly vms?: number;
         };
         ImageFile: {
             /**
@@ -1901,11 +1963,11 @@ export interface components {
         Issuer: {
             clientId: string;
             /** Format: uint64 */
-            etag: string;
+            readonly etag: string;
             /** @description The claim with the groups of a user. */
             groupsClaim?: string;
             /** @description Whether it has a client secret. The secret itself is never returned. */
-            hasClientSecret?: boolean;
+            readonly hasClientSecret?: boolean;
             name: string;
             /** @description The scopes that it is asked for besides `openid`, separated by spaces. */
             scopes?: string;
@@ -1998,7 +2060,10 @@ export interface components {
              * @description No plan could save more when this one was calculated. Absent before the first plan.
              */
             boundMicrosPerMonth?: string;
-            /** @description When a plan last differed from the previous one or was requested, RFC 3339; empty before the first plan. */
+            /**
+             * Format: date-time
+             * @description When a plan last differed from the previous one or was requested, RFC 3339; empty before the first plan.
+             */
             calculatedAt?: string;
             /**
              * Format: uint32
@@ -2061,7 +2126,10 @@ export interface components {
             revision?: string;
         };
         ListCostsResponse: {
-            /** @description The time up to which costs count as spent, RFC 3339. */
+            /**
+             * Format: date-time
+             * @description The time up to which costs count as spent, RFC 3339.
+             */
             asOf: string;
             /** @description The cluster's name. */
             cluster?: string;
@@ -2106,7 +2174,10 @@ export interface components {
         ListEventsResponse: {
             /** @description Oldest first. */
             events?: components["schemas"]["Event"][];
-            /** @description The time of the oldest event that is kept, RFC 3339; empty if none was dropped yet. */
+            /**
+             * Format: date-time
+             * @description The time of the oldest event that is kept, RFC 3339; empty if none was dropped yet.
+             */
             keptSince?: string;
             /** Format: uint64 */
             revision?: string;
@@ -2335,10 +2406,14 @@ export interface components {
             /** @description Latitude and longitude in degrees: `50.1,8.7`. Round trips from providers' regions are estimated from it. Empty if it has none. */
             at?: string;
             /** Format: uint64 */
-            etag: string;
+            readonly etag: string;
+            /** @description Round trips that override measurements and estimates, milliseconds, by a host's name or `PROVIDER/REGION`. Empty for the credential of a project. */
+            ms?: {
+                [key: string]: number;
+            };
             name: string;
             /** @description The known round trips. Empty for the credential of a project. */
-            roundTrips?: components["schemas"]["RoundTrip"][];
+            readonly roundTrips?: components["schemas"]["RoundTrip"][];
         };
         /** @description A named lock that an owner holds for a limited time. An owner can be paused for longer than that without noticing, so the lock alone does not protect anything: what it guards must remember the highest fence it has seen and refuse lower ones. */
         Lock: {
@@ -2396,6 +2471,8 @@ export interface components {
             called?: string;
             /** @description The image. */
             image?: string;
+            /** @description The provider's name. */
+            provider?: string;
             region?: string;
         };
         /** @description A measured average. */
@@ -2506,7 +2583,7 @@ export interface components {
              */
             downtimeMs?: number;
             /** Format: uint64 */
-            etag?: string;
+            readonly etag?: string;
             /** @description It applies to VMs that have all these labels. */
             labels?: {
                 [key: string]: string;
@@ -2584,7 +2661,7 @@ export interface components {
              * Format: uint64
              * @description Changes with the network. An update that carries it is refused if the network has changed since.
              */
-            etag: string;
+            readonly etag: string;
             /** @description Its IPv6 prefix, a /64. A NIC's IPv6 address ends with its IPv4 address. */
             ipv6?: string;
             /** @description The networks whose guests and its own reach each other. */
@@ -2593,23 +2670,27 @@ export interface components {
              * @description routed, private or vlan. routed: its guests reach the outside through their hosts. private: there is no way in or out, and other networks may have the same prefixes. vlan: a part of the existing network, where the cluster gives no addresses.
              * @enum {string}
              */
-            kind: "routed" | "private" | "vlan";
+            readonly kind: "routed" | "private" | "vlan";
             /**
              * Format: uint32
              * @description The MTU that its guests get when they start, bytes; 0 for a VLAN.
              */
-            mtu?: number;
+            readonly mtu?: number;
             /** @description Unique in the project. */
             name: string;
+            /** @description Its first IPv4 prefix, /16 to /29, such as 10.1.0.0/24. */
+            prefix?: string;
             /** @description The IPv4 prefixes from which NICs get addresses, oldest first. The cluster adds one when all are full. */
-            prefixes?: string[];
+            readonly prefixes?: string[];
+            /** @description Whether it has no way in or out. Its prefixes may then equal those of other networks. */
+            private?: boolean;
             project: string;
             /** @description Further prefixes, such as those of pods. Guests get them only as `allowed` of a NIC. */
             routed?: string[];
             /** @description Only for the kind vlan. */
             vlan?: components["schemas"]["Vlan"];
             /** @description The VMs that have a NIC on it. */
-            vms?: components["schemas"]["VmSelection"];
+            readonly vms?: components["schemas"]["VmSelection"];
         };
         /** @description Names a network. */
         NetworkName: {
@@ -2758,11 +2839,17 @@ export interface components {
              * @enum {string}
              */
             class: "vm-operations" | "migrations" | "monitoring-alerts" | "cost-analysis";
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             createdAt: string;
             /** @description Whether it has ended. */
             done?: boolean;
-            /** @description RFC 3339; empty until it has ended. */
+            /**
+             * Format: date-time
+             * @description RFC 3339; empty until it has ended.
+             */
             endedAt?: string;
             /** Format: uint64 */
             etag: string;
@@ -2814,7 +2901,10 @@ export interface components {
             volume?: string;
         };
         OperationStep: {
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             begunAt?: string;
             name?: string;
         };
@@ -2830,7 +2920,10 @@ export interface components {
             reason?: string;
             /** @description Whether their guest is still running. */
             running?: boolean;
-            /** @description When they were orphaned, RFC 3339; empty if they are still in place. */
+            /**
+             * Format: date-time
+             * @description When they were orphaned, RFC 3339; empty if they are still in place.
+             */
             since?: string;
             /**
              * Format: uint64
@@ -2855,13 +2948,15 @@ export interface components {
             moreLosses?: number;
             /** @description The object's id, or its name if it has no id. */
             object?: string;
-            /** @description The operation to wait for, if the change takes time. */
+            /** @description The operation to wait for, if the change takes time. A dry run has none. */
             operation?: string;
             /**
              * Format: uint64
              * @description The revision of the change: a read with it as min_revision sees the change.
              */
             revision: string;
+            /** @description Only in a dry run: whether every object would stay as it is. */
+            unchanged?: boolean;
         };
         PauseVmGroupRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -2925,6 +3020,8 @@ export interface components {
             freshness?: components["schemas"]["Freshness"];
             /** @description Networks that the VMs need, at most 1,000; `mutation` is ignored. The plan assumes that the missing ones are created first, and that the others get these routed prefixes. The call fails if one of them would be refused. */
             networks?: components["schemas"]["CreateNetworkRequest"][];
+            /** @description Leave out the values of user data, network configurations and kernel command lines. */
+            omitSecrets?: boolean;
             /** @description At most 1,000. Each is planned as if those before it had been applied. */
             vms?: components["schemas"]["WantedVm"][];
         };
@@ -2978,30 +3075,30 @@ export interface components {
              * Format: uint64
              * @description The most that can be allocated, MiB: its size, with the overcommit of the setting pool-overcommit-percent.
              */
-            bookableMib?: string;
+            readonly bookableMib?: string;
             /**
              * Format: uint64
              * @description Size of all disks in it, MiB. They take only what was written to them.
              */
-            bookedMib?: string;
+            readonly bookedMib?: string;
             /**
              * Format: uint64
              * @description Free space, MiB; absent until a host has reported it. It is reported in steps of 2 % of the size.
              */
-            freeMib?: string;
+            readonly freeMib?: string;
             /** @description The hosts that see it under this name. */
-            hosts?: string[];
+            readonly hosts?: string[];
             /** @description Its identity, from the marker file in the directory. */
-            id: string;
+            readonly id: string;
             /** @description The name that hosts have for it. */
-            name: string;
+            readonly name: string;
             /** @description The ids of other pools that hosts have under the same name. VMs and volumes in one of them are not in the others. */
-            namesakes?: string[];
+            readonly namesakes?: string[];
             /**
              * Format: uint64
              * @description Size, MiB; absent until a host has reported it.
              */
-            sizeMib?: string;
+            readonly sizeMib?: string;
         };
         PostVmGroupLoadRequest: {
             /**
@@ -3035,23 +3132,23 @@ export interface components {
             /** @description Notes for people. */
             description?: string;
             /** Format: uint64 */
-            etag: string;
+            readonly etag: string;
             /** @description Whether its VMs on `nat` are cut off from those of other projects on the same host. */
             isolated?: boolean;
             name: string;
             /** @description Whether its new VMs on `nat` get a network that spans hosts, where the hosts can do that. If not, they get their host's NAT until ConvertNat. */
-            natSpansHosts?: boolean;
+            readonly natSpansHosts?: boolean;
             /** @description The bridges, pools, host labels and providers that its own credentials may use. */
             offers?: components["schemas"]["Offers"];
             /** @description The most that it may use. */
             quota?: components["schemas"]["Quota"];
             /** @description The project's current usage. A VM counts until it is deleted, also while it is stopped. */
-            usage?: components["schemas"]["Usage"];
+            readonly usage?: components["schemas"]["Usage"];
             /**
              * Format: uint32
              * @description Number of VMs in it.
              */
-            vms?: number;
+            readonly vms?: number;
         };
         ProtectBackupRequest: {
             /** @description The backup's id, or at least its last 8 characters. */
@@ -3072,33 +3169,36 @@ export interface components {
         /** @description An account at a cloud. Each of its zones is a host on which VMs run in rented machines. */
         Provider: {
             /** @description The account, as the cloud names it. */
-            account?: string;
+            readonly account?: string;
             /** @description Its monthly budget for all projects, and what is taken. */
             budget?: components["schemas"]["Budget"];
-            /** @description When its credentials were entered, RFC 3339. */
-            credentialsAt?: string;
+            /**
+             * Format: date-time
+             * @description When its credentials were entered, RFC 3339.
+             */
+            readonly credentialsAt?: string;
             /** @description The cluster's currency, in which all its prices are; see Currency. */
-            currency?: string;
+            readonly currency?: string;
             /** @description The URL of its API; empty for the vendor's own. */
             endpoint?: string;
             /** Format: uint64 */
-            etag: string;
+            readonly etag: string;
             /**
              * Format: uint32
              * @description Machines in the account that do not belong to this cluster. They are never touched.
              */
-            foreign?: number;
-            id: string;
-            images?: components["schemas"]["MappedImage"][];
+            readonly foreign?: number;
+            readonly id: string;
+            readonly images?: components["schemas"]["MappedImage"][];
             /** @description aws, azure, google, hetzner, openstack, proxmox, novacron or simulator. */
             kind: string;
             /**
              * Format: uint32
              * @description Machines that are rented.
              */
-            machines?: number;
+            readonly machines?: number;
             /** @description Why it is not ready, and what to do. */
-            message?: string;
+            readonly message?: string;
             name: string;
             /** @description Its options, by `NAME` or `REGION/NAME`; see CreateProviderRequest. */
             options?: {
@@ -3113,29 +3213,31 @@ export interface components {
              * Format: uint64
              * @description The price of all rented machines, millionths of the cluster's currency per hour.
              */
-            priceMicrosPerHour?: string;
+            readonly priceMicrosPerHour?: string;
             /**
              * Format: int32
              * @description The adjustment of its list prices, percent; a discount is negative.
              */
             pricePercent?: number;
             /** @description Machine types whose price was set by SetPrice. */
-            prices?: components["schemas"]["CorrectedPrice"][];
+            readonly prices?: components["schemas"]["CorrectedPrice"][];
+            /** @description The regions that it uses. */
+            regions?: string[];
             /** @description ready, refused or on_hold. refused: the cloud refuses the credentials. on_hold: the cluster was recovered or restored, and changes nothing there until ConfirmProvider. */
-            status: string;
+            readonly status: string;
             /** @description The prices of disks, addresses and egress in each of its regions. */
-            tariffs?: components["schemas"]["Tariff"][];
+            readonly tariffs?: components["schemas"]["Tariff"][];
             /**
              * Format: uint32
              * @description Virtual CPUs that are rented.
              */
-            vcpus?: number;
+            readonly vcpus?: number;
             /**
              * Format: uint32
              * @description The most virtual CPUs that may be rented at one time.
              */
             vcpusMax?: number;
-            zones?: components["schemas"]["Zone"][];
+            readonly zones?: components["schemas"]["Zone"][];
         };
         /** @description A class of operations, with its queue and its workers. */
         Queue: {
@@ -3273,6 +3375,25 @@ export interface components {
             /** @description If it differs between two chunks, the file has changed in between. */
             version?: string;
         };
+        /** @description A range of a root disk. All that its extents leave out reads as zeros. */
+        ReadSnapshotResponse: {
+            /**
+             * Format: byte
+             * @description The content of the extents that are not zeros, one after the other.
+             */
+            data?: string;
+            extents?: components["schemas"]["BlockExtent"][];
+            /**
+             * Format: uint64
+             * @description 0 at the disk's end.
+             */
+            nextOffset?: string;
+            /**
+             * Format: uint32
+             * @description The disk's size, MiB.
+             */
+            sizeMib?: number;
+        };
         RebootVmRequest: {
             /** @description Reset the guest at once, without a shutdown. Data that it has not written to disk is lost. */
             force?: boolean;
@@ -3403,7 +3524,10 @@ export interface components {
              * @description The writes that a failover would lose at most, seconds. Absent without a complete replica.
              */
             ageSeconds?: string;
-            /** @description The VM's last failover from a replica, RFC 3339; empty if there was none. */
+            /**
+             * Format: date-time
+             * @description The VM's last failover from a replica, RFC 3339; empty if there was none.
+             */
             failedOverAt?: string;
             /** @description The host of the complete replica; empty if there is none. */
             host?: string;
@@ -3709,7 +3833,10 @@ export interface components {
             change?: string;
             /** @description Why it ended: undone, changed, deleted, woken or expired. */
             endReason?: string;
-            /** @description RFC 3339; empty while the saving grows. */
+            /**
+             * Format: date-time
+             * @description RFC 3339; empty while the saving grows.
+             */
             endedAt?: string;
             /** @description The host's name; empty for a VM. */
             host?: string;
@@ -3724,7 +3851,10 @@ export interface components {
              * @description The difference for the time since, less the cost of the change. It can be negative.
              */
             savedMicros?: string;
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             startedAt: string;
             /** @description The VM's name; empty for a host. */
             vm?: string;
@@ -3759,7 +3889,10 @@ export interface components {
             count?: number;
             mutation?: components["schemas"]["Mutation"];
             project?: string;
-            /** @description When the count ends, RFC 3339; empty for an hour from now. */
+            /**
+             * Format: date-time
+             * @description When the count ends, RFC 3339; empty for an hour from now.
+             */
             until?: string;
             /** @description Name or id. */
             vmGroup?: string;
@@ -3846,7 +3979,10 @@ export interface components {
             /** @description The name of the credential. */
             credential: string;
             credentialId: string;
-            /** @description When it ends, RFC 3339; empty for never. Each request extends a browser's session, up to the end of its credential. */
+            /**
+             * Format: date-time
+             * @description When it ends, RFC 3339; empty for never. Each request extends a browser's session, up to the end of its credential.
+             */
             expiresAt?: string;
             /** @description For a user who has signed in: the issuer. */
             issuer?: string;
@@ -3861,7 +3997,10 @@ export interface components {
         SessionCode: {
             /** @description For CreateSession. It works once. */
             code?: string;
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             expiresAt?: string;
         };
         SetAddressPoolRequest: {
@@ -3910,7 +4049,10 @@ export interface components {
             mutation?: components["schemas"]["Mutation"];
             provider?: string;
             region?: string;
-            /** @description RFC 3339, in the future. */
+            /**
+             * Format: date-time
+             * @description RFC 3339, in the future.
+             */
             until?: string;
             /** Format: uint32 */
             vcpus?: number;
@@ -3942,7 +4084,10 @@ export interface components {
         };
         /** @description Absent fields stay as they are. See HostPrice for their meaning. */
         SetHostPricesRequest: {
-            /** @description RFC 3339. For a host without a price, the default is the time of the call. */
+            /**
+             * Format: date-time
+             * @description RFC 3339. For a host without a price, the default is the time of the call.
+             */
             boughtAt?: string;
             /** @description Names or ids of own hosts, at most 1,024. */
             hosts?: string[];
@@ -4052,13 +4197,13 @@ export interface components {
         /** @description A setting that can change while the cluster runs. */
         Setting: {
             /** Format: uint64 */
-            defaultValue?: string;
+            readonly defaultValue?: string;
             /** Format: uint64 */
-            max?: string;
+            readonly max?: string;
             /** @description A description of the setting. */
-            meaning: string;
+            readonly meaning: string;
             /** Format: uint64 */
-            min?: string;
+            readonly min?: string;
             name: string;
             /** Format: uint64 */
             value?: string;
@@ -4066,9 +4211,9 @@ export interface components {
         /** @description Suppresses the notifications of certain alerts for a while. */
         Silence: {
             /** @description The name of the credential that created it. */
-            author?: string;
+            readonly author?: string;
             /** Format: uint64 */
-            etag?: string;
+            readonly etag?: string;
             name?: string;
             /** @description Only alerts about the object of this name; empty for all. */
             of?: string;
@@ -4078,7 +4223,10 @@ export interface components {
             reason?: string;
             /** @description Only alerts of this rule; empty for all. */
             rule?: string;
-            /** @description RFC 3339: when it ends. */
+            /**
+             * Format: date-time
+             * @description RFC 3339: when it ends.
+             */
             until?: string;
         };
         /** @description A volume that a rollback does not restore. */
@@ -4096,37 +4244,42 @@ export interface components {
         };
         /** @description All disks of a VM, its volumes too, as they were at one moment. */
         Snapshot: {
-            /** @description RFC 3339. */
-            createdAt?: string;
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
+            readonly createdAt?: string;
             /** Format: uint64 */
-            etag?: string;
+            readonly etag?: string;
             /**
              * Format: uint64
              * @description How long it is kept, seconds; 0 until it is deleted. A rollback keeps what it replaces for a day.
              */
-            expiresInSeconds?: string;
+            readonly expiresInSeconds?: string;
             /** @description Whether the file systems were frozen by the guest's agent at that moment. If not, the snapshot is as after a power failure. */
-            frozen?: boolean;
+            readonly frozen?: boolean;
+            /** @description The fields with secrets that have a value and were left out, such as `spec.user_data`. */
+            readonly hidden?: string[];
             /** @description Unique among the snapshots of the VM. */
             name?: string;
             project?: string;
             /** @description The volumes that a rollback leaves as they are: those that the VM had at that moment, or has now. */
-            skippedVolumes?: components["schemas"]["SkippedVolume"][];
+            readonly skippedVolumes?: components["schemas"]["SkippedVolume"][];
             /** @description The VM's configuration at that moment. */
             spec?: components["schemas"]["VmSpec"];
             /**
              * @description taking or ready.
              * @enum {string}
              */
-            state?: "taking" | "ready";
+            readonly state?: "taking" | "ready";
             /** @description The id of the backup for which the cluster took it. The next backup reads only what has changed since. */
-            takenForBackup?: string;
+            readonly takenForBackup?: string;
             /** @description The backup policy that took it, and deletes it in time. */
-            takenForPolicy?: string;
+            readonly takenForPolicy?: string;
             /** @description The name of its VM. */
             vm?: string;
             /** @description The names of the volumes that a rollback restores. */
-            volumes?: string[];
+            readonly volumes?: string[];
         };
         /** @description Names a snapshot in the project. */
         SnapshotOfVm: {
@@ -4146,21 +4299,21 @@ export interface components {
         /** @description A project's part in a standby: another cluster keeps passive copies of its VMs, and can start them. */
         Standby: {
             /** @description Absent unless another cluster sends copies here. */
-            inbound?: components["schemas"]["StandbySide"];
+            readonly inbound?: components["schemas"]["StandbySide"];
             /** @description The reason for the state. */
-            message?: string;
+            readonly message?: string;
             /** @description Absent unless this cluster sends copies. */
-            outbound?: components["schemas"]["StandbySide"];
+            readonly outbound?: components["schemas"]["StandbySide"];
             project?: string;
             /** @description The latest rehearsals and failovers in this cluster, newest first. */
-            runs?: components["schemas"]["StandbyRun"][];
+            readonly runs?: components["schemas"]["StandbyRun"][];
             /**
              * @description ok, overdue, degraded, failing, rehearsal, failover or switchover. overdue: a copy is missing or older than the RPO. degraded: it has a witness, but would not fail over by itself. failing: the last rehearsal had findings. The last three are under way.
              * @enum {string}
              */
-            state: "ok" | "overdue" | "degraded" | "failing" | "rehearsal" | "failover" | "switchover";
+            readonly state: "ok" | "overdue" | "degraded" | "failing" | "rehearsal" | "failover" | "switchover";
             /** @description Something that it uses, although it is not offered to the project, such as `muc/blue` or `bridge br0`; can be empty. */
-            unoffered?: string;
+            readonly unoffered?: string;
         };
         /** @description The copy of a VM at the standby site. */
         StandbyCopy: {
@@ -4182,7 +4335,10 @@ export interface components {
         };
         /** @description A start of all VMs at the standby site, and its report. */
         StandbyRun: {
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             begunAt?: string;
             /** @description All that has failed or missed an objective. */
             findings?: string[];
@@ -4256,7 +4412,10 @@ export interface components {
             cluster?: string;
             /** @description By the VM's name. */
             copies?: components["schemas"]["StandbyCopy"][];
-            /** @description Only for `inbound`: when the other cluster last sent its plan, RFC 3339. It does so every 10 seconds. */
+            /**
+             * Format: date-time
+             * @description Only for `inbound`: when the other cluster last sent its plan, RFC 3339. It does so every 10 seconds.
+             */
             heardAt?: string;
             /** @description Only for `outbound`: why the other cluster lacks the current plan. */
             problem?: string;
@@ -4325,31 +4484,34 @@ export interface components {
              * Format: uint64
              * @description Its complete backups of VMs.
              */
-            backups?: string;
+            readonly backups?: string;
             /** @description Its newest backups of clusters, oldest first. */
-            backupsOfClusters?: components["schemas"]["ClusterBackup"][];
+            readonly backupsOfClusters?: components["schemas"]["ClusterBackup"][];
             /** @description Whether it gets a backup of the cluster every day. */
             clusterBackups?: boolean;
-            /** @description RFC 3339. */
-            createdAt?: string;
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
+            readonly createdAt?: string;
             /**
              * Format: uint64
              * @description Those that a check has found damaged.
              */
-            damagedBackups?: string;
+            readonly damagedBackups?: string;
             /** Format: uint64 */
-            etag?: string;
+            readonly etag?: string;
             /** @description Its backups of VMs that another cluster or an earlier project has made, by the name of their project. */
-            foreignBackups?: {
+            readonly foreignBackups?: {
                 [key: string]: string;
             };
             /**
              * Format: uint64
              * @description The free space of its file system then; absent if unknown.
              */
-            freeBytes?: string;
+            readonly freeBytes?: string;
             /** @description The job that is running, or empty. */
-            job?: string;
+            readonly job?: string;
             /** @description Its country and agreements, as on hosts. A VM's backups go only to stores that meet its rules. */
             labels?: {
                 [key: string]: string;
@@ -4359,35 +4521,41 @@ export interface components {
              * @description The most uploads that run at once; 0 for no limit.
              */
             maxUploads?: number;
-            /** @description When its size was measured, RFC 3339. Every upload, copy and job measures it. */
-            measuredAt?: string;
+            /**
+             * Format: date-time
+             * @description When its size was measured, RFC 3339. Every upload, copy and job measures it.
+             */
+            readonly measuredAt?: string;
             /**
              * Format: uint64
              * @description The backups of VMs and of the cluster that it has lost. It is not pruned while there are any.
              */
-            missingBackups?: string;
+            readonly missingBackups?: string;
             name?: string;
             /** @description Whether nothing is deleted in it until an admin confirms that no other cluster uses it. */
-            onHold?: boolean;
+            readonly onHold?: boolean;
             /** @description The operation of that job. */
-            operation?: string;
+            readonly operation?: string;
             /** @description What is wrong with it; empty if nothing is. */
-            problem?: string;
+            readonly problem?: string;
             /** @description The repository's id, as `restic cat config` shows it. */
-            repository?: string;
+            readonly repository?: string;
             /** @description The last result of each job. */
-            results?: components["schemas"]["StoreJobResult"][];
+            readonly results?: components["schemas"]["StoreJobResult"][];
             /** @description As for restic: `/mnt/backups`, `s3:https://host/bucket/prefix` or `sftp:user@host:/path`. A directory must be mounted on every node. */
             url?: string;
             /**
              * Format: uint64
              * @description Its size when it was last measured.
              */
-            usedBytes?: string;
+            readonly usedBytes?: string;
         };
         /** @description The end of a job in a store. */
         StoreJobResult: {
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             endedAt?: string;
             /** @description Empty if it succeeded. */
             failure?: string;
@@ -4453,7 +4621,7 @@ export interface components {
             /** @description Codes by ISO 3166-1, such as DE. */
             countries?: string[];
             /** Format: uint64 */
-            etag: string;
+            readonly etag: string;
             name: string;
         };
         TestBackupRequest: {
@@ -4494,7 +4662,10 @@ export interface components {
         };
         /** @description A join token: it lets one node join the cluster. */
         Token: {
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             expiresAt: string;
             id: string;
             /** @description The name that the joining node must have; empty for any. */
@@ -4540,7 +4711,10 @@ export interface components {
         };
         /** @description A host from which no heartbeat arrives through the tunnel. */
         UnreachablePeer: {
-            /** @description When the last one arrived, RFC 3339; empty if none has. */
+            /**
+             * Format: date-time
+             * @description When the last one arrived, RFC 3339; empty if none has.
+             */
             heardAt?: string;
             /** @description That host's name. */
             host: string;
@@ -4891,65 +5065,77 @@ export interface components {
         /** @description A virtual machine: its spec, and its current state. */
         Vm: {
             /** @description Its IP addresses. First those on networks that span hosts, also while it is stopped, unless a restart is pending. Then others of the running guest, from its guest agent or else from its host's DHCP server. */
-            addresses?: string[];
+            readonly addresses?: string[];
             /** @description Whether it was adopted: it existed on its host before the cluster knew it. Its disks also keep their old file names, and DeleteVm removes both the old and the new ones. */
-            adopted?: boolean;
+            readonly adopted?: boolean;
+            /** @description The snapshot that it was cloned from. A name is empty if the snapshot or its VM was deleted. */
+            readonly clonedFrom?: components["schemas"]["SnapshotOfVm"];
             /**
              * Format: uint64
              * @description Its current price, millionths of the cluster's currency per hour: its rented machine with disks and address, or its share of an own host. Absent if it has no host, or its host has no price, and in ListEvents.
              */
-            costMicrosPerHour?: string;
-            /** @description RFC 3339. */
-            createdAt: string;
+            readonly costMicrosPerHour?: string;
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
+            readonly createdAt: string;
             /** @description The name by which guests on these networks find it, such as db.default.internal; empty without such a NIC. */
-            dnsName?: string;
+            readonly dnsName?: string;
             /**
              * Format: uint64
              * @description Changes with the VM. An update that carries it is refused if the VM has changed since.
              */
-            etag: string;
+            readonly etag: string;
             /** @description The IP address of its external address; empty if it has none, and in ListEvents. */
-            externalAddress?: string;
+            readonly externalAddress?: string;
             /** @description Names of the first 50 firewalls that protect these NICs. Without any, they accept everything that reaches them. Empty in ListEvents. */
-            firewalls?: string[];
+            readonly firewalls?: string[];
             /** @description The name of its VM group; empty for a single VM. */
-            group?: string;
+            readonly group?: string;
+            /** @description The fields with secrets that have a value and were left out, such as `spec.user_data`. */
+            readonly hidden?: string[];
             /** @description The host it is on; empty while it has none. */
-            host?: string;
+            readonly host?: string;
             /** @description Never changes and is never reused. */
-            id: string;
+            readonly id: string;
             /** @description The id of its instance on that host; the hypervisor knows it by this id. */
-            instance?: string;
+            readonly instance?: string;
             /** @description MAC addresses of its NICs, in order. */
-            macs?: string[];
+            readonly macs?: string[];
             /** @description Its state in that group. */
-            membership?: components["schemas"]["VmMembership"];
+            readonly membership?: components["schemas"]["VmMembership"];
             /** @description Why it is not in its desired state: why no host can take it, or the error from its host. */
-            message?: string;
+            readonly message?: string;
             /** @description Why its host, or a place with a copy of its disks, no longer meets its rules for countries, agreements or round trips; empty if they do. The VM stays where it is. */
-            misplacement?: string;
+            readonly misplacement?: string;
             /** @description Unique in the project. */
             name: string;
             /** @description Its NICs on networks that span hosts, in order. */
-            nicAddresses?: components["schemas"]["NicAddress"][];
+            readonly nicAddresses?: components["schemas"]["NicAddress"][];
             /** @description The operation in progress. */
-            operation?: string;
+            readonly operation?: string;
             /**
              * @description pending, creating, starting, running, pausing, paused, stopping, stopped, migrating, restarting, failed, unknown, deleting or passive. unknown: its host is unreachable, and the guest may or may not run. passive: it is a copy of a VM that is active in another cluster.
              * @enum {string}
              */
-            phase: "pending" | "creating" | "starting" | "running" | "pausing" | "paused" | "stopping" | "stopped" | "migrating" | "restarting" | "failed" | "unknown" | "deleting" | "passive";
+            readonly phase: "pending" | "creating" | "starting" | "running" | "pausing" | "paused" | "stopping" | "stopped" | "migrating" | "restarting" | "failed" | "unknown" | "deleting" | "passive";
+            /**
+             * @description running, paused or stopped: the desired power state.
+             * @enum {string}
+             */
+            power?: "running" | "paused" | "stopped";
             /** @description The project it belongs to. */
             project: string;
             /** @description The machine that is rented for it, if its host is a zone of a provider. */
-            rental?: components["schemas"]["Rental"];
+            readonly rental?: components["schemas"]["Rental"];
             /** @description Whether a change of the spec waits for the next start, or an adopted guest still has its old machine. */
-            restartNeeded?: boolean;
+            readonly restartNeeded?: boolean;
             /**
              * Format: uint32
              * @description Consecutive restarts after crashes.
              */
-            restarts?: number;
+            readonly restarts?: number;
             /** @description The times at which it runs; absent if it has no schedule. */
             schedule?: components["schemas"]["VmSchedule"];
             /** @description The desired configuration. */
@@ -4958,7 +5144,9 @@ export interface components {
              * Format: uint64
              * @description Changes only with the spec. Only GetVm returns it, to those who may read the whole spec.
              */
-            specEtag?: string;
+            readonly specEtag?: string;
+            /** @description SHA-256 of its user data, hexadecimal; empty if it has none. Viewers do not get it, since they could test guesses. */
+            readonly userDataSha256?: string;
         };
         VmActionRequest: {
             mutation?: components["schemas"]["Mutation"];
@@ -5006,67 +5194,83 @@ export interface components {
         /** @description VMs from one template, whose number follows a schedule, a load and its forecast. ListVms with the filter `group=NAME` lists them. */
         VmGroup: {
             /** @description Its latest changes, newest first. Only in GetVmGroup. */
-            activities?: components["schemas"]["VmGroupActivity"][];
+            readonly activities?: components["schemas"]["VmGroupActivity"][];
             /**
              * Format: uint64
              * @description The sum of its VMs' prices, as in Vm. Absent if none has a price.
              */
-            costMicrosPerHour?: string;
-            counts: components["schemas"]["VmGroupCounts"];
-            /** @description RFC 3339. */
-            createdAt: string;
+            readonly costMicrosPerHour?: string;
+            readonly counts: components["schemas"]["VmGroupCounts"];
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
+            readonly createdAt: string;
             /**
              * Format: uint32
              * @description The number of VMs that it should have.
              */
-            desired?: number;
+            readonly desired?: number;
             /** @description The name that leads guests to its healthy VMs, such as web.shop.internal; empty if they are on no network that spans hosts. */
-            dnsName?: string;
+            readonly dnsName?: string;
             /**
              * Format: uint64
              * @description Changes with the spec. An update that carries it is refused if the spec has changed since.
              */
-            etag: string;
+            readonly etag: string;
+            /**
+             * @description stay, rebuild or restart: the failover that its VMs get.
+             * @enum {string}
+             */
+            readonly failover?: "stay" | "rebuild" | "restart";
+            /** @description The fields with secrets that have a value and were left out, such as `spec.template.user_data`. */
+            readonly hidden?: string[];
             /** @description Never changes and is never reused. */
-            id: string;
+            readonly id: string;
             /**
              * Format: double
              * @description The current load: the average CPU use of its VMs in percent, or the posted number. Absent without a fresh one.
              */
-            load?: number;
+            readonly load?: number;
             /**
              * Format: uint32
              * @description The count that ScaleVmGroup set; absent if there is none.
              */
-            manualCount?: number;
-            /** @description When that count ends, RFC 3339. */
-            manualUntil?: string;
+            readonly manualCount?: number;
+            /**
+             * Format: date-time
+             * @description When that count ends, RFC 3339.
+             */
+            readonly manualUntil?: string;
             /** @description Why it is short, or why its rollout waits. */
-            message?: string;
+            readonly message?: string;
             /** @description Unique in the project. */
             name: string;
             /** @description Whether scaling and rollouts are suspended. */
-            paused?: boolean;
+            readonly paused?: boolean;
             project: string;
             /** @description Present if the newest template failed and the last healthy one is back. */
-            rollback?: components["schemas"]["VmGroupRollback"];
+            readonly rollback?: components["schemas"]["VmGroupRollback"];
             spec: components["schemas"]["VmGroupSpec"];
             /**
              * @description complete, growing, shrinking, replacing, short, rolled_back or paused. short: VMs have no host, cannot be created, keep failing, or are on unreachable hosts.
              * @enum {string}
              */
-            state: "complete" | "growing" | "shrinking" | "replacing" | "short" | "rolled_back" | "paused";
+            readonly state: "complete" | "growing" | "shrinking" | "replacing" | "short" | "rolled_back" | "paused";
             /** @description The state in a few words, such as `replacing 7 of 24`. */
-            summary: string;
+            readonly summary: string;
             /**
              * Format: uint32
              * @description The version of the template in `spec`.
              */
-            templateVersion?: number;
+            readonly templateVersion?: number;
         };
         /** @description A change of a group's VMs or template. */
         VmGroupActivity: {
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             at: string;
             /** @description Whether a failure caused it. */
             failure?: boolean;
@@ -5149,7 +5353,10 @@ export interface components {
         };
         /** @description A template that failed. */
         VmGroupRollback: {
-            /** @description RFC 3339. */
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
             at?: string;
             /** @description The health check that the template had. The rollback restored the earlier one, so send this one with the template. */
             healthCheck?: string;
@@ -5216,7 +5423,7 @@ export interface components {
             schedule?: string[];
             /** @description The load for each VM: `cpu=90` for percent of its CPUs, or `load=50` for its share of the number that PostVmGroupLoad gets. Empty to follow only `min` and the schedule. */
             target?: string;
-            /** @description The configuration of each VM. A change replaces the VMs, a fifth at a time. `publish` is the exception: these ports belong to the group, which spreads their connections over its healthy VMs. An empty `failover` means rebuild, or restart with a pool, or stay if the template allows neither. */
+            /** @description The configuration of each VM. A change replaces the VMs, a fifth at a time. `publish` is the exception: these ports belong to the group, which spreads their connections over its healthy VMs. An empty `failover` means rebuild, or restart with a pool, or stay if the template allows neither. Responses leave out that default. */
             template: components["schemas"]["VmSpec"];
             /** @description The time zone of the schedule, such as Europe/Berlin; empty for UTC. */
             timeZone?: string;
@@ -5225,7 +5432,10 @@ export interface components {
         VmMembership: {
             /** @description Why it is not healthy. */
             message?: string;
-            /** @description The end of the hour for which budgets cover its machine, RFC 3339; empty if they cover it without an end. */
+            /**
+             * Format: date-time
+             * @description The end of the hour for which budgets cover its machine, RFC 3339; empty if they cover it without an end.
+             */
             paidUntil?: string;
             /** @description Whether the group never deletes or replaces it. */
             protected?: boolean;
@@ -5322,7 +5532,10 @@ export interface components {
             runPolicy?: "always" | "on_failure" | "manual";
             /** @description Whether it has a TPM 2.0. Takes effect at the next start. */
             tpm?: boolean;
-            /** @description When the VM expires and is deleted, RFC 3339, at most 28 days ahead; empty for never. Volumes are kept. Budgets count a rented machine only until then. */
+            /**
+             * Format: date-time
+             * @description When the VM expires and is deleted, RFC 3339, at most 28 days ahead; empty for never. Volumes are kept. Budgets count a rented machine only until then.
+             */
             until?: string;
             /** @description cloud-init user data. Hidden from viewers. */
             userData?: string;
@@ -5357,27 +5570,30 @@ export interface components {
         };
         /** @description A disk that outlives VMs. At most one VM has it at a time. */
         Volume: {
-            /** @description RFC 3339. */
-            createdAt?: string;
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
+            readonly createdAt?: string;
             /** @description Whether it is deleted with the VM that has it. */
             deleteWithVm?: boolean;
             /**
              * Format: uint64
              * @description Changes with the volume. An update that carries it is refused if the volume has changed since.
              */
-            etag?: string;
+            readonly etag?: string;
             /** @description The host it is on: that of the first VM that had it. Empty before that, and for volumes in a pool. */
-            host?: string;
-            id?: string;
+            readonly host?: string;
+            readonly id?: string;
             /** @description Unique in the project. */
             name?: string;
             /** @description The storage pool it is in; empty for a volume on a host. */
             pool?: string;
             project?: string;
             /** @description Whether guests can only read it, because it holds a disk of a backup. */
-            readOnly?: boolean;
+            readonly readOnly?: boolean;
             /** @description The serial number of the volume. A Linux guest has it as /dev/disk/by-id/virtio-SERIAL. */
-            serial?: string;
+            readonly serial?: string;
             /**
              * Format: uint32
              * @description Size, MiB. It can only grow.
@@ -5387,11 +5603,11 @@ export interface components {
              * @description available, restoring, attaching, attached, detaching, moving or deleting. restoring: it is being filled from a backup. detaching: the guest has not released it yet. moving: its files are being copied to another place.
              * @enum {string}
              */
-            state?: "available" | "restoring" | "attaching" | "attached" | "detaching" | "moving" | "deleting";
+            readonly state?: "available" | "restoring" | "attaching" | "attached" | "detaching" | "moving" | "deleting";
             /** @description The name of the VM that has it. */
             vm?: string;
             /** @description The id of the VM that has it. */
-            vmId?: string;
+            readonly vmId?: string;
         };
         WaitOperationRequest: {
             operation?: string;
@@ -5493,7 +5709,10 @@ export interface components {
             machineTypes?: number;
             /** @description Why the region's machine types cannot be read, or why it has none; empty if it has some and they can be read. */
             offersFailure?: string;
-            /** @description When the prices were set or read, RFC 3339; empty if none are known. */
+            /**
+             * Format: date-time
+             * @description When the prices were set or read, RFC 3339; empty if none are known.
+             */
             pricedAt?: string;
             /** @description Why the provider refused a machine type that is closed; empty if none is. */
             refusal?: string;
@@ -5734,6 +5953,7 @@ export type Quota = components['schemas']['Quota'];
 export type Quote = components['schemas']['Quote'];
 export type ReadGuestFileRequest = components['schemas']['ReadGuestFileRequest'];
 export type ReadGuestFileResponse = components['schemas']['ReadGuestFileResponse'];
+export type ReadSnapshotResponse = components['schemas']['ReadSnapshotResponse'];
 export type RebootVmRequest = components['schemas']['RebootVmRequest'];
 export type RebuildVmRequest = components['schemas']['RebuildVmRequest'];
 export type RefreshAdviceRequest = components['schemas']['RefreshAdviceRequest'];

@@ -167,6 +167,12 @@ fn subject_vm<'a>(state: &'a State, row: &Advice) -> Option<&'a Arc<Vm>> {
     }
 }
 
+/// Whether Terraform manages the VM. Its next run would reverse the advice.
+fn is_managed_elsewhere(state: &State, row: &Advice) -> bool {
+    let mut labels = subject_vm(state, row).into_iter().flat_map(|vm| &vm.spec.labels);
+    labels.any(|(key, value)| key.as_str() == "managed-by" && value == "terraform")
+}
+
 fn anti_affinity<'a>(state: &'a State, row: &Advice) -> impl Iterator<Item = &'a Labels> + use<'a> {
     let rules = subject_vm(state, row).map(|vm| &vm.spec.placement).into_iter();
     rules.flat_map(|it| [&it.apart_from, &it.prefer_apart_from]).filter(|it| !it.is_empty())
@@ -232,6 +238,7 @@ impl State {
             let mut permits = Permits::of(self, project, wall_ms);
             let has_automatic = is_open != Some(false) && permits.allows_automatic();
             let proposed = self.proposed_in(project.cloned()).take_while(|_| has_automatic);
+            let proposed = proposed.filter(|row| !is_managed_elsewhere(self, row));
             for row in scheduled.into_iter().chain(proposed) {
                 let in_window = is_open.filter(|_| row.when != When::QuietHour);
                 if in_window.unwrap_or_else(|| is_quiet(row)) && permits.take(self, row) {

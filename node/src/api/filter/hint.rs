@@ -50,7 +50,8 @@ pub(super) fn for_field(field: &str, message: &str) -> String {
 
 /// Describes a value that a field with a list of values never has. An empty value stands for the default.
 pub(super) fn for_value(field: &str, schema: &Value, value: &str) -> Option<String> {
-    let known: Vec<&str> = schema["enum"].as_array()?.iter().filter_map(Value::as_str).collect();
+    let known: Vec<&str> =
+        schema["x-extensible-enum"].as_array()?.iter().filter_map(Value::as_str).collect();
     if value.is_empty() || known.contains(&value) {
         return None;
     }

@@ -22,7 +22,10 @@ impl Events for Api {
         request: Request<v1::ListEventsRequest>,
     ) -> Reply<v1::ListEventsResponse> {
         let view = self.view(None).await?;
-        let (events, revision) = (view.events(request.get_ref())?, view.revision());
+        let (mut events, revision) = (view.events(request.get_ref())?, view.revision());
+        if request.get_ref().omit_secrets {
+            events.iter_mut().for_each(omit_secrets);
+        }
         let kept_since = view.events_kept_since();
         Ok(Response::new(v1::ListEventsResponse { events, revision, kept_since }))
     }
@@ -123,8 +126,13 @@ impl Watcher {
         let events =
             view.events_after(self.cursor, EVENTS_MAX, &self.api.event_cache, is_wanted)?;
         let count = events.len();
-        for (revision, event) in events {
+        for (revision, mut event) in events {
             self.cursor = revision;
+            if self.request.omit_secrets {
+                let mut own = event.into_inner();
+                omit_secrets(&mut own);
+                event = own.into();
+            }
             let dropped = event.revision.is_multiple_of(40)
                 && raft_store::InjectedBug::DropsEvents.is_active();
             if !event.changes.is_empty() && !dropped {
@@ -140,6 +148,11 @@ impl Watcher {
         self.outbox.reverse();
         Ok(())
     }
+}
+
+fn omit_secrets(event: &mut v1::Event) {
+    let vms = event.changes.iter_mut().flat_map(|it| it.vm.iter_mut().chain(&mut it.vm_before));
+    vms.for_each(|vm| proto::convert::vm::omit_secrets(vm));
 }
 
 /// Whether a change matches a watch's kinds, project and authors.

@@ -117,8 +117,8 @@ impl CallerView {
 
     pub(in crate::api) fn show_backup_with_spec(&self, row: &Backup) -> v1::Backup {
         let mut spec = convert::vm::spec(&row.manifest.spec);
-        self.redact_spec(&mut spec);
-        v1::Backup { spec: Some(spec), ..self.show_backup(row) }
+        let hidden = self.redact_spec(Some(&mut spec), "spec");
+        v1::Backup { spec: Some(spec), hidden, ..self.show_backup(row) }
     }
 
     /// The conditions for a boot test from the VM's policy, or else from the policy that made the backup.

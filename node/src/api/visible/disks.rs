@@ -1,6 +1,15 @@
 //! Volumes and snapshots.
 
-use domain::{id::VolumeId, name::Name, snapshot::Snapshot, vm::Vm, volume::Volume};
+use actors::ImageFiles;
+use domain::{
+    id::{HostId, VolumeId},
+    name::Name,
+    rejected::{Reason, Rejected},
+    snapshot::Snapshot,
+    vm::Vm,
+    volume::Volume,
+};
+use drivers::LaunchSpec;
 use proto::{convert, v1};
 
 use super::CallerView;
@@ -49,7 +58,21 @@ impl CallerView {
     /// A snapshot as the caller may see it.
     pub(in crate::api) fn show_snapshot(&self, row: &Snapshot) -> v1::Snapshot {
         let mut shown = convert::snapshot::snapshot(self.state(), row);
-        shown.spec.iter_mut().for_each(|spec| self.redact_spec(spec));
+        shown.hidden = self.redact_spec(shown.spec.as_mut(), "spec");
         shown
+    }
+
+    /// Returns the host that can read a snapshot, and what its driver needs for that.
+    pub(in crate::api) fn readable(
+        &self,
+        row: &Snapshot,
+        images: &ImageFiles,
+    ) -> Result<(HostId, LaunchSpec), Refused> {
+        let state = self.state();
+        let instance = state.instance_of(row.vm).filter(|_| row.taken);
+        let found =
+            instance.and_then(|it| Some((it.host, actors::local_launch_spec(state, it, images)?)));
+        let message = || format!("snapshot {} is not ready, or its VM has no host", row.name);
+        Ok(found.ok_or_else(|| Rejected::new(Reason::VmState, message()))?)
     }
 }

@@ -15,7 +15,10 @@ impl CallerView {
         let full_state = self.full_state().ok();
         let rows = self.state().locations.values().map(|row| match full_state {
             Some(state) => {
-                v1::Location { round_trips: place::round_trips(state, row), ..place::location(row) }
+                let round_trips = place::round_trips(state, row);
+                let set = round_trips.iter().filter(|it| it.source == "set");
+                let ms = set.map(|it| (it.from.clone(), it.ms)).collect();
+                v1::Location { round_trips, ms, ..place::location(row) }
             }
             None => v1::Location { address: String::new(), ..place::location(row) },
         });

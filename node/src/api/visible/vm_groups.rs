@@ -72,14 +72,11 @@ impl CallerView {
             }
         });
         self.redact_message(&mut group.message);
-        group
-            .spec
-            .iter_mut()
-            .flat_map(|spec| &mut spec.template)
-            .for_each(|it| self.redact_spec(it));
+        let template = group.spec.as_mut().and_then(|spec| spec.template.as_mut());
+        group.hidden = self.redact_spec(template, "spec.template");
         if let Some(rollback) = &mut group.rollback {
             self.redact_message(&mut rollback.message);
-            rollback.template.iter_mut().for_each(|it| self.redact_spec(it));
+            group.hidden.extend(self.redact_spec(rollback.template.as_mut(), "rollback.template"));
         }
         group
     }

@@ -170,15 +170,15 @@ impl CallerView {
     pub(super) fn redact_vm(&self, vm: &mut v1::Vm) {
         self.redact_message(&mut vm.message);
         vm.membership.iter_mut().for_each(|member| self.redact_message(&mut member.message));
-        vm.spec.iter_mut().for_each(|spec| self.redact_spec(spec));
+        if self.role() < Role::Operator {
+            convert::vm::omit_secrets(vm);
+            vm.user_data_sha256.clear();
+        }
     }
 
-    pub(super) fn redact_spec(&self, spec: &mut v1::VmSpec) {
-        if self.role() < Role::Operator {
-            spec.user_data.clear();
-            spec.user_data_bytes.clear();
-            spec.network_config.clear();
-            spec.cmdline.clear();
-        }
+    /// Clears the secrets of the spec at `path` for viewers. Returns the paths of those that had a value.
+    pub(super) fn redact_spec(&self, spec: Option<&mut v1::VmSpec>, path: &str) -> Vec<String> {
+        let spec = spec.filter(|_| self.role() < Role::Operator);
+        spec.map(|spec| convert::vm::hide_secrets(spec, path)).unwrap_or_default()
     }
 }

@@ -69,7 +69,10 @@ fn comments_list_every_value() {
     for (field, values) in table {
         let (message, property) = field.split_once('.').unwrap();
         let text = &schemas[format!("novacron.v1.{message}")]["properties"][property];
-        let (words, text) = (&text["enum"], text["description"].as_str().unwrap_or_default());
+        let (words, text) = (
+            text.get("enum").unwrap_or(&text["x-extensible-enum"]),
+            text["description"].as_str().unwrap_or_default(),
+        );
         assert!(text.contains(&values), "the comment of {field} must list: {values}\n{text}");
         if let Some(words) = words.as_array() {
             let words: Vec<&str> = words.iter().map(|word| word.as_str().unwrap()).collect();

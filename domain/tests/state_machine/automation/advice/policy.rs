@@ -73,6 +73,15 @@ fn replicas_restart_one_after_the_other() {
 }
 
 #[test]
+fn policy_leaves_the_vms_of_terraform_alone() {
+    let labels = [(name("managed-by").into(), "terraform".to_owned())].into();
+    let managed = VmSpec { labels, ..vm(4) };
+    let mut fleet = check([Run(1, managed, 1), Run(2, vm(4), 2), Plan(&[(1, 1, 1), (2, 2, 1)])]);
+    fleet.check([Do(automatic("daily 0-24", 100)), Due(&[2]), Settle, Due(&[])]);
+    fleet.check([Do(apply_at(&[1], When::Window)), Due(&[1])]);
+}
+
+#[test]
 fn two_undone_changes_pause_the_policy_until_it_is_set_again() {
     let policy = || Do(automatic("daily 0-24", 25));
     let alerts = |fleet: &Fleet| {

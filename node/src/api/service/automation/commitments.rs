@@ -11,6 +11,8 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
+    change::found,
+    errors,
     list::{LazyRow, page},
     service::compute::providers::find_provider,
     visible::CallerView,
@@ -25,6 +27,21 @@ impl Commitments for Api {
             Ok(Command::Commitment(CommitmentCommand::Set { key, vcpus, until_wall_ms }))
         })
         .await
+    }
+
+    async fn get_commitment(
+        &self,
+        request: Request<v1::GetCommitmentRequest>,
+    ) -> Reply<v1::Commitment> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let v1::GetCommitmentRequest { provider, region, family, .. } = &message;
+        let state = view.full_state()?;
+        let row = state
+            .commitments
+            .get(&read_key(&view, provider, region, family).map_err(errors::rejected)?);
+        let name = format!("{provider}/{region}/{family}");
+        found(row.map(|row| convert::advice::commitment(state, row)), "commitment", &name)
     }
 
     async fn list_commitments(

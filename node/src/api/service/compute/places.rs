@@ -10,9 +10,23 @@ use proto::{
 };
 use tonic::{Request, Response};
 
-use crate::api::{Api, Reply};
+use crate::api::{Api, Reply, change::found};
 
 impl Places for Api {
+    async fn get_territory(
+        &self,
+        request: Request<v1::GetTerritoryRequest>,
+    ) -> Reply<v1::Territory> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let mut rows = view.show_territories().into_iter();
+        found(
+            rows.find(|it| it.name.eq_ignore_ascii_case(&message.territory)),
+            "territory",
+            &message.territory,
+        )
+    }
+
     async fn list_territories(
         &self,
         request: Request<v1::ListTerritoriesRequest>,
@@ -39,6 +53,13 @@ impl Places for Api {
             Ok(Command::Territory(TerritoryCommand::Delete { name }))
         })
         .await
+    }
+
+    async fn get_location(&self, request: Request<v1::GetLocationRequest>) -> Reply<v1::Location> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let mut rows = view.show_locations().into_iter();
+        found(rows.find(|it| it.name == message.location), "location", &message.location)
     }
 
     async fn list_locations(

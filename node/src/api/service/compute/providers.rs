@@ -6,11 +6,9 @@ mod deletion;
 mod upload;
 mod zone_names;
 
-use std::collections::BTreeSet;
-
 use cloud::Kind;
 use domain::{
-    Feature, State,
+    Feature,
     envelope::Command,
     id::ProviderId,
     provider::{Provider, ProviderCommand},
@@ -23,7 +21,7 @@ use tonic::{Code, Request, Response, Status};
 use crate::{
     api::{
         Api, Reply, auth,
-        change::{etag, new_id, not_found},
+        change::{etag, found, new_id, not_found},
         errors::{self, Refused},
         find_by_id_or_name,
         list::{LazyRow, page},
@@ -51,12 +49,6 @@ fn read_kind(text: &str) -> Result<Kind, Status> {
         let all = Kind::ALL.map(Kind::as_str).join(", ");
         errors::rejected(convert::invalid("kind", format!("use one of {all}")))
     })
-}
-
-/// The regions in which a provider has zones.
-fn regions_of(state: &State, provider: ProviderId) -> BTreeSet<String> {
-    let zones = state.zones_of(provider).filter_map(|host| host.zone());
-    zones.map(|zone| zone.region.clone()).collect()
 }
 
 impl Providers for Api {
@@ -177,6 +169,19 @@ impl Providers for Api {
             }))
         })
         .await
+    }
+
+    async fn get_mapped_image(
+        &self,
+        request: Request<v1::GetMappedImageRequest>,
+    ) -> Reply<v1::MappedImage> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let (provider, image) =
+            (find_provider(&view, &message.provider)?, view.image("", &message.image)?);
+        let mut rows = convert::provider::images(view.full_state()?, provider).into_iter();
+        let row = rows.find(|it| it.region == message.region && it.image == image.name.as_str());
+        found(row, "mapping of image", &message.image)
     }
 
     async fn map_image(&self, request: Request<v1::MapImageRequest>) -> Reply {

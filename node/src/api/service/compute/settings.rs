@@ -7,9 +7,20 @@ use domain::{
 use proto::{convert, v1, v1::settings_server::Settings};
 use tonic::{Request, Response};
 
-use crate::api::{Api, Reply, change::not_found};
+use crate::api::{
+    Api, Reply,
+    change::{found, not_found},
+};
 
 impl Settings for Api {
+    async fn get_setting(&self, request: Request<v1::GetSettingRequest>) -> Reply<v1::Setting> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let state = view.full_state()?;
+        let row = DEFINITIONS.iter().find(|row| row.name == message.setting);
+        found(row.map(|row| convert::setting::setting(state, row)), "setting", &message.setting)
+    }
+
     async fn list_settings(
         &self,
         request: Request<v1::ListSettingsRequest>,

@@ -1,17 +1,23 @@
 //! Snapshots of VMs.
 
 use domain::{
+    disk::DiskId,
     envelope::Command,
     id::{OperationId, VmId},
     name::Name,
     snapshot::SnapshotCommand,
 };
-use proto::{convert, v1, v1::snapshots_server::Snapshots};
+use drivers::{Blocks, Extent, Part};
+use proto::{
+    convert, v1,
+    v1::{snapshots_client::SnapshotsClient, snapshots_server::Snapshots},
+};
 use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply, errors,
     list::{LazyRow, page},
+    relay::{HostLocation, call_driver, forward},
 };
 
 impl Api {
@@ -46,6 +52,36 @@ impl Snapshots for Api {
         let view = self.view(message.freshness.as_ref()).await?;
         let vm = view.vm(&message.project, &message.vm)?;
         Ok(Response::new(view.show_snapshot(view.snapshot(vm, &message.snapshot)?)))
+    }
+
+    async fn read_snapshot(
+        &self,
+        request: Request<v1::ReadSnapshotRequest>,
+    ) -> Reply<v1::ReadSnapshotResponse> {
+        let (message, view) = (request.get_ref(), self.view(None).await?);
+        let vm = view.vm(&message.project, &message.vm)?;
+        let row = view.snapshot(vm, &message.snapshot)?;
+        let (host, launch) = view.readable(row, &self.images)?;
+        let host = match self.locate_host(&view, host, request.metadata())? {
+            HostLocation::Local(host) => host,
+            HostLocation::Remote(node) => {
+                return forward!(node, SnapshotsClient, read_snapshot, request);
+            }
+        };
+        // Equal layers stand for the whole content.
+        let (root, layers) = (Part::Disk(DiskId::Root), (row.layer, row.layer));
+        let read = async {
+            host.driver.transfers()?.read_blocks(&launch, root, layers, message.offset).await
+        };
+        let Blocks { extents, data, next } = call_driver(read).await?;
+        let extent =
+            |it: Extent| v1::BlockExtent { offset: it.offset, length: it.length, zero: it.is_zero };
+        Ok(Response::new(v1::ReadSnapshotResponse {
+            extents: extents.into_iter().map(extent).collect(),
+            data,
+            next_offset: next.unwrap_or(0),
+            size_mib: row.spec.root_disk_mib.max(vm.image_disk_mib),
+        }))
     }
 
     async fn list_snapshots(

@@ -72,6 +72,16 @@ impl Credentials for Api {
         Ok(Response::new(v1::CreateCredentialResponse { outcome, bearer }))
     }
 
+    async fn get_credential(
+        &self,
+        request: Request<v1::GetCredentialRequest>,
+    ) -> Reply<v1::Credential> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let row = view.credential(&message.project, &message.credential)?;
+        Ok(Response::new(convert::credential::credential(row)))
+    }
+
     async fn list_credentials(
         &self,
         request: Request<v1::ListCredentialsRequest>,

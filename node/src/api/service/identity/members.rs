@@ -10,6 +10,8 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
+    change::found,
+    errors,
     list::{LazyRow, page},
     visible::CallerView,
 };
@@ -34,6 +36,15 @@ impl Members for Api {
             Ok(Command::Member(MemberCommand::Set { member, role }))
         })
         .await
+    }
+
+    async fn get_member(&self, request: Request<v1::GetMemberRequest>) -> Reply<v1::Member> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let v1::GetMemberRequest { project, issuer, user, group, .. } = &message;
+        let key = member_key(&view, project, issuer, [user, group]).map_err(errors::rejected)?;
+        let row = view.members().find(|row| row.key == key);
+        found(row.map(convert::member::member), "member", key.2.as_str())
     }
 
     async fn list_members(

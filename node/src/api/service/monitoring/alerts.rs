@@ -13,7 +13,7 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    change::{conditional, not_found},
+    change::{conditional, found, not_found},
     errors,
     list::{LazyRow, page},
 };
@@ -110,6 +110,14 @@ impl Alerts for Api {
             conditional(command, row, (message.etag, message.create_only))
         })
         .await
+    }
+
+    async fn get_silence(&self, request: Request<v1::GetSilenceRequest>) -> Reply<v1::Silence> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let state = view.full_state()?;
+        let row = state.silences.values().find(|row| row.name.as_str() == message.silence);
+        found(row.map(|row| convert::alert::silence(state, row)), "silence", &message.silence)
     }
 
     async fn list_silences(

@@ -11,7 +11,7 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply,
-    change::etag,
+    change::{etag, found},
     errors::Refused,
     list::{LazyRow, page},
     visible::CallerView,
@@ -85,6 +85,16 @@ impl Addresses for Api {
             convert::network::read_pool(message).map(Command::AddressPool)
         })
         .await
+    }
+
+    async fn get_address_pool(
+        &self,
+        request: Request<v1::GetAddressPoolRequest>,
+    ) -> Reply<v1::AddressPool> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        let row = view.address_pools().find(|row| row.name.as_str() == message.name);
+        found(row.map(|row| view.show_address_pool(row)), "address pool", &message.name)
     }
 
     async fn list_address_pools(

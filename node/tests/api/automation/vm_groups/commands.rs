@@ -45,10 +45,9 @@ async fn groups_and_schedules_are_managed_with_commands() {
     let shell = Shell::new(&lab);
     shell.ok("vm create dev --image tiny --failover rebuild");
     shell.ok("vm-group create web --image tiny --max 3 --target load=5 --drain 0");
-    assert_eq!(
-        json(&shell, "vm-group get web")["spec"]["template"],
-        json(&shell, "vm get dev")["spec"]
-    );
+    let mut group = json(&shell, "vm-group get web");
+    group["spec"]["template"]["failover"] = group["failover"].clone();
+    assert_eq!(group["spec"]["template"], json(&shell, "vm get dev")["spec"]);
     shell.check(&[
         ("vm-group create web --image tiny", 5, "web"),
         ("vm-group create new", 2, "--image"),

@@ -56,7 +56,11 @@ impl Target {
             "anywhere" | "before" => Some(true.into()),
             // Advice has numbers instead of names; advice/access.rs tests those of another project.
             "advice" if field.kind() == Kind::Uint64 => text("1"),
-            "region" | "family" if field.parent_message().name().contains("Commitment") => {
+            "region" | "family"
+                if ["Commitment", "GetMappedImage"]
+                    .iter()
+                    .any(|it| field.parent_message().name().contains(it)) =>
+            {
                 text("m")
             }
             "plan" if field.kind() == Kind::String => text("{}"),

@@ -9,7 +9,7 @@ use tonic::Status;
 
 use super::{
     account::{Account, AccountParams},
-    read_kind, regions_of,
+    read_kind,
 };
 use crate::{
     api::{Api, errors},
@@ -171,7 +171,7 @@ impl Api {
             cluster: self.files.node.cluster,
             credentials,
             endpoint: &row.endpoint,
-            regions: regions_of(state, row.id),
+            regions: proto::convert::provider::regions(state, row.id),
             has_new_options: options != row.options,
             options,
         };

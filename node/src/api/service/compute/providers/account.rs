@@ -14,10 +14,13 @@ use domain::{
 };
 use drivers::{DriverError, ErrorKind};
 use futures_util::future;
-use proto::{convert::invalid, v1};
+use proto::{
+    convert::{self, invalid},
+    v1,
+};
 use tonic::{Code, Status};
 
-use super::{find_provider, regions_of};
+use super::find_provider;
 use crate::{
     api::{Api, errors},
     clouds,
@@ -141,7 +144,7 @@ impl Api {
         // An older node would take the filter for the name of an image.
         state.ensure_protocol(Feature::ProviderOptions.protocol()).map_err(errors::rejected)?;
         // The state machine refuses an unknown region.
-        if !regions_of(state, row.id).contains(&message.region) {
+        if !convert::provider::regions(state, row.id).contains(&message.region) {
             return Ok(());
         }
         let sealer = Sealer::new(&self.files.authority);
@@ -158,7 +161,8 @@ impl Api {
     ) -> Option<usize> {
         let sealer = Sealer::new(&self.files.authority);
         let open = |region: &String| clouds::open(&sealer, state, row, region).ok();
-        let regions: Vec<_> = regions_of(state, row.id).iter().map(open).collect::<Option<_>>()?;
+        let regions: Vec<_> =
+            convert::provider::regions(state, row.id).iter().map(open).collect::<Option<_>>()?;
         let listings = future::try_join_all(regions.iter().map(|cloud| cloud.machines()));
         let listings = with_timeout(listings).await.ok()?;
         let is_ours = |it: &&Machine| {

@@ -3,7 +3,7 @@
 use std::{cmp::Ordering, collections::BTreeMap};
 
 use domain::{name::Name, vm::Vm};
-use proto::v1;
+use proto::{convert, v1};
 use tonic::Status;
 
 use super::{Api, MESSAGE};
@@ -59,7 +59,10 @@ fn list_vm_page(
     let filter = message.page.as_ref().map(|page| page.filter.clone()).unwrap_or_default();
     // Without a query the scope is trimmed to that of older releases, so that their page tokens stay valid.
     let scope = format!("{} {}", message.project, message.query);
-    let (vms, next_page_token) = page_after(message.page, MESSAGE, scope.trim_end(), rows)?;
+    let (mut vms, next_page_token) = page_after(message.page, MESSAGE, scope.trim_end(), rows)?;
+    if message.omit_secrets {
+        vms.iter_mut().for_each(convert::vm::omit_secrets);
+    }
     let counts = message.counts.then(|| {
         let filter = Filter::parse(&filter, MESSAGE).map_err(errors::rejected)?;
         let all = projects.iter().copied().flat_map(|project| matching_vms(project, None));

@@ -7,10 +7,13 @@ use domain::{
     envelope::Command,
     id::VmId,
     limit,
-    rejected::Rejected,
+    rejected::{Reason, Rejected, Violation},
     vm::{FIELDS, TakesEffect, VmCommand, VmSpec},
 };
-use proto::{convert, v1};
+use proto::{
+    convert::{self, vm::SECRET_FIELDS},
+    v1,
+};
 use tonic::Status;
 
 use super::{create_command, explain::show_host_fit, update};
@@ -47,6 +50,12 @@ impl Api {
                 plan.add_vm(index, desired, message.exact);
             }
             plan.place();
+            let changes = plan.rows.iter_mut().flat_map(|row| &mut row.changes);
+            for change in
+                changes.filter(|it| message.omit_secrets && SECRET_FIELDS.contains(&&*it.field))
+            {
+                (change.old, change.new) = Default::default();
+            }
             Ok(plan.rows)
         });
         let vms = planned.await.map_err(|_| Status::internal("planning failed unexpectedly"))?;
@@ -125,6 +134,18 @@ fn describe_update(row: &mut v1::PlannedVm, old: &VmSpec, new: &VmSpec) {
     action.clone_into(&mut row.action);
 }
 
+/// Adds every field that cannot change to a refusal, which names only the first.
+fn with_immutable_fields(mut rejected: Rejected, old: &VmSpec, new: &VmSpec) -> Rejected {
+    if rejected.reason == Reason::FieldImmutable {
+        let changed = FIELDS.iter().filter(|(_, takes_effect, differs)| {
+            *takes_effect == TakesEffect::Never && differs(old, new)
+        });
+        let paths = changed.map(|(field, ..)| format!("spec.{field}"));
+        rejected.violations.extend(paths.map(|path| Violation::new(&path, "cannot be changed")));
+    }
+    rejected
+}
+
 impl Plan {
     fn add_vm(&mut self, index: usize, desired: v1::WantedVm, is_exact: bool) {
         let v1::WantedVm { project, name, spec, from } = desired;
@@ -155,9 +176,11 @@ impl Plan {
             && let Some(vm) = self.view.vm_named(project, name).cloned()
         {
             let patch = update::patch(&self.view, VmSpec::clone(spec), is_exact);
-            describe_update(row, &vm.spec, &patch.clone().apply(&vm.spec));
+            let new = patch.clone().apply(&vm.spec);
+            describe_update(row, &vm.spec, &new);
             let update = VmCommand::Update { vm: vm.id, patch: Box::new(patch), etag: None };
-            row.losses = self.view.preview(None, Command::Vm(update))?.losses;
+            let previewed = self.view.preview(None, Command::Vm(update));
+            row.losses = previewed.map_err(|it| with_immutable_fields(it, &vm.spec, &new))?.losses;
             return Ok(vm.id);
         }
         self.view.dry_run(None, Command::Vm(command))?;
