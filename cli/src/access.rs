@@ -47,7 +47,7 @@ impl Access {
     }
 
     /// Returns the endpoints in the file, and then the cached ones.
-    fn all_endpoints(&self) -> Vec<String> {
+    pub(crate) fn all_endpoints(&self) -> Vec<String> {
         let cached = known_nodes::nodes(&self.server_name).into_iter();
         let others = cached.filter(|node| !self.fixed_endpoints && !self.endpoints.contains(node));
         self.endpoints.iter().cloned().chain(others).collect()
@@ -108,6 +108,10 @@ const CONTACT_TIMEOUT: Duration = Duration::from_secs(5);
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 impl AccessOptions {
+    pub(crate) const fn new(access: Option<PathBuf>, context: Option<String>) -> AccessOptions {
+        AccessOptions { access, context }
+    }
+
     pub(crate) fn of_file(file: &Path) -> AccessOptions {
         AccessOptions { access: Some(file.to_owned()), context: None }
     }

@@ -1,5 +1,6 @@
 //! The operator commands: one file for each, with its verbs, options and columns.
 
+mod api;
 mod apply;
 pub(crate) mod automation;
 mod cluster;
@@ -12,6 +13,7 @@ pub(crate) mod monitoring;
 pub(crate) mod networking;
 pub(crate) mod protection;
 pub(crate) mod sites;
+pub(crate) mod terraform;
 
 pub(crate) use compute::project::explain_not_found;
 
@@ -79,13 +81,20 @@ pub enum Command {
     /// Manage projects, which keep the VMs, images and credentials of several teams apart.
     #[command(subcommand)]
     Project(project::Verb),
-    /// Create and update VMs, VM groups, networks, firewalls, addresses and standbys from a manifest.
+    /// Create and update VMs and other objects from a manifest.
     ///
     /// Fields that the manifest does not set keep their values. A new VM that no host can run is created, but the
     /// command waits for it only with --timeout.
     Apply(apply::Apply),
     /// Show what `apply` would change, and on which hosts the VMs would run.
     Plan(apply::Apply),
+    /// Delete the objects of a manifest.
+    Delete(apply::delete::Delete),
+    /// Install and describe the provider for Terraform and OpenTofu.
+    #[command(subcommand)]
+    Terraform(terraform::Verb),
+    /// Send a request to the REST API, and print the response.
+    Api(api::Api),
     /// Show, drain and maintain hosts, the machines that run VMs.
     #[command(subcommand)]
     Host(host::HostVerb),
@@ -183,6 +192,7 @@ impl Command {
     /// Whether the command accepts several objects, so that its output is a list.
     pub(crate) fn changes_many(&self) -> bool {
         matches!(self, Command::Apply(_))
+            || matches!(self, Command::Delete(it) if !it.dry_run)
             || matches!(self, Command::Vm(verb) if verb.changes_many())
             || matches!(self, Command::Advice(verb) if verb.changes_many())
             || matches!(self, Command::Host(host::HostVerb::Label(flags)) if flags.selector.is_some())
@@ -195,6 +205,11 @@ impl Command {
             || matches!(self, Command::Vm(vm::Verb::Migrate { flags, .. }) if flags.cloud.is_used())
             || matches!(self, Command::Standby(verb) if verb.starts_vms())
             || matches!(self, Command::Cluster(cluster::Verb::Backup { store: Some(_), .. }))
+    }
+
+    /// The exit code that the user has chosen for all failures of this program.
+    pub(crate) const fn failure_code(&self) -> Option<u8> {
+        if let Command::Vm(vm::Verb::Exec(exec)) = self { exec.failure_code } else { None }
     }
 
     /// Whether Ctrl-C is left to the command, or to the program that it runs in the terminal.
@@ -252,6 +267,9 @@ pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> 
         Command::Status => cluster::run(session, cluster::Verb::Status).await,
         Command::Apply(apply) => apply::run(session, apply).await,
         Command::Plan(apply) => apply::plan(session, apply).await,
+        Command::Delete(delete) => apply::delete::run(session, delete).await,
+        Command::Api(options) => api::run(session, options).await,
+        Command::Terraform(_) => anyhow::bail!("this command needs no session"),
         Command::Top(top) => top::run(session, top).await,
         Command::Context(verb) => context::run(verb, &session.output),
     }

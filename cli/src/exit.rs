@@ -53,6 +53,12 @@ pub fn exit_code(error: &anyhow::Error) -> u8 {
             Exit::Reported(code) => *code,
         };
     }
+    if error.is::<provision::Invalid>() {
+        return 2;
+    }
+    if error.is::<provision::Unfinished>() {
+        return 3;
+    }
     let Some(error) = error.downcast_ref::<Error>() else { return 1 };
     match error.code() {
         Some(Code::NotFound) => 4,

@@ -20,7 +20,8 @@ pub const TOPICS: &[(&str, &[(&str, &str)])] = &[
             ("vm, vm-group", "Run VMs, or as many as a load needs"),
             ("image, volume, snapshot", "Manage their disks"),
             ("network, firewall, address", "Connect them"),
-            ("apply, plan", "Describe them in a manifest"),
+            ("apply, plan, delete", "Describe them in a manifest"),
+            ("terraform, api", "Use them from Terraform, or from scripts"),
         ],
     ),
     (

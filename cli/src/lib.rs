@@ -119,7 +119,7 @@ impl GlobalOptions {
     /// # Errors
     /// If no cluster is selected, or the address cannot be resolved.
     pub async fn http_get(&self, address: &str, path: &str) -> Result<reqwest::RequestBuilder> {
-        scrape::get(&self.access, address, path).await
+        scrape::request(&self.access, reqwest::Method::GET, address, path).await
     }
 
     /// Scrapes every node. Returns each one's address with its metrics or the error.
@@ -220,16 +220,20 @@ impl Session {
 /// If the command fails. [`exit_code`] maps the error to an exit code.
 pub async fn run(command: Command, common: GlobalOptions) -> Result<()> {
     let (is_structured, is_everywhere) = (common.output.is_structured(), common.everywhere.0);
+    let failure_code = command.failure_code();
     let Err(error) = execute(command, common).await else { return Ok(()) };
     match error.downcast_ref::<Exit>() {
+        // The guest's command has failed.
+        Some(Exit::Reported(_)) if failure_code.is_some() => return Err(error),
         // No operation continues, so there is nothing to print.
         Some(Exit::Interrupted(message)) if message.is_empty() => {}
         Some(Exit::Reported(_)) if is_everywhere => {}
         _ if is_structured => eprintln!("{}", report::error_json(&error)),
         Some(Exit::Interrupted(message)) => eprintln!("\n{message}"),
+        _ if failure_code.is_some() => eprintln!("error: {error:#}{}", reason_in_brackets(&error)),
         _ => return Err(error),
     }
-    Err(Exit::Reported(exit_code(&error)).into())
+    Err(Exit::Reported(failure_code.unwrap_or_else(|| exit_code(&error))).into())
 }
 
 async fn execute(command: Command, common: GlobalOptions) -> Result<()> {
@@ -240,6 +244,9 @@ async fn execute(command: Command, common: GlobalOptions) -> Result<()> {
     }
     if let Some(done) = command.run_offline(&common.output) {
         return done;
+    }
+    if let Command::Terraform(verb) = &command {
+        return command::terraform::run(verb, common).await;
     }
     let default_timeout = if command.waits_for_long_work() { STORE_TIMEOUT } else { TIMEOUT };
     let timeout = common.timeout.unwrap_or(default_timeout);

@@ -1,16 +1,20 @@
-//! Manifests: files that describe VMs, VM groups and their networks, and how they are merged with existing specs.
+//! Manifests: files that describe VMs and other objects, and how they are merged with existing specs.
 
 mod field;
+mod file;
 pub(crate) mod object;
+mod other;
 mod space;
 pub(crate) mod standby;
 mod tree;
 pub(crate) mod vm_group;
 
+pub(crate) use file::{read, read_keys};
+pub(crate) use other::Described;
 pub(crate) use space::find_unusual_space;
 pub(crate) use tree::{LineError, document_starts};
 
-use std::{collections::BTreeMap, path::Path, slice};
+use std::collections::BTreeMap;
 
 use anyhow::{Context, Result};
 use client::v1;
@@ -18,26 +22,24 @@ use domain::{patch::Patch, schedule::Schedule};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-use crate::{
-    exit::Exit,
-    spec::{network_config, user_data},
-    text::{NOT_TEXT, decode},
-};
+use crate::spec::{network_config, user_data};
 use field::{Field, Problems};
 use object::Object;
 use tree::Node;
 use vm_group::GroupManifest;
 
 /// The contents of a file.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Manifest {
     pub(crate) vms: Vec<VmManifest>,
     pub(crate) groups: Vec<GroupManifest>,
     pub(crate) objects: Vec<Object>,
+    /// The objects of all further kinds.
+    pub(crate) others: Vec<Described>,
 }
 
 /// A VM as a file describes it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct VmManifest {
     pub(crate) project: String,
     pub(crate) name: String,
@@ -46,102 +48,56 @@ pub(crate) struct VmManifest {
     pub(crate) schedule: Patch<v1::VmSchedule>,
 }
 
-/// Reads and validates a manifest. `project` is the default project.
-pub(crate) fn read(file: &Path, project: &str) -> Result<Manifest> {
-    let (name, bytes) = if file.as_os_str() == "-" {
-        let bytes =
-            crate::text::read_limited(std::io::stdin()).context("cannot read standard input")?;
-        ("standard input".to_owned(), bytes)
-    } else {
-        let name = file.display().to_string();
-        let bytes = crate::text::read_file(file).with_context(|| format!("cannot read {name}"))?;
-        (name, bytes)
-    };
-    parse(&bytes, project).map_err(|problem| Exit::Usage(format!("{name}: {problem}")).into())
-}
-
-fn parse(bytes: &[u8], project: &str) -> Result<Manifest, String> {
-    let text = decode(bytes).ok_or(NOT_TEXT)?;
-    let mut problems = Problems::default();
-    let mut manifest = Manifest::default();
-    match tree::documents(&text) {
-        Ok(documents) => manifest = wanted(&documents, project, &mut problems),
-        Err(error) => problems.found.push(error),
-    }
-    // YAML's own errors about an unusual space are misleading.
-    let space = find_unusual_space(&text);
-    let space = space.filter(|space| problems.found.iter().any(|it| it.line >= space.line));
-    if let Some(space) = space {
-        problems.found = vec![space];
-    }
-    match problems.found.as_slice() {
-        [] if manifest.vms.is_empty()
-            && manifest.groups.is_empty()
-            && manifest.objects.is_empty() =>
-        {
-            Err("the file contains no VM; a VM begins with `kind: vm` and `name: …`".to_owned())
-        }
-        [] => Ok(manifest),
-        [only] => Err(only.to_string()),
-        found => {
-            /// More errors would scroll the first ones off the screen.
-            const ERRORS_MAX: usize = 20;
-            let mut text = format!("{} errors", found.len());
-            for error in found.iter().take(ERRORS_MAX) {
-                text.push_str(&format!("\n  {error}"));
-            }
-            Err(text)
-        }
-    }
-}
-
-/// Returns the objects of all documents. A document has one object or a list of them.
+/// Returns the objects of all documents.
 fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Manifest {
     let (mut all, mut lines, mut counts) = (Manifest::default(), BTreeMap::new(), BTreeMap::new());
-    for (index, document) in documents.iter().enumerate() {
-        problems.document = (documents.len() > 1).then_some(index + 1);
-        let nodes = match &document.value {
-            tree::Value::List(nodes) => nodes.as_slice(),
-            tree::Value::Null => &[],
-            tree::Value::Text(_) | tree::Value::Fields(_) => slice::from_ref(document),
+    file::for_each_object(documents, problems, |node, problems| {
+        let kind = object::KINDS.iter().find(|kind| has_kind(node, kind.name));
+        let other = other::kind_of(node).filter(|kind| !other::has_own_reader(kind));
+        let is_group = has_kind(node, vm_group::KIND);
+        let (noun, plural, fields) = match (kind, other) {
+            (Some(kind), _) => (kind.name, kind.plural, kind.fields),
+            (_, Some(other)) => (other.name.as_str(), other.name.as_str(), &[][..]),
+            _ if is_group => ("VM group", "vm-groups", field::derived::document(vm_group::KIND)),
+            // Also a kind that is missing or unknown.
+            _ => ("VM", "vms", field::derived::document("vm")),
         };
-        for node in nodes {
-            let kind = object::KINDS.iter().find(|kind| has_kind(node, kind.name));
-            let is_group = has_kind(node, vm_group::KIND);
-            let (noun, plural, fields) = match kind {
-                Some(kind) => (kind.name, kind.plural, kind.fields),
-                None if is_group => ("VM group", "vm-groups", field::VM_GROUP_DOCUMENT),
-                // Also a kind that is missing or unknown.
-                None => ("VM", "vms", field::MANIFEST),
-            };
-            let count = counts.entry(noun).or_insert(0);
-            let path = format!("{plural}[{count}]");
-            *count += 1;
-            let Some(read) = Document::parse(fields, node, &path, project, problems) else {
-                continue;
-            };
-            let Document { project, name, .. } = &read;
-            if let Some(line) = lines.insert((noun, project.clone(), name.clone()), node.line) {
-                let problem = format!(
-                    "{noun} {name} of project {project} appears twice, first in line {line}; remove one"
-                );
+        let count = counts.entry(noun).or_insert(0);
+        let path = format!("{plural}[{count}]");
+        *count += 1;
+        let mut claim = |project: &str, name: &str, problems: &mut Problems| {
+            if let Some(line) = lines.insert((noun, project.to_owned(), name.to_owned()), node.line)
+            {
+                let place = if project.is_empty() {
+                    String::new()
+                } else {
+                    format!(" of project {project}")
+                };
+                let problem =
+                    format!("{noun} {name}{place} appears twice, first in line {line}; remove one");
                 problems.add(node.line, &path, problem);
             }
-            if is_group {
-                all.groups.push(GroupManifest::check(read, node, &path, problems));
-                continue;
-            }
-            let Some(kind) = kind else {
-                all.vms.extend(VmManifest::check(read, node, &path, problems));
-                continue;
-            };
-            let Document { project, name, spec, .. } = read;
-            match (kind.read)(spec.unwrap_or_default(), &project) {
-                Ok(spec) => all.objects.push(Object { kind: kind.name, name, project, spec }),
-                Err(problem) => problems.add(node.line, &format!("{path}.spec"), problem),
-            }
+        };
+        if let Some(kind) = other {
+            let Some(read) = Described::parse(node, &path, project, problems) else { return };
+            let is_key = kind.key.iter().any(|it| it == "project");
+            claim(if is_key { read.project() } else { "" }, &read.name(), problems);
+            return all.others.push(read);
         }
-    }
+        let Some(read) = Document::parse(fields, node, &path, project, problems) else { return };
+        claim(&read.project, &read.name, problems);
+        if is_group {
+            return all.groups.push(GroupManifest::check(read, node, &path, problems));
+        }
+        let Some(kind) = kind else {
+            return all.vms.extend(VmManifest::check(read, node, &path, problems));
+        };
+        let Document { project, name, spec, .. } = read;
+        match (kind.read)(spec.unwrap_or_default(), &project) {
+            Ok(spec) => all.objects.push(Object { kind: kind.name, name, project, spec }),
+            Err(problem) => problems.add(node.line, &format!("{path}.spec"), problem),
+        }
+    });
     all
 }
 

@@ -1,9 +1,9 @@
-//! HTTP requests to a single node, outside the API: metrics and websockets.
+//! HTTP requests to a single node: metrics, websockets and `novacron api`.
 
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use reqwest::RequestBuilder;
+use reqwest::{Method, RequestBuilder};
 use tokio::net::lookup_host;
 
 use crate::AccessOptions;
@@ -12,8 +12,9 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Builds a request to a node, without a credential. The node's certificate has the cluster's server name, whatever its
 /// address.
-pub(crate) async fn get(
+pub(crate) async fn request(
     access: &AccessOptions,
+    method: Method,
     address: &str,
     path: &str,
 ) -> Result<RequestBuilder> {
@@ -31,12 +32,12 @@ pub(crate) async fn get(
         .http1_only()
         .no_proxy()
         .build()?;
-    Ok(client.get(format!("https://{}:{port}{path}", access.server_name)))
+    Ok(client.request(method, format!("https://{}:{port}{path}", access.server_name)))
 }
 
 /// Fetches a node's metrics in Prometheus' text format.
 pub(crate) async fn metrics(access: &AccessOptions, address: &str) -> Result<String> {
-    let request = get(access, address, "/metrics").await?;
+    let request = request(access, Method::GET, address, "/metrics").await?;
     let request = request.timeout(TIMEOUT).bearer_auth(access.read()?.bearer);
     let response = request.send().await.with_context(|| format!("{address} does not respond"))?;
     Ok(response.error_for_status()?.text().await?)

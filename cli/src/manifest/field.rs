@@ -1,10 +1,12 @@
-//! The fields of a manifest and their parsers. A test compares them with docs/vms/manifests.md.
+//! The fields of a manifest, with their aliases and units, and their parsers. A test compares them with docs/vms/manifests.md.
 
+pub(super) mod derived;
+mod network;
 mod standby;
 mod vm_group;
 
+pub(super) use network::{ADDRESS_DOCUMENT, FIREWALL_DOCUMENT, NETWORK_DOCUMENT};
 pub(super) use standby::STANDBY_DOCUMENT;
-pub(super) use vm_group::VM_GROUP_DOCUMENT;
 
 use std::{net::Ipv4Addr, str::FromStr};
 
@@ -20,6 +22,7 @@ use crate::{
 };
 
 /// A field of a manifest.
+#[derive(Clone, Copy)]
 pub(super) struct Field {
     /// Its name in the API's JSON.
     name: &'static str,
@@ -30,10 +33,13 @@ pub(super) struct Field {
 }
 
 /// The type of a field.
+#[derive(Clone, Copy)]
 enum FieldType {
     Text,
     /// A whole number, 0 or more.
     Number,
+    /// Any whole number. Its field has the limits.
+    Integer,
     /// MiB, or with a unit.
     Size,
     /// An amount per hour or month.
@@ -87,14 +93,11 @@ const fn document(spec: &'static [Field], example: &'static str) -> [Field; 4] {
     ]
 }
 
-pub(super) const MANIFEST: &[Field] = &{
+const MANIFEST: &[Field] = &{
     let [kind, name, project, spec] = document(SPEC, "spec: {image: debian-12}");
     let example = "schedule: {times: mon-fri 7-20}";
     [kind, name, project, spec, field("schedule", FieldType::Fields(SCHEDULE), example)]
 };
-pub(super) const NETWORK_DOCUMENT: &[Field] = &document(NETWORK, "spec: {private: true}");
-pub(super) const FIREWALL_DOCUMENT: &[Field] = &document(FIREWALL, "spec: {ports: [443]}");
-pub(super) const ADDRESS_DOCUMENT: &[Field] = &document(ADDRESS, "spec: {pool: office}");
 
 const SPEC: &[Field] = &[
     field("image", FieldType::Text, "image: debian-12"),
@@ -165,29 +168,6 @@ const RENT: &[Field] = &[
     field("machine", FieldType::Text, "machine: m6a.large"),
     field("sharedCpus", FieldType::Bool, "sharedCpus: true"),
     field("spot", FieldType::Bool, "spot: true"),
-];
-
-const NETWORK: &[Field] = &[
-    field("private", FieldType::Bool, "private: true"),
-    field("prefix", FieldType::Prefix, "prefix: 10.200.0.0/22"),
-    field("ipv6", FieldType::Prefix, "ipv6: 'fd00:1::/64'"),
-    field("routed", PREFIXES, "routed: [10.201.0.0/16]"),
-    field("joined", FieldType::List(&FieldType::Text), "joined: [shop, red/tools]"),
-    field("vlan", FieldType::Number, "vlan: 20"),
-    alias(field("bridge", FieldType::Text, "bridge: br0"), "on"),
-];
-
-const FIREWALL: &[Field] = &[
-    field("to", LABELS, "to: {app: db}"),
-    field("from", LABELS, "from: {app: web}"),
-    field("fromPrefixes", PREFIXES, "fromPrefixes: [192.0.2.0/24]"),
-    alias(field("ports", FieldType::List(&FieldType::Ports), "ports: [5432, icmp]"), "port"),
-];
-
-const ADDRESS: &[Field] = &[
-    field("pool", FieldType::Text, "pool: office"),
-    field("ip", FieldType::Ipv4, "ip: 192.0.2.100"),
-    field("vm", FieldType::Text, "vm: web"),
 ];
 
 /// The errors found in a file.
@@ -293,6 +273,7 @@ impl FieldType {
         match self {
             FieldType::Text => Some(text.into()),
             FieldType::Number => u32::try_from(whole(text.trim(), 1)?).ok().map(Json::from),
+            FieldType::Integer => text.trim().parse::<i64>().ok().map(Json::from),
             FieldType::Size => parse_mib(text).ok().map(Json::from),
             FieldType::Price => price::parse(text).ok().map(Json::from),
             FieldType::Micros => text.parse::<u64>().ok().map(Json::from),
@@ -327,7 +308,9 @@ impl FieldType {
         match self {
             FieldType::Text => "use one text, quoted if necessary".to_owned(),
             FieldType::Time => "use a date and time with its zone, not a duration".to_owned(),
-            FieldType::Number | FieldType::Milliseconds => "use a whole number".to_owned(),
+            FieldType::Number | FieldType::Integer | FieldType::Milliseconds => {
+                "use a whole number".to_owned()
+            }
             FieldType::Size => "use a number of MiB, or one with M, G or T".to_owned(),
             FieldType::Price | FieldType::Micros => "use an amount per hour or month".to_owned(),
             FieldType::Seconds => "use a number of seconds, or one with s, m or h".to_owned(),

@@ -1,4 +1,4 @@
-//! The objects of a manifest other than VMs and VM groups.
+//! The objects of a manifest with typed specs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use crate::exit::Exit;
 type Labels = BTreeMap<String, String>;
 
 /// A network, firewall, address or standby. It serializes to its document.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(crate) struct Object {
     pub(crate) kind: &'static str,
     pub(crate) name: String,
@@ -23,7 +23,7 @@ pub(crate) struct Object {
     pub(crate) spec: Spec,
 }
 
-#[derive(Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
 pub(crate) enum Spec {
     Network(NetworkSpec),
@@ -33,7 +33,7 @@ pub(crate) enum Spec {
 }
 
 /// `None`: the file does not mention the field.
-#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct NetworkSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) private: Option<bool>,
@@ -52,7 +52,7 @@ pub(crate) struct NetworkSpec {
 }
 
 /// The whole rule. A merge with the old one could leave a source or a port open that the file does not show.
-#[derive(Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct FirewallSpec {
     to: Labels,

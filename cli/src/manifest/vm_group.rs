@@ -10,7 +10,7 @@ use crate::exit::Exit;
 pub(crate) const KIND: &str = "vm-group";
 
 /// A VM group as a file describes it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct GroupManifest {
     pub(crate) project: String,
     pub(crate) name: String,

@@ -57,6 +57,14 @@ pub struct Mirrors {
     mirrors: Vec<String>,
 }
 
+impl Mirrors {
+    /// Returns the mirrors for a command that has no such option.
+    pub(crate) fn of_environment() -> Mirrors {
+        let list = std::env::var("NOVACRON_IMAGE_MIRROR").unwrap_or_default();
+        Mirrors { mirrors: list.split_terminator(',').map(str::to_owned).collect() }
+    }
+}
+
 const COLUMNS: &[Column] = &[
     column("NAME", |row| at(row, "name")),
     column("USER", |row| at(row, "user")),

@@ -1,4 +1,7 @@
-//! Advice, VM groups and schedules.
+//! Advice, VM groups, schedules, and the tools that provision a cluster.
 
 pub(crate) mod advice;
+mod clients;
+mod described;
+mod read_back;
 pub(crate) mod vm_groups;

@@ -19,10 +19,10 @@ pub struct Call {
     pub grpc: String,
     pub input: MessageDescriptor,
     pub output: MessageDescriptor,
-    method: Method,
-    path: String,
+    pub method: Method,
+    pub path: String,
     /// Whether REST sends the fields as a JSON body, rather than in the query.
-    body: bool,
+    pub body: bool,
 }
 
 impl Call {

@@ -6,6 +6,7 @@ mod conflicts;
 mod errors;
 mod limits;
 mod lists;
+mod python;
 
 use std::{fmt::Write, path::Path, process::Command};
 
@@ -22,6 +23,11 @@ fn the_commands_are_documented() {
         commands.split(", ").for_each(|command| render_command(&[command], &mut page));
     }
     check("reference/cli.md", &page);
+}
+
+#[test]
+fn kinds_are_documented() {
+    check_part("reference/kinds.md", &printed(&["terraform", "docs"]));
 }
 
 #[test]

@@ -154,8 +154,10 @@ async fn plan_schedule(session: &Session, wanted: &VmManifest) -> Result<Option<
     Ok(Some(Step { kind: "schedule", row, changes: vec![change] }))
 }
 
-fn is_refusal(error: &anyhow::Error) -> bool {
-    error.is::<Exit>() || matches!(error.downcast_ref(), Some(client::Error::Refused(_)))
+pub(super) fn is_refusal(error: &anyhow::Error) -> bool {
+    error.is::<Exit>()
+        || error.is::<provision::Invalid>()
+        || matches!(error.downcast_ref(), Some(client::Error::Refused(_)))
 }
 
 struct Planner<'a> {
@@ -362,7 +364,7 @@ fn compare(old: Option<Object>, new: &Object, row: &mut v1::PlannedVm) -> Result
 }
 
 /// Formats a field as the cluster does for VMs: as JSON, or empty if it has no value.
-fn text(value: &Value) -> String {
+pub(super) fn text(value: &Value) -> String {
     match value.to_string().as_str() {
         "null" | "false" | "[]" | "\"\"" => String::new(),
         json => json.to_owned(),

@@ -273,7 +273,8 @@ async fn delete(
     keep_vms: bool,
     confirm: Confirm,
 ) -> Result<()> {
-    let v1::VmGroup { project, name, etag, counts, spec, .. } = target.get(session).await?;
+    let v1::VmGroup { project, name, etag, counts, spec, failover, .. } =
+        target.get(session).await?;
     let vms = count(counts.unwrap_or_default().vms as usize, "VM");
     let verb = if keep_vms { "keep" } else { "delete" };
     confirm
@@ -283,7 +284,9 @@ async fn delete(
     let request = v1::DeleteVmGroupRequest { mutation, project, vm_group: name, keep_vms, etag };
     let outcome = call!(session, VmGroupsClient, delete_vm_group, request).await?;
     session.finish(&what, Some(outcome)).await?;
-    if keep_vms && spec.and_then(|it| it.template).is_some_and(|it| it.failover == "rebuild") {
+    // Older nodes have it only in the template.
+    let in_template = spec.and_then(|it| it.template).unwrap_or_default().failover;
+    if keep_vms && [failover, in_template].iter().any(|it| it == "rebuild") {
         let since = Feature::DataConsent.protocol();
         session.hint(match session.ensure_protocol("--keep-vms", since).await {
             Ok(()) => "its VMs now have failover stay instead of rebuild, so that they keep their disks",

@@ -1,5 +1,7 @@
 //! Images.
 
+mod from_vm;
+
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
@@ -15,6 +17,7 @@ use super::project::Owner;
 use crate::{
     Session, all_pages, call,
     confirm::Confirm,
+    exit::Exit,
     output::{self, Column, at, column, number, wide},
     progress::TransferBar,
     source::{
@@ -38,6 +41,7 @@ pub enum ImageVerb {
     #[command(after_help = "Examples:\n  novacron image create --from debian:13\n  \
         novacron image create debian --disk debian-12.qcow2\n  \
         novacron image create web --disk web.ova\n  \
+        novacron image create web-v2 --from-vm template\n  \
         novacron image create debian --disk https://example.org/debian-12.raw.xz --checksum https://example.org/SHA512SUMS\n  \
         novacron image create tiny --kernel vmlinuz --initrd initrd.cpio")]
     Create(Box<Create>),
@@ -65,7 +69,7 @@ pub enum ImageVerb {
 }
 
 /// The options of `image create`.
-#[derive(Args, Clone, Debug)]
+#[derive(Args, Clone, Debug, Default)]
 #[command(mut_arg(
     "project",
     Owner::help(
@@ -84,6 +88,10 @@ pub struct Create {
     from: Option<String>,
     #[command(flatten)]
     mirrors: Mirrors,
+    /// A VM whose root disk becomes the image, which only the VM's project may then use. The disk passes through this
+    /// machine.
+    #[arg(long, value_name = "VM", conflicts_with_all = ["from", "disk", "qcow2", "raw", "kernel", "initrd", "ChecksumFlags"])]
+    from_vm: Option<String>,
     /// A disk: qcow2, raw, vmdk, vhdx, vhd, vdi, or the disk in an .ova file. The format is found by content.
     #[arg(long, value_name = "FILE|URL", conflicts_with_all = ["qcow2", "raw", "kernel", "initrd"])]
     disk: Option<String>,
@@ -104,18 +112,18 @@ pub struct Create {
 }
 
 /// The expected checksum of the disk or kernel, before it is unpacked.
-#[derive(Args, Clone, Debug)]
+#[derive(Args, Clone, Debug, Default)]
 #[group(multiple = false)]
 struct ChecksumFlags {
     /// The SHA-256 checksum of the disk or kernel, as it is published: before unpacking. Required for a URL without
     /// TLS.
-    #[arg(long, value_name = "HEX")]
+    #[arg(long, value_name = "HEX", help_heading = "Checksum")]
     sha256: Option<String>,
     /// The same, with SHA-512.
-    #[arg(long, value_name = "HEX")]
+    #[arg(long, value_name = "HEX", help_heading = "Checksum")]
     sha512: Option<String>,
     /// The same, as distributions publish it: a checksum, or a file or URL with a list of them, such as SHA256SUMS.
-    #[arg(long, value_name = "SUM|FILE|URL")]
+    #[arg(long, value_name = "SUM|FILE|URL", help_heading = "Checksum")]
     checksum: Option<String>,
 }
 
@@ -225,12 +233,39 @@ async fn fetch_files(
     Ok((files, origin))
 }
 
-async fn create(session: &Session, options: Create) -> Result<()> {
-    let Create { name, owner, from, mirrors, disk, qcow2, raw, kernel, initrd, sums } = options;
+/// Creates the image of a manifest or of Terraform.
+pub(crate) async fn create_described(
+    session: &Session,
+    image: &provision::Values,
+) -> Result<v1::Outcome> {
+    let text = |name| Some(provision::text(image, name).to_owned()).filter(|it| !it.is_empty());
+    let [name, from, disk, from_vm] = ["name", "from", "disk", "from_vm"].map(text);
+    if [&from, &disk, &from_vm].into_iter().flatten().count() != 1 {
+        return Err(Exit::Usage(
+            "an image needs exactly one of `from`, `disk` and `from_vm`".to_owned(),
+        )
+        .into());
+    }
+    let owner = Owner { project: text("project").unwrap_or_default() };
+    let (mirrors, sums) = (
+        Mirrors::of_environment(),
+        ChecksumFlags { checksum: text("checksum"), ..Default::default() },
+    );
+    let options = Create { name, owner, from, mirrors, from_vm, disk, sums, ..Default::default() };
+    Ok(create(session, options).await?.1)
+}
+
+/// Returns the new image's name, and the outcome.
+async fn create(session: &Session, options: Create) -> Result<(String, v1::Outcome)> {
+    let Create { name, owner, from, from_vm, mirrors, disk, qcow2, raw, kernel, initrd, sums } =
+        options;
     let project = owner.project;
     session.ensure_project_option(&project).await?;
     let published = from.map(|from| catalogue::find(&from, &mirrors)).transpose()?;
     let name = name.or(published.as_ref().map(PublishedImage::default_name)).unwrap_or_default();
+    if let Some(vm) = from_vm {
+        return Ok((name.clone(), from_vm::create(session, &project, name, &vm).await?));
+    }
     let sources = [
         (None, disk),
         (Some(FileKind::Qcow2), qcow2),
@@ -251,9 +286,7 @@ async fn create(session: &Session, options: Create) -> Result<()> {
         }
         None => fetch_files(sources, &sums).await?,
     };
-    let what = format!("image {name} created");
-    let outcome = upload_and_create(session, project, name, &files, origin).await?;
-    session.finish(&what, Some(outcome)).await
+    Ok((name.clone(), upload_and_create(session, project, name, &files, origin).await?))
 }
 
 /// Uploads files and creates an image from them.
@@ -284,7 +317,10 @@ pub(crate) async fn upload_and_create(
 
 pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
     match verb {
-        ImageVerb::Create(options) => create(session, *options).await,
+        ImageVerb::Create(options) => {
+            let (name, outcome) = create(session, *options).await?;
+            session.finish(&format!("image {name} created"), Some(outcome)).await
+        }
         ImageVerb::Catalogue(mirrors) => catalogue::show(&session.output, &mirrors),
         ImageVerb::Get { name, owner } => {
             let project = owner.project;

@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// The project option of objects that belong either to one project or to the whole cluster.
-#[derive(Args, Clone, Debug)]
+#[derive(Args, Clone, Debug, Default)]
 pub struct Owner {
     /// The project that it is for. Default: as for `create`.
     #[arg(

@@ -1,5 +1,9 @@
 //! Snapshots of VMs.
 
+mod temporary;
+
+pub(crate) use temporary::Temporary;
+
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use client::v1::{self, snapshots_client::SnapshotsClient};

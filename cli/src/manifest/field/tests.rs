@@ -4,6 +4,7 @@ use client::v1;
 use serde::de::DeserializeOwned;
 
 use super::{
+    network::{ADDRESS, FIREWALL, NETWORK},
     standby::{REMOTE, STANDBY},
     vm_group::VM_GROUP,
     *,
@@ -11,32 +12,6 @@ use super::{
 use crate::manifest::tree;
 
 const PAGE: &str = include_str!("../../../../docs/vms/manifests.md");
-
-impl FieldType {
-    fn word(&self) -> String {
-        match self {
-            FieldType::Text => "text".to_owned(),
-            FieldType::Number => "number".to_owned(),
-            FieldType::Size => "size".to_owned(),
-            FieldType::Price | FieldType::Micros => "price".to_owned(),
-            FieldType::Bool => "true or false".to_owned(),
-            FieldType::OneOf(words) => words.join(", "),
-            FieldType::Base64 => "base64".to_owned(),
-            FieldType::Ipv4 => "IPv4 address".to_owned(),
-            FieldType::Prefix => "prefix".to_owned(),
-            FieldType::Ports | FieldType::Publish => "port".to_owned(),
-            FieldType::Bandwidth => "bandwidth".to_owned(),
-            FieldType::Seconds => "duration".to_owned(),
-            FieldType::Time => "time".to_owned(),
-            FieldType::Milliseconds => "milliseconds".to_owned(),
-            FieldType::Map(FieldType::Text) => "labels".to_owned(),
-            FieldType::Map(kind) => format!("names and {}", kind.word()),
-            FieldType::List(FieldType::Fields(_)) => "list".to_owned(),
-            FieldType::List(kind) => format!("list of {}", kind.word()),
-            FieldType::Fields(_) => "fields".to_owned(),
-        }
-    }
-}
 
 #[test]
 fn every_field_is_documented_with_an_example_that_works() {
@@ -46,8 +21,7 @@ fn every_field_is_documented_with_an_example_that_works() {
     ] {
         for field in fields {
             let names: Vec<_> = field.names().map(|name| format!("`{name}`")).collect();
-            let (names, kind) = (names.join(", "), field.kind.word());
-            let row = format!("| {names} | {kind} | `{}` | ", field.example);
+            let row = format!("| {} | `{}` | ", names.join(", "), field.example);
             assert!(
                 PAGE.contains(&row),
                 "docs/vms/manifests.md has no row that begins with\n{row}"
@@ -88,4 +62,29 @@ fn manifest_fields_match_the_api() {
     check::<v1::VmGroupSpec>(VM_GROUP);
     check::<v1::StandbySpec>(STANDBY);
     check::<v1::RemoteOptions>(REMOTE);
+}
+
+#[test]
+fn field_that_the_tables_lack_comes_from_the_proto_files() {
+    let spec: Vec<_> = provision::Kind::named("vm").unwrap().inputs().collect();
+    let text = "{root_disk: 2G, rent: {price_max: 1/h, spot: yes}, nics: [{bandwidth_mbit: 5}]}";
+    let written = [SPEC[0], field("rent", FieldType::Fields(&[]), "")];
+    let (node, mut problems) = (tree::documents(text).unwrap().remove(0), Problems::default());
+    let found = read(derived::merge(&written, &spec, true), &node, "", &mut problems);
+    let expected = json!({
+        "rootDiskMib": 2048, "rent": {"priceMaxMicrosPerHour": 1_000_000, "spot": true}, "nics": [{"bandwidthMbit": 5}],
+    });
+    assert_eq!((Json::from(found), problems.found), (expected, Vec::new()));
+}
+
+/// These three kinds have typed specs, which a new field does not reach by itself.
+#[test]
+fn typed_specs_have_every_input() {
+    for (kind, fields) in [("network", NETWORK), ("firewall", FIREWALL), ("address", ADDRESS)] {
+        for input in provision::Kind::named(kind).unwrap().inputs() {
+            let is_known = derived::is_top_level(&input.name)
+                || fields.iter().any(|it| it.has_name(&input.name));
+            assert!(is_known, "a manifest's {kind} lacks {}", input.name);
+        }
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::{Field, FieldType, SPEC, TIME_ZONE, alias, document, field};
 
-pub(in crate::manifest) const VM_GROUP_DOCUMENT: &[Field] =
+pub(super) const VM_GROUP_DOCUMENT: &[Field] =
     &document(VM_GROUP, "spec: {max: 4, template: {image: debian-12}}");
 
 pub(super) const VM_GROUP: &[Field] = &[

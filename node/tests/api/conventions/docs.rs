@@ -50,7 +50,7 @@ pub fn root() -> &'static Path {
 }
 
 /// The directory of the built binaries.
-fn binary_dir() -> &'static Path {
+pub fn binary_dir() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_novacron")).parent().unwrap()
 }
 
@@ -87,9 +87,8 @@ fn assert_success(what: &str, output: &Output) {
     );
 }
 
-/// Starts a cluster that has forgotten a request, as every cluster has after ten minutes.
-async fn old_cluster() -> Lab {
-    let lab = Lab::start(1, 3, 0).await;
+/// Makes a new cluster forget a request, as every cluster has after ten minutes.
+pub async fn old_cluster(lab: Lab) -> Lab {
     let (shell, store) = (Shell::new(&lab), &lab.cluster.daemons[0].as_ref().unwrap().store);
     shell.ok("project create forgotten");
     shell.ok("project delete forgotten");
@@ -115,7 +114,7 @@ async fn shell_examples_in_the_docs_work() {
         if blocks.is_empty() {
             continue;
         }
-        let lab = old_cluster().await;
+        let lab = old_cluster(Lab::start(1, 3, 0).await).await;
         let directory = tempfile::tempdir().unwrap();
         let access = directory.path().join("access.json");
         std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();

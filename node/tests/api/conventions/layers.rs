@@ -26,6 +26,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("novacron-driver-libvirt", 3),
     ("novacron-driver-cloud", 3),
     ("novacron-actors", 3),
+    ("novacron-provision", 3),
     ("novacron-cli", 3),
     ("novacron", 4),
     ("novacron-lab", 5),
@@ -59,6 +60,7 @@ const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
             "novacron-drivers",
             "novacron-driver-libvirt",
             "novacron-client",
+            "novacron-provision",
             // Only the status codes, to choose an exit code.
             "novacron-cli",
             "novacron",
@@ -134,7 +136,7 @@ fn each_kind_of_row_is_deleted_in_one_file() {
 /// A test in a target with `test = false` would never run.
 #[test]
 fn targets_without_unit_tests_have_none() {
-    const SOURCES: &str = "domain/src proto/src planner/src lab/benchmarks/src lab/src/bin \
+    const SOURCES: &str = "domain/src proto/src planner/src provision/src lab/benchmarks/src lab/src/bin \
                            chaos-tests/src/main.rs programs/net/program/src programs/disk-agent/src/main.rs";
     let found = Command::new("grep")
         .args(["--recursive", "--extended-regexp", r"#\[((tokio::)?test|cfg\(test)"])

@@ -17,7 +17,7 @@ const GENERATED: [&str; 5] =
 /// The folders whose messages and comments can name a page, with the extension of their files.
 const SOURCES: [(&str, &str); 5] = [
     (
-        "actors chaos-tests cli client domain drivers lab node planner programs proto raft-store",
+        "actors chaos-tests cli client domain drivers lab node planner programs proto provision raft-store",
         "rs",
     ),
     ("web/src", "ts"),

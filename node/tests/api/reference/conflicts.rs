@@ -23,7 +23,7 @@ const ROWS: &[(&str, &[Act])] = &[
     ("attach a volume", &[Act::AttachVolume]),
     ("grow or detach a volume", &[Act::ChangeVolume]),
     ("move disks or a volume", &[Act::MoveDisks]),
-    ("take a snapshot or a backup, roll back", &[Act::Snapshot]),
+    ("take a snapshot, a backup or an image, roll back", &[Act::Snapshot]),
     ("delete a snapshot", &[Act::DeleteSnapshot]),
     ("delete a diverged snapshot", &[Act::DeleteDivergedSnapshot]),
     ("clone", &[Act::Clone]),

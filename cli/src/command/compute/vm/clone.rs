@@ -1,18 +1,16 @@
 //! Clones: `vm clone`, and the spec for `vm create --from`.
 
-use anyhow::Result;
-use clap::Args;
-use client::v1::{self, snapshots_client::SnapshotsClient};
-use jiff::Timestamp;
-
 use super::{Project, create, ensure_name_free, get, identity, placement};
 use crate::{
-    Session, call,
+    Session,
     command::compute::snapshot,
     exit::Exit,
     output::plain,
     spec::{SpecFlags, place},
 };
+use anyhow::Result;
+use clap::Args;
+use client::v1;
 
 /// The options of `vm clone`.
 #[derive(Args, Clone, Debug)]
@@ -41,23 +39,9 @@ pub(super) async fn run(session: &Session, options: CloneVm) -> Result<()> {
     let project = project.resolve(session);
     let v1::Vm { name: vm, spec: source, .. } = get(session, &project, &name).await?;
     ensure_name_free(session, &project, &new_name, "").await?;
-    let snapshot = format!("clone-{}", Timestamp::now().as_millisecond());
-    let temporary = v1::SnapshotRequest { mutation: None, project, vm, snapshot };
-    let v1::SnapshotRequest { project, vm, snapshot, .. } = &temporary;
-    let leftover = format!(
-        "snapshot {snapshot} of VM {vm} may be left: `novacron snapshot delete {vm} {snapshot} -p {project}` deletes it"
-    );
-    let request = v1::CreateSnapshotRequest {
-        mutation: session.client.new_mutation().await?,
-        project: project.clone(),
-        vm: vm.clone(),
-        name: snapshot.clone(),
-        must_freeze: false,
-    };
-    let taken = call!(session, SnapshotsClient, create_snapshot, request).await?;
-    session.pending.add(snapshot, leftover.clone());
-    let cloned: Result<()> = async {
-        wait(session, &format!("snapshot of VM {vm} taken"), &taken).await?;
+    let temporary = snapshot::Temporary::new(&project, &vm, "clone");
+    let snapshot::Temporary { project, vm, name: snapshot } = &temporary;
+    let cloned = async {
         let spec = spec(session, project, vm, snapshot, *flags).await?;
         identity::warn_of_duplicates(session, &[(project.as_str(), new_name.as_str(), &spec)])
             .await?;
@@ -72,14 +56,8 @@ pub(super) async fn run(session: &Session, options: CloneVm) -> Result<()> {
             return Err(Exit::Stuck(text).into());
         }
         create(session, new_name, project.clone(), spec, from, stopped).await
-    }
-    .await;
-    // The cluster refuses this while a clone still needs the snapshot.
-    if let Err(error) = delete_snapshot(session, temporary.clone()).await {
-        eprintln!("warning: {error:#}\n{leftover}");
-    }
-    session.pending.remove(snapshot);
-    cloned
+    };
+    temporary.with(session, cloned).await
 }
 
 /// Returns what the user can do about a clone that no host can take.
@@ -105,22 +83,6 @@ fn remedy(vm: &str, source: &v1::VmSpec, clone: &v1::VmSpec) -> String {
         ),
     };
     format!("a clone starts on the host of VM {vm}, which has the disks: {advice}")
-}
-
-async fn delete_snapshot(session: &Session, mut request: v1::SnapshotRequest) -> Result<()> {
-    request.mutation = session.client.new_mutation().await?;
-    let what = format!("snapshot {} deleted", request.snapshot);
-    let outcome = call!(session, SnapshotsClient, delete_snapshot, request).await?;
-    wait(session, &what, &outcome).await
-}
-
-/// Waits for an intermediate step, whose success is not printed.
-async fn wait(session: &Session, what: &str, outcome: &v1::Outcome) -> Result<()> {
-    session.client.record_revision(outcome.revision);
-    if !outcome.operation.is_empty() {
-        session.watch_operation(what, &outcome.operation).await?;
-    }
-    Ok(())
 }
 
 /// Returns the spec of a clone: the snapshot's with the flags applied, without deletion protection, end and fixed

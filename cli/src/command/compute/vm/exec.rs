@@ -29,6 +29,9 @@ pub struct Exec {
     stdin: bool,
     #[command(flatten)]
     route: Route,
+    /// Exit with this code if novacron itself fails, as for a stopped VM. Other codes are then the command's own.
+    #[arg(long, value_name = "CODE", value_parser = clap::value_parser!(u8).range(1..))]
+    pub(crate) failure_code: Option<u8>,
     /// The program and its arguments. No shell interprets them. `--timeout` limits its time.
     #[arg(last = true, required = true, value_name = "COMMAND")]
     command: Vec<String>,

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use clap::Args;
-use client::v1;
+use client::v1::{self, vms_client::VmsClient};
 use domain::name::Name;
 
 use super::{COLUMNS, DNS_HEADER, Project, deleted, filter::from_selector, list, show_manifest};
 use crate::{
-    Session,
+    Session, all_pages,
     output::{Format, showing},
 };
 
@@ -36,10 +36,14 @@ pub struct List {
     /// List the deleted VMs that `vm undelete` can bring back.
     #[arg(long, conflicts_with = "watch")]
     deleted: bool,
+    /// Leave out user data, network configurations and kernel command lines.
+    #[arg(long)]
+    omit_secrets: bool,
 }
 
 pub(super) async fn run(session: &Session, options: List) -> Result<()> {
-    let List { project, all_projects, selector, group, sort, watch, deleted } = options;
+    let List { project, all_projects, selector, group, sort, watch, deleted, omit_secrets } =
+        options;
     let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
     let mut terms = vec![if deleted { selector } else { from_selector(&selector) }];
     if let Some(group) = group {
@@ -55,7 +59,17 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
     if deleted {
         return deleted::show(session, project, page).await;
     }
-    let (mut vms, revision) = list(session, &project, page.clone()).await?;
+    let request = v1::ListVmsRequest {
+        project: project.clone(),
+        page: Some(page.clone()),
+        omit_secrets,
+        ..Default::default()
+    };
+    let (mut vms, revision) = all_pages!(session, VmsClient, list_vms, request, vms);
+    if omit_secrets {
+        // An older node ignores the option.
+        vms.iter_mut().for_each(proto::convert::vm::omit_secrets);
+    }
     if session.output.format == Format::Manifest {
         // `apply` would recreate the VMs of groups as single VMs.
         vms.retain(|vm| vm.group.is_empty());

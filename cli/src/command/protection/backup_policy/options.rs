@@ -135,7 +135,7 @@ impl Policy {
             return Err(Exit::Usage(text.to_owned()).into());
         }
         change_selector(&self.labels, &mut old.labels)?;
-        // An age that was not chosen follows the schedule.
+        // An age that was not chosen follows the schedule. Older nodes return it as a number.
         if old.max_age_seconds
             == Rules::default_max_age_s(old.every_seconds, old.hours.parse().ok())
         {

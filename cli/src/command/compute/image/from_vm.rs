@@ -1,0 +1,89 @@
+//! `image create --from-vm`: reads a snapshot of a VM's root disk, and uploads it.
+
+use std::os::unix::fs::FileExt;
+
+use anyhow::{Context, Result};
+use client::v1::{self, images_client::ImagesClient, snapshots_client::SnapshotsClient};
+use provision::Connection;
+use tempfile::NamedTempFile;
+
+use super::{ensure_name_free, upload_and_create};
+use crate::{
+    Session, call,
+    command::compute::{snapshot::Temporary, vm},
+    exit::Exit,
+    progress::TransferBar,
+    source::Source,
+};
+
+/// Creates the image in the VM's project, since the disk may have that project's data.
+pub(super) async fn create(
+    session: &Session,
+    project: &str,
+    name: String,
+    vm: &str,
+) -> Result<v1::Outcome> {
+    let vm = vm::get(
+        session,
+        if project.is_empty() { Connection::project(session) } else { project },
+        vm,
+    )
+    .await?;
+    ensure_name_free(session, &vm.project, &name).await?;
+    let (spec, origin) = (vm.spec.unwrap_or_default(), format!("VM {}", vm.name));
+    let request =
+        v1::GetImageRequest { image: spec.image, project: vm.project.clone(), freshness: None };
+    let base = call!(session, ImagesClient, get_image, request).await;
+    let parts = base.map(|image| image.files).ok();
+    if parts.iter().flatten().any(|file| file.part == "kernel") {
+        return Err(
+            Exit::Usage(format!("{origin} boots from a kernel, which is not on its disk")).into()
+        );
+    }
+    // An adopted VM has a disk, although its image has no files.
+    if parts.is_some_and(|files| files.is_empty()) && !vm.adopted {
+        return upload_and_create(session, vm.project, name, &[], origin).await;
+    }
+    if vm.phase != "stopped" {
+        eprintln!(
+            "warning: {origin} is {}, so the image has its present host keys and open files",
+            vm.phase
+        );
+    }
+    if spec.placement.is_some_and(|it| !it.countries.is_empty() || !it.attested.is_empty()) {
+        session
+            .confirm
+            .warn(&format!("any node may store the image, also where {origin} must not be"))
+            .await?;
+    }
+    let snapshot = Temporary::new(&vm.project, &vm.name, "image");
+    let raw = snapshot.with(session, download(session, &snapshot)).await?;
+    let source = Source { shrink: true, ..Source::new(None, raw.path().display().to_string()) };
+    upload_and_create(session, vm.project, name, &[source.fetch(None).await?], origin).await
+}
+
+/// Returns the root disk as a sparse file.
+async fn download(session: &Session, snapshot: &Temporary) -> Result<NamedTempFile> {
+    let file = NamedTempFile::new().context("cannot create a temporary file")?;
+    let unwritable = "cannot store the disk; check that TMPDIR has free space";
+    let Temporary { project, vm, name } = snapshot.clone();
+    let bar = TransferBar::start(&format!("reading VM {vm}"), None);
+    let mut request = v1::ReadSnapshotRequest { project, vm, snapshot: name, offset: 0 };
+    loop {
+        let range = call!(session, SnapshotsClient, read_snapshot, request.clone()).await?;
+        let mut rest = range.data.as_slice();
+        for extent in range.extents.iter().filter(|it| !it.zero) {
+            let data = rest
+                .split_off(..extent.length as usize)
+                .context("the node has sent too little data")?;
+            file.as_file().write_all_at(data, extent.offset).context(unwritable)?;
+        }
+        bar.advance(range.data.len() as u64);
+        if range.next_offset <= request.offset {
+            let bytes = file.as_file().metadata()?.len().max(u64::from(range.size_mib) << 20);
+            file.as_file().set_len(bytes).context(unwritable)?;
+            return Ok(file);
+        }
+        request.offset = range.next_offset;
+    }
+}

@@ -1,0 +1,43 @@
+//! Runs provision/tests, with the real OpenTofu, Ansible and Python, against a cluster that has forgotten a request.
+
+use std::process::Command;
+
+use crate::{
+    conventions::docs::{binary_dir, old_cluster, root},
+    harness::Lab,
+};
+
+/// The exit code of `provision/dev/run` if a tool is missing.
+const UNAVAILABLE: i32 = 69;
+
+async fn check(file: &str) {
+    let lab = old_cluster(Lab::start_with_networks(1, 3).await).await;
+    let access = lab.directory().join("clients.json");
+    std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
+    let mut pytest = Command::new(root().join("provision/dev/run"));
+    pytest.args(["test", file]).env("PROGRAMS", binary_dir()).env("TEST_CLUSTER_ACCESS", access);
+    let output = tokio::task::spawn_blocking(move || pytest.output()).await.unwrap().unwrap();
+    println!("{}", String::from_utf8_lossy(&[output.stdout, output.stderr].concat()));
+    assert!(matches!(output.status.code(), Some(0 | UNAVAILABLE)), "{file}: {}", output.status);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn terraform_manages_every_kind() {
+    check("tests/test_kinds.py").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn terraform_plans_only_what_changes() {
+    check("tests/test_terraform.py").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ansible_lists_and_applies() {
+    check("tests/test_ansible.py").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn python_client_works() {
+    check("tests/test_python.py").await;
+}

@@ -1,0 +1,2 @@
+plugin: novacron.cluster.vms
+connection: agent

@@ -1,0 +1,155 @@
+//! Carries out the plan of one resource.
+
+use anyhow::{Context, Result, anyhow};
+use client::{Code, Error};
+use serde_json::Value;
+use tokio::sync::watch;
+
+use super::{
+    plan::{Difference, Warning, losses, timeout, wanted},
+    private::Private,
+    refresh::as_state,
+    value::resolve,
+    vm,
+};
+use crate::{Attribute, Cluster, Connection, Kind, Source, Values, get, text};
+
+/// The user has pressed Ctrl-C.
+#[derive(Debug, thiserror::Error)]
+#[error("interrupted; operations that have begun continue in the cluster")]
+struct Interrupted;
+
+/// The change of one resource. Its fields are the result, also after an error.
+pub(super) struct Apply<'a> {
+    pub(super) connection: &'a dyn Connection,
+    pub(super) kind: &'static Kind,
+    pub(super) stopped: watch::Receiver<bool>,
+    /// At first the prior state. `None` while the object does not exist.
+    pub(super) state: Option<Values>,
+    pub(super) private: Private,
+    pub(super) warnings: Vec<Warning>,
+}
+
+async fn until_stopped<T>(
+    mut stopped: watch::Receiver<bool>,
+    work: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    tokio::select! {
+        done = work => done,
+        _ = stopped.wait_for(|it| *it) => Err(Interrupted.into()),
+    }
+}
+
+impl Apply<'_> {
+    pub(super) async fn run(&mut self, planned: Option<Values>, config: &Values) -> Result<()> {
+        let stopped = self.stopped.clone();
+        match (self.state.clone(), planned) {
+            (None, Some(planned)) => self.create(planned, config).await,
+            (Some(prior), Some(planned)) => {
+                until_stopped(stopped, self.update(&prior, planned, config)).await
+            }
+            (Some(prior), None) => until_stopped(stopped, self.delete(&prior)).await,
+            (None, None) => Ok(()),
+        }
+    }
+
+    async fn create(&mut self, planned: Values, config: &Values) -> Result<()> {
+        let (kind, wanted) = (self.kind, wanted(self.kind, &planned, config));
+        let cluster = Cluster::new(self.connection, timeout(&planned, "create")?);
+        // Only a download is interrupted. The state must learn of every object that a call creates.
+        let created = match kind.needs_files(&wanted) {
+            true => until_stopped(self.stopped.clone(), cluster.create(kind, &wanted)).await,
+            false => cluster.create(kind, &wanted).await,
+        };
+        let created =
+            created.map_err(|error| match error.downcast_ref().and_then(Error::code) {
+                Some(Code::AlreadyExists) => {
+                    anyhow!("{error}. To manage the existing object, import it")
+                }
+                _ => error,
+            })?;
+        let key = created.key(kind, &wanted);
+        let finished = until_stopped(self.stopped.clone(), async {
+            let outcome = cluster.finish_creation(kind, &wanted, &created).await?;
+            vm::await_ready(&cluster, kind, &key, &planned).await.map(|()| outcome)
+        });
+        let finished = finished.await;
+        let mut object = cluster.read(kind, &key).await.ok().flatten().unwrap_or(key);
+        object.extend(created.response.into_iter().filter(|(name, _)| is_in_response(kind, name)));
+        let taken = kind.creation(&wanted).map(|call| call.attributes).unwrap_or_default();
+        let written: Vec<_> =
+            kind.inputs().filter(|it| finished.is_ok() || taken.contains(&it.name)).collect();
+        kind.inputs().for_each(|it| self.private.record_secrets(it, &wanted, true));
+        self.store(planned, &object, &written);
+        match finished {
+            Ok(outcome) => self.warnings.extend(losses(&outcome)),
+            // An error would make the next run replace the object.
+            Err(error) if error.is::<Interrupted>() => {
+                self.warnings.push((
+                    format!("Stopped waiting for {}", kind.describe(&wanted)),
+                    error.to_string(),
+                ));
+            }
+            Err(error) => return Err(error),
+        }
+        let lost = kind
+            .attributes
+            .iter()
+            .find(|it| it.source == Source::Response && text(&object, &it.name).is_empty());
+        lost.map_or(Ok(()), |it| {
+            Err(anyhow!("the response with `{}` was lost; apply again", it.name))
+        })
+    }
+
+    async fn update(&mut self, prior: &Values, planned: Values, config: &Values) -> Result<()> {
+        let (kind, wanted) = (self.kind, wanted(self.kind, &planned, config));
+        let cluster = Cluster::new(self.connection, timeout(&planned, "update")?);
+        let read = async || {
+            let object = cluster.read(kind, prior).await?;
+            object.with_context(|| format!("{} was deleted; plan again", kind.describe(prior)))
+        };
+        let difference =
+            Difference { kind, prior, state: &planned, wanted: &wanted, private: &self.private };
+        let (changed, current) = (difference.attributes(&cluster).await, read().await?);
+        let calls = difference.calls(&cluster, &current, &changed).await;
+        self.warnings.extend(losses(&cluster.run(&calls).await?));
+        if !changed.is_empty() {
+            vm::restart(&cluster, kind, &read().await?, &planned).await?;
+            vm::await_ready(&cluster, kind, &current, &planned).await?;
+        }
+        let object = read().await?;
+        changed.iter().for_each(|it| self.private.record_secrets(it, &wanted, false));
+        self.private.is_imported = false;
+        self.store(planned, &object, &changed);
+        Ok(())
+    }
+
+    async fn delete(&mut self, prior: &Values) -> Result<()> {
+        let cluster = Cluster::new(self.connection, timeout(prior, "delete")?);
+        if let Some(current) = cluster.read(self.kind, prior).await? {
+            cluster.delete(self.kind, &current).await?;
+        }
+        self.state = None;
+        Ok(())
+    }
+
+    /// Makes the plan the state, and records what the cluster has made of the `written` attributes.
+    fn store(&mut self, planned: Values, object: &Values, written: &[&Attribute]) {
+        let mut actual = as_state(self.kind, object);
+        for (name, value) in
+            actual.iter().filter(|(name, _)| written.iter().any(|it| it.name == **name))
+        {
+            self.private.record_returned(name, value);
+        }
+        self.private.observe_secrets(self.kind, object);
+        let returned_once = self.kind.attributes.iter().filter(|it| it.source == Source::Response);
+        actual.extend(returned_once.map(|it| (it.name.clone(), get(object, &it.name).clone())));
+        let mut state = Value::Object(planned);
+        resolve(&mut state, &actual.into());
+        self.state = state.as_object().cloned();
+    }
+}
+
+fn is_in_response(kind: &Kind, name: &str) -> bool {
+    kind.attributes.iter().any(|it| it.source == Source::Response && it.name == name)
+}

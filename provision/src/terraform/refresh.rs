@@ -1,0 +1,108 @@
+//! Reads objects into the state: refreshes, imports and data sources.
+
+use anyhow::{Context, Result};
+use serde_json::Value;
+
+use super::{
+    private::Private,
+    schema::{SECRETS_VERSION, is_defaulted, shown, type_name},
+    value::{at, set_at},
+    vm,
+};
+use crate::{Attribute, Cluster, Invalid, Kind, Role, Source, Values, get, text};
+
+/// Returns the [complete](Kind::complete) inputs without their secrets.
+pub(super) fn without_secrets(kind: &Kind, values: &Values) -> Values {
+    let mut values = values.clone();
+    for (path, _) in kind.inputs().flat_map(Attribute::secrets) {
+        set_at(&mut values, &path, Value::Null);
+    }
+    kind.complete(&values)
+}
+
+/// Returns the attributes that the cluster knows, in the form of the state.
+pub(super) fn as_state(kind: &Kind, object: &Values) -> Values {
+    let object = vm::as_state(kind, object.clone());
+    let inputs = without_secrets(kind, &object);
+    let value = |it: &Attribute| match it.role {
+        Role::Input => shown(it, get(&inputs, &it.name)),
+        Role::Stable | Role::Output => get(&object, &it.name).clone(),
+    };
+    let known =
+        kind.attributes.iter().filter(|it| it.role != Role::Output && it.source == Source::Object);
+    known.filter(|it| !it.input.secret).map(|it| (it.name.clone(), value(it))).collect()
+}
+
+/// Returns the state with the object's present values. `None` if the object is missing.
+pub(super) async fn refresh(
+    cluster: &Cluster<'_>,
+    kind: &Kind,
+    old: &Values,
+    private: &mut Private,
+) -> Result<Option<Values>> {
+    let Some(object) = cluster.read(kind, old).await? else { return Ok(None) };
+    let (mut state, actual) = (old.clone(), as_state(kind, &object));
+    let compared = [old, &actual].map(|it| without_secrets(kind, it));
+    for attribute in &kind.attributes {
+        let name = &attribute.name;
+        let Some(value) = actual.get(name) else { continue };
+        if attribute.role == Role::Input {
+            let is_unchanged = private.record_returned(name, value);
+            let values = compared.each_ref().map(|it| get(it, name));
+            let has_value =
+                !get(old, name).is_null() || !(is_defaulted(attribute) || attribute.input.required);
+            if is_unchanged
+                || (has_value && cluster.is_same(attribute, text(&actual, "project"), values).await)
+            {
+                continue;
+            }
+        }
+        state.insert(name.clone(), value.clone());
+        for (path, _) in attribute.secrets() {
+            set_at(&mut state, &path, at(old, &path).clone());
+        }
+    }
+    private.observe_secrets(kind, &object);
+    Ok(Some(state))
+}
+
+/// Returns the state of the object with this id: the parts of its key, joined by `/`. The project may be left out.
+pub(super) async fn import(
+    cluster: &Cluster<'_>,
+    kind: &Kind,
+    id: &str,
+    private: &mut Private,
+) -> Result<Values> {
+    let mut parts: Vec<_> = id.splitn(kind.key.len(), '/').collect();
+    if parts.len() + 1 == kind.key.len() && kind.key.first().is_some_and(|it| it == "project") {
+        parts.insert(0, if kind.in_project { cluster.project() } else { "" });
+    }
+    if parts.len() != kind.key.len() {
+        let form = kind.key.join("/").to_uppercase();
+        return Err(Invalid(format!("the id of a {} has the form {form}", type_name(kind))).into());
+    }
+    let key: Values = kind.key.iter().cloned().zip(parts.into_iter().map(Value::from)).collect();
+    let object = cluster
+        .read(kind, &key)
+        .await?
+        .with_context(|| format!("there is no {} {id}", kind.name))?;
+    let mut state = as_state(kind, &object);
+    let unreadable = kind.inputs().filter(|it| it.source == Source::Request);
+    state.extend(unreadable.map(|it| (it.name.clone(), shown(it, &Value::Null))));
+    state.insert(SECRETS_VERSION.to_owned(), 1.into());
+    private.is_imported = true;
+    private.observe_secrets(kind, &object);
+    Ok(state)
+}
+
+/// Returns the state of a data source.
+pub(super) async fn look_up(cluster: &Cluster<'_>, kind: &Kind, mut key: Values) -> Result<Values> {
+    key.retain(|_, value| !value.is_null());
+    if kind.in_project {
+        key.entry("project").or_insert_with(|| cluster.project().into());
+    }
+    let found = cluster.read(kind, &key).await?;
+    let mut object = found.with_context(|| format!("there is no {}", kind.describe(&key)))?;
+    object.extend(key);
+    Ok(object)
+}

@@ -1,0 +1,61 @@
+"""The inventory and the module. test_lab.py has the connections, which need real guests."""
+
+import json
+import re
+from pathlib import Path
+
+from conftest import get, novacron, run
+
+OBJECTS = [
+    {"kind": "project", "name": "red"},
+    {"kind": "image", "name": "os"},
+    {"kind": "territory", "name": "dach", "spec": {"countries": ["de", "at"]}},
+    {"kind": "backup-policy", "name": "hourly", "spec": {"every": "1h", "hours": "22-6", "labels": {"app": "none"}}},
+    {"kind": "vm", "name": "web", "project": "red", "spec": {"image": "os", "labels": {"app": "web"}}},
+    {"kind": "volume", "name": "data", "project": "red", "spec": {"size": "16M", "vm": "web"}},
+]
+
+
+def play(*options, code=0, **arguments):
+    """Runs the module. Returns the number of changed tasks, and the output."""
+    tasks = [{"novacron.cluster.apply": arguments}]
+    Path("play.json").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
+    text = run("ansible-playbook", "play.json", *options, code=code)
+    return int(re.search(r"changed=(\d+)", text)[1]), text
+
+
+def test_module_changes_once_and_never_in_check_mode():
+    assert play("--check", objects=OBJECTS)[0] == 1
+    assert get("image list") == []
+    assert [play(objects=OBJECTS)[0] for _ in range(2)] == [1, 0]
+
+    larger = [{"kind": "vm", "name": "web", "spec": {"memory": 512, "cmdline": "password=hunter2"}}]
+    changed, text = play("--check", "--diff", objects=larger, power="stopped", project="red")
+    assert changed == 1 and '+    "memory_mib": "512"' in text and '+    "power": "stopped"' in text, text
+    assert "hunter2" not in text
+    assert get("vm get web -p red")["phase"] == "running"
+    assert [play(objects=OBJECTS, power="stopped")[0] for _ in range(2)] == [1, 0]
+    assert get("vm get web -p red")["phase"] == "stopped"
+
+    firewall = {"kind": "firewall", "name": "open", "spec": {"from": {"app": "web"}, "ports": []}}
+    assert "`ports` is empty" in play(objects=[firewall], code=2)[1]
+    assert "no image none" in play(objects=[{"kind": "vm", "name": "db", "spec": {"image": "none"}}], code=2)[1]
+
+    assert play("--check", objects=OBJECTS, state="absent")[0] == 1
+    assert get("volume get data -p red")["vm"] == "web"
+    assert [play(objects=OBJECTS, state="absent")[0] for _ in range(2)] == [1, 0]
+    assert [project["name"] for project in get("project list")] == ["default"]
+
+
+def test_inventory_groups_vms_and_has_no_secrets():
+    vm = {"image": "listed", "userData": "#!hunter2", "labels": {"app": "a.b"}, "description": "{{ 6 * 7 }}"}
+    objects = [{"kind": "image", "name": "listed"}, {"kind": "vm", "name": "one", "spec": vm}]
+    novacron("apply -f -", input=json.dumps(objects))
+    Path("novacron.yml").write_text("plugin: novacron.cluster.vms\ngroups: {small: novacron.spec.vcpus == 1}\n")
+    text = run("ansible-inventory", "-i", "novacron.yml", "--list")
+    groups = {name for name, group in json.JSONDecoder().raw_decode(text)[0].items() if group.get("hosts") == ["one"]}
+    host = get("vm get one")["host"].replace("-", "_")
+    assert groups == {"project_default", f"host_{host}", "label_app_a_b", "small"}
+    assert "hunter2" not in text
+    assert "{{ 6 * 7 }}" in run("ansible", "-i", "novacron.yml", "one", "-m", "debug", "-a", "msg={{novacron.spec}}")
+    novacron("delete -f -", input=json.dumps(objects))
