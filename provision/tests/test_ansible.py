@@ -37,6 +37,8 @@ def test_module_changes_once_and_never_in_check_mode():
     assert [play(objects=OBJECTS, power="stopped")[0] for _ in range(2)] == [1, 0]
     assert get("vm get web -p red")["phase"] == "stopped"
 
+    credential = [{"kind": "credential", "name": "ci", "spec": {"role": "viewer"}}]
+    assert '"bearer": "nct.' in play("-v", objects=credential)[1]
     firewall = {"kind": "firewall", "name": "open", "spec": {"from": {"app": "web"}, "ports": []}}
     assert "`ports` is empty" in play(objects=[firewall], code=2)[1]
     assert "no image none" in play(objects=[{"kind": "vm", "name": "db", "spec": {"image": "none"}}], code=2)[1]

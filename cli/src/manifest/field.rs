@@ -315,7 +315,7 @@ impl FieldType {
             FieldType::Price | FieldType::Micros => "use an amount per hour or month".to_owned(),
             FieldType::Seconds => "use a number of seconds, or one with s, m or h".to_owned(),
             FieldType::Bool => "use true or false".to_owned(),
-            FieldType::OneOf(words) => format!("use {}", words.join(" or ")),
+            FieldType::OneOf(words) => format!("use one of {}", words.join(", ")),
             FieldType::Base64 => "use base64".to_owned(),
             FieldType::Ipv4 => "use an IPv4 address".to_owned(),
             FieldType::Prefix => "use an address, or a prefix without host bits".to_owned(),

@@ -110,7 +110,7 @@ fn errors_name_the_field_and_a_remedy() {
         (vm("{placement: {latency: {oslo: near}}}"), "latency.oslo: \"near\" is not valid"),
         (vm("{vcpus: -1}"), "use a whole number"),
         (vm("{labels: {tier: [a, b]}}"), "labels.tier: has several values; use one text"),
-        (vm("{failover: never}"), "use stay or rebuild or restart"),
+        (vm("{failover: never}"), "use one of stay, rebuild, restart"),
         (vm("{deletionProtection: 2}"), "use true or false"),
         (vm("{userDataBytes: ä}"), "use base64"),
         (vm("{userData: \"#cloud-config\\na: [1\"}"), "userData: in its line"),

@@ -47,6 +47,10 @@ changes:
   description: The objects that change, each with its C(kind), C(name), C(project) and C(action).
   returned: success
   type: list
+outcomes:
+  description: The output of C(novacron apply -o json). That of a new credential has its C(bearer), so set C(no_log).
+  returned: success
+  type: list
 """
 
 Row = dict[str, Any]
@@ -68,6 +72,7 @@ class Task:
     def __init__(self, module: AnsibleModule) -> None:
         self.module = module
         self.program = module.get_bin_path("novacron", required=True)
+        self.outcomes: list[Row] = []
 
     def run(self, *arguments: str, project: str | None = None, may_be_missing: bool = False) -> Any:
         """Runs a command with the objects as its input, and returns its JSON. Ends the task if it fails."""
@@ -112,7 +117,8 @@ class Task:
                 if change["field"].removeprefix("template.") in SECRETS:
                     change.update(old="(secret)", new="(another secret)")
         if rows and not self.module.check_mode:
-            self.run("apply", "--file=-")
+            applied = self.run("apply", "--file=-")
+            self.outcomes = applied if isinstance(applied, list) else [applied]
         return rows + [row for vm in self.of_kind("vm") for row in self.switch(vm)]
 
     def switch(self, document: Row) -> list[Row]:
@@ -145,10 +151,10 @@ def main() -> None:
         "timeout": {"type": "str"},
     }
     module = AnsibleModule(argument_spec=arguments, supports_check_mode=True)
-    rows = []
+    task, rows = Task(module), []
     if module.params["objects"]:
-        rows = Task(module).delete() if module.params["state"] == "absent" else Task(module).apply()
-    module.exit_json(changed=bool(rows), changes=rows, diff=[diff(row) for row in rows])
+        rows = task.delete() if module.params["state"] == "absent" else task.apply()
+    module.exit_json(changed=bool(rows), changes=rows, outcomes=task.outcomes, diff=[diff(row) for row in rows])
 
 
 if __name__ == "__main__":
