@@ -12,6 +12,7 @@ OBJECTS = [
     {"kind": "territory", "name": "dach", "spec": {"countries": ["de", "at"]}},
     {"kind": "backup-policy", "name": "hourly", "spec": {"every": "1h", "hours": "22-6", "labels": {"app": "none"}}},
     {"kind": "vm", "name": "web", "project": "red", "spec": {"image": "os", "labels": {"app": "web"}}},
+    {"kind": "vm-group", "name": "idle", "spec": {"min": 0, "max": 1, "template": {"image": "os"}}},
     {"kind": "volume", "name": "data", "project": "red", "spec": {"size": "16M", "vm": "web"}},
 ]
 
@@ -29,10 +30,13 @@ def test_module_changes_once_and_never_in_check_mode():
     assert get("image list") == []
     assert [play(objects=OBJECTS)[0] for _ in range(2)] == [1, 0]
 
-    larger = [{"kind": "vm", "name": "web", "spec": {"memory": 512, "cmdline": "password=hunter2"}}]
+    larger = [{"kind": "vm", "name": "web", "spec": {"memory": 512}}]
+    larger += [
+        {"kind": "vm-group", "name": "idle", "project": "default", "spec": {"template": {"userData": "#!hunter2"}}}
+    ]
     changed, text = play("--check", "--diff", objects=larger, power="stopped", project="red")
     assert changed == 1 and '+    "memory_mib": "512"' in text and '+    "power": "stopped"' in text, text
-    assert "hunter2" not in text
+    assert "(another secret)" in text and "hunter2" not in text
     assert get("vm get web -p red")["phase"] == "running"
     assert [play(objects=OBJECTS, power="stopped")[0] for _ in range(2)] == [1, 0]
     assert get("vm get web -p red")["phase"] == "stopped"

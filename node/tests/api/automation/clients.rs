@@ -1,6 +1,6 @@
-//! Runs provision/tests, with the real OpenTofu, Ansible and Python, against a cluster that has forgotten a request.
+//! Runs provision/tests, with the real OpenTofu, Ansible and Python.
 
-use std::process::Command;
+use std::{path::PathBuf, process::Command};
 
 use crate::{
     conventions::docs::{binary_dir, old_cluster, root},
@@ -10,21 +10,29 @@ use crate::{
 /// The exit code of `provision/dev/run` if a tool is missing.
 const UNAVAILABLE: i32 = 69;
 
+/// Without an access file, each test starts `novacron dev`.
+async fn run_pytest(file: &str, access: Option<PathBuf>) {
+    let mut pytest = Command::new(root().join("provision/dev/run"));
+    pytest.args(["test", file]).env("PROGRAMS", binary_dir());
+    pytest.env("TEST_CLUSTER_ACCESS", access.unwrap_or_default());
+    let output = tokio::task::spawn_blocking(move || pytest.output()).await.unwrap().unwrap();
+    println!("{}", String::from_utf8_lossy(&[output.stdout, output.stderr].concat()));
+    assert!(matches!(output.status.code(), Some(0 | UNAVAILABLE)), "{file}: {}", output.status);
+}
+
+/// Runs the tests of a file on one cluster that has forgotten a request.
 async fn check(file: &str) {
     let lab = old_cluster(Lab::start_with_networks(1, 3).await).await;
     let access = lab.directory().join("clients.json");
     std::fs::write(&access, serde_json::to_vec(&lab.cluster.access).unwrap()).unwrap();
-    let mut pytest = Command::new(root().join("provision/dev/run"));
-    pytest.args(["test", file]).env("PROGRAMS", binary_dir()).env("TEST_CLUSTER_ACCESS", access);
-    let output = tokio::task::spawn_blocking(move || pytest.output()).await.unwrap().unwrap();
-    println!("{}", String::from_utf8_lossy(&[output.stdout, output.stderr].concat()));
-    assert!(matches!(output.status.code(), Some(0 | UNAVAILABLE)), "{file}: {}", output.status);
+    run_pytest(file, Some(access)).await;
     lab.cluster.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn terraform_manages_every_kind() {
-    check("tests/test_kinds.py").await;
+    // Stores need `novacron-backup`, which nodes in this process do not find.
+    run_pytest("tests/test_kinds.py", None).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,4 +1,4 @@
-//! What tools need of the API: objects that read back, secrets that stay out of responses, and honest options.
+//! Objects can be read back, responses withhold secrets, and the options of fields agree with the state machine.
 
 use domain::vm::{FIELDS, TakesEffect};
 use novacron::dev::Access;
