@@ -119,7 +119,7 @@ fn errors_name_the_field_and_a_remedy() {
         (vm("{vcpus: 1, vcpus: 2}"), "line 3: `vcpus` appears twice"),
         (vm("tiny"), "names and values"),
         (vm(""), "vms[0].spec: is missing"),
-        ("kind: picture\nname: a\nspec: {}".to_owned(), "use vm"),
+        ("kind: picture\nname: a\nspec: {}".to_owned(), "use one of vm, address,"),
         ("kind: vm\nname: \"\"\nspec: {}".to_owned(), "vms[0].name: is missing"),
         ("name: a\nspec: {}".to_owned(), "add `kind: vm`"),
         ("kind: vm\nname: a\nimage: tiny".to_owned(), "belongs under `spec`"),
