@@ -54,7 +54,8 @@ function send(to, endpoint, { path, method, headers, body, signal }) {
     method,
     ca: to.authority,
     servername: to.server_name,
-    headers: { authorization: `Bearer ${to.bearer}`, ...headers },
+    // With this header, responses have the form that the pages get: without empty lists.
+    headers: { authorization: `Bearer ${to.bearer}`, "x-novacron-ui": "1", ...headers },
     signal,
   };
   return new Promise((resolve, reject) => {
