@@ -5729,18 +5729,22 @@ var forTemplate = (vmGroups) => mapFields(without(vmGroups, ["until", "stopped",
 var templateValues = (spec) => ({
   ...valuesOf(spec),
   image: spec.image ?? "",
+  // Without a value, the cluster chooses.
+  failover: spec.failover ?? "",
   pool: spec.pool ?? "",
   disks: spec.disks?.map(({ sizeMib }) => sizeInput(sizeMib)).join(" ") ?? "",
   userData: spec.userData ?? ""
 });
 function templateGroups(spec, options2 = {}) {
   const values = templateValues(spec);
-  return mapFields(without(forTemplate(groups(options2)), ["name", "project", "sshKeys", "description"]), ({ name }) => ({ value: values[name] }));
+  const fields9 = without(forTemplate(groups(options2)), ["name", "project", "sshKeys", "description"]);
+  const chosenByCluster = ({ name, options: options3 = [] }) => name === "failover" && !spec.failover ? { options: [["", t49.usualFailover], ...options3] } : {};
+  return mapFields(fields9, (field) => ({ ...chosenByCluster(field), value: values[field.name] }));
 }
 function toTemplate(spec, values) {
   const before = templateValues(spec);
-  const { image, pool, disks: disks2, userData: userData2 } = toSpec(values);
-  return { ...spec, ...changed(spec, { ...before, ...values }), image, pool, userData: userData2, disks: values.disks === before.disks ? spec.disks : disks2 };
+  const { image, pool, disks: disks2, userData: userData2, failover } = toSpec(values);
+  return { ...spec, ...changed(spec, { ...before, ...values }), failover: values.failover ? failover : spec.failover, image, pool, userData: userData2, disks: values.disks === before.disks ? spec.disks : disks2 };
 }
 function templateOptions(spec, values) {
   const before = templateValues(spec);
@@ -5750,7 +5754,8 @@ function templateOptions(spec, values) {
     pool: ifChanged("pool", values.pool || null),
     disk: ifChanged("disks", words(values.disks)),
     "user-data": ifChanged("userData", "user-data.yaml"),
-    ...updateOptions(spec, { ...before, ...values })
+    ...updateOptions(spec, { ...before, ...values }),
+    failover: ifChanged("failover", values.failover)
   };
 }
 

@@ -88,6 +88,8 @@ export const forTemplate = (vmGroups: Group[]) =>
 const templateValues = (spec: VmSpec): Values => ({
   ...valuesOf(spec),
   image: spec.image ?? "",
+  // Without a value, the cluster chooses.
+  failover: spec.failover ?? "",
   pool: spec.pool ?? "",
   disks: spec.disks?.map(({ sizeMib }) => sizeInput(sizeMib)).join(" ") ?? "",
   userData: spec.userData ?? "",
@@ -96,14 +98,16 @@ const templateValues = (spec: VmSpec): Values => ({
 /** The fields of an existing template. Its SSH keys are part of its user data. */
 export function templateGroups(spec: VmSpec, options: FormOptions = {}): Group[] {
   const values = templateValues(spec);
-  return mapFields(without(forTemplate(groups(options)), ["name", "project", "sshKeys", "description"]), ({ name }) => ({ value: values[name] }));
+  const fields = without(forTemplate(groups(options)), ["name", "project", "sshKeys", "description"]);
+  const chosenByCluster = ({ name, options = [] }: FieldSpec): Partial<FieldSpec> => (name === "failover" && !spec.failover ? { options: [["", t.usualFailover], ...options] } : {});
+  return mapFields(fields, (field) => ({ ...chosenByCluster(field), value: values[field.name] }));
 }
 
 /** Merges the form into a template, and keeps what the form lacks. */
 export function toTemplate(spec: VmSpec, values: Values): VmSpec {
   const before = templateValues(spec);
-  const { image, pool, disks, userData } = toSpec(values);
-  return { ...spec, ...changed(spec, { ...before, ...values }), image, pool, userData, disks: values.disks === before.disks ? spec.disks : disks };
+  const { image, pool, disks, userData, failover } = toSpec(values);
+  return { ...spec, ...changed(spec, { ...before, ...values }), failover: values.failover ? failover : spec.failover, image, pool, userData, disks: values.disks === before.disks ? spec.disks : disks };
 }
 
 /** The CLI's options for the differences between a template and the form. */
@@ -116,5 +120,6 @@ export function templateOptions(spec: VmSpec, values: Values) {
     disk: ifChanged("disks", words(values.disks)),
     "user-data": ifChanged("userData", "user-data.yaml"),
     ...updateOptions(spec, { ...before, ...values }),
+    failover: ifChanged("failover", values.failover),
   };
 }
