@@ -30,7 +30,7 @@ pub(super) fn has_own_reader(kind: &Kind) -> bool {
 }
 
 impl Described {
-    /// Reads a document whose default project is `project`. Of a kind with its own reader, only the key is usable.
+    /// Reads a document whose default project is `project`. If the kind has its own reader, only the key is usable.
     pub(super) fn parse(
         node: &Node,
         path: &str,
