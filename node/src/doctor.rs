@@ -8,7 +8,6 @@ mod identity;
 mod migration;
 mod networks;
 mod places;
-mod pools;
 mod ports;
 mod power;
 mod system_limits;

@@ -353,7 +353,8 @@ impl Migration for LibvirtHost {
     }
 
     async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
-        self.with_disks(launch, CallContext::receive).await
+        let launch = launch.clone();
+        self.with_lock(launch.vm, move |ctx| ctx.receive(&launch)).await
     }
 
     async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {

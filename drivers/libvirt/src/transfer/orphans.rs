@@ -13,6 +13,7 @@ use domain::{
 use drivers::{DriverError, ErrorKind, LaunchSpec, ReleaseRequest, volume_orphan_id};
 
 use super::{
+    allocation::UNIT,
     disks_in,
     export::Export,
     message::{Chunk, Extent, malformed},
@@ -23,11 +24,10 @@ use crate::{
         layer::Disk,
         reconcile::sync,
         storage::{rename_durably, write_description},
-        volume,
+        volume::FIRST_FILE,
     },
     host::CallContext,
     libvirt::error::io,
-    store::allocation::UNIT,
 };
 
 const ORPHANS: &str = "the orphaned disks";
@@ -42,7 +42,7 @@ impl CallContext {
         self.transfers.end((request.vm, Some(volume), copy));
         let files = DiskFiles { owner: DiskOwner::Volume(volume), copy, pool: None };
         let directory = self.files_directory(&files)?;
-        let disk = volume::disk_in(&directory);
+        let disk = Disk::from_first_file(directory.join(FIRST_FILE));
         let Some(top) = disk.stack()?.top().filter(|_| keep) else {
             return self.remove_copy(&files);
         };
