@@ -1,7 +1,7 @@
 //! Access to disk files for backups and restores. The driver only names the files. The node's backup program reads and
 //! writes them, under QEMU's file locks.
 
-use std::{collections::BTreeMap, path::PathBuf};
+use std::{collections::BTreeMap, ops::Range, path::PathBuf};
 
 use async_trait::async_trait;
 use domain::disk::{DiskId, Layer};
@@ -44,17 +44,20 @@ pub struct SnapshotFiles {
 /// One disk of a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotFile {
-    /// The qcow2 file that, with its backing chain, holds the content.
+    /// The qcow2 file that, with its backing chain, holds the content; or a raw disk that is no file, in QEMU's
+    /// notation `json:{…}`.
     pub file: PathBuf,
     /// The lowest file of that chain that was written after the snapshot `since`. `None` if the content does not build
     /// on that snapshot, as after a rollback.
     pub changed_from: Option<PathBuf>,
+    /// For a disk that is no file: every change since the snapshot `since`. `None` if they are unknown.
+    pub changed: Option<Vec<Range<u64>>>,
 }
 
 /// The files that a restore writes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RestoreFiles {
-    /// The qcow2 file of each requested disk.
+    /// Each requested disk, as in [`SnapshotFile::file`].
     pub disks: BTreeMap<DiskId, PathBuf>,
     /// The directory for the files of [`SnapshotFiles::firmware`], which the guest's first start takes from there.
     /// `None` if the guest has run before, and so keeps the state that it has.

@@ -1,15 +1,83 @@
-//! Pools: directories that several hosts share. A pool has a file with its id, which is created once and only on
-//! request, so that an empty mount point is never mistaken for the pool.
+//! Pools: storage that several hosts share. A pool has a marker with its id, which is created once and only on request,
+//! so that an empty mount point is never mistaken for the pool.
+
+pub mod ceph;
 
 use std::{
+    fmt,
     io::{Error, ErrorKind, Result, Write},
     path::{Path, PathBuf},
+    str::FromStr,
 };
 
 use domain::id::{PoolId, VmId, VolumeId};
 use newtype_uuid::GenericUuid;
 
+use ceph::CephPool;
+
 const ID_FILE: &str = "novacron-pool";
+
+/// Where a host finds a pool.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Location {
+    /// A mount point.
+    Directory(PathBuf),
+    /// A pool of a Ceph cluster.
+    Rbd(CephPool),
+}
+
+impl Location {
+    /// Makes it a pool and returns its id. An existing pool keeps its id.
+    ///
+    /// # Errors
+    /// If it cannot be written.
+    pub fn create(&self) -> Result<PoolId> {
+        match self {
+            Location::Directory(directory) => create(directory),
+            Location::Rbd(ceph) => ceph.create_id(),
+        }
+    }
+
+    /// Reads the pool's id. Blocks for as long as a mount hangs.
+    ///
+    /// # Errors
+    /// If it is not a pool or cannot be read. The message has the remedy.
+    pub fn read_id(&self) -> Result<PoolId> {
+        match self {
+            Location::Directory(directory) => read_id(directory).map_err(|error| {
+                let message = format!(
+                    "{error}; mount it, or if it is not a pool yet, run `novacron node make-pool` on one of its hosts"
+                );
+                Error::new(error.kind(), message)
+            }),
+            Location::Rbd(ceph) => ceph.read_id(),
+        }
+    }
+}
+
+impl FromStr for Location {
+    type Err = String;
+
+    /// Parses an absolute path, or `rbd:POOL` with its options.
+    fn from_str(text: &str) -> std::result::Result<Location, String> {
+        if text.starts_with(ceph::SCHEME) {
+            text.parse().map(Location::Rbd)
+        } else if Path::new(text).is_absolute() {
+            Ok(Location::Directory(text.into()))
+        } else {
+            Err("a relative path; use an absolute one, or rbd:POOL for Ceph".to_owned())
+        }
+    }
+}
+
+impl fmt::Display for Location {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Location::Directory(directory) => directory.display().fmt(f),
+            Location::Rbd(ceph) => ceph.fmt(f),
+        }
+    }
+}
 
 /// Makes a directory a pool and returns its id. An existing pool keeps its id.
 ///
@@ -62,6 +130,27 @@ fn with_copy_number(name: &str, copy: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn locations_are_printed_as_they_are_parsed() {
+        for text in
+            ["/mnt/a?b", "rbd:vms", "rbd:a.b?user=nc", "rbd:vms?user=nc&conf=/etc/ceph/b.conf"]
+        {
+            assert_eq!(text.parse::<Location>().unwrap().to_string(), text);
+        }
+        for (text, remedy) in [
+            ("mnt", "use an absolute one"),
+            ("rbd:", "rbd:POOL"),
+            ("rbd:vms/disk", "rbd:POOL"),
+            ("rbd:-p", "rbd:POOL"),
+            ("rbd:vms?key=x", "user and conf"),
+            ("rbd:vms?user=client.nc", "without `client.`"),
+            ("rbd:vms?conf=ceph.conf", "absolute"),
+        ] {
+            let error = text.parse::<Location>().unwrap_err();
+            assert!(error.contains(remedy), "{text}: {error}");
+        }
+    }
 
     #[test]
     fn pool_id_is_created_once_and_read_back() {

@@ -20,6 +20,7 @@ use std::{
 };
 
 use crate::{
+    ceph::Ceph,
     disk::Disk,
     fault::wall_clock::WallClock,
     guard::{self, BootId},
@@ -42,6 +43,8 @@ pub struct Cluster {
     pub(crate) options: ClusterOptions,
     // Dropped before the network, in which they run.
     pub(crate) nodes: Vec<Node>,
+    /// Its Ceph, if the options ask for one.
+    pub ceph: Option<Ceph>,
     pub(crate) network: Option<Network>,
     /// The endpoints and credential for clients on this machine.
     pub access: Access,
@@ -90,7 +93,9 @@ impl Cluster {
                 Some(Network::create(options.nodes + usize::from(options.extra_node), API_PORT)?)
             }
         };
-        let mut cluster = Cluster { options, nodes: Vec::new(), network, access, root };
+        let ceph = network.as_ref().filter(|_| options.ceph);
+        let ceph = ceph.map(|it| Ceph::start(root.path(), it, &options.programs)).transpose()?;
+        let mut cluster = Cluster { options, nodes: Vec::new(), ceph, network, access, root };
         let mut inside = Vec::new();
         for number in 0..cluster.options.nodes {
             if cluster.options.hosts == Hosts::Real || cluster.options.with_hypervisors {
@@ -232,6 +237,7 @@ impl Cluster {
                 net: node.net.as_ref(),
             }),
             pool: &self.pool(),
+            ceph: self.ceph.as_ref(),
             profile: self.options.profile,
             more_hosts: self.options.more_hosts,
             json_log: self.options.json_log,

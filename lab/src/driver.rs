@@ -12,6 +12,7 @@ use domain::{id::PoolId, name::Name};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
+    ceph::Ceph,
     hypervisor::{Hypervisor, LIBVIRT_DRIVER},
     net_process::NetProcess,
     network::{Netns, Network},
@@ -39,6 +40,7 @@ const POOL: &str = "shared";
 
 /// The network and directory of hosts between which guests can migrate.
 struct SharedEnvironment {
+    ceph: Option<Ceph>,
     network: Network,
     root: Root,
 }
@@ -49,7 +51,7 @@ impl DriverHost {
     /// # Errors
     /// If it cannot be started or is not ready in time.
     pub fn start(programs: &Path) -> Result<DriverHost> {
-        let shared = SharedEnvironment::create(1, programs)?;
+        let shared = SharedEnvironment::create(1, programs, false)?;
         DriverHost::start_in(&shared, 0, programs, false)
     }
 
@@ -58,8 +60,17 @@ impl DriverHost {
     /// # Errors
     /// As [`DriverHost::start`].
     pub fn start_with_networks(programs: &Path) -> Result<DriverHost> {
-        let shared = SharedEnvironment::create(1, programs)?;
+        let shared = SharedEnvironment::create(1, programs, false)?;
         DriverHost::start_in(&shared, 0, programs, true)
+    }
+
+    /// Starts hosts that also share a pool on a real Ceph.
+    ///
+    /// # Errors
+    /// As [`DriverHost::start`].
+    pub fn start_with_ceph(hosts: usize, programs: &Path) -> Result<Vec<DriverHost>> {
+        let shared = SharedEnvironment::create(hosts, programs, true)?;
+        (0..hosts).map(|number| DriverHost::start_in(&shared, number, programs, false)).collect()
     }
 
     /// Starts two hosts between which guests can migrate.
@@ -67,7 +78,7 @@ impl DriverHost {
     /// # Errors
     /// If either cannot be started or is not ready in time.
     pub fn start_pair(programs: &Path) -> Result<[DriverHost; 2]> {
-        let shared = SharedEnvironment::create(2, programs)?;
+        let shared = SharedEnvironment::create(2, programs, false)?;
         let start = |number| DriverHost::start_in(&shared, number, programs, false);
         Ok([start(0)?, start(1)?])
     }
@@ -91,6 +102,9 @@ impl DriverHost {
         let mut command = netns.command(programs.join(LIBVIRT_DRIVER));
         if let Some(net) = &net {
             command.arg("--network-socket").arg(net.socket());
+        }
+        if let Some(ceph) = &shared.ceph {
+            command.arg("--pool").arg(format!("{}={}", Ceph::POOL, ceph.location()));
         }
         command
             .arg("--socket")
@@ -199,6 +213,18 @@ impl DriverHost {
         Ok((Name::new(POOL)?, drivers::pool::read_id(&self.shared.pool())?))
     }
 
+    /// Returns the hosts' Ceph, if they have one.
+    #[must_use]
+    pub fn ceph(&self) -> Option<&Ceph> {
+        self.shared.ceph.as_ref()
+    }
+
+    /// Returns a command that runs on the host.
+    #[must_use]
+    pub fn command(&self, program: &str) -> Command {
+        self.netns.command(program)
+    }
+
     /// Returns the path of the driver's record of an instance.
     #[must_use]
     pub fn record_path(&self, instance: &str) -> PathBuf {
@@ -229,10 +255,12 @@ impl DriverHost {
 }
 
 impl SharedEnvironment {
-    fn create(hosts: usize, programs: &Path) -> Result<Arc<SharedEnvironment>> {
+    fn create(hosts: usize, programs: &Path, has_ceph: bool) -> Result<Arc<SharedEnvironment>> {
         // No client uses the forwarded ports, so any port will do.
         let root = Root::create(programs)?;
-        let shared = SharedEnvironment { network: Network::create(hosts, 1)?, root };
+        let network = Network::create(hosts, 1)?;
+        let ceph = has_ceph.then(|| Ceph::start(root.path(), &network, programs)).transpose()?;
+        let shared = SharedEnvironment { ceph, network, root };
         std::fs::create_dir(shared.pool())?;
         drivers::pool::create(&shared.pool())?;
         Ok(Arc::new(shared))

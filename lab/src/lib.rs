@@ -3,6 +3,7 @@
 //! A lab stops each process that it started by its pid, even after a panic. It keeps all files in its own directory, so
 //! that several labs can run on one machine. As root, tests and fault runs also get namespaces of their own.
 
+mod ceph;
 mod cleanup;
 mod cluster;
 mod disk;
@@ -27,6 +28,7 @@ mod simulated_cloud;
 mod watchdog;
 
 pub use ::guard::InjectedBug;
+pub use ceph::{Ceph, is_possible as ceph_is_possible};
 pub use cleanup::{clean_up, sweep};
 pub use cluster::{
     COLLECTOR, Cluster,

@@ -121,7 +121,7 @@ impl Netns {
 /// A bridge and its hosts.
 #[derive(Debug)]
 pub(crate) struct Network {
-    bridge: Netns,
+    bridge: Arc<Netns>,
     hosts: Vec<Arc<Netns>>,
     /// The loopback address that is forwarded to each host.
     forwarded: Vec<SocketAddr>,
@@ -150,7 +150,7 @@ impl Network {
         let (open, closed) = oneshot::channel();
         let forwarded = forward_ports(&bridge, hosts, port, closed)?;
         Ok(Network {
-            bridge,
+            bridge: Arc::new(bridge),
             hosts: namespaces,
             forwarded,
             pki: Pki::create()?,
@@ -162,6 +162,11 @@ impl Network {
     pub(crate) fn address(host: usize) -> Ipv4Addr {
         let last = u8::try_from(host + 1).expect("HOSTS_MAX fits");
         Ipv4Addr::new(10, 77, 0, last)
+    }
+
+    /// The bridge's namespace.
+    pub(crate) fn bridge(&self) -> Arc<Netns> {
+        self.bridge.clone()
     }
 
     /// A host's namespace.

@@ -155,11 +155,11 @@ pub struct HostSection {
     /// `/run/novacron`; other hosts then have only their own NAT and bridges.
     #[serde(default)]
     pub network_socket: Option<PathBuf>,
-    /// Pools: each name with the directory where the pool is mounted on this machine, as in `pools = { fast =
-    /// "/mnt/fast" }`. Hosts that share a pool use the same name for it. `novacron node make-pool` turns a
-    /// directory into a pool.
+    /// Pools: each name with the directory where the pool is mounted on this machine, or with a Ceph pool, as in
+    /// `pools = { fast = "/mnt/fast", ceph = "rbd:vms?user=novacron" }`. Hosts that share a pool use the same name for
+    /// it. `novacron node make-pool` prepares it.
     #[serde(default)]
-    pub pools: BTreeMap<Name, PathBuf>,
+    pub pools: BTreeMap<Name, String>,
     /// Path of the driver's program. Default for libvirt: next to `novacron`.
     #[serde(default)]
     pub program: Option<PathBuf>,

@@ -8,6 +8,7 @@ mod identity;
 mod migration;
 mod networks;
 mod places;
+mod pools;
 mod ports;
 mod power;
 mod system_limits;

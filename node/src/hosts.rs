@@ -93,7 +93,7 @@ fn with_driver_process(
         virt_type: section.virt_type.as_str(),
         guard: section.guard.clone(),
         network_socket: section.network_socket.clone(),
-        pools: section.pools.iter().map(|(name, at)| format!("{name}={}", at.display())).collect(),
+        pools: section.pools.iter().map(|(name, at)| format!("{name}={at}")).collect(),
         host: name.clone(),
     };
     let driver = Arc::new(RemoteDriver::new(&process.socket));

@@ -43,8 +43,8 @@ pub(super) async fn upload(
     let wanted = manifest.disks().into_keys().map(|disk| (disk, disk));
     let disks = disk_files(state, host.id, wanted, snapshot.disks)?.into_iter();
     let disks = disks
-        .map(|(name, SnapshotFile { file, changed_from })| {
-            (name, SourceDisk { file, changed_from })
+        .map(|(name, SnapshotFile { file, changed_from, changed })| {
+            (name, SourceDisk { file, changed_from, changed })
         })
         .collect();
     let mut files = image_files(&context.images, &manifest.image.files)?;

@@ -8,13 +8,10 @@ use std::{
 
 use domain::id::VmId;
 
-use crate::{
-    calls::CallKind,
-    host::{CallContext, Host, LibvirtHost, lock},
-};
+use crate::host::{CallContext, Host, LibvirtHost, lock};
 
-/// When to recheck a VM.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// When to recheck a VM, soonest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Recheck {
     /// Work is in progress or can start now.
     Soon,
@@ -138,9 +135,11 @@ impl LibvirtHost {
         let Some(instance_lock) = self.host.locks.try_take(vm) else {
             return self.host.background.reschedule(vm, checked_at, Recheck::Later);
         };
-        let call = self.call(CallKind::Change, Some(instance_lock), move |inner: &CallContext| {
-            inner.clean_up_layers(vm)
-        });
+        let work = self.host.records.read(vm).ok().flatten().and_then(|record| record.stacks);
+        let disks = work.iter().flat_map(|work| &work.disks);
+        let kind = self.change_in(disks.filter_map(|disk| self.host.pools.name_of(&disk.first)));
+        let call = self
+            .call(kind, Some(instance_lock), move |inner: &CallContext| inner.clean_up_layers(vm));
         let next = match tokio::time::timeout(TIMEOUT, call).await {
             Ok(Ok(next)) => next,
             Ok(Err(error)) => {

@@ -5,8 +5,8 @@
 
 use std::{cell::RefCell, ops::Deref, sync::Arc, time::Duration};
 
-use domain::{Fence, id::VmId};
-use drivers::{DriverError, ErrorKind};
+use domain::{Fence, id::VmId, name::Name};
+use drivers::{DriverError, ErrorKind, LaunchSpec};
 use tokio::sync::Semaphore;
 use virt::connect::Connect;
 
@@ -18,6 +18,7 @@ use crate::{
         connections::{is_alive, unreachable},
         error::from_libvirt,
     },
+    store::rbd,
 };
 
 /// Classes of calls. Each has its own concurrency limit.
@@ -27,6 +28,8 @@ pub(crate) enum CallKind {
     Read,
     /// Changes an instance.
     Change,
+    /// Changes disks in the pool at this position. Calls that hang on one pool leave the permits of all others.
+    ChangeInPool(usize),
     /// Queries QEMU or the guest.
     Query,
     /// Sends a user's request to a guest's agent.
@@ -41,6 +44,7 @@ impl CallKind {
         match self {
             CallKind::Read => 8,
             CallKind::Change => 16,
+            CallKind::ChangeInPool(_) => 8,
             CallKind::Query => 3,
             CallKind::Agent => 3,
             CallKind::Transfer => 32,
@@ -48,38 +52,50 @@ impl CallKind {
     }
 }
 
-/// Enough threads for all concurrent calls.
-pub(crate) const THREADS: usize = CallKind::Read.limit()
-    + CallKind::Change.limit()
-    + CallKind::Query.limit()
-    + CallKind::Agent.limit()
-    + CallKind::Transfer.limit();
-
 /// A semaphore for each kind of call.
 pub(crate) struct CallLimits {
     read: Arc<Semaphore>,
     change: Arc<Semaphore>,
+    pools: Vec<Arc<Semaphore>>,
     query: Arc<Semaphore>,
     agent: Arc<Semaphore>,
     transfer: Arc<Semaphore>,
 }
 
 impl CallLimits {
-    pub(crate) fn new() -> CallLimits {
+    pub(crate) fn new(pools: usize) -> CallLimits {
         let limit = |kind: CallKind| Arc::new(Semaphore::new(kind.limit()));
         CallLimits {
             read: limit(CallKind::Read),
             change: limit(CallKind::Change),
+            pools: (0..pools).map(CallKind::ChangeInPool).map(limit).collect(),
             query: limit(CallKind::Query),
             agent: limit(CallKind::Agent),
             transfer: limit(CallKind::Transfer),
         }
     }
 
+    /// The most concurrent calls of all kinds.
+    pub(crate) fn total(&self) -> usize {
+        let kinds = [
+            CallKind::Read,
+            CallKind::Change,
+            CallKind::Query,
+            CallKind::Agent,
+            CallKind::Transfer,
+        ];
+        kinds
+            .into_iter()
+            .chain((0..self.pools.len()).map(CallKind::ChangeInPool))
+            .map(CallKind::limit)
+            .sum()
+    }
+
     fn semaphore(&self, kind: CallKind) -> Arc<Semaphore> {
         let limit = match kind {
             CallKind::Read => &self.read,
             CallKind::Change => &self.change,
+            CallKind::ChangeInPool(position) => &self.pools[position],
             CallKind::Query => &self.query,
             CallKind::Agent => &self.agent,
             CallKind::Transfer => &self.transfer,
@@ -101,7 +117,11 @@ impl LibvirtHost {
         let host = self.host.clone();
         let done = tokio::task::spawn_blocking(move || {
             let _guards = (lock, permit);
-            call(&CallContext { host, connection: RefCell::default() })
+            call(&CallContext {
+                host,
+                connection: RefCell::default(),
+                rbd_answers: rbd::Answers::default(),
+            })
         });
         done.await.unwrap_or_else(|error| {
             Err(DriverError::new(
@@ -128,6 +148,26 @@ impl LibvirtHost {
     ) -> Result<T, DriverError> {
         let lock = self.host.locks.take(id).await;
         self.call(CallKind::Change, Some(lock), call).await
+    }
+
+    /// Like `with_lock`, for a call that touches the VM's disks.
+    pub(crate) async fn with_disks<T: Send + 'static>(
+        &self,
+        launch: &LaunchSpec,
+        call: impl FnOnce(&CallContext, &LaunchSpec) -> Result<T, DriverError> + Send + 'static,
+    ) -> Result<T, DriverError> {
+        let volumes = launch.disks.volumes.iter().filter_map(|it| Some(&it.pool.as_ref()?.0));
+        let kind = self.change_in(launch.spec.pool.iter().chain(volumes));
+        let (lock, launch) = (self.host.locks.take(launch.vm).await, launch.clone());
+        self.call(kind, Some(lock), move |ctx| call(ctx, &launch)).await
+    }
+
+    /// The kind of a call that changes disks in these pools. It counts against the busiest, which is the one that hangs.
+    pub(crate) fn change_in<'a>(&self, pools: impl IntoIterator<Item = &'a Name>) -> CallKind {
+        let positions = pools.into_iter().filter_map(|name| self.host.pools.position(name));
+        let busiest =
+            positions.min_by_key(|position| self.host.limits.pools[*position].available_permits());
+        busiest.map_or(CallKind::Change, CallKind::ChangeInPool)
     }
 
     /// Like `with_lock`, for a call that ends the guest. A call to a hung QEMU may hold the lock forever, so QEMU is
@@ -160,6 +200,7 @@ impl LibvirtHost {
 pub(crate) struct CallContext {
     host: Arc<Host>,
     connection: RefCell<Option<Connect>>,
+    pub(crate) rbd_answers: rbd::Answers,
 }
 
 impl Deref for CallContext {

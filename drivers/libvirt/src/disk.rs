@@ -1,23 +1,23 @@
-//! Creates the disk files of an instance, on its host or in a pool (a directory that several hosts share).
+//! The disks of an instance, on its host or in a pool (storage that several hosts share).
 //!
 //! A VM's *own* disks are its root disk and the data disks in its spec, as opposed to attached volumes.
 
 mod backup;
-mod clone;
+pub(crate) mod clone;
 pub(crate) mod commit;
 pub(crate) mod copy;
 pub(crate) mod definition;
+pub(crate) mod device;
 pub(crate) mod disk_space;
 mod freeze;
 mod hold;
 pub(crate) mod in_use;
 pub(crate) mod layer;
-mod marker;
 mod merge;
 pub(crate) mod mirror;
-pub(crate) mod pool;
+pub(crate) mod paused_snapshot;
 pub(crate) mod qcow2;
-mod rebuild;
+pub(crate) mod rebuild;
 pub(crate) mod reconcile;
 mod relocate;
 pub(crate) mod removals;
@@ -36,7 +36,10 @@ use std::{
     process::Command,
 };
 
-use domain::image::{FileKind, content};
+use domain::{
+    Fence,
+    image::{FileKind, content},
+};
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 
 use crate::{adopt, libvirt::error::io};
@@ -45,90 +48,11 @@ use layer::Disk;
 /// Name of the hard link to the image file that backs the first disk.
 const BASE_IMAGE_LINK: &str = "base";
 
-/// Creates missing disks on the host: an overlay on the image, then the empty data disks. `offline` is false for a
-/// running or incoming guest. For an incoming guest whose disks were once in a pool, the root disk is created empty
-/// too, because it no longer has a backing file.
-pub(crate) fn ensure_on_host(
-    launch: &LaunchSpec,
-    directory: &Path,
-    base: Option<(&Path, FileKind)>,
-    offline: bool,
-) -> Result<(), DriverError> {
-    std::fs::create_dir_all(directory).map_err(io("the VM's directory"))?;
-    if let Some((base, kind)) = base.filter(|_| !offline && launch.disks.copy > 0)
-        && !root_disk_path(directory).exists()
-    {
-        let size_mib = size_mib(base, kind)?.max(launch.spec.root_disk_mib);
-        create_empty(launch, &root_disk_path(directory), size_mib)?;
-    }
-    if let Some((base, kind)) = base {
-        let path = root_disk_path(directory);
-        if !path.exists() {
-            let image_mib = size_mib(base, kind)?;
-            let partial_path = partial_path(launch, &path);
-            let mut create = qemu_img_create();
-            create.args(["-F", qemu_format(kind), "-b"]).arg(base).arg(&partial_path);
-            if launch.spec.root_disk_mib > image_mib {
-                create.arg(format!("{}M", launch.spec.root_disk_mib));
-            }
-            run_command(create)?;
-            finalize(&partial_path, &path)?;
-            if let Err(error) = link_base_image(directory) {
-                tracing::debug!(vm = %launch.vm, %error, "cannot hard-link the backing image");
-            }
-        }
-    }
-    if base.is_none() && launch.disks.adopted && !root_disk_path(directory).exists() {
-        // Only for a guest that migrates here or is restored. A guest that was adopted here already has its first disk.
-        create_empty(launch, &root_disk_path(directory), launch.spec.root_disk_mib)?;
-    }
-    ensure_data_disks(launch, directory)
-}
-
-/// Creates the disks in a pool, once in the VM's life: a full copy of the image, because other hosts cannot read this
-/// host's image file, then the empty disks. Disks that were created and are now missing are an error, and are never
-/// recreated.
-pub(crate) fn ensure_in_pool(
-    launch: &LaunchSpec,
-    directory: &Path,
-    base: Option<(&Path, FileKind)>,
-) -> Result<(), DriverError> {
-    if launch.disks_created {
-        return check_complete(&own_disks(launch, directory));
-    }
-    std::fs::create_dir_all(directory).map_err(io("the VM's directory in its pool"))?;
-    if let Some((base, kind)) = base {
-        let path = self::root_disk_path(directory);
-        if !path.exists() {
-            let image_mib = size_mib(base, kind)?;
-            let partial_path = partial_path(launch, &path);
-            let mut convert = Command::new("qemu-img");
-            convert.args(["convert", "-q", "-O", "qcow2", "-f", qemu_format(kind)]);
-            convert.arg(base).arg(&partial_path);
-            run_command(convert)?;
-            if launch.spec.root_disk_mib > image_mib {
-                let mut resize = Command::new("qemu-img");
-                resize.args(["resize", "-q", "-f", "qcow2"]).arg(&partial_path);
-                resize.arg(format!("{}M", launch.spec.root_disk_mib));
-                run_command(resize)?;
-            }
-            finalize(&partial_path, &path)?;
-        }
-    }
-    if base.is_none() && launch.disks.restored && !root_disk_path(directory).exists() {
-        create_empty(launch, &root_disk_path(directory), launch.spec.root_disk_mib)?;
-    }
-    ensure_data_disks(launch, directory)
-}
-
 /// The instance's own disks in a directory: the root disk, if any, then the data disks.
 pub(crate) fn own_disks(launch: &LaunchSpec, directory: &Path) -> Vec<Disk> {
-    let root_disk_path = has_root_disk(launch).then(|| root_disk_path(directory));
-    root_disk_path
-        .into_iter()
-        .chain(data_disk_paths(launch, directory))
-        .map(Disk::from_first_file)
-        .collect()
+    let root = has_root_disk(launch).then(|| "root".to_owned());
+    let data = (0..launch.spec.disks.len()).map(|number| format!("disk-{number}"));
+    root.into_iter().chain(data).map(|name| Disk::named(directory, &name)).collect()
 }
 
 /// Whether a file belongs to one of the instance's own disks.
@@ -152,20 +76,11 @@ pub(crate) fn has_root_disk(launch: &LaunchSpec) -> bool {
             .any(|file| matches!(file.kind, FileKind::Qcow2 | FileKind::Raw))
 }
 
-/// Fails if a disk or one of its layers is missing.
-pub(crate) fn check_complete(disks: &[Disk]) -> Result<(), DriverError> {
-    disks.iter().try_for_each(|disk| disk.top_file().map(drop))
-}
-
 /// Creates a layer at `path`, backed by the file name of `backing`. It is built next to `backing`, so `path` may be in
 /// another directory. An existing file is kept.
-pub(crate) fn create_layer(
-    launch: &LaunchSpec,
-    backing: &Path,
-    path: &Path,
-) -> Result<(), DriverError> {
+pub(crate) fn create_layer(fence: Fence, backing: &Path, path: &Path) -> Result<(), DriverError> {
     let partial_path =
-        partial_path(launch, &backing.with_file_name(path.file_name().unwrap_or_default()));
+        partial_path(fence, &backing.with_file_name(path.file_name().unwrap_or_default()));
     let mut create = qemu_img_create();
     // A relative backing path refers to a file in the same directory.
     create
@@ -176,20 +91,9 @@ pub(crate) fn create_layer(
     finalize(&partial_path, path)
 }
 
-/// Grows a disk that no guest has open. Never shrinks it.
-pub(crate) fn grow(path: &Path, size_mib: u32) -> Result<(), DriverError> {
-    let file = File::open(path).map_err(io("the VM's disk"))?;
-    if qcow2::size_bytes(&file).map_err(io("the VM's disk"))? >= u64::from(size_mib) << 20 {
-        return Ok(());
-    }
-    let mut resize = Command::new("qemu-img");
-    resize.args(["resize", "-q", "-f", "qcow2"]).arg(path).arg(format!("{size_mib}M"));
-    run_command(resize)
-}
-
 /// Hard-links the root disk's backing image next to the disk, so that the link count shows that the image is in use.
 pub(crate) fn link_base_image(directory: &Path) -> std::io::Result<()> {
-    let disk = match File::open(root_disk_path(directory)) {
+    let disk = match File::open(Disk::named(directory, "root").first) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
         disk => disk?,
     };
@@ -198,37 +102,6 @@ pub(crate) fn link_base_image(directory: &Path) -> std::io::Result<()> {
         Err(error) if error.kind() != std::io::ErrorKind::AlreadyExists => Err(error),
         Ok(()) | Err(_) => Ok(()),
     }
-}
-
-fn root_disk_path(directory: &Path) -> PathBuf {
-    directory.join("root.qcow2")
-}
-
-/// Paths of the disks other than the root disk.
-fn data_disk_paths(launch: &LaunchSpec, directory: &Path) -> Vec<PathBuf> {
-    let count = launch.spec.disks.len();
-    (0..count).map(|number| directory.join(format!("disk-{number}.qcow2"))).collect()
-}
-
-fn ensure_data_disks(launch: &LaunchSpec, directory: &Path) -> Result<(), DriverError> {
-    for (disk, path) in launch.spec.disks.iter().zip(data_disk_paths(launch, directory)) {
-        if !path.exists() {
-            create_empty(launch, &path, disk.size_mib)?;
-        }
-    }
-    Ok(())
-}
-
-pub(crate) fn create_empty(
-    launch: &LaunchSpec,
-    path: &Path,
-    size_mib: u32,
-) -> Result<(), DriverError> {
-    let partial_path = partial_path(launch, path);
-    let mut create = qemu_img_create();
-    create.arg(&partial_path).arg(format!("{size_mib}M"));
-    run_command(create)?;
-    finalize(&partial_path, path)
 }
 
 pub(crate) const fn qemu_format(kind: FileKind) -> &'static str {
@@ -240,7 +113,7 @@ pub(crate) const fn qemu_format(kind: FileKind) -> &'static str {
 
 /// Virtual size of the image's disk, MiB. A VM's disk is never smaller, or its end would be cut off. An image that
 /// refers to another file is refused, because the guest could read that file.
-fn size_mib(base: &Path, kind: FileKind) -> Result<u32, DriverError> {
+pub(crate) fn size_mib(base: &Path, kind: FileKind) -> Result<u32, DriverError> {
     let mut head = Vec::new();
     let file = File::open(base).map_err(io("the image"))?;
     let size_bytes = file.metadata().map_err(io("the image"))?.len();
@@ -261,16 +134,16 @@ pub(crate) fn qemu_img_create() -> Command {
 
 /// Temporary name of a file being created, so that an incomplete disk is never mistaken for a complete one. It contains
 /// the fence, because in a pool another host may be creating the same file.
-pub(crate) fn partial_path(launch: &LaunchSpec, path: &Path) -> PathBuf {
-    path.with_extension(format!("{}.partial", launch.fence.as_u64()))
+pub(crate) fn partial_path(fence: Fence, path: &Path) -> PathBuf {
+    path.with_extension(format!("{}.partial", fence.as_u64()))
 }
 
+/// Runs `qemu-img`.
 pub(crate) fn run_command(mut command: Command) -> Result<(), DriverError> {
-    let program = command.get_program().to_string_lossy().into_owned();
-    let output = command.output().map_err(io(&program))?;
+    let output = command.output().map_err(io("qemu-img"))?;
     if !output.status.success() {
         let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-        return Err(DriverError::new(ErrorKind::Transient, format!("{program}: {stderr}")));
+        return Err(DriverError::new(ErrorKind::Transient, format!("qemu-img: {stderr}")));
     }
     Ok(())
 }

@@ -34,7 +34,6 @@ use crate::{
     disk::{
         commit::OfflineMerge,
         copy::{self, CopyJob},
-        pool::Pools,
         user::QemuUser,
     },
     guest::{firmware, firmware_state},
@@ -46,6 +45,7 @@ use crate::{
     migration::MigrationJob,
     network::{bridges, taps::NetProcess},
     record::{IdleRecords, Records},
+    store::pools::Pools,
     transfer::OpenTransfers,
 };
 
@@ -110,7 +110,7 @@ impl LibvirtHost {
             migration_address: options.migration_uri.clone(),
             guard_socket: options.guard.clone(),
             net: options.network_socket.clone().map(NetProcess::new),
-            pools: Pools::new(options.pools.clone()),
+            pools: Pools::new(&options.pools)?,
             tpm_state_dir: (options.tpm_state.clone())
                 .unwrap_or_else(|| firmware_state::default_tpm_state_dir(uri)),
             connections: Connections::new(uri),
@@ -119,7 +119,7 @@ impl LibvirtHost {
             records: Records::open(state)?,
             idle_records: Mutex::default(),
             instances_dir: instances.canonicalize()?,
-            limits: CallLimits::new(),
+            limits: CallLimits::new(options.pools.len()),
             locks: InstanceLocks::default(),
             query_locks: InstanceLocks::default(),
             agent_locks: InstanceLocks::default(),
@@ -200,13 +200,11 @@ impl Driver for LibvirtHost {
     }
 
     async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let launch = launch.clone();
-        self.with_lock(launch.vm, move |ctx| ctx.prepare(&launch)).await
+        self.with_disks(launch, CallContext::prepare).await
     }
 
     async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let launch = launch.clone();
-        self.with_lock(launch.vm, move |ctx| ctx.start(&launch)).await
+        self.with_disks(launch, CallContext::start).await
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -257,7 +255,7 @@ impl Driver for LibvirtHost {
     }
 
     async fn pools(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
-        self.run_read_only(|ctx| ctx.pools.mounted_ids()).await
+        self.run_read_only(|ctx| ctx.pools.ids()).await
     }
 
     async fn bridges(&self) -> Result<Option<BTreeSet<BridgeName>>, DriverError> {

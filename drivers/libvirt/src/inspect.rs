@@ -50,6 +50,7 @@ impl CallContext {
                 HoldReason::MergePivot(_)
                     | HoldReason::CopyPivot(_)
                     | HoldReason::Repair(_)
+                    | HoldReason::Snapshot(_)
                     | HoldReason::Stream
             )
         ) && let Err(error) = self.resume_held_guest(id, record)

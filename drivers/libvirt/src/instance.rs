@@ -93,8 +93,7 @@ impl CallContext {
             initrd: initrd.map(|(path, _)| path.to_owned()),
             disks,
             volumes,
-            qemu_owns_disks: launch.spec.pool.is_some() && self.qemu_user()?.is_some(),
-            nvram: self.nvram(launch, &directory)?,
+            nvram: self.nvram(launch, &directory)?.map(|path| self.source(path)).transpose()?,
             seed: seed::ensure(launch, &directory, boots_disk, offline)?,
             directory,
         })
@@ -133,6 +132,7 @@ impl CallContext {
         }
         self.create_network(launch, &mut record)?;
         self.check_disks_exist(launch, &record)?;
+        self.exclude_earlier_clients(launch, &record)?;
         // Redefine with the newest spec. Never create the domain directly from XML: a late start must fail if the
         // definition has been removed.
         let instance_files = self.instance_files(launch, true)?;
@@ -275,8 +275,8 @@ impl CallContext {
     pub(crate) fn resume(&self, id: VmId, fence: Fence, lease: Fence) -> Result<(), DriverError> {
         let mut record = self.records.claim(id, fence)?;
         let domain = self.require_domain(id)?;
-        // Until a repair is complete, the guest may lack its newest layers.
-        if matches!(record.held, Some(HoldReason::Repair(_))) {
+        // Until these are complete, the guest may lack its newest layers, or a disk its snapshot.
+        if matches!(record.held, Some(HoldReason::Repair(_) | HoldReason::Snapshot(_))) {
             self.resume_held_guest(id, &mut record)?;
         }
         let state = self.inspect_details(id, &mut record)?;

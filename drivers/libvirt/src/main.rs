@@ -20,6 +20,7 @@ mod network;
 mod overview;
 mod reconfigure;
 mod record;
+mod store;
 mod transfer;
 
 use std::{path::PathBuf, process::ExitCode, sync::Arc};
@@ -28,9 +29,9 @@ use anyhow::{Context, Result};
 use clap::Parser;
 use rustix::fs::{FlockOperation, flock};
 
-use disk::pool;
 use host::LibvirtHost;
 use libvirt::event;
+use store::pools;
 
 /// Runs instances on one host through libvirt, for a NovaCron node on the same machine.
 #[derive(Parser)]
@@ -54,10 +55,10 @@ struct Options {
     /// encrypted, `qemu+tcp://h1/system` is not. Without it, no guest can migrate to this host.
     #[arg(long, value_name = "URI")]
     migration_uri: Option<String>,
-    /// A pool and its mount point; repeat for more. `novacron node make-pool` turns a directory into a
-    /// pool.
-    #[arg(long = "pool", value_name = "NAME=DIRECTORY", value_parser = pool::parse)]
-    pools: Vec<(domain::name::Name, PathBuf)>,
+    /// A pool with its mount point, or with `rbd:POOL?user=NAME` for Ceph; repeat for more. `novacron node make-pool`
+    /// prepares a pool.
+    #[arg(long = "pool", value_name = "NAME=LOCATION", value_parser = pools::parse)]
+    pools: Vec<(domain::name::Name, drivers::pool::Location)>,
     /// The socket of the host's guard. Guests then run only with the guard's permission.
     #[arg(long, value_name = "PATH")]
     guard: Option<PathBuf>,
@@ -103,7 +104,7 @@ fn run(options: Options) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         // Each call into libvirt holds one of these for as long as it takes.
-        .max_blocking_threads(calls::THREADS)
+        .max_blocking_threads(host.host.limits.total())
         .enable_all()
         .build()?;
     let cleanup_host = LibvirtHost::clone(&host);

@@ -353,8 +353,7 @@ impl Migration for LibvirtHost {
     }
 
     async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
-        let launch = launch.clone();
-        self.with_lock(launch.vm, move |ctx| ctx.receive(&launch)).await
+        self.with_disks(launch, CallContext::receive).await
     }
 
     async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {

@@ -2,8 +2,6 @@
 //!
 //! Each step checks the current state and does only what is missing, so an interrupted call can be repeated.
 
-use std::fs::File;
-
 use async_trait::async_trait;
 use domain::{
     disk::{CopyTask, DiskFiles, DiskOwner},
@@ -14,15 +12,9 @@ use drivers::{DriverError, ErrorKind, LaunchSpec, Reconfigure};
 use virt::{domain::Domain, sys};
 
 use crate::{
-    calls::CallKind,
-    disk::{
-        self, layer, qcow2,
-        reconcile::DesiredDisk,
-        snapshot::top_and_target,
-        volume::{self, DiskDevice},
-    },
+    disk::{device::DiskDevice, layer, reconcile::DesiredDisk, snapshot::top_and_target, volume},
     host::{CallContext, LibvirtHost},
-    libvirt::{block_job, error::io, live},
+    libvirt::{block_job, live},
     network::nics,
     record::{HoldReason, Record},
 };
@@ -84,11 +76,10 @@ impl CallContext {
     fn is_up_to_date(&self, launch: &LaunchSpec, domain: &Domain) -> Result<bool, DriverError> {
         let (attached, desired) = (live::disks(domain)?, self.desired_disks(launch)?);
         for DesiredDisk { disk, size_mib } in &desired {
-            let Some((top, _)) = top_and_target(&attached, disk) else { return Ok(false) };
+            let Some((top, _)) = self.guest_top(&attached, disk)? else { return Ok(false) };
             let mut layers = launch.disks.kept_layers.iter();
-            let bytes = File::open(disk.file(top)).and_then(|file| qcow2::size_bytes(&file));
             if layers.any(|layer| *layer > top && disk.is_in_snapshot(*layer))
-                || bytes.map_err(io("the VM's disk"))? < u64::from(*size_mib) << 20
+                || self.store(disk)?.size(disk)? < u64::from(*size_mib) << 20
             {
                 return Ok(false);
             }
@@ -136,6 +127,9 @@ impl CallContext {
         // exists on the others.
         self.record_merge_work(launch, record)?;
         self.records.write(launch.vm, record)?;
+        if matches!(record.held, Some(HoldReason::Snapshot(_))) {
+            self.resume_held_guest(launch.vm, record)?;
+        }
         self.repair_layers(launch.vm, record, domain)?;
         if !launch.disks.may_have_pivoted() {
             // A move was cancelled.
@@ -166,7 +160,8 @@ impl CallContext {
             let Some(serial) = serial else { continue };
             block_job::cancel_merge(domain, &disk.target)?;
             let source = self.source(disk.file.clone())?;
-            let device = DiskDevice::new(serial.clone(), disk.target, source, false).to_xml()?;
+            let device =
+                DiskDevice::new(disk.target, source).with_serial(serial.clone()).to_xml()?;
             let is_attached = || {
                 let has_serial = |disk: &live::AttachedDisk| disk.serial.as_ref() == Some(&serial);
                 Ok(live::disks(domain)?.iter().any(has_serial)
@@ -189,21 +184,16 @@ impl CallContext {
             if attached.iter().any(|disk| disk.serial.as_ref() == Some(&volume_serial)) {
                 continue;
             }
-            let file = self.ensure_volume(launch, attachment)?.top_file()?;
+            let disk = self.ensure_volume(launch, attachment)?;
+            self.exclude(launch, &disk)?;
             if !attachment.read_only {
-                disk::grow(&file, attachment.size_mib)?;
+                self.store(&disk)?.grow(&disk, attachment.size_mib)?;
             }
             let is_free = |name: &String| !attached.iter().any(|disk| disk.target == *name);
             let target = volume::target_names().find(is_free).ok_or_else(|| {
                 DriverError::new(ErrorKind::Permanent, "the guest has too many volumes")
             })?;
-            let device = DiskDevice::new(
-                volume_serial,
-                target,
-                self.source(file)?,
-                attachment.pool.is_some(),
-            );
-            self.plug(domain, &device.read_only(attachment.read_only).to_xml()?)?;
+            self.plug(domain, &self.volume_device(launch, attachment, target)?.to_xml()?)?;
         }
         Ok(())
     }
@@ -242,8 +232,7 @@ impl Reconfigure for LibvirtHost {
     }
 
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let launch = launch.clone();
-        self.with_lock(launch.vm, move |ctx| ctx.reconfigure(&launch)).await
+        self.with_disks(launch, CallContext::reconfigure).await
     }
 
     async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
@@ -253,7 +242,8 @@ impl Reconfigure for LibvirtHost {
             self.with_lock(vm, move |ctx| ctx.remove_retained(vm, copy)).await?;
         }
         let removal = self.host.removals.begin(files)?;
-        self.call(CallKind::Change, None, move |ctx| ctx.remove_copy(removal.files())).await
+        let kind = self.change_in(files.pool.iter().map(|(name, _)| name));
+        self.call(kind, None, move |ctx| ctx.remove_copy(removal.files())).await
     }
 
     async fn copy_volume(

@@ -14,7 +14,7 @@ use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    disk::{layer::Disk, mirror::DiskPivot, repair::Repair},
+    disk::{layer::Disk, mirror::DiskPivot, paused_snapshot::PausedSnapshot, repair::Repair},
     guest::process::Process,
     libvirt::error::io,
 };
@@ -29,7 +29,8 @@ use crate::{
 /// | 3 | `HoldReason::Repair` |
 /// | 4 | `starting` |
 /// | 5 | `HoldReason::Stream`, `EndReason::HandedOver` |
-const VERSION: u32 = 5;
+/// | 6 | `HoldReason::Snapshot`, `MergeWork::horizon` |
+const VERSION: u32 = 6;
 
 /// State of an instance that is kept independently of libvirt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,6 +91,9 @@ pub(crate) struct MergeWork {
     /// The layer that each snapshot added on top. The layers below it hold the snapshot's content.
     pub(crate) kept: Vec<Layer>,
     pub(crate) disks: Vec<Disk>,
+    /// The highest layer that could exist when `kept` was read. Only set with disks on Ceph.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) horizon: Option<Layer>,
 }
 
 /// Why the driver has paused or frozen a guest.
@@ -108,6 +112,8 @@ pub(crate) enum HoldReason {
     Repair(Repair),
     /// It is being sent to another cluster, and is paused at the end of that.
     Stream,
+    /// It is paused until all its disks have a snapshot.
+    Snapshot(PausedSnapshot),
 }
 
 impl HoldReason {
@@ -117,6 +123,7 @@ impl HoldReason {
             HoldReason::MergePivot(_) | HoldReason::Stream => true,
             HoldReason::CopyPivot(pivot) => pivot.resumes(),
             HoldReason::Repair(repair) => repair.resumes,
+            HoldReason::Snapshot(snapshot) => snapshot.resumes,
             HoldReason::Frozen => false,
         }
     }
@@ -225,7 +232,10 @@ impl Records {
             || record.stacks.is_some()
             || record.held.is_some();
         let is_repair = matches!(record.held, Some(HoldReason::Repair(_)));
+        let is_on_ceph = matches!(record.held, Some(HoldReason::Snapshot(_)))
+            || record.stacks.as_ref().is_some_and(|work| work.horizon.is_some());
         let version = match (record.starting, is_repair) {
+            _ if is_on_ceph => 6,
             _ if is_streamed => 5,
             (true, _) => 4,
             (false, true) => 3,

@@ -5,7 +5,6 @@
 //! are numbered copies among the host's volumes. Only the guest's data travels. The receiver writes all qcow2 metadata
 //! itself.
 
-mod allocation;
 mod blocks;
 mod differences;
 mod export;
@@ -13,6 +12,7 @@ mod message;
 mod orphans;
 mod promote;
 mod receive;
+mod replay;
 mod send;
 mod stream;
 #[cfg(test)]
@@ -40,17 +40,23 @@ use drivers::{
 use crate::{
     calls::CallKind,
     disk::{
-        self, disk_space::file_system_space, in_use::is_shared_with_clone, layer::Disk,
-        reconcile::sync, volume::FIRST_FILE,
+        self,
+        disk_space::file_system_space,
+        in_use::is_shared_with_clone,
+        layer::{Disk, missing_layer},
+        reconcile::sync,
+        volume,
     },
     guest::firmware::nvram_name,
     host::{CallContext, LibvirtHost, lock},
     instance_locks::InstanceLocks,
     libvirt::error::io,
+    store,
 };
 use blocks::OpenDisk;
 use differences::Differences;
 use receive::{Receiver, Writer};
+use send::States;
 
 /// No update begins while this many layers of a disk wait for a merge. Each update cancels the running merge.
 const UNMERGED_MAX: usize = 12;
@@ -66,13 +72,15 @@ const DISK_IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A VM, and whether the transfer is a rescue.
 type TransferKey = (VmId, bool);
+/// Two open states of a disk.
+type Sender = (States, Differences);
 /// A VM, one of its volumes or its own disks, and the number of their replica.
 type ReplicaKey = (VmId, Option<VolumeId>, u64);
 
 /// Files that stay open between the calls of a transfer. The processes that have them open hold off merges.
 #[derive(Default)]
 pub(crate) struct OpenTransfers {
-    senders: Mutex<BTreeMap<TransferKey, (Instant, Differences)>>,
+    senders: Mutex<BTreeMap<TransferKey, (Instant, Sender)>>,
     writers: Mutex<BTreeMap<TransferKey, (Instant, Writer)>>,
     /// The disks to which another cluster writes.
     disks: Mutex<BTreeMap<VmId, (Instant, OpenDisk)>>,
@@ -129,7 +137,7 @@ fn disks_in(
 ) -> Result<Vec<Disk>, DriverError> {
     let Some(id) = volume else { return Ok(disk::own_disks(launch, directory)) };
     let AttachedVolume { since, earlier_layers: earlier, .. } = attachment(launch, id)?.clone();
-    Ok(vec![Disk { first: directory.join(FIRST_FILE), since, earlier }])
+    Ok(vec![Disk { since, earlier, ..volume::disk_in(directory) }])
 }
 
 /// The image's disk, if it backs the disk at this position.
@@ -153,6 +161,11 @@ fn retry_if_missing(error: DriverError) -> DriverError {
     DriverError { kind, ..error }
 }
 
+/// Like `ensure_free_space`, for the file system of a disk. Ceph's space is reported with its pool.
+fn ensure_space_for((file, kind): &store::Source) -> Result<(), DriverError> {
+    if *kind == FileKind::Raw { Ok(()) } else { ensure_free_space(file.parent().unwrap_or(file)) }
+}
+
 fn ensure_free_space(directory: &Path) -> Result<(), DriverError> {
     let space = file_system_space(directory)?;
     if space.free_mib < (space.size_mib / 20).min(RESERVED_MIB_MAX) {
@@ -166,15 +179,10 @@ fn missing(launch: &LaunchSpec, part: Part) -> DriverError {
     DriverError::new(ErrorKind::Permanent, format!("VM {} has no {part}", launch.name))
 }
 
-fn missing_layer(disk: &Disk, layer: Layer) -> DriverError {
-    DriverError::new(ErrorKind::NotFound, format!("the layer {} is missing", disk.name(layer)))
-}
-
 #[async_trait]
 impl Transfers for LibvirtHost {
     async fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let launch = launch.clone();
-        self.with_lock(launch.vm, move |ctx| ctx.check_layers(&launch)).await
+        self.with_disks(launch, CallContext::check_layers).await
     }
 
     async fn read_changes(
@@ -270,7 +278,10 @@ impl CallContext {
             disks.push(self.volume(launch, volume)?);
         }
         for disk in disks {
-            disk.top_file()?;
+            self.written(&disk)?;
+            if !disk.is_layered() {
+                continue;
+            }
             let stack = disk.stack()?;
             let is_shared = |layer| is_shared_with_clone(&disk.file(layer));
             let kept = disk.kept_layers(&launch.disks.kept_layers);

@@ -1,6 +1,6 @@
 //! Conformance cases for backups, restores and deleted VMs. A driver without disk files names none.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, path::Path};
 
 use domain::{
     Revision,
@@ -23,6 +23,11 @@ fn layers() -> [Layer; 4] {
     [5, 6, 7, 8].map(|entry| Layer::for_revision(Revision::from_u64(entry)))
 }
 
+/// Whether a disk's file exists, if the disk is a file.
+fn exists(disk: &Path) -> bool {
+    disk.to_string_lossy().starts_with("json:") || disk.exists()
+}
+
 /// Checks that a snapshot's files exist, and whether the changes since another snapshot are known.
 async fn check_snapshot(
     driver: &dyn Driver,
@@ -33,8 +38,9 @@ async fn check_snapshot(
     let files = ok(ok(driver.backup())?.snapshot_files(launch, snapshot, Some(since)).await)?;
     let is_valid = (files.disks.is_empty() || files.disks.contains_key(&DISK))
         && files.disks.iter().all(|(disk, it)| {
-            let is_known = it.changed_from.as_ref().is_some_and(|file| file.exists());
-            it.file.exists() && is_known == is_incremental && !matches!(disk, DiskId::Volume(_))
+            let is_known =
+                it.changed.is_some() || it.changed_from.as_ref().is_some_and(|file| file.exists());
+            exists(&it.file) && is_known == is_incremental && !matches!(disk, DiskId::Volume(_))
         });
     if is_valid { Ok(()) } else { Err(format!("{snapshot:?} since {since:?} has {files:?}")) }
 }
@@ -86,7 +92,7 @@ pub(super) async fn unused_disks_are_writable(fixture: &dyn Fixture) -> Result<(
     scenario.launch.disks.volumes.push(volume.clone());
     for _ in 0..2 {
         let files = ok(backup.restore_files(&scenario.launch, &disks).await)?;
-        if files.firmware_directory.is_some() || !files.disks.values().all(|file| file.exists()) {
+        if files.firmware_directory.is_some() || !files.disks.values().all(|file| exists(file)) {
             return Err(format!("a running guest's new volume has {files:?}"));
         }
     }

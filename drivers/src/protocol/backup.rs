@@ -11,19 +11,27 @@ pub(super) fn parse_disk(name: &str) -> Result<DiskId, DriverError> {
 }
 
 pub(super) fn write_snapshot_files(files: &SnapshotFiles) -> pb::SnapshotFiles {
-    let disks = files.disks.iter().map(|(disk, SnapshotFile { file, changed_from })| {
+    let disks = files.disks.iter().map(|(disk, SnapshotFile { file, changed_from, changed })| {
         let (file, changed_from) = (path_text(file), changed_from.as_deref().map(path_text));
-        (disk.to_string(), pb::SnapshotFile { file, changed_from })
+        let changed = changed.as_ref().map(|ranges| pb::ByteRanges {
+            ranges: ranges
+                .iter()
+                .map(|it| pb::ByteRange { start: it.start, end: it.end })
+                .collect(),
+        });
+        (disk.to_string(), pb::SnapshotFile { file, changed_from, changed })
     });
     let firmware = files.firmware.iter().map(|(name, path)| (name.clone(), path_text(path)));
     pb::SnapshotFiles { disks: disks.collect(), firmware: firmware.collect() }
 }
 
 pub(super) fn read_snapshot_files(files: pb::SnapshotFiles) -> Result<SnapshotFiles, DriverError> {
-    let disks = files.disks.into_iter().map(|(disk, pb::SnapshotFile { file, changed_from })| {
-        let (file, changed_from) = (file.into(), changed_from.map(Into::into));
-        Ok((parse_disk(&disk)?, SnapshotFile { file, changed_from }))
-    });
+    let disks =
+        files.disks.into_iter().map(|(disk, pb::SnapshotFile { file, changed_from, changed })| {
+            let (file, changed_from) = (file.into(), changed_from.map(Into::into));
+            let changed = changed.map(|all| all.ranges.iter().map(|it| it.start..it.end).collect());
+            Ok((parse_disk(&disk)?, SnapshotFile { file, changed_from, changed }))
+        });
     Ok(SnapshotFiles {
         disks: disks.collect::<Result<_, DriverError>>()?,
         firmware: files.firmware.into_iter().map(|(name, path)| (name, path.into())).collect(),
@@ -58,6 +66,7 @@ mod tests {
         let file = |path: &str, from: Option<&str>| SnapshotFile {
             file: path.into(),
             changed_from: from.map(Into::into),
+            changed: from.is_none().then(|| vec![0..512, 4_096..8_192]),
         };
         let snapshot = SnapshotFiles {
             disks: [(DiskId::Root, file("/a", Some("/b"))), (volume, file("/c", None))].into(),

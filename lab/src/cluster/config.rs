@@ -6,7 +6,9 @@ use std::{
 };
 
 use super::options::{Profile, Traces};
-use crate::{host_process::HostProcess, hypervisor::Hypervisor, net_process::NetProcess};
+use crate::{
+    ceph::Ceph, host_process::HostProcess, hypervisor::Hypervisor, net_process::NetProcess,
+};
 
 /// The settings of one node.
 pub(crate) struct Config<'a> {
@@ -26,6 +28,7 @@ pub(crate) struct Config<'a> {
     pub(crate) real: Option<RealHost<'a>>,
     /// The pool that all hosts see.
     pub(crate) pool: &'a Path,
+    pub(crate) ceph: Option<&'a Ceph>,
     /// Where its host's guard listens, if it has one.
     pub(crate) guard: Option<PathBuf>,
     pub(crate) profile: Profile,
@@ -117,15 +120,17 @@ impl Config<'_> {
         let RealHost { hypervisor, state, program, net } = real;
         let net = net.map(|net| format!("network_socket = \"{}\"\n", net.socket().display()));
         let program = program.map(|program| format!("program = \"{}\"\n", program.display()));
+        let ceph = self.ceph.map(|ceph| format!(", {} = \"{}\"", Ceph::POOL, ceph.location()));
         format!(
             "driver = \"libvirt\"\nvirt_type = \"qemu\"\nuri = \"{}\"\n\
              migration_uri = \"{}\"\n\
              state_directory = \"{}\"\ncpus = 8\nmemory_mib = 2048\n\
-             pools = {{ shared = \"{}\" }}\n{}{}",
+             pools = {{ shared = \"{}\"{} }}\n{}{}",
             hypervisor.uri(),
             hypervisor.migration_uri(),
             state.display(),
             self.pool.display(),
+            ceph.unwrap_or_default(),
             program.unwrap_or_default(),
             net.unwrap_or_default(),
         )

@@ -37,6 +37,8 @@ pub struct ClusterOptions {
     pub with_hypervisors: bool,
     /// Whether each host runs `novacron-net`, and so has networks that span hosts. Only for `Real` and `Processes`.
     pub networks: bool,
+    /// Whether real hosts also have the pool `ceph`, on a real Ceph.
+    pub ceph: bool,
     /// The log level for JSON logs; `None` for text logs at `info`.
     pub json_log: Option<&'static str>,
     /// Where nodes export traces, if they do.
@@ -67,6 +69,7 @@ impl ClusterOptions {
             more_hosts: 0,
             with_hypervisors: false,
             networks: false,
+            ceph: false,
             json_log: None,
             traces: None,
             previous_binary: None,

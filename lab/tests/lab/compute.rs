@@ -1,5 +1,6 @@
 //! VMs and their disks, and the hosts and providers that run them.
 
+pub(crate) mod ceph;
 pub(crate) mod debian;
 pub(crate) mod driver;
 pub(crate) mod failover;
@@ -16,6 +17,7 @@ pub(crate) mod pools;
 pub(crate) mod real;
 pub(crate) mod screens;
 pub(crate) mod snapshots;
+pub(crate) mod stores;
 pub(crate) mod vanished_hosts;
 pub(crate) mod vm_changes;
 pub(crate) mod volumes;

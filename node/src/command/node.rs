@@ -5,9 +5,10 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use clap::Subcommand;
 use domain::name::Name;
+use drivers::pool::{Location, ceph};
 use novacron::{
     adoption::HostInventory,
     config::{Config, NETWORK_SOCKET, location},
@@ -41,13 +42,16 @@ pub(super) enum Node {
         #[arg(long)]
         yes: bool,
     },
-    /// Make a shared directory a pool for the disks of VMs.
+    /// Make a shared directory or a Ceph pool a pool for the disks of VMs.
     ///
-    /// Run it once for each pool: it writes an id into the directory, by which all hosts recognise the pool. Then add
-    /// the pool to the section of each host in its configuration file.
+    /// Run it once for each pool: it stores an id there, by which all hosts recognise the pool. Then add the pool to
+    /// the section of each host in its configuration file.
     MakePool {
-        /// The directory, on storage that several hosts share.
-        directory: PathBuf,
+        /// A directory on storage that several hosts share, or `rbd:POOL`.
+        location: String,
+        /// The Ceph user, without `client.`. The default is admin.
+        #[arg(long, value_name = "NAME")]
+        ceph_user: Option<String>,
     },
     /// Let a host take over disks from another cluster, or from before it was renamed.
     ///
@@ -113,7 +117,7 @@ pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
         Node::Reset { config, yes } => reset(&config, yes).await,
         Node::CloseMigrationPort => close_migration_port().await,
         Node::ClearNetworks => clear_networks(NETWORK_SOCKET.into()).await,
-        Node::MakePool { directory } => make_pool(&directory),
+        Node::MakePool { location, ceph_user } => make_pool(&location, ceph_user.as_deref()),
         Node::AdoptHost { name, config, id } => {
             let inventory = HostInventory::read(&Config::read(&config.find()?)?, &name).await?;
             println!("{}", inventory.adopt(id.as_deref()).await?);
@@ -132,10 +136,18 @@ pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
     }
 }
 
-fn make_pool(directory: &Path) -> Result<()> {
-    let id = drivers::pool::create(directory)
-        .with_context(|| format!("cannot make {} a pool", directory.display()))?;
-    println!("{} is pool {id}", directory.display());
+fn make_pool(text: &str, ceph_user: Option<&str>) -> Result<()> {
+    let location = match (text.starts_with(ceph::SCHEME), ceph_user) {
+        (false, None) => Ok(Location::Directory(text.into())),
+        (false, Some(_)) => bail!("--ceph-user needs a Ceph pool; write it as rbd:{text}"),
+        (true, None) => text.parse(),
+        (true, Some(user)) => {
+            format!("{text}{}user={user}", if text.contains('?') { '&' } else { '?' }).parse()
+        }
+    };
+    let location = location.map_err(|problem| anyhow!("{text} is {problem}"))?;
+    let id = location.create().with_context(|| format!("cannot make {location} a pool"))?;
+    println!("{location} is pool {id}");
     Ok(())
 }
 

@@ -160,10 +160,9 @@ fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
             let problem = format!("has more than {HOST_POOLS_MAX} pools; remove some");
             problems.add("host.name", &host.name, &problem);
         }
-        for (pool, directory) in &host.pools {
-            if !directory.is_absolute() {
-                let problem = format!("has pool {pool} at a relative path; use an absolute one");
-                problems.add("host.name", &host.name, &problem);
+        for (pool, location) in &host.pools {
+            if let Err(problem) = location.parse::<drivers::pool::Location>() {
+                problems.add("host.name", &host.name, &format!("has pool {pool} at {problem}"));
             }
         }
     }

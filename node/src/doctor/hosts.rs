@@ -34,18 +34,8 @@ pub(super) fn check_host(config: &Config, host: &HostSection) -> Vec<Finding> {
         findings.push(check_guard(&check("guard"), name, host.guard.as_deref()));
     }
     findings.extend(check_owner(&check("owner"), &config.node.data_directory, host));
-    for (pool, at) in &host.pools {
-        findings.push(match drivers::pool::read_id(at) {
-            Ok(id) => Finding::good(
-                check(&format!("pool.{pool}")),
-                format!("{} is pool {id}", at.display()),
-            ),
-            Err(error) => Finding::bad(
-                &check(&format!("pool.{pool}")),
-                format!("{}: {error}", at.display()),
-                "mount it; if it is not a pool yet, run `novacron node make-pool` on one of its hosts",
-            ),
-        });
+    for (pool, location) in &host.pools {
+        findings.extend(super::pools::check_pool(&check(&format!("pool.{pool}")), location));
     }
     let agents = config.fencing.iter().filter(|agent| agent.host.get_ref() == name);
     findings.extend(

@@ -3,7 +3,8 @@
 use std::{path::Path, process::Command};
 
 use domain::{
-    disk::{CloneSource, DiskFiles, DiskOwner},
+    Fence,
+    disk::{DiskFiles, DiskOwner, Layer},
     id::VmId,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
@@ -11,11 +12,12 @@ use drivers::{DriverError, ErrorKind, LaunchSpec};
 use crate::{
     disk::{
         self,
-        layer::Disk,
+        layer::{Disk, missing_layer},
         reconcile::{remove_synced, sync},
     },
     host::CallContext,
     libvirt::{block_job, error::io, live},
+    store::Origin,
 };
 
 /// The most layers that a clone shares. A shared layer is never merged, so each one lengthens both disks for good.
@@ -31,15 +33,26 @@ impl CallContext {
         let pool = launch.spec.pool.clone().zip(launch.pool);
         let source_files = DiskFiles { owner: DiskOwner::Vm(origin.vm), copy: origin.copy, pool };
         let source_files = self.files_directory(&source_files)?;
-        std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
+        let store = self.store_at(&directory)?;
         self.cancel_merges_of(origin.vm)?;
         for disk in disk::own_disks(launch, &directory) {
-            if !disk.first.try_exists().map_err(io("the VM's disk"))? {
-                self.clone_disk(launch, &origin, &source_files, &disk)?;
+            if store.exists(&disk)? {
+                continue;
             }
-        }
-        if let Err(error) = disk::link_base_image(&directory) {
-            tracing::debug!(vm = %launch.vm, %error, "cannot hard-link the backing image");
+            let of = &disk.in_directory(&source_files);
+            if !store.boundaries(of)?.contains(&origin.to) {
+                let message = format!(
+                    "VM {} has no such snapshot of its disk {} on this host; choose a snapshot that exists",
+                    origin.vm,
+                    of.first.display()
+                );
+                return Err(DriverError::new(ErrorKind::Permanent, message));
+            }
+            store.create(
+                &disk,
+                Origin::Clone { of, to: origin.to, layer: origin.layer },
+                launch.fence,
+            )?;
         }
         self.cancel_merges_of(origin.vm)
     }
@@ -60,47 +73,43 @@ impl CallContext {
         }
         Ok(())
     }
+}
 
-    /// Creates the clone's top layer and hard-links the shared layers. The lowest layer is linked last, so the disk is
-    /// either missing or complete.
-    fn clone_disk(
-        &self,
-        launch: &LaunchSpec,
-        origin: &CloneSource,
-        origin_directory: &Path,
-        disk: &Disk,
-    ) -> Result<(), DriverError> {
-        let name = disk.first.file_name().unwrap_or_default();
-        let source = Disk::from_first_file(origin_directory.join(name));
-        let stack = source.stack()?;
-        let below = stack.below(origin.to).ok_or_else(|| {
-            let message = format!(
-                "VM {} has no such snapshot of its disk {} on this host; choose a snapshot that exists",
-                origin.vm,
-                source.first.display()
-            );
-            DriverError::new(ErrorKind::Permanent, message)
-        })?;
-        let chain: Vec<_> = stack.chain(source.lowest_equal(below, &[])?).collect();
-        let (copied, shared) = chain.split_at(chain.len().saturating_sub(SHARED_LAYERS_MAX));
-        let file = disk.file(origin.layer);
-        remove_synced(&file)?;
-        disk::create_layer(launch, &source.file(chain[0]), &file)?;
-        if !copied.is_empty() {
-            // The clone's directory has no lower layers yet, so the copy reads those of the source.
-            rebase(&file, &source.file(chain[0]), &["-u"])?;
-            rebase(&file, &source.file(shared[0]), &[])?;
-            rebase(&file, disk.name(shared[0]).as_ref(), &["-u"])?;
-            sync(&file)?;
-        }
-        self.chown_if_pooled(&file)?;
-        for layer in shared.iter().copied() {
-            remove_synced(&disk.file(layer))?;
-            let linked = std::fs::hard_link(source.file(layer), disk.file(layer));
-            linked.map_err(io("a layer of the other VM's disk"))?;
-        }
-        sync(disk.first.parent().unwrap_or(&disk.first))
+/// Creates a clone's top layer at `file`, on the content below `to`. Returns the layers that it must share.
+pub(crate) fn create_top(
+    source: &Disk,
+    to: Layer,
+    file: &Path,
+    fence: Fence,
+) -> Result<Vec<Layer>, DriverError> {
+    let stack = source.stack()?;
+    let below = stack.below(to).ok_or_else(|| missing_layer(source, to))?;
+    let chain: Vec<_> = stack.chain(source.lowest_equal(below, &[])?).collect();
+    let (copied, shared) = chain.split_at(chain.len().saturating_sub(SHARED_LAYERS_MAX));
+    remove_synced(file)?;
+    disk::create_layer(fence, &source.file(chain[0]), file)?;
+    if !copied.is_empty() {
+        // The clone's directory has no lower layers yet, so the copy reads those of the source.
+        rebase(file, &source.file(chain[0]), &["-u"])?;
+        rebase(file, &source.file(shared[0]), &[])?;
+        rebase(file, source.name(shared[0]).as_ref(), &["-u"])?;
+        sync(file)?;
     }
+    Ok(shared.to_vec())
+}
+
+/// Hard-links the shared layers. The lowest is linked last, so the clone is either missing or complete.
+pub(crate) fn link_layers(
+    source: &Disk,
+    clone: &Disk,
+    shared: &[Layer],
+) -> Result<(), DriverError> {
+    for layer in shared.iter().copied() {
+        remove_synced(&clone.file(layer))?;
+        let linked = std::fs::hard_link(source.file(layer), clone.file(layer));
+        linked.map_err(io("a layer of the other VM's disk"))?;
+    }
+    sync(clone.first.parent().unwrap_or(&clone.first))
 }
 
 /// Changes a layer's backing file. Without `-u`, it gets the data in which the old and the new one differ.

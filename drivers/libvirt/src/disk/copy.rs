@@ -27,14 +27,10 @@ use rustix::{
 use tokio::sync::watch;
 
 use crate::{
-    disk::{
-        commit::die_with_parent,
-        layer::{self, Disk},
-        marker, qcow2,
-        reconcile::sync,
-    },
+    disk::{commit::die_with_parent, layer::Disk, qcow2, reconcile::sync},
     host::{CallContext, lock},
     libvirt::error::io,
+    store::Source,
 };
 
 /// A copy is cancelled if it is not polled for this long.
@@ -58,6 +54,8 @@ pub(crate) struct DiskCopy {
     pub(crate) to: Disk,
     /// The layer that a running guest writes. QEMU mirrors it.
     pub(crate) top_layer: Option<Layer>,
+    /// The VM's image, which may back the disk.
+    pub(crate) image: Option<Source>,
 }
 
 type CopyResult = Option<Result<(), DriverError>>;
@@ -93,8 +91,10 @@ impl CopyJob {
         *lock(&self.polled_at) = Instant::now();
         let total_bytes = self.total_bytes.load(Ordering::Relaxed);
         let copied_bytes = self.copied_bytes.load(Ordering::Relaxed);
-        let min_bytes = u64::from(self.end.borrow().is_none());
-        let remaining_bytes = total_bytes.saturating_sub(copied_bytes).max(min_bytes);
+        let remaining_bytes = match self.end.borrow().is_some() {
+            true => 0,
+            false => total_bytes.saturating_sub(copied_bytes).max(1),
+        };
         Progress { total_bytes, remaining_bytes, ..Progress::default() }
     }
 
@@ -118,7 +118,15 @@ impl CopyJob {
         self.end.borrow().is_some()
     }
 
-    fn check_cancelled(&self) -> Result<(), DriverError> {
+    pub(crate) fn expect_bytes(&self, bytes: u64) {
+        self.total_bytes.fetch_add(bytes, Ordering::Relaxed);
+    }
+
+    pub(crate) fn advance(&self, bytes: u64) {
+        self.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
+    }
+
+    pub(crate) fn check_cancelled(&self) -> Result<(), DriverError> {
         let is_idle = lock(&self.polled_at).elapsed() > IDLE_TIMEOUT;
         if is_idle || self.is_cancelled.load(Ordering::SeqCst) {
             let message = "the disk copy was cancelled";
@@ -129,23 +137,31 @@ impl CopyJob {
 }
 
 impl CallContext {
-    /// Copies the layers that no guest writes. Backing paths are relative, so the chain stays valid in the new
-    /// directory.
-    pub(crate) fn copy_layers(
+    /// Copies all of these disks that no guest writes.
+    pub(crate) fn copy_disks(
         &self,
         disk_copies: &[DiskCopy],
         fence: Fence,
         job: &CopyJob,
     ) -> Result<(), DriverError> {
+        for DiskCopy { to, .. } in disk_copies {
+            self.store(to)?.begin_copy(to, fence)?;
+        }
+        match disk_copies.iter().all(|it| it.from.is_layered() && it.to.is_layered()) {
+            true => self.copy_layers(disk_copies, job),
+            false => self.replay(disk_copies, fence, job),
+        }
+    }
+
+    /// Copies the layers that no guest writes. Backing paths are relative, so the chain stays valid in the new
+    /// directory.
+    fn copy_layers(&self, disk_copies: &[DiskCopy], job: &CopyJob) -> Result<(), DriverError> {
         let mut files = Vec::new();
-        for DiskCopy { from, to, top_layer } in disk_copies {
-            marker::mark_behind(to, fence)?;
-            // Files from an earlier attempt may be incomplete.
-            remove_layers(to)?;
+        for DiskCopy { from, to, top_layer, .. } in disk_copies {
             for layer in from.stack()?.layers().filter(|layer| Some(*layer) != *top_layer) {
                 let (from, to) = (from.file(layer), to.file(layer));
                 let size_bytes = from.metadata().map_err(io("the disk"))?.len();
-                job.total_bytes.fetch_add(size_bytes, Ordering::Relaxed);
+                job.expect_bytes(size_bytes);
                 files.push((from, to));
             }
         }
@@ -162,17 +178,6 @@ impl CallContext {
             sync(disk_copy.to.first.parent().unwrap_or(&disk_copy.to.first))
         })
     }
-}
-
-fn remove_layers(disk: &Disk) -> Result<(), DriverError> {
-    let directory = disk.first.parent().unwrap_or(&disk.first);
-    for file in std::fs::read_dir(directory).map_err(io("the files of an earlier copy"))? {
-        let path = file.map_err(io("the files of an earlier copy"))?.path();
-        if layer::split_path(&path).0 == disk.first {
-            std::fs::remove_file(path).map_err(io("the files of an earlier copy"))?;
-        }
-    }
-    Ok(())
 }
 
 /// Flattens a layer and its backing chain into one file.
@@ -196,7 +201,7 @@ fn convert(from: &Path, to: &Path, job: &CopyJob) -> Result<(), DriverError> {
         return Err(failed(String::from_utf8_lossy(&output.stderr).trim().to_owned()));
     }
     let size_bytes = from.metadata().map_err(io("the disk"))?.len();
-    job.copied_bytes.fetch_add(size_bytes, Ordering::Relaxed);
+    job.advance(size_bytes);
     sync(to)
 }
 
@@ -219,7 +224,7 @@ fn copy_file(from: &Path, to: &Path, job: &CopyJob) -> Result<(), DriverError> {
             Err(Errno::NXIO) => size_bytes,
             hole => hole.map_err(|error| io("the disk")(error.into()))?.min(size_bytes),
         };
-        job.copied_bytes.fetch_add(data - offset, Ordering::Relaxed);
+        job.advance(data - offset);
         offset = data;
         while offset < hole {
             job.check_cancelled()?;
@@ -227,7 +232,7 @@ fn copy_file(from: &Path, to: &Path, job: &CopyJob) -> Result<(), DriverError> {
             source.read_exact_at(&mut chunk[..length], offset).map_err(io("the disk"))?;
             copy.write_all_at(&chunk[..length], offset).map_err(io("the copy of a disk"))?;
             offset += length as u64;
-            job.copied_bytes.fetch_add(length as u64, Ordering::Relaxed);
+            job.advance(length as u64);
         }
     }
     copy.sync_all().map_err(io("the copy of a disk"))

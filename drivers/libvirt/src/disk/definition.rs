@@ -1,6 +1,6 @@
 //! Updates the definition of a stopped guest whose disk layers may have changed.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use drivers::{DriverError, ErrorKind};
 use quick_xml::{
@@ -8,11 +8,17 @@ use quick_xml::{
     events::{BytesStart, Event},
 };
 
-use crate::disk::layer::{self, Disk};
+use crate::{
+    disk::layer::{self, Disk},
+    store::rbd,
+};
+
+/// Returns the file or image of a disk that is written.
+type Written<'a> = &'a dyn Fn(&Disk) -> Result<PathBuf, DriverError>;
 
 /// Points each disk at its current top layer, and removes `backingStore` elements: libvirt detects the chain itself.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum belongs to another crate")]
-pub(crate) fn with_top_layers(definition: &str) -> Result<String, DriverError> {
+pub(crate) fn with_top_layers(definition: &str, written: Written) -> Result<String, DriverError> {
     let mut reader = Reader::from_str(definition);
     let mut writer = Writer::new(Vec::new());
     loop {
@@ -23,8 +29,8 @@ pub(crate) fn with_top_layers(definition: &str) -> Result<String, DriverError> {
                 continue;
             }
             Event::Empty(chain) if chain.name().as_ref() == "backingStore" => continue,
-            Event::Start(element) => Event::Start(update_source(element)?),
-            Event::Empty(element) => Event::Empty(update_source(element)?),
+            Event::Start(element) => Event::Start(update_source(element, written)?),
+            Event::Empty(element) => Event::Empty(update_source(element, written)?),
             other => other,
         };
         writer.write_event(event).map_err(|error| xml_error(&error))?;
@@ -50,33 +56,46 @@ pub(crate) fn without_nics(definition: &str) -> Result<String, DriverError> {
     }
 }
 
-fn update_source(element: BytesStart<'_>) -> Result<BytesStart<'_>, DriverError> {
-    let file = file_attribute(&element)?;
-    let Some(file) = file.filter(|file| element.name().as_ref() == "source" && is_qcow2(file))
-    else {
+fn update_source<'a>(
+    element: BytesStart<'a>,
+    written: Written,
+) -> Result<BytesStart<'a>, DriverError> {
+    let path = source_path(&element)?.filter(|path| rbd::is_rbd(path) || is_qcow2(path));
+    let Some(path) = path.filter(|_| element.name().as_ref() == "source") else {
         return Ok(element);
     };
-    let top_file = Disk::from_first_file(layer::split_path(Path::new(&file)).0).top_file()?;
+    let top = written(&Disk::from_first_file(layer::split_path(&path).0))?;
+    let (key, value) = match rbd::split(&top) {
+        Some((pool, image)) => ("name", format!("{pool}/{image}")),
+        None => ("file", top.to_string_lossy().into_owned()),
+    };
     let mut updated = BytesStart::new("source");
     for attribute in element.attributes() {
         let attribute = attribute.map_err(|error| xml_error(&error))?;
-        match attribute.key.as_ref() {
-            "file" => updated.push_attribute(("file", &*top_file.to_string_lossy())),
-            _ => updated.push_attribute(attribute),
+        match attribute.key.as_ref() == key {
+            true => updated.push_attribute((key, &*value)),
+            false => updated.push_attribute(attribute),
         }
     }
     Ok(updated)
 }
 
-fn is_qcow2(file: &str) -> bool {
-    Path::new(file).extension().is_some_and(|extension| extension == "qcow2")
+fn is_qcow2(file: &Path) -> bool {
+    file.extension().is_some_and(|extension| extension == "qcow2")
 }
 
-/// The `file` attribute of an element.
-pub(crate) fn file_attribute(element: &BytesStart) -> Result<Option<String>, DriverError> {
-    let file = element.try_get_attribute("file").map_err(|error| xml_error(&error))?;
-    let text = file
-        .map(|file| file.normalized_value(XmlVersion::Implicit1_0).map(|text| text.into_owned()));
+/// The file or the RBD image that a `<source>` element names.
+pub(crate) fn source_path(element: &BytesStart) -> Result<Option<PathBuf>, DriverError> {
+    Ok(match attribute(element, "protocol")?.as_deref() {
+        Some("rbd") => attribute(element, "name")?.as_deref().map(rbd::path),
+        Some(_) | None => attribute(element, "file")?.map(PathBuf::from),
+    })
+}
+
+fn attribute(element: &BytesStart, name: &str) -> Result<Option<String>, DriverError> {
+    let value = element.try_get_attribute(name).map_err(|error| xml_error(&error))?;
+    let text =
+        value.map(|it| it.normalized_value(XmlVersion::Implicit1_0).map(|text| text.into_owned()));
     text.transpose().map_err(|error| xml_error(&error))
 }
 
@@ -102,7 +121,7 @@ mod tests {
         let new = format!(
             "<disk><source file=\"{at}/root.4.qcow2\" index=\"1\"/></disk><disk><source file='{at}/seed.iso'/></disk>"
         );
-        assert_eq!(with_top_layers(&old).unwrap(), new);
+        assert_eq!(with_top_layers(&old, &Disk::top_file).unwrap(), new);
     }
 
     #[test]

@@ -29,7 +29,7 @@ impl CallContext {
     pub(crate) fn disk_usage(&self) -> Result<DiskUsage, DriverError> {
         Ok(DiskUsage {
             disk: Some(file_system_space(&self.instances_dir)?),
-            pools: self.pools.usage_by_pool()?,
+            pools: self.pools.usage_by_pool(),
         })
     }
 

@@ -14,14 +14,14 @@ use domain::disk::Layer;
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
-use crate::{disk::qcow2, libvirt::error::io};
+use crate::{disk::qcow2, libvirt::error::io, store::rbd};
 
 /// A disk of a VM.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Disk {
     /// The file of the disk's first (lowest) layer, such as `root.qcow2`. Layer 4 is then `root.4.qcow2` in the same
-    /// directory.
+    /// directory. On Ceph it is the name of an image, without the suffix.
     pub(crate) first: PathBuf,
     /// The disk is in every snapshot of the VM with a higher layer number than this. `Layer::FIRST` for a VM's own
     /// disks.
@@ -33,19 +33,34 @@ pub(crate) struct Disk {
 
 const SUFFIX: &str = ".qcow2";
 
+fn suffix(path: &Path) -> &'static str {
+    if rbd::is_rbd(path) { "" } else { SUFFIX }
+}
+
 /// Splits a layer's path into the disk's first file and the layer. A file without a layer number is its own first
 /// layer.
 pub(crate) fn split_path(file: &Path) -> (PathBuf, Layer) {
-    let name = file.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-    let parts = name.strip_suffix(SUFFIX).and_then(|name| name.rsplit_once('.'));
+    let (name, suffix) =
+        (file.file_name().and_then(|name| name.to_str()).unwrap_or_default(), suffix(file));
+    let parts = name.strip_suffix(suffix).and_then(|name| name.rsplit_once('.'));
     let numbered = parts.and_then(|(stem, number)| {
         let number: u64 = number.parse().ok().filter(|it: &u64| it.to_string() == number)?;
-        (number > 0).then(|| (file.with_file_name(format!("{stem}{SUFFIX}")), number))
+        (number > 0).then(|| (file.with_file_name(format!("{stem}{suffix}")), number))
     });
     numbered.map_or_else(
         || (file.to_owned(), Layer::FIRST),
         |(first, number)| (first, Layer::from_u64(number)),
     )
+}
+
+/// The path of an entry in a directory of any store.
+pub(crate) fn join(directory: &Path, name: &str) -> PathBuf {
+    if rbd::is_rbd(directory) { rbd::join(directory, name) } else { directory.join(name) }
+}
+
+/// The name that [`join`] was given.
+pub(crate) fn entry_name(path: &Path) -> &str {
+    rbd::name_in_directory(path).or_else(|| path.file_name()?.to_str()).unwrap_or_default()
 }
 
 impl Disk {
@@ -54,10 +69,20 @@ impl Disk {
         Disk { first, since: Layer::FIRST, earlier: Vec::new() }
     }
 
+    /// Like `from_first_file`, for the disk with this name in a directory.
+    pub(crate) fn named(directory: &Path, name: &str) -> Disk {
+        Disk::from_first_file(join(directory, &format!("{name}{}", suffix(directory))))
+    }
+
     /// The same disk in another directory.
     pub(crate) fn in_directory(&self, directory: &Path) -> Disk {
-        let first = directory.join(self.first.file_name().unwrap_or_default());
-        Disk { first, ..self.clone() }
+        let name = entry_name(&self.first).trim_end_matches(SUFFIX);
+        Disk { first: Disk::named(directory, name).first, ..self.clone() }
+    }
+
+    /// Whether it is a stack of files. The methods that read its layers need that.
+    pub(crate) fn is_layered(&self) -> bool {
+        !rbd::is_rbd(&self.first)
     }
 
     /// The file of a layer.
@@ -65,7 +90,10 @@ impl Disk {
         if layer == Layer::FIRST {
             return self.first.clone();
         }
-        self.first.with_extension(format!("{}{SUFFIX}", layer.as_u64()))
+        match self.is_layered() {
+            true => self.first.with_extension(format!("{}{SUFFIX}", layer.as_u64())),
+            false => format!("{}.{}", self.first.display(), layer.as_u64()).into(),
+        }
     }
 
     /// A layer's file name. Backing paths are only file names, so that a directory of layers can be moved.
@@ -152,12 +180,22 @@ impl Disk {
 
 /// The error for a missing disk that has been written to.
 pub(crate) fn missing_disk_error(disk: &Path) -> DriverError {
+    let remedy = if rbd::is_rbd(disk) { "restore its image" } else { "mount its file system" };
     let message = format!(
-        "the VM's disk {} is missing: mount its file system and start the VM again; if the disk is lost for good, \
-         delete the VM",
+        "the VM's disk {} is missing: {remedy} and start the VM again; if the disk is lost for good, delete the VM",
         disk.display()
     );
     DriverError::new(ErrorKind::Permanent, message)
+}
+
+pub(crate) fn missing_layer(disk: &Disk, layer: Layer) -> DriverError {
+    DriverError::new(ErrorKind::NotFound, format!("the layer {} is missing", disk.name(layer)))
+}
+
+pub(crate) fn disk_in_use_error(disk: &Disk) -> DriverError {
+    let message =
+        format!("the disk {} is in use; stop the guest that has it", disk.first.display());
+    DriverError::new(ErrorKind::Conflict, message)
 }
 
 /// The layers of a disk, each with its backing layer.

@@ -48,18 +48,37 @@ impl CallContext {
         if record.held.is_some() {
             return Ok(Recheck::Later);
         }
-        let Some(stacks) = record.stacks.clone() else { return Ok(Recheck::Never) };
+        let Some(mut stacks) = record.stacks.clone() else { return Ok(Recheck::Never) };
         // Merging has to wait during a migration. It also needs the disk paths of the driver's own definition, which an
         // adopted guest does not have until its next start.
         if record.sending || record.receiving || record.runs_as_adopted() {
             return Ok(Recheck::Later);
         }
-        if self.must_merges_wait(id, &stacks)? {
+        let mut next = Recheck::Never;
+        for disk in stacks.disks.extract_if(.., |disk| !disk.is_layered()) {
+            let (kept, horizon) =
+                (disk.kept_layers(&stacks.kept), stacks.horizon.unwrap_or_default());
+            next = next.min(self.rbd(&disk.first)?.tidy(&disk, &kept, horizon)?);
+        }
+        Ok(if stacks.disks.is_empty() {
+            next
+        } else {
+            next.min(self.merge(id, &mut record, &stacks)?)
+        })
+    }
+
+    fn merge(
+        &self,
+        id: VmId,
+        record: &mut Record,
+        stacks: &MergeWork,
+    ) -> Result<Recheck, DriverError> {
+        if self.must_merges_wait(id, stacks)? {
             return Ok(Recheck::Later);
         }
-        match self.inspect(id, &mut record)? {
-            ObservedState::Running => self.merge_live(id, &mut record, &stacks),
-            ObservedState::Ready | ObservedState::Stopped(_) => self.merge_offline(id, &stacks),
+        match self.inspect(id, record)? {
+            ObservedState::Running => self.merge_live(id, record, stacks),
+            ObservedState::Ready | ObservedState::Stopped(_) => self.merge_offline(id, stacks),
             ObservedState::Paused | ObservedState::Incoming | ObservedState::Arrived => {
                 Ok(Recheck::Later)
             }
@@ -97,7 +116,8 @@ impl CallContext {
                 Some(_) => return Ok(Recheck::Soon),
                 None => {}
             }
-            match self.merge_disk(record, (&domain, &target), (disk, &stack, top), &kept)? {
+            let Some(guest_disk) = attached.iter().find(|it| it.target == target) else { continue };
+            match self.merge_disk(record, (&domain, guest_disk), (disk, &stack, top), &kept)? {
                 Recheck::Soon => return Ok(Recheck::Soon),
                 Recheck::Later => next = Recheck::Later,
                 Recheck::Never => {}
@@ -110,7 +130,7 @@ impl CallContext {
     fn merge_disk(
         &self,
         record: &Record,
-        (domain, target): (&Domain, &str),
+        (domain, attached): (&Domain, &AttachedDisk),
         (disk, stack, top): (&Disk, &LayerStack, Layer),
         kept: &[Layer],
     ) -> Result<Recheck, DriverError> {
@@ -124,16 +144,19 @@ impl CallContext {
                     self.remove_unused_layer(record, &disk.file(layer))?;
                     next = Recheck::Soon;
                 }
-                // Layers outside the guest's backing chain are merged only when the guest is stopped.
+                // QEMU merges only layers that it has open. After a move from Ceph, it has none below the copied one.
                 LayerCleanup::Merge { top: merged, base, .. } => {
-                    let is_in_chain = stack.chain(top).any(|layer| layer == merged);
+                    let is_in_chain = stack
+                        .chain(top)
+                        .take(attached.backing_indexes.len())
+                        .any(|layer| layer == merged);
                     merge = merge.or(is_in_chain.then_some((merged, base)));
                 }
             }
         }
         if let (Recheck::Never, Some((merged, base))) = (next, merge) {
             let (upper, lower) = (disk.file(merged), disk.file(base));
-            block_job::start_merge(domain, target, (&upper, &lower), merged == top)?;
+            block_job::start_merge(domain, &attached.target, (&upper, &lower), merged == top)?;
             return Ok(Recheck::Soon);
         }
         let is_blocked_by_clone =
@@ -165,6 +188,9 @@ impl CallContext {
                 HoldReason::Stream if self.transfers.is_streaming(id) => return Ok(()),
                 HoldReason::Stream => self.undo_stream(&domain)?,
                 HoldReason::MergePivot(file) => self.finish_merge_pivot(record, &domain, &file)?,
+                HoldReason::Snapshot(snapshot) => {
+                    return self.finish_snapshot(id, record, &domain, &snapshot);
+                }
                 HoldReason::Repair(repair) => self.finish_repair(&domain, &repair)?,
                 HoldReason::CopyPivot(finish_merge_pivot) => {
                     self.finish_copy_pivot(record, &domain, &finish_merge_pivot)?

@@ -8,6 +8,7 @@ use std::{
 };
 
 use domain::{
+    Fence,
     disk::{CopyTask, Layer},
     operation::Progress,
 };
@@ -19,21 +20,23 @@ use crate::{
     disk::{
         self,
         copy::{CopyJob, DiskCopy, GuestState},
+        device::DiskDevice,
         layer::{self, Disk},
-        marker, qcow2,
+        qcow2,
         reconcile::sync,
         relocate::MoveStep,
         snapshot::{disk_not_attached, top_and_target},
-        volume::DiskDevice,
     },
     host::CallContext,
     libvirt::{
+        block_graph::BlockGraph,
         block_job,
         error::io,
         live::{self, AttachedDisk},
         observe,
     },
     record::{HoldReason, Record},
+    store::rbd,
 };
 
 /// Time that QEMU gets to close a file after a pivot.
@@ -81,8 +84,10 @@ impl CallContext {
             let disk = attached.iter().find(|disk| disk.target == target);
             disks.extend(disk.map(|disk| (disk, top)));
         }
-        let is_mirrored = |(disk_copy, (disk, top)): (&DiskCopy, &(&AttachedDisk, Layer))| {
-            disk.mirror.as_ref().is_some_and(|mirror| mirror.file == disk_copy.to.file(*top))
+        let is_mirrored = |(disk_copy, (disk, _)): (&DiskCopy, &(&AttachedDisk, Layer))| {
+            disk.mirror
+                .as_ref()
+                .is_some_and(|it| layer::split_path(&it.file).0 == disk_copy.to.first)
         };
         if disk_copies.iter().zip(&disks).all(is_mirrored) {
             let progress = mirror_progress(guest.domain, &disks, job)?;
@@ -101,7 +106,7 @@ impl CallContext {
             return Err(DriverError::new(ErrorKind::Transient, message));
         }
         for (disk_copy, (disk, top)) in disk_copies.iter().zip(&disks) {
-            self.mirror(guest.domain, disk_copy, disk, *top)?;
+            self.mirror(guest.domain, disk_copy, (disk, *top), task.fence)?;
         }
         let copied = job.progress();
         Ok(MoveStep::Wait(Progress { remaining_bytes: 1, ..copied }))
@@ -112,9 +117,22 @@ impl CallContext {
         &self,
         domain: &Domain,
         disk_copy: &DiskCopy,
-        disk: &AttachedDisk,
-        top: Layer,
+        (disk, top): (&AttachedDisk, Layer),
+        fence: Fence,
     ) -> Result<(), DriverError> {
+        let DiskCopy { from, to, .. } = disk_copy;
+        let is_shallow = from.is_layered() && from.stack()?.below(top).is_some();
+        match from.is_layered() && to.is_layered() {
+            true => self.create_top_layer(disk_copy, top)?,
+            false => self.prepare_mirror_target(disk_copy, fence)?,
+        }
+        let device = DiskDevice::new(disk.target.clone(), self.source(self.written(to)?)?);
+        // From Ceph QEMU copies the whole disk, and then uses the file without its backing file.
+        let device = device.without_backing(!from.is_layered());
+        block_job::start_copy(domain, &disk.target, &device.to_xml()?, is_shallow)
+    }
+
+    fn create_top_layer(&self, disk_copy: &DiskCopy, top: Layer) -> Result<(), DriverError> {
         let (from, to) = (disk_copy.from.file(top), disk_copy.to.file(top));
         let below = disk_copy.from.stack()?.below(top);
         let opened = std::fs::File::open(&from).map_err(io("the VM's disk"))?;
@@ -127,11 +145,7 @@ impl CallContext {
         create.arg(&to).arg(size_bytes.to_string());
         disk::run_command(create)?;
         self.chown_if_pooled(&to)?;
-        sync(to.parent().unwrap_or(&to))?;
-        let is_pooled = self.is_pooled(&to);
-        let device =
-            DiskDevice::new(String::new(), disk.target.clone(), self.source(to)?, is_pooled);
-        block_job::start_copy(domain, &disk.target, &device.to_xml()?, below.is_some())
+        sync(to.parent().unwrap_or(&to))
     }
 
     /// Switches the guest to the copied disks one by one, pausing it for each.
@@ -143,15 +157,15 @@ impl CallContext {
     ) -> Result<MoveStep, DriverError> {
         let ActiveGuest { record, domain, .. } = guest;
         let Some(vm) = task.vm else { return Ok(MoveStep::Done) };
-        for DiskCopy { from, to, top_layer } in disk_copies {
+        for DiskCopy { from, to, top_layer, .. } in disk_copies {
             let top = top_layer.unwrap_or_default();
             let resumes = !observe::is_paused(domain).map_err(|error| self.failed(&error))?;
-            let pivot = DiskPivot { from: from.file(top), to: to.file(top), resumes };
+            let pivot = DiskPivot { from: from.file(top), to: self.written(to)?, resumes };
             record.held = Some(HoldReason::CopyPivot(pivot));
             self.records.write(vm, record)?;
             self.background.add(vm);
             self.resume_held_guest(vm, record)?;
-            if !marker::is_current(to, record.fence)? {
+            if !self.store(to)?.is_current(to, record.fence)? {
                 let message = "QEMU did not switch to the copy of the disk";
                 return Err(DriverError::new(ErrorKind::Transient, message));
             }
@@ -182,16 +196,22 @@ impl CallContext {
             block_job::pivot_or_cancel(domain, &disk.target, false)?;
         }
         // QEMU's open files show which copy it writes. libvirt may not know yet.
-        let is_open = |file: &Path| record.process.is_some_and(|process| process.has_open(file));
+        let is_open = |file: &Path| match rbd::is_rbd(file) {
+            true => Ok(BlockGraph::read(domain)?.file(file).is_some()),
+            false => {
+                Ok::<_, DriverError>(record.process.is_some_and(|process| process.has_open(file)))
+            }
+        };
         let started = Instant::now();
-        while is_open(&pivot.from) && is_open(&pivot.to) && started.elapsed() < CLOSE_TIMEOUT {
+        while is_open(&pivot.from)? && is_open(&pivot.to)? && started.elapsed() < CLOSE_TIMEOUT {
             std::thread::sleep(CLOSE_TIMEOUT / 200);
         }
         let copy = Disk::from_first_file(layer::split_path(&pivot.to).0);
-        match (is_open(&pivot.from), is_open(&pivot.to)) {
+        let store = self.store(&copy)?;
+        match (is_open(&pivot.from)?, is_open(&pivot.to)?) {
             (true, false) => {}
-            (false, true) if marker::is_current(&copy, record.fence)? => {}
-            (false, true) => marker::make_current(&copy, record.fence)?,
+            (false, true) if store.is_current(&copy, record.fence)? => {}
+            (false, true) => store.make_current(&copy, record.fence)?,
             (true, true) | (false, false) => {
                 let message = "QEMU is still switching to the copy of a disk";
                 return Err(DriverError::new(ErrorKind::Transient, message));

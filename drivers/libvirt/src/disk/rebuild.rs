@@ -2,31 +2,28 @@
 
 use std::{fs::File, path::Path, process::Command};
 
-use drivers::{DriverError, ErrorKind, LaunchSpec};
+use drivers::{DriverError, LaunchSpec};
 
 use super::{finalize, partial_path, qcow2, qemu_format, qemu_img_create, run_command, size_mib};
-use crate::libvirt::error::io;
+use crate::{libvirt::error::io, store::ImageFile};
 
 /// Creates a layer at `path` that reads as the new image, followed by zeros. It is backed by `backing`, like every
 /// layer, and does not refer to the image's file.
-pub(super) fn create_layer(
+pub(crate) fn create_layer(
     launch: &LaunchSpec,
+    (image, kind): ImageFile,
     backing: &Path,
     path: &Path,
 ) -> Result<(), DriverError> {
-    let Some((image, kind)) = &launch.rebuild_from else {
-        let message = "the image of the rebuild is not on this host yet";
-        return Err(DriverError::new(ErrorKind::Transient, message));
-    };
     let below = File::open(backing).and_then(|file| qcow2::size_bytes(&file));
-    let wanted_mib = size_mib(image, *kind)?.max(launch.spec.root_disk_mib);
+    let wanted_mib = size_mib(image, kind)?.max(launch.spec.root_disk_mib);
     let size = below.map_err(io("the VM's disk"))?.max(u64::from(wanted_mib) << 20).to_string();
-    let partial = partial_path(launch, path);
+    let partial = partial_path(launch.fence, path);
     // An overlay of the full size makes `convert` write the zeros behind the image too.
     let padded = partial.with_extension("padded.partial");
     let fill = || {
         let mut create = qemu_img_create();
-        create.args(["-F", qemu_format(*kind), "-b"]).arg(image).arg(&padded).arg(&size);
+        create.args(["-F", qemu_format(kind), "-b"]).arg(image).arg(&padded).arg(&size);
         run_command(create)?;
         let mut create = qemu_img_create();
         let backing = backing.file_name().unwrap_or_default();
@@ -69,10 +66,10 @@ mod tests {
         expected[1..512].fill(0xfe);
         std::fs::write(file("image"), &expected).unwrap();
 
-        let mut launch = drivers::conformance::launch_spec(1, Fence::new(1, 1));
-        create_layer(&launch, &file("root.qcow2"), &file("root.5.qcow2")).unwrap_err();
-        launch.rebuild_from = Some((file("image"), FileKind::Raw));
-        create_layer(&launch, &file("root.qcow2"), &file("root.5.qcow2")).unwrap();
+        let (launch, image) =
+            (drivers::conformance::launch_spec(1, Fence::new(1, 1)), file("image"));
+        create_layer(&launch, (&image, FileKind::Raw), &file("root.qcow2"), &file("root.5.qcow2"))
+            .unwrap();
         std::fs::remove_file(file("image")).unwrap();
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 3);
         qemu_img("convert -f qcow2 -O raw root.5.qcow2 new");

@@ -7,20 +7,21 @@ use std::path::{Path, PathBuf};
 
 use domain::{
     disk::{AttachedVolume, DiskFiles, Layer},
-    image::FileKind,
+    instance::EndReason,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 
 use crate::{
     disk::{
         self,
-        layer::{self, Disk},
-        marker, rebuild,
-        volume::{self, DiskDevice},
+        device::{DiskDevice, Source},
+        layer::Disk,
+        volume,
     },
     host::CallContext,
     libvirt::error::io,
     record::{MergeWork, Record},
+    store::{ImageFile, Origin, rbd},
 };
 
 /// Longest backing chain. Every layer adds a lookup to reads. It has room for all snapshots and the layers of clones.
@@ -56,7 +57,7 @@ impl CallContext {
     ) -> Result<Disk, DriverError> {
         let Some(copy) = copy else { return Ok(disk) };
         let copy = disk.in_directory(&self.files_directory(copy)?);
-        Ok(if marker::is_current(&copy, launch.fence)? { copy } else { disk })
+        Ok(if self.store(&copy)?.is_current(&copy, launch.fence)? { copy } else { disk })
     }
 
     /// All disks of the VM: its own, then its volumes.
@@ -83,19 +84,15 @@ impl CallContext {
     pub(crate) fn ensure_disks(
         &self,
         launch: &LaunchSpec,
-        base: Option<(&Path, FileKind)>,
+        base: Option<ImageFile>,
         offline: bool,
-    ) -> Result<(Vec<PathBuf>, Vec<DiskDevice>), DriverError> {
-        let disk_directory = self.disk_directory(launch)?;
+    ) -> Result<(Vec<Source>, Vec<DiskDevice>), DriverError> {
         if offline {
             self.stop_merging(launch.vm)?;
             self.stop_copying(launch)?;
             self.clone_disks(launch)?;
         }
-        match launch.spec.pool {
-            Some(_) => disk::ensure_in_pool(launch, &disk_directory, base)?,
-            None => disk::ensure_on_host(launch, &disk_directory, base, offline)?,
-        }
+        self.create_own_disks(launch, base, offline)?;
         let own = self.own_disks(launch)?;
         own.iter().try_for_each(|disk| self.chown_if_pooled(&disk.first))?;
         for attachment in &launch.disks.volumes {
@@ -104,82 +101,126 @@ impl CallContext {
         if offline {
             self.reconcile_offline(launch)?;
         }
-        let device = |(attachment, target): (&AttachedVolume, String)| {
-            let source = self.source(self.volume(launch, attachment)?.top_file()?)?;
-            let is_pooled = attachment.pool.is_some();
-            let device = DiskDevice::new(attachment.serial(), target, source, is_pooled);
-            Ok(device.read_only(attachment.read_only))
-        };
+        let device = |(attachment, target)| self.volume_device(launch, attachment, target);
         let volumes = launch.disks.volumes.iter().zip(volume::target_names()).map(device);
-        let top_files = own.iter().map(Disk::top_file).collect::<Result<Vec<_>, _>>()?;
-        // The definition assumes that all disks are where the cluster's state says, but one may already have moved.
-        let is_qemu_owned = |file: &&PathBuf| launch.spec.pool.is_some() || self.is_pooled(file);
-        top_files.iter().filter(is_qemu_owned).try_for_each(|file| self.chown_to_qemu(file))?;
-        Ok((top_files, volumes.collect::<Result<_, DriverError>>()?))
+        let source = |disk| {
+            let top = self.written(disk)?;
+            self.chown_if_pooled(&top)?;
+            self.source(top)
+        };
+        Ok((own.iter().map(source).collect::<Result<_, _>>()?, volumes.collect::<Result<_, _>>()?))
     }
 
-    /// Reconciles the disks of a stopped guest with `launch`: creates snapshot layers, rolls back and resizes.
-    pub(crate) fn reconcile_offline(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let rollback = launch.disks.rollback;
-        for (position, DesiredDisk { disk, size_mib }) in (0..).zip(self.desired_disks(launch)?) {
-            let is_rebuilt = position == 0
-                && disk::has_root_disk(launch)
-                && rollback.is_some_and(|rollback| rollback.image.is_some());
-            let missing = || layer::missing_disk_error(&disk.first);
-            let mut top = disk.stack()?.top().ok_or_else(missing)?;
-            let kept = launch
-                .disks
-                .kept_layers
-                .iter()
-                .filter(|it| disk.is_in_snapshot(**it))
-                .map(|it| (*it, None));
-            let rollback = rollback.filter(|rollback| disk.is_in_snapshot(rollback.to));
-            let mut new_layers: Vec<(Layer, Option<Layer>)> =
-                kept.chain(rollback.map(|rollback| (rollback.layer, Some(rollback.to)))).collect();
-            new_layers.sort_unstable();
-            for (layer, to) in new_layers {
-                if layer <= top {
-                    continue;
-                }
-                let backing = match to {
-                    None => disk.lowest_equal(top, &disk.kept_layers(&launch.disks.kept_layers))?,
-                    Some(to) => match disk.stack()?.below(to) {
-                        Some(below) => below,
-                        // The disk was attached after the snapshot and is not rolled back.
-                        None => continue,
-                    },
-                };
-                // Skip the limit during a rollback: no layers are merged until it has finished.
-                if launch.disks.rollback.is_none() {
-                    check_layer_limit(&disk, backing)?;
-                }
-                if is_rebuilt && to.is_some() {
-                    rebuild::create_layer(launch, &disk.file(backing), &disk.file(layer))?;
-                    self.chown_if_pooled(&disk.file(layer))?;
-                } else {
-                    self.create_layer(launch, &disk, layer, backing)?;
-                }
-                if to.is_none() && backing != top {
-                    remove_synced(&disk.file(top))?;
-                }
-                top = layer;
+    pub(crate) fn volume_device(
+        &self,
+        launch: &LaunchSpec,
+        attachment: &AttachedVolume,
+        target: String,
+    ) -> Result<DiskDevice, DriverError> {
+        let source = self.source(self.written(&self.volume(launch, attachment)?)?)?;
+        Ok(DiskDevice::new(target, source)
+            .with_serial(attachment.serial())
+            .read_only(attachment.read_only))
+    }
+
+    /// Creates those of the VM's own disks that are missing. In a pool that happens once in the VM's life: disks that
+    /// were created and are now missing are an error.
+    fn create_own_disks(
+        &self,
+        launch: &LaunchSpec,
+        base: Option<ImageFile>,
+        offline: bool,
+    ) -> Result<(), DriverError> {
+        let (directory, is_pooled) = (self.disk_directory(launch)?, launch.spec.pool.is_some());
+        let (store, disks) = (self.store_at(&directory)?, disk::own_disks(launch, &directory));
+        if is_pooled && launch.disks_created {
+            return disks.iter().try_for_each(|disk| store.written(disk).map(drop));
+        }
+        if !rbd::is_rbd(&directory) {
+            std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
+        }
+        let bytes = |mib: u32| u64::from(mib) << 20;
+        let root_mib = launch.spec.root_disk_mib;
+        let root = match base {
+            // The disks of an incoming guest were once in a pool, and have had no backing file since.
+            Some((image, kind)) if !is_pooled && !offline && launch.disks.copy > 0 => {
+                Some(Origin::Empty(bytes(disk::size_mib(image, kind)?.max(root_mib))))
             }
-            disk::grow(&disk.top_file()?, size_mib)?;
+            Some(image) => Some(Origin::Image(image, bytes(root_mib))),
+            // An adopted guest needs an empty disk if it migrates here or is restored.
+            None => (!is_pooled || launch.disks.restored).then_some(Origin::Empty(bytes(root_mib))),
+        };
+        let data = launch.spec.disks.iter().map(|disk| Some(Origin::Empty(bytes(disk.size_mib))));
+        let origins = disk::has_root_disk(launch).then_some(root).into_iter().chain(data);
+        for (disk, origin) in disks.iter().zip(origins) {
+            if let Some(origin) = origin
+                && !store.exists(disk)?
+            {
+                store.create(disk, origin, launch.fence)?;
+            }
         }
         Ok(())
     }
 
-    /// Creates `layer` on top of `backing`.
-    pub(crate) fn create_layer(
+    /// Reconciles the disks of a stopped guest with `launch`: takes snapshots, rolls back and resizes.
+    pub(crate) fn reconcile_offline(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
+        let (snapshots, rollback) = (&launch.disks.kept_layers, launch.disks.rollback);
+        for (position, DesiredDisk { disk, size_mib }) in (0..).zip(self.desired_disks(launch)?) {
+            let (store, kept) = (self.store(&disk)?, disk.kept_layers(snapshots));
+            let cuts =
+                snapshots.iter().filter(|it| disk.is_in_snapshot(**it)).map(|it| (*it, None));
+            let branch =
+                rollback.filter(|it| disk.is_in_snapshot(it.to)).map(|it| (it.layer, Some(it.to)));
+            let mut steps: Vec<(Layer, Option<Layer>)> = cuts.chain(branch).collect();
+            steps.sort_unstable();
+            for (layer, to) in steps {
+                match to {
+                    _ if layer <= store.top(&disk)? => {}
+                    None => {
+                        // Skip the limit during a rollback: no layers are merged until it has finished.
+                        if rollback.is_none() {
+                            store.check_can_cut(&disk, &kept)?;
+                        }
+                        store.cut(&disk, layer, &kept, launch.fence)?;
+                    }
+                    // The disk was attached after the snapshot and is not rolled back.
+                    Some(to) if !store.boundaries(&disk)?.contains(&to) => {}
+                    Some(to) => {
+                        let is_root = position == 0 && disk::has_root_disk(launch);
+                        let image = if is_root { rebuild_image(launch)? } else { None };
+                        store.branch(&disk, (layer, to), image, launch)?;
+                    }
+                }
+            }
+            store.grow(&disk, size_mib)?;
+        }
+        Ok(())
+    }
+
+    /// Cuts off the processes that have the VM's disks open, before its guest starts.
+    pub(crate) fn exclude_earlier_clients(
         &self,
         launch: &LaunchSpec,
-        disk: &Disk,
-        layer: Layer,
-        backing: Layer,
+        record: &Record,
     ) -> Result<(), DriverError> {
-        let file = disk.file(layer);
-        disk::create_layer(launch, &disk.file(backing), &file)?;
-        self.chown_if_pooled(&file)
+        // After a shutdown on this host, only a backup can have its own disks open. A volume may have had another VM.
+        let has_shut_down = record.starts > 0 && record.ended == Some(EndReason::Shutdown);
+        let nvram = self.nvram(launch, &self.directory(launch.vm))?.map(Disk::from_first_file);
+        let disks = self.desired_disks(launch)?.into_iter().map(|desired| desired.disk);
+        disks.chain(nvram).try_for_each(|disk| {
+            match has_shut_down && !volume::is_volume(&disk.first) {
+                true => Ok(()),
+                false => self.exclude(launch, &disk),
+            }
+        })
+    }
+
+    /// A host whose lease has expired must not cut off the guest that has replaced its own. If the guard still allows
+    /// guests after the clients were listed, none of them is such a guest.
+    pub(crate) fn exclude(&self, launch: &LaunchSpec, disk: &Disk) -> Result<(), DriverError> {
+        let store = self.store(disk)?;
+        let may_exclude = || self.check_guard_allows(launch.vm, launch.lease_fence);
+        if store.exists(disk)? { store.exclude(disk, &may_exclude) } else { Ok(()) }
     }
 
     /// Stores in `record` which disks have layers that may be merged, now or later, and schedules the background merge.
@@ -195,16 +236,32 @@ impl CallContext {
         }
         let mut has_layers = false;
         for disk in &disks {
-            has_layers |= disk.stack()?.top() > Some(Layer::FIRST);
+            let store = self.store(disk)?;
+            has_layers |= store.exists(disk)? && store.top(disk)? > Layer::FIRST;
         }
         let can_merge =
             has_layers && launch.disks.rollback.is_none() && !launch.disks.may_have_pivoted();
         let kept = launch.disks.kept_layers.clone();
-        record.stacks = can_merge.then_some(MergeWork { kept, disks });
+        // Each entry that begins a layer gives the instance a new fence.
+        let horizon = Layer::for_revision(launch.fence).next();
+        let horizon = (!disks.iter().all(Disk::is_layered)).then_some(horizon);
+        record.stacks = can_merge.then_some(MergeWork { kept, disks, horizon });
         if can_merge {
             self.background.add(launch.vm);
         }
         Ok(())
+    }
+}
+
+/// The image of a pending rebuild.
+fn rebuild_image(launch: &LaunchSpec) -> Result<Option<ImageFile<'_>>, DriverError> {
+    match (launch.disks.rollback.and_then(|rollback| rollback.image), &launch.rebuild_from) {
+        (None, _) => Ok(None),
+        (Some(_), Some((image, kind))) => Ok(Some((image, *kind))),
+        (Some(_), None) => Err(DriverError::new(
+            ErrorKind::Transient,
+            "the image of the rebuild is not on this host yet",
+        )),
     }
 }
 

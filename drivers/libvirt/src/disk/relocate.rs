@@ -10,7 +10,7 @@
 //!  7. resume the guest, report to the log
 //! ```
 //!
-//! For a stopped guest, all layers are copied as files, and steps 4 to 7 only remove the marker. Each disk pivots
+//! To or from Ceph, step 1 replays the snapshots block by block. For a stopped guest, all layers are copied as files, and steps 4 to 7 only remove the marker. Each disk pivots
 //! separately.
 
 use std::{
@@ -20,10 +20,12 @@ use std::{
 
 use domain::{
     disk::{CopyTask, DiskOwner},
+    image::FileKind,
     instance::{EndReason, ObservedState},
     operation::Progress,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
+use futures_util::future::OptionFuture;
 use virt::domain::Domain;
 
 use crate::{
@@ -31,8 +33,7 @@ use crate::{
     disk::{
         self,
         copy::{CopyJob, CopyKey, DiskCopy, GuestState},
-        layer::{self, Disk},
-        marker,
+        layer,
         mirror::ActiveGuest,
         reconcile::sync,
         volume,
@@ -40,6 +41,7 @@ use crate::{
     host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
     record::Record,
+    store::rbd,
 };
 
 /// How long a call waits for file copies before it returns their progress. Most files are small.
@@ -80,10 +82,11 @@ impl LibvirtHost {
             let (task_copy, launch_copy) = (task.clone(), launch.cloned());
             let next_step =
                 move |ctx: &CallContext| ctx.next_move_step(&task_copy, launch_copy.as_ref());
-            let next = match task.vm {
-                Some(vm) => self.with_lock(vm, next_step).await?,
-                None => self.call(CallKind::Change, None, next_step).await?,
-            };
+            let pools =
+                [&task.from, &task.to].map(|files| files.pool.as_ref().map(|(name, _)| name));
+            let lock = OptionFuture::from(task.vm.map(|vm| self.host.locks.take(vm))).await;
+            let next =
+                self.call(self.change_in(pools.into_iter().flatten()), lock, next_step).await?;
             let job = match next {
                 MoveStep::Done => return Ok(None),
                 MoveStep::Wait(progress) => return Ok(Some(progress)),
@@ -114,7 +117,7 @@ impl LibvirtHost {
         let (host, fence, shared) = (self.clone(), task.fence, job.clone());
         tokio::spawn(async move {
             let worker = shared.clone();
-            let copy = move |ctx: &CallContext| ctx.copy_layers(&disk_copies, fence, &worker);
+            let copy = move |ctx: &CallContext| ctx.copy_disks(&disk_copies, fence, &worker);
             shared.end(host.call(CallKind::Transfer, None, copy).await);
         });
         job
@@ -191,17 +194,19 @@ impl CallContext {
         let disks = match (task.from.owner, launch) {
             (DiskOwner::Vm(_), Some(launch)) => disk::own_disks(launch, &from),
             (DiskOwner::Vm(_) | DiskOwner::Volume(_), _) => {
-                vec![Disk::from_first_file(from.join(volume::FIRST_FILE))]
+                vec![volume::disk_in(&from)]
             }
         };
+        let image = launch.and_then(|it| it.image_file(&[FileKind::Qcow2, FileKind::Raw]).ok()?);
+        let image = image.map(|(file, kind)| (file.to_owned(), kind));
         let mut disk_copies = Vec::new();
         for from in disks {
             let to = from.in_directory(&to);
-            if marker::is_current(&to, task.fence)? {
+            if self.store(&to)?.is_current(&to, task.fence)? {
                 continue;
             }
-            if from.first.try_exists().map_err(io("the disk"))? {
-                disk_copies.push(DiskCopy { from, to, top_layer: None });
+            if self.store(&from)?.exists(&from)? {
+                disk_copies.push(DiskCopy { from, to, top_layer: None, image: image.clone() });
             } else if task.created {
                 return Err(layer::missing_disk_error(&from.first));
             }
@@ -259,21 +264,23 @@ impl CallContext {
         }
         disk_copies
             .iter()
-            .try_for_each(|disk_copy| marker::make_current(&disk_copy.to, task.fence))?;
+            .try_for_each(|DiskCopy { to, .. }| self.store(to)?.make_current(to, task.fence))?;
         Ok(MoveStep::Done)
     }
 
     /// Copies the UEFI variable store, which is kept with the disks if they are in a pool.
     fn copy_nvram(&self, launch: &LaunchSpec, task: &CopyTask) -> Result<(), DriverError> {
         let directory = self.directory(launch.vm);
-        let Some(from) = self.nvram(launch, &directory)?.filter(|file| file.exists()) else {
-            return Ok(());
-        };
+        let Some(nvram) = self.nvram(launch, &directory)? else { return Ok(()) };
         let to = match &task.to.pool {
             Some(_) => self.files_directory(&task.to)?,
             None => directory,
         };
-        let to = to.join(from.file_name().unwrap_or_default());
+        let to = layer::join(&to, layer::entry_name(&nvram));
+        let Some(from) = self.firmware_as_file(launch.vm, nvram)? else { return Ok(()) };
+        if rbd::is_rbd(&to) {
+            return self.rbd(&to)?.write_file(&from, &to);
+        }
         std::fs::copy(&from, &to).map_err(io("the VM's UEFI variables"))?;
         self.chown_if_pooled(&to)?;
         sync(&to)

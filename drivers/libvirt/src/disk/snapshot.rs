@@ -14,12 +14,12 @@ use virt::{domain::Domain, sys};
 use crate::{
     adopt::original_path,
     disk::{
+        device::Source,
         freeze::ThawResult,
         in_use::in_use_error,
         layer::{self, Disk},
         qcow2,
         reconcile::check_layer_limit,
-        volume::Source,
     },
     host::CallContext,
     libvirt::{
@@ -60,6 +60,9 @@ struct Format {
     kind: &'static str,
 }
 
+/// Takes a snapshot.
+type Take<'a> = &'a dyn Fn(&mut Record) -> Result<(), DriverError>;
+
 /// A disk that gets a layer.
 struct NewLayer {
     disk: Disk,
@@ -85,7 +88,7 @@ impl CallContext {
             for desired in self.desired_disks(launch)? {
                 let disk = desired.disk;
                 let (top, target) =
-                    top_and_target(&attached, &disk).ok_or_else(|| disk_not_attached(&disk))?;
+                    self.guest_top(&attached, &disk)?.ok_or_else(|| disk_not_attached(&disk))?;
                 if *layer > top && disk.is_in_snapshot(*layer) {
                     pending.push(NewLayer { disk, target, top });
                 }
@@ -97,13 +100,16 @@ impl CallContext {
                 is_running,
                 is_required: launch.disks.must_freeze && Some(layer) == newest,
             };
+            let disks: Vec<Disk> = pending.iter().map(|it| it.disk.clone()).collect();
+            pending.retain(|it| it.disk.is_layered());
             self.create_layers(launch, record, domain, *layer, &pending)?;
-            let files =
-                pending.iter().map(|pending| (pending.target.as_str(), pending.disk.file(*layer)));
-            let snapshot_xml = self.snapshot_xml(&attached, &files.collect::<Vec<_>>())?;
-            let taken =
-                self.freeze_and_snapshot(launch, record, domain, (*layer, &snapshot_xml), policy);
-            if taken.is_err() {
+            let take = |record: &mut Record| match pending.len() == disks.len() {
+                true => self.switch_to_layer(domain, &disks, *layer),
+                false => self.snapshot_paused(launch.vm, record, domain, (&disks, *layer)),
+            };
+            let taken = self.freeze_and_snapshot(launch, record, domain, (*layer, &take), policy);
+            // A snapshot that holds the guest is finished later, with these files.
+            if taken.is_err() && !matches!(record.held, Some(HoldReason::Snapshot(_))) {
                 for NewLayer { disk, top, .. } in &pending {
                     self.remove_blank_layers(record, disk, *top, |_| true)?;
                 }
@@ -127,9 +133,46 @@ impl CallContext {
         for NewLayer { disk, target, top } in new_layers {
             block_job::cancel_merge(domain, target)?;
             self.remove_blank_layers(record, disk, *top, |_| true)?;
-            self.create_layer(launch, disk, layer, *top)?;
+            self.layers(&disk.first)?.create_layer(disk, layer, *top, launch.fence)?;
         }
         Ok(())
+    }
+
+    /// The highest number of `disk` that the guest has, and the disk's target name. `None` if it is not attached.
+    pub(crate) fn guest_top(
+        &self,
+        attached: &[AttachedDisk],
+        disk: &Disk,
+    ) -> Result<Option<(Layer, String)>, DriverError> {
+        match top_and_target(attached, disk) {
+            // A snapshot on Ceph leaves the guest with the same image.
+            Some((_, target)) if !disk.is_layered() => {
+                Ok(Some((self.store(disk)?.top(disk)?, target)))
+            }
+            found => Ok(found),
+        }
+    }
+
+    /// Switches those of the disks that are files to their existing `layer`, unless the guest has it.
+    pub(super) fn switch_to_layer(
+        &self,
+        domain: &Domain,
+        disks: &[Disk],
+        layer: Layer,
+    ) -> Result<(), DriverError> {
+        let attached = live::disks(domain)?;
+        let behind = |disk: &Disk| {
+            let (top, target) = top_and_target(&attached, disk)?;
+            (disk.is_layered() && top < layer).then(|| (target, disk.file(layer)))
+        };
+        let files: Vec<_> = disks.iter().filter_map(behind).collect();
+        let files: Vec<_> =
+            files.iter().map(|(target, file)| (target.as_str(), file.clone())).collect();
+        if files.is_empty() {
+            Ok(())
+        } else {
+            self.take_snapshot(domain, &self.snapshot_xml(&attached, &files)?)
+        }
     }
 
     /// Builds the XML of a snapshot from the target name and new file of each disk that gets a layer.
@@ -168,33 +211,32 @@ impl CallContext {
             .map_err(|error| self.failed(&error))
     }
 
-    /// Switches the guest to the new files, with its file systems frozen if possible.
+    /// Takes a snapshot, with the guest's file systems frozen if possible.
     fn freeze_and_snapshot(
         &self,
         launch: &LaunchSpec,
         record: &mut Record,
         domain: &Domain,
-        (layer, snapshot_xml): (Layer, &str),
+        (layer, take): (Layer, Take),
         policy: FreezePolicy,
     ) -> Result<(), DriverError> {
-        let take = || self.take_snapshot(domain, snapshot_xml);
         // `held` must stay as it is then: an earlier freeze may be waiting for the agent's return.
         if !policy.is_running || !self.has_agent(domain)? {
-            return if policy.is_required { Err(not_frozen_error()) } else { take() };
+            return if policy.is_required { Err(not_frozen_error()) } else { take(record) };
         }
         record.held = Some(HoldReason::Frozen);
         self.records.write(launch.vm, record)?;
         let frozen = self.freeze(launch.vm, domain);
         let is_frozen = matches!(frozen, Ok(Some(_)));
-        let taken = if policy.is_required && !is_frozen { Err(not_frozen_error()) } else { take() };
+        let taken =
+            if policy.is_required && !is_frozen { Err(not_frozen_error()) } else { take(record) };
         let thawed = match frozen {
             Ok(None) => ThawResult { stayed_frozen: false, is_thawed: true },
             Ok(Some(frozen)) => frozen.thaw(),
             Err(_) => ThawResult::default(),
         };
-        if thawed.is_thawed {
-            record.held = None;
-        } else {
+        record.held.take_if(|held| *held == HoldReason::Frozen && thawed.is_thawed);
+        if record.held.is_some() {
             self.background.add(launch.vm);
         }
         if taken.is_ok() && thawed.stayed_frozen {

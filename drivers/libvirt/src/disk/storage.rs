@@ -18,7 +18,7 @@ use serde::Deserialize;
 use virt::{domain::Domain, sys};
 
 use crate::{
-    disk::{self, definition},
+    disk::{self, definition, layer::Disk},
     guest::xml,
     host::CallContext,
     libvirt::error::io,
@@ -66,14 +66,14 @@ impl CallContext {
             || record.starts > 0
             || record.sending
             || record.receiving;
-        // Pools are checked in `ensure_in_pool`. For an instance from an older release, it is unknown whether it was
+        // Pools are checked in `create_own_disks`. For an instance from an older release, it is unknown whether it was
         // started.
         if launch.spec.pool.is_some()
             || !started && (record.blank || self.find_domain(launch.vm)?.is_none())
         {
             return Ok(());
         }
-        disk::check_complete(&self.own_disks(launch)?)
+        self.own_disks(launch)?.iter().try_for_each(|disk| self.written(disk).map(drop))
     }
 
     /// Removes an instance and keeps its disks as orphaned disks, unless they were never written.
@@ -196,7 +196,8 @@ pub(crate) fn write_description(
     File::open(&description)?.sync_all()?;
     let definition = domain.and_then(|it| it.xml_desc(sys::VIR_DOMAIN_XML_INACTIVE).ok());
     if let Some(definition) = definition {
-        let definition = definition::with_top_layers(&definition).unwrap_or(definition);
+        let definition =
+            definition::with_top_layers(&definition, &Disk::top_file).unwrap_or(definition);
         let (from, to) = (directory.to_string_lossy(), destination.to_string_lossy());
         std::fs::write(directory.join(DEFINITION_FILE), definition.replace(&*from, &to))?;
     }

@@ -7,11 +7,7 @@ use domain::{
     disk::{AttachedVolume, DiskFiles, DiskOwner},
     id::VmId,
 };
-use drivers::{
-    DriverError, ErrorKind, LaunchSpec,
-    pool::{vm_directory, volume_directory},
-};
-use serde::Serialize;
+use drivers::{DriverError, ErrorKind, LaunchSpec, pool::volume_directory};
 
 use crate::{
     disk::{
@@ -21,78 +17,18 @@ use crate::{
     },
     host::CallContext,
     libvirt::error::io,
+    store::{Origin, rbd},
 };
 
-/// File name of a volume's first layer.
-pub(crate) const FIRST_FILE: &str = "disk.qcow2";
-
-/// A volume's `<disk>` element, for a definition or for hotplug.
-#[derive(Clone, Debug, Serialize)]
-#[serde(rename = "disk")]
-pub(crate) struct DiskDevice {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    #[serde(rename = "@device")]
-    device: &'static str,
-    driver: Driver,
-    source: Source,
-    target: Target,
-    serial: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    readonly: Option<ReadOnly>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct ReadOnly {}
-
-#[derive(Clone, Debug, Serialize)]
-struct Driver {
-    #[serde(rename = "@name")]
-    name: &'static str,
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    #[serde(rename = "@cache", skip_serializing_if = "Option::is_none")]
-    cache: Option<&'static str>,
-    #[serde(rename = "@discard")]
-    discard: &'static str,
-}
-
-/// A disk's file, and whether libvirt must leave its owner unchanged.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct Source {
-    #[serde(rename = "@file")]
-    file: PathBuf,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    seclabel: Option<Label>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Label {
-    #[serde(rename = "@model")]
-    model: &'static str,
-    #[serde(rename = "@relabel")]
-    relabel: &'static str,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Target {
-    #[serde(rename = "@dev")]
-    device: String,
-    #[serde(rename = "@bus")]
-    bus: &'static str,
-}
-
-impl Source {
-    pub(crate) fn new(file: PathBuf, keeps_owner: bool) -> Source {
-        let seclabel = keeps_owner.then_some(Label { model: "dac", relabel: "no" });
-        Source { file, seclabel }
-    }
+/// A volume's disk in the directory of one of its copies.
+pub(crate) fn disk_in(directory: &Path) -> Disk {
+    Disk::named(directory, "disk")
 }
 
 /// Whether a file belongs to a volume, and not to a disk that was attached outside NovaCron.
 pub(crate) fn is_volume(file: &Path) -> bool {
     let parent = file.parent().and_then(Path::parent).and_then(Path::file_name);
-    parent.is_some_and(|name| name == "volumes")
+    parent.is_some_and(|name| name == "volumes") || rbd::is_volume(file)
 }
 
 /// Target names for volumes. They sort after those of the other disks, of which there are fewer than 26.
@@ -100,58 +36,16 @@ pub(crate) fn target_names() -> impl Iterator<Item = String> {
     ('a'..='z').map(|letter| format!("vda{letter}"))
 }
 
-impl DiskDevice {
-    /// `is_pooled` turns off the host's page cache, because several hosts access the file.
-    pub(crate) fn new(
-        serial: String,
-        target: String,
-        source: Source,
-        is_pooled: bool,
-    ) -> DiskDevice {
-        DiskDevice {
-            kind: "file",
-            device: "disk",
-            driver: Driver {
-                name: "qemu",
-                kind: "qcow2",
-                cache: is_pooled.then_some("none"),
-                discard: "unmap",
-            },
-            source,
-            target: Target { device: target, bus: "virtio" },
-            serial,
-            readonly: None,
-        }
-    }
-
-    /// Sets whether the guest can only read the disk.
-    pub(crate) fn read_only(self, is_read_only: bool) -> DiskDevice {
-        DiskDevice { readonly: is_read_only.then_some(ReadOnly {}), ..self }
-    }
-
-    /// The top layer.
-    pub(crate) fn file(&self) -> &PathBuf {
-        &self.source.file
-    }
-
-    /// Serialises the element to XML.
-    pub(crate) fn to_xml(&self) -> Result<String, DriverError> {
-        quick_xml::se::to_string(self)
-            .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))
-    }
-}
-
 impl CallContext {
     /// The directory of one copy of a volume or of a VM's disks.
     pub(crate) fn files_directory(&self, files: &DiskFiles) -> Result<PathBuf, DriverError> {
-        let pool = files.pool.as_ref().map(|(name, id)| self.pools.mounted(name, *id));
-        Ok(match (files.owner, pool.transpose()?) {
-            (DiskOwner::Volume(id), mount) => {
-                volume_directory(mount.unwrap_or_else(|| self.state_directory()), id, files.copy)
+        match (&files.pool, files.owner) {
+            (Some((name, id)), owner) => self.pools.copy_directory((name, *id), owner, files.copy),
+            (None, DiskOwner::Volume(id)) => {
+                Ok(volume_directory(self.state_directory(), id, files.copy))
             }
-            (DiskOwner::Vm(id), Some(pool)) => vm_directory(pool, id, files.copy),
-            (DiskOwner::Vm(id), None) => self.own_directory(id, files.copy),
-        })
+            (None, DiskOwner::Vm(id)) => Ok(self.own_directory(id, files.copy)),
+        }
     }
 
     /// The directory on this host of one copy of a VM's own disks.
@@ -166,7 +60,7 @@ impl CallContext {
     ) -> Result<Disk, DriverError> {
         let directory = self.files_directory(&attachment.files())?;
         let (since, earlier) = (attachment.since, attachment.earlier_layers.clone());
-        let disk = Disk { first: directory.join(FIRST_FILE), since, earlier };
+        let disk = Disk { since, earlier, ..disk_in(&directory) };
         self.current_copy(launch, disk, attachment.pivot_target.as_ref())
     }
 
@@ -177,16 +71,14 @@ impl CallContext {
         attachment: &AttachedVolume,
     ) -> Result<Disk, DriverError> {
         let disk = self.volume(launch, attachment)?;
-        if disk.first.try_exists().map_err(io("the volume"))? {
+        let store = self.store(&disk)?;
+        if store.exists(&disk)? {
             return Ok(disk);
         }
         if attachment.created {
             return Err(layer::missing_disk_error(&disk.first));
         }
-        let directory = disk.first.parent().unwrap_or(&disk.first);
-        std::fs::create_dir_all(directory).map_err(io("the volume's directory"))?;
-        disk::create_empty(launch, &disk.first, attachment.size_mib)?;
-        self.chown_if_pooled(&disk.first)?;
+        store.create(&disk, Origin::Empty(u64::from(attachment.size_mib) << 20), launch.fence)?;
         Ok(disk)
     }
 
@@ -198,7 +90,7 @@ impl CallContext {
             self.remove_original_paths(vm)?;
             return remove_own_disks(&directory);
         }
-        remove_directory(&directory)
+        self.store_at(&directory)?.remove(&directory)
     }
 
     /// Whether a file is in a pool, where other hosts can access it.
@@ -208,7 +100,7 @@ impl CallContext {
 
     /// Makes QEMU's user the permanent owner of a file if it is in a pool.
     pub(crate) fn chown_if_pooled(&self, file: &Path) -> Result<(), DriverError> {
-        if self.is_pooled(file) { self.chown_to_qemu(file) } else { Ok(()) }
+        if self.is_pooled(file) && !rbd::is_rbd(file) { self.chown_to_qemu(file) } else { Ok(()) }
     }
 
     /// Makes QEMU's user the owner of a file.
@@ -217,12 +109,6 @@ impl CallContext {
             Some(user) => user.chown(&[file.to_owned()]),
             None => Ok(()),
         }
-    }
-
-    /// Builds the `<source>` element for a file.
-    pub(crate) fn source(&self, file: PathBuf) -> Result<Source, DriverError> {
-        let keeps_owner = self.is_pooled(&file) && self.qemu_user()?.is_some();
-        Ok(Source::new(file, keeps_owner))
     }
 }
 
@@ -236,7 +122,7 @@ pub(super) fn copy_directory(instance: &Path, copy: u64) -> PathBuf {
 
 /// Removes a directory of disks. Fails if a guest has one open: a cluster that was restored from a backup may not know
 /// that the disk is in use.
-pub(super) fn remove_directory(directory: &Path) -> Result<(), DriverError> {
+pub(crate) fn remove_directory(directory: &Path) -> Result<(), DriverError> {
     let files = match std::fs::read_dir(directory) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),
         files => files.map_err(io("the disk's files"))?,
@@ -280,28 +166,4 @@ pub(crate) fn not_released_error(what: &str) -> DriverError {
         "the guest has not released {what}; stop using it in the guest (unmount a disk), or stop the VM"
     );
     DriverError::new(ErrorKind::Transient, message)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn volume_xml_has_a_serial_number() {
-        let source = Source::new("/pool/disk.4.qcow2".into(), true);
-        let device = DiskDevice::new(
-            "0199aabbccdd7eef8011".into(),
-            target_names().nth(1).unwrap(),
-            source,
-            true,
-        );
-        assert_eq!(
-            quick_xml::se::to_string(&device).unwrap(),
-            "<disk type=\"file\" device=\"disk\">\
-             <driver name=\"qemu\" type=\"qcow2\" cache=\"none\" discard=\"unmap\"/>\
-             <source file=\"/pool/disk.4.qcow2\"><seclabel model=\"dac\" relabel=\"no\"/></source>\
-             <target dev=\"vdab\" bus=\"virtio\"/><serial>0199aabbccdd7eef8011</serial></disk>"
-        );
-        assert!(device.read_only(true).to_xml().unwrap().ends_with("</serial><readonly/></disk>"));
-    }
 }

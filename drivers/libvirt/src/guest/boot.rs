@@ -6,7 +6,7 @@ use domain::vm::Firmware;
 use serde::Serialize;
 
 use crate::{
-    disk::volume::Source,
+    disk::device::Source,
     guest::xml::{InstanceFiles, MACHINE},
 };
 
@@ -83,10 +83,7 @@ impl Os {
             Firmware::Uefi => Some("no"),
             Firmware::UefiSecure => Some("yes"),
         };
-        let nvram = files.nvram.as_ref().map(|file| Nvram {
-            kind: "file",
-            source: Source::new(file.to_owned(), files.qemu_owns_disks),
-        });
+        let nvram = files.nvram.clone().map(|source| Nvram { kind: source.kind(), source });
         Os {
             efi: secure.map(|_| "efi"),
             kind: OsType { arch: "x86_64", machine: MACHINE, kind: "hvm" },

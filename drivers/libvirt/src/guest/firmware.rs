@@ -4,7 +4,7 @@
 //! is undefined, and migrates it with the guest.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
 };
 
@@ -14,8 +14,9 @@ use domain::{
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::Serialize;
+use serde_json::Value;
 
-use crate::host::CallContext;
+use crate::{disk::layer, host::CallContext, store::rbd};
 
 /// Directories of firmware descriptors, from packages and from admins.
 const DESCRIPTOR_DIRS: [&str; 2] = ["/usr/share/qemu/firmware", "/etc/qemu/firmware"];
@@ -92,6 +93,33 @@ pub(crate) const fn nvram_name(firmware: Firmware) -> Option<&'static str> {
     }
 }
 
+/// The file from which libvirt would create the variable store with this name. It creates only local ones itself.
+pub(crate) fn nvram_template(name: &str) -> Option<PathBuf> {
+    let files = DESCRIPTOR_DIRS
+        .iter()
+        .filter_map(|directory| Path::new(directory).read_dir().ok())
+        .flatten();
+    // An admin's descriptor replaces a package's of the same name, and the first that fits is taken.
+    let files: BTreeMap<_, _> =
+        files.flatten().map(|file| (file.file_name(), file.path())).collect();
+    let mut descriptors =
+        files.values().filter_map(|file| serde_json::from_slice(&std::fs::read(file).ok()?).ok());
+    descriptors.find_map(|descriptor| {
+        template_in(&descriptor, Some(name) == nvram_name(Firmware::UefiSecure))
+    })
+}
+
+fn template_in(descriptor: &Value, is_secure: bool) -> Option<PathBuf> {
+    let has = |feature: &str| {
+        descriptor["features"].as_array().is_some_and(|all| all.contains(&feature.into()))
+    };
+    let template = &descriptor["mapping"]["nvram-template"];
+    let fits = descriptor["targets"].as_array()?.iter().any(|it| it["architecture"] == "x86_64")
+        && ["secure-boot", "enrolled-keys"].map(has) == [is_secure; 2]
+        && template["format"] == "raw";
+    template["filename"].as_str().filter(|_| fits).map(PathBuf::from)
+}
+
 impl CallContext {
     /// Path of the guest's UEFI variable store.
     pub(crate) fn nvram(
@@ -101,8 +129,9 @@ impl CallContext {
     ) -> Result<Option<PathBuf>, DriverError> {
         let Some(name) = nvram_name(launch.spec.firmware) else { return Ok(None) };
         let pool = self.pools.directory(launch)?;
-        let path = pool.as_deref().unwrap_or(directory).join(name);
-        if path.exists()
+        let path = layer::join(pool.as_deref().unwrap_or(directory), name);
+        if !rbd::is_rbd(&path)
+            && path.exists()
             && let Some(user) = self.qemu_user()?
         {
             user.chown(std::slice::from_ref(&path))?;

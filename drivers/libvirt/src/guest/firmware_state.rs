@@ -15,8 +15,14 @@ use drivers::{DriverError, ErrorKind, LaunchSpec, Part};
 use serde::{Deserialize, de::IgnoredAny};
 use virt::{domain::Domain, sys};
 
-use super::firmware::nvram_name;
-use crate::{disk::reconcile::sync, host::CallContext, libvirt::error::io, record::Record};
+use super::firmware::{nvram_name, nvram_template};
+use crate::{
+    disk::{layer, reconcile::sync},
+    host::CallContext,
+    libvirt::{error::io, live::LiveSource},
+    record::Record,
+    store::rbd,
+};
 
 /// The file in which swtpm keeps all that a TPM 2.0 remembers across a power loss.
 const TPM_FILE: &str = "tpm2-00.permall";
@@ -45,13 +51,7 @@ struct Os {
 
 #[derive(Deserialize)]
 struct Nvram {
-    source: Option<NvramSource>,
-}
-
-#[derive(Deserialize)]
-struct NvramSource {
-    #[serde(rename = "@file")]
-    file: Option<PathBuf>,
+    source: Option<LiveSource>,
 }
 
 #[derive(Deserialize)]
@@ -73,7 +73,7 @@ impl Definition {
     }
 
     fn nvram(&self) -> Option<PathBuf> {
-        self.os.nvram.as_ref()?.source.as_ref()?.file.clone()
+        self.os.nvram.as_ref()?.source.as_ref()?.path()
     }
 }
 
@@ -101,6 +101,43 @@ impl CallContext {
         Ok(nvram.into_iter().chain(launch.spec.tpm.then(|| self.tpm_file(launch.vm))).collect())
     }
 
+    fn has_firmware(&self, path: &Path) -> Result<bool, DriverError> {
+        if rbd::is_rbd(path) { self.rbd(path)?.has_file(path) } else { exists(path) }
+    }
+
+    /// A file with the state at `path`, if there is any. An RBD image is exported into the instance's directory.
+    pub(crate) fn firmware_as_file(
+        &self,
+        vm: VmId,
+        path: PathBuf,
+    ) -> Result<Option<PathBuf>, DriverError> {
+        if !self.has_firmware(&path)? {
+            return Ok(None);
+        }
+        if !rbd::is_rbd(&path) {
+            return Ok(Some(path));
+        }
+        let file = self.directory(vm).join("exported.nvram");
+        self.rbd(&path)?.read_file(&path, &file)?;
+        Ok(Some(file))
+    }
+
+    /// Puts restored variables into their RBD image, or else creates a missing one.
+    fn install_nvram_image(&self, restored: &Path, image: &Path) -> Result<(), DriverError> {
+        let (store, name) = (self.rbd(image)?, layer::entry_name(image));
+        if exists(&restored.join(name))? {
+            return store.write_file(&restored.join(name), image);
+        }
+        if store.has_file(image)? {
+            return Ok(());
+        }
+        let message = "the host has no template for UEFI variables; run `apt install ovmf` there";
+        store.write_file(
+            &nvram_template(name).ok_or(DriverError::new(ErrorKind::Permanent, message))?,
+            image,
+        )
+    }
+
     /// The files with the firmware's present state, by file name.
     pub(crate) fn firmware_files(
         &self,
@@ -109,12 +146,12 @@ impl CallContext {
     ) -> Result<BTreeMap<String, PathBuf>, DriverError> {
         let mut files = BTreeMap::new();
         for path in self.firmware_paths(launch)? {
-            let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            let name = layer::entry_name(&path).to_owned();
             let restored = self.restored_directory(launch.vm).join(&name);
             if exists(&restored)? {
                 files.insert(name, restored);
-            } else if exists(&path)? {
-                files.insert(name, path);
+            } else if let Some(file) = self.firmware_as_file(launch.vm, path.clone())? {
+                files.insert(name, file);
             } else if record.starts > 0 {
                 // This is normal if the spec has changed since the last start.
                 tracing::warn!(vm = %launch.vm, file = %path.display(), "a firmware file is missing, so the backup lacks it");
@@ -132,7 +169,7 @@ impl CallContext {
         // The record does not count the starts before a failover or a deletion.
         let mut has_run = record.starts > 0;
         for path in self.firmware_paths(launch)? {
-            has_run |= exists(&path)?;
+            has_run |= self.has_firmware(&path)?;
         }
         (!has_run).then(|| self.create_restored_directory(launch.vm)).transpose()
     }
@@ -161,12 +198,15 @@ impl CallContext {
         vm: VmId,
         domain: &Domain,
     ) -> Result<(), DriverError> {
-        let directory = self.restored_directory(vm);
+        let (directory, definition) =
+            (self.restored_directory(vm), self.firmware_definition(domain)?);
+        if let Some(image) = definition.nvram().filter(|path| rbd::is_rbd(path)) {
+            self.install_nvram_image(&directory, &image)?;
+        }
         if !exists(&directory)? {
             return Ok(());
         }
-        let definition = self.firmware_definition(domain)?;
-        if let Some(nvram) = definition.nvram()
+        if let Some(nvram) = definition.nvram().filter(|path| !rbd::is_rbd(path))
             && install(&directory, &nvram).map_err(io(FIRMWARE_STATE))?
         {
             self.chown_to_qemu(&nvram)?;

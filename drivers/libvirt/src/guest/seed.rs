@@ -28,7 +28,7 @@ pub(crate) fn ensure(
         std::fs::remove_file(&path).map_err(io("the seed"))?;
     }
     if !path.exists() {
-        let partial = disk::partial_path(launch, &path);
+        let partial = disk::partial_path(launch.fence, &path);
         std::fs::write(&partial, content).map_err(io("the seed"))?;
         disk::finalize(&partial, &path)?;
     }

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::balloon::Balloon;
 use crate::{
-    disk::volume::{self, Source},
+    disk::device::{DiskDevice, Source},
     guest::{
         agent,
         boot::Os,
@@ -117,9 +117,7 @@ struct Clock {
 
 #[derive(Serialize)]
 struct Devices {
-    disk: Vec<Disk>,
-    #[serde(rename = "disk")]
-    volume: Vec<volume::DiskDevice>,
+    disk: Vec<DiskDevice>,
     controller: Vec<Controller>,
     interface: Vec<Interface>,
     serial: Serial,
@@ -131,39 +129,6 @@ struct Devices {
     input: Input,
     panic: Model,
     memballoon: Balloon,
-}
-
-#[derive(Serialize)]
-struct Disk {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    #[serde(rename = "@device")]
-    device: &'static str,
-    driver: DiskDriver,
-    source: Source,
-    target: Target,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    readonly: Option<Empty>,
-}
-
-#[derive(Serialize)]
-struct DiskDriver {
-    #[serde(rename = "@name")]
-    name: &'static str,
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    #[serde(rename = "@cache", skip_serializing_if = "Option::is_none")]
-    cache: Option<&'static str>,
-    #[serde(rename = "@discard", skip_serializing_if = "Option::is_none")]
-    discard: Option<&'static str>,
-}
-
-#[derive(Serialize)]
-struct Target {
-    #[serde(rename = "@dev")]
-    device: String,
-    #[serde(rename = "@bus")]
-    bus: &'static str,
 }
 
 #[derive(Serialize)]
@@ -222,13 +187,11 @@ struct Port {
 pub(crate) struct InstanceFiles {
     pub(crate) kernel: Option<PathBuf>,
     pub(crate) initrd: Option<PathBuf>,
-    /// Writable qcow2 disks, in the order of their names.
-    pub(crate) disks: Vec<PathBuf>,
-    pub(crate) volumes: Vec<volume::DiskDevice>,
-    /// Whether QEMU's user owns the disks permanently.
-    pub(crate) qemu_owns_disks: bool,
+    /// The VM's own disks, in the order of their names.
+    pub(crate) disks: Vec<Source>,
+    pub(crate) volumes: Vec<DiskDevice>,
     /// The UEFI variable store.
-    pub(crate) nvram: Option<PathBuf>,
+    pub(crate) nvram: Option<Source>,
     /// The NoCloud seed.
     pub(crate) seed: Option<PathBuf>,
     /// The instance's directory.
@@ -304,27 +267,19 @@ fn devices(launch: &LaunchSpec, files: &InstanceFiles, nics: &[Nic]) -> Devices 
         DiskBus::Virtio => ("vd", "virtio"),
         DiskBus::Sata => ("sd", "sata"),
     };
-    let names = ('a'..='z').map(|letter| format!("{prefix}{letter}"));
-    // Disks that several hosts access must bypass the page cache.
-    let cache = launch.spec.pool.as_ref().map(|_| "none");
-    let disks = files.disks.iter().map(|file| (file, "qcow2", Some("unmap"), None));
-    let seed = files.seed.iter().map(|file| (file, "raw", None, Some(Empty {})));
-    let disk = disks.chain(seed).zip(names).map(|((file, kind, discard, readonly), name)| Disk {
-        kind: "file",
-        // A SATA disk cannot be read-only.
-        device: if readonly.is_some() && bus == "sata" { "cdrom" } else { "disk" },
-        driver: DiskDriver { name: "qemu", kind, cache, discard },
-        source: Source::new(file.clone(), readonly.is_none() && files.qemu_owns_disks),
-        target: Target { device: name, bus },
-        readonly,
-    });
-    let disk: Vec<Disk> = disk.collect();
+    let mut names = ('a'..='z').map(|letter| format!("{prefix}{letter}"));
+    let own = files.disks.iter().zip(&mut names);
+    let mut disk: Vec<_> =
+        own.map(|(source, name)| DiskDevice::new(name, source.clone()).on_bus(bus)).collect();
+    let seed = files.seed.clone().zip(names.next());
+    disk.extend(
+        seed.map(|(file, name)| DiskDevice::seed(name, file, bus, launch.spec.pool.is_none())),
+    );
+    disk.extend_from_slice(&files.volumes);
     let interface: Vec<Interface> = nics.iter().map(Interface::from).collect();
-    let virtio_disks = disk.iter().filter(|disk| disk.target.bus == "virtio").count();
-    let pcie_devices = virtio_disks + files.volumes.len() + interface.len();
+    let pcie_devices = disk.iter().filter(|disk| disk.is_virtio()).count() + interface.len();
     Devices {
         disk,
-        volume: files.volumes.clone(),
         controller: Controller::all(pcie_devices),
         interface,
         serial: Serial {

@@ -9,7 +9,10 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use virt::domain::Domain;
 
-use crate::libvirt::{error::from_libvirt, live::AttachedDisk};
+use crate::{
+    libvirt::{error::from_libvirt, live::AttachedDisk},
+    store::rbd,
+};
 
 /// A part of QEMU's block graph.
 #[derive(Deserialize)]
@@ -46,7 +49,7 @@ struct Device {
 /// A file that QEMU has open.
 pub(crate) struct OpenFile {
     pub(crate) path: PathBuf,
-    pub(crate) index: u32,
+    index: u32,
     /// The device that has this file as its top layer.
     device: Option<String>,
 }
@@ -76,7 +79,11 @@ impl BlockGraph<'_> {
             let is_top = |top: &BlockNode| node_names(index).contains(&top.name);
             let device = devices.iter().find(|it| it.inserted.as_ref().is_some_and(is_top));
             let device = device.and_then(|device| device.qdev.clone());
-            Some(OpenFile { path: node.file.clone(), index, device })
+            Some(OpenFile {
+                path: rbd_image(&node.file).unwrap_or_else(|| node.file.clone()),
+                index,
+                device,
+            })
         };
         let files = nodes.iter().filter_map(open_file).collect();
         Ok(BlockGraph { domain, nodes, files })
@@ -84,6 +91,11 @@ impl BlockGraph<'_> {
 
     pub(crate) fn file(&self, path: &Path) -> Option<&OpenFile> {
         self.files.iter().find(|file| file.path == path)
+    }
+
+    /// QEMU's name for the content of a file.
+    pub(crate) fn node_name(&self, path: &Path) -> Option<String> {
+        Some(self.nodes(self.file(path)?.index).next()?.name.clone())
     }
 
     /// Closes a file. QEMU refuses if a device or another layer uses it.
@@ -146,7 +158,13 @@ pub(crate) fn reopen_read_only(domain: &Domain, disk: &AttachedDisk) -> Result<(
     BlockGraph::read(domain)?.reopen(*layer, below.first(), true)
 }
 
-pub(crate) fn node_names(index: u32) -> [String; 2] {
+/// QEMU describes an RBD image by its options.
+fn rbd_image(name: &Path) -> Option<PathBuf> {
+    let options: Value = serde_json::from_str(name.to_str()?.strip_prefix("json:")?).ok()?;
+    Some(rbd::path(&format!("{}/{}", options["pool"].as_str()?, options["image"].as_str()?)))
+}
+
+fn node_names(index: u32) -> [String; 2] {
     ["format", "storage"].map(|kind| format!("libvirt-{index}-{kind}"))
 }
 

@@ -6,7 +6,10 @@ use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, de::IgnoredAny};
 use virt::domain::Domain;
 
-use crate::network::interface::{Interface, Nic};
+use crate::{
+    network::interface::{Interface, Nic},
+    store::rbd,
+};
 
 #[derive(Deserialize)]
 struct LiveDomain {
@@ -50,9 +53,21 @@ struct LiveMirror {
 }
 
 #[derive(Deserialize)]
-struct LiveSource {
+pub(crate) struct LiveSource {
     #[serde(rename = "@file")]
     file: Option<PathBuf>,
+    #[serde(rename = "@protocol")]
+    protocol: Option<String>,
+    #[serde(rename = "@name")]
+    name: Option<String>,
+}
+
+impl LiveSource {
+    /// The file, or the RBD image.
+    pub(crate) fn path(&self) -> Option<PathBuf> {
+        let image = self.name.as_deref().filter(|_| self.protocol.as_deref() == Some("rbd"));
+        image.map(rbd::path).or_else(|| self.file.clone())
+    }
 }
 
 #[derive(Deserialize)]
@@ -88,7 +103,7 @@ pub(crate) struct Mirror {
 impl LiveMirror {
     /// `None` unless the job is a block copy. Merges also have a `<mirror>` element, with another `job`.
     fn into_copy_mirror(self) -> Option<Mirror> {
-        let file = self.source?.file.filter(|_| self.job.as_deref() == Some("copy"))?;
+        let file = self.source?.path().filter(|_| self.job.as_deref() == Some("copy"))?;
         Some(Mirror { file, is_ready: self.ready.as_deref() == Some("yes") })
     }
 }
@@ -123,7 +138,7 @@ impl LiveDevices {
     fn disks(self) -> Vec<AttachedDisk> {
         let attached = |disk: LiveDisk| AttachedDisk {
             target: disk.target.device,
-            file: disk.source.and_then(|source| source.file).unwrap_or_default(),
+            file: disk.source.and_then(|source| source.path()).unwrap_or_default(),
             serial: disk.serial,
             is_writable: disk.readonly.is_none(),
             mirror: disk.mirror.and_then(LiveMirror::into_copy_mirror),

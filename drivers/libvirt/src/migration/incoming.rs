@@ -135,7 +135,7 @@ impl CallContext {
         }
         for attachment in launch.disks.volumes.iter().filter(|it| it.pool.is_none()) {
             let directory = self.files_directory(&attachment.files())?;
-            let first = relative(&directory.join(volume::FIRST_FILE));
+            let first = relative(&volume::disk_in(&directory).first);
             required.extend(first.clone().filter(|_| attachment.created));
             all.extend(first);
         }

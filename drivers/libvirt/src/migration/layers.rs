@@ -202,7 +202,7 @@ impl LayerTransfer {
         if stack.top().is_none() && top.is_none() {
             return Ok(());
         }
-        disk::check_complete(std::slice::from_ref(&disk))?;
+        disk.top_file()?;
         let mut frozen = Vec::new();
         for layer in stack.layers().filter(|layer| Some(*layer) != top) {
             let metadata = disk.file(layer).metadata().map_err(io("the VM's disk"))?;

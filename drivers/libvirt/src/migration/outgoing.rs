@@ -5,7 +5,7 @@ use drivers::DriverError;
 use virt::{domain::Domain, sys};
 
 use crate::{
-    disk::definition,
+    disk::{definition, layer::Disk},
     host::CallContext,
     libvirt::{block_job, live},
 };
@@ -32,7 +32,10 @@ impl CallContext {
         let flags = sys::VIR_DOMAIN_XML_INACTIVE | sys::VIR_DOMAIN_XML_SECURE;
         let definition = domain.xml_desc(flags).map_err(|error| self.failed(&error))?;
         let definition = definition::without_nics(&definition)?;
-        let newest = self.connect()?.define_domain_xml(&definition::with_top_layers(&definition)?);
+        // Building the source gives libvirt the key for Ceph, which it forgets when it restarts.
+        let written = |disk: &Disk| Ok(self.source(self.written(disk)?)?.path().clone());
+        let newest =
+            self.connect()?.define_domain_xml(&definition::with_top_layers(&definition, &written)?);
         newest.map_err(|error| self.failed(&error))?;
         let flags = sys::VIR_DOMAIN_START_PAUSED | sys::VIR_DOMAIN_START_FORCE_BOOT;
         domain.create_with_flags(flags).map_err(|error| self.failed(&error))

@@ -209,7 +209,7 @@ impl Staging {
         if let Some(top) = &layout.top {
             create_top_layer(&disk, top, image)?;
         }
-        disk::check_complete(std::slice::from_ref(&disk))?;
+        disk.top_file()?;
         if let Err(error) = disk::link_base_image(directory) {
             tracing::debug!(%error, "cannot hard-link the backing image");
         }

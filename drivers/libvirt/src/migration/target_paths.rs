@@ -14,15 +14,16 @@ use super::message::MAILBOX;
 use crate::{
     disk::{
         self,
-        definition::file_attribute,
-        layer,
-        volume::{self, DiskDevice},
+        definition::source_path,
+        device::{DiskDevice, Source},
+        layer, volume,
     },
     guest::{
         display::Graphics,
         xml::{self, InstanceFiles},
     },
     network::interface::{Attachment, Nic},
+    store::rbd,
 };
 
 /// An instance's paths on one host, and the fence under which it was created there.
@@ -58,7 +59,7 @@ impl TargetPaths {
             fence: launch.fence.as_u64(),
             kernel: files.kernel.clone(),
             initrd: files.initrd.clone(),
-            disks: (files.disks.iter().chain(&files.seed))
+            disks: (files.disks.iter().map(Source::path).chain(&files.seed))
                 .chain(files.volumes.iter().map(DiskDevice::file))
                 .cloned()
                 .chain(local_volumes)
@@ -66,7 +67,7 @@ impl TargetPaths {
                 .collect(),
             console_socket: xml::console_socket(&files.directory),
             console_log: xml::console_log(&files.directory),
-            nvram: files.nvram.clone(),
+            nvram: files.nvram.as_ref().map(|source| source.path().clone()),
             open_vswitch,
         }
     }
@@ -182,11 +183,14 @@ impl TargetPaths {
         element: BytesStart<'a>,
     ) -> Result<BytesStart<'a>, DriverError> {
         let (key, value) = if is_at(path, &["domain", "devices", "disk", "source"]) {
-            let file = file_attribute(&element)?.unwrap_or_default();
-            let target = self.target_disk_path(Path::new(&file));
+            let target = self.target_disk_path(&source_path(&element)?.unwrap_or_default());
             let target = target.ok_or_else(|| {
                 protocol_error(&"the guest has more disks than the target host expects")
             })?;
+            // An image has the same name on every host.
+            if rbd::is_rbd(&target) {
+                return Ok(element);
+            }
             ("file", path_to_str(&target)?.to_owned())
         } else if is_at(path, &["domain", "devices", "serial", "source"])
             || is_at(path, &["domain", "devices", "console", "source"])

@@ -1,26 +1,27 @@
 //! Reads and writes the blocks of a migration between clusters. The sender compares two snapshots, and the receiver
 //! writes the differences to the top layer of a stopped VM.
 
-use std::{path::PathBuf, time::Instant};
+use std::time::Instant;
 
 use domain::{
     Fence,
     disk::{DiskId, Layer},
-    image::FileKind,
 };
 use drivers::{Blocks, DriverError, ErrorKind, LaunchSpec, Part};
 
 use super::{
-    differences::{New, Old, Range, States},
-    ensure_free_space,
+    differences::Range,
+    ensure_space_for,
     export::{Access, Export},
     message::Extent,
     missing,
     receive::write_durably,
+    send::{New, States, below},
 };
 use crate::{
     host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
+    store::{Since, Source},
 };
 
 /// A read ends once it has this much data, so that its blocks fit into one request to the other cluster.
@@ -31,7 +32,7 @@ const DISK: &str = "the VM's disk";
 pub(super) struct OpenDisk {
     disk: DiskId,
     fence: Fence,
-    file: PathBuf,
+    source: Source,
     export: Export,
 }
 
@@ -50,8 +51,7 @@ impl LibvirtHost {
         let Part::Disk(disk) = part else {
             return self.run_read_only(move |ctx| ctx.read_firmware_part(&launch, part)).await;
         };
-        let old =
-            if since == until && since != Layer::FIRST { Old::Empty } else { Old::Below(since) };
+        let old = if since == until && since != Layer::FIRST { Since::Empty } else { below(since) };
         let states = States { disk, old, new: New::Below(until) };
         let Range { extents, data, end, size } =
             self.read_differences(launch, states, offset, DATA_BYTES).await?;
@@ -100,7 +100,7 @@ impl CallContext {
                 return write_durably(&directory.join(name), &blocks.data);
             }
         };
-        ensure_free_space(open.file.parent().unwrap_or(&open.file))?;
+        ensure_space_for(&open.source)?;
         let (connection, mut rest) = (&mut open.export.connection, &blocks.data[..]);
         for drivers::Extent { offset, length, is_zero } in blocks.extents.iter().copied() {
             let room = u32::try_from(connection.size.saturating_sub(offset)).unwrap_or(u32::MAX);
@@ -126,10 +126,9 @@ impl CallContext {
     }
 
     fn open_top_layer(&self, launch: &LaunchSpec, disk: DiskId) -> Result<OpenDisk, DriverError> {
-        let file = self.restore_files(launch, &[disk])?.disks.remove(&disk);
-        let file = file.ok_or_else(|| missing(launch, Part::Disk(disk)))?;
-        let export =
-            Export::open((&file, FileKind::Qcow2), Access::Write, &self.socket_directory());
-        Ok(OpenDisk { disk, fence: launch.fence, export: export.map_err(io(DISK))?, file })
+        let source = self.writable_disks(launch, &[disk])?.remove(&disk);
+        let source = source.ok_or_else(|| missing(launch, Part::Disk(disk)))?;
+        let export = Export::open((&source.0, source.1), Access::Write, &self.socket_directory());
+        Ok(OpenDisk { disk, fence: launch.fence, export: export.map_err(io(DISK))?, source })
     }
 }

@@ -13,7 +13,6 @@ use domain::{
 use drivers::{DriverError, ErrorKind, LaunchSpec, ReleaseRequest, volume_orphan_id};
 
 use super::{
-    allocation::UNIT,
     disks_in,
     export::Export,
     message::{Chunk, Extent, malformed},
@@ -24,10 +23,11 @@ use crate::{
         layer::Disk,
         reconcile::sync,
         storage::{rename_durably, write_description},
-        volume::FIRST_FILE,
+        volume,
     },
     host::CallContext,
     libvirt::error::io,
+    store::allocation::UNIT,
 };
 
 const ORPHANS: &str = "the orphaned disks";
@@ -42,7 +42,7 @@ impl CallContext {
         self.transfers.end((request.vm, Some(volume), copy));
         let files = DiskFiles { owner: DiskOwner::Volume(volume), copy, pool: None };
         let directory = self.files_directory(&files)?;
-        let disk = Disk::from_first_file(directory.join(FIRST_FILE));
+        let disk = volume::disk_in(&directory);
         let Some(top) = disk.stack()?.top().filter(|_| keep) else {
             return self.remove_copy(&files);
         };

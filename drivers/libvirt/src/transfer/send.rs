@@ -2,12 +2,15 @@
 
 use std::{collections::BTreeMap, path::Path, time::Instant};
 
-use domain::{disk::DiskId, replica::Transfer};
+use domain::{
+    disk::{DiskId, Layer},
+    replica::Transfer,
+};
 use drivers::{DriverError, LaunchSpec};
 
 use super::{
-    differences::{Differences, New, Old, Range, States},
-    firmware_name,
+    differences::{Differences, Range},
+    firmware_name, image_of,
     message::{self, Chunk, Cursor},
     orphans::replace_with_digests,
 };
@@ -16,6 +19,7 @@ use crate::{
     disk::{self, layer::Disk},
     host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
+    store::{DiskStore, Since, State},
 };
 
 /// A replica's chunk ends once it has this much data.
@@ -32,10 +36,45 @@ fn disk_ids(launch: &LaunchSpec, transfer: Transfer) -> Vec<DiskId> {
     transfer.volume.map_or_else(|| own_disk_ids(launch).collect(), |id| vec![DiskId::Volume(id)])
 }
 
+/// The two states of a disk that are compared.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct States {
+    pub(super) disk: DiskId,
+    pub(super) old: Since,
+    pub(super) new: New,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum New {
+    /// The content below this layer.
+    Below(Layer),
+    /// The top layer of the orphaned disks that this transfer rescues.
+    Orphan(Transfer),
+}
+
+/// The content below a layer. Below the first one is the image.
+pub(super) fn below(layer: Layer) -> Since {
+    if layer == Layer::FIRST { Since::Image } else { Since::Below(layer) }
+}
+
 impl States {
     pub(super) fn for_replica(transfer: Transfer, disk: DiskId) -> States {
         let new = transfer.replica.map_or(New::Orphan(transfer), |_| New::Below(transfer.until));
-        States { disk, old: Old::Below(transfer.since), new }
+        States { disk, old: below(transfer.since), new }
+    }
+
+    pub(super) fn open(
+        self,
+        launch: &LaunchSpec,
+        (store, disk): (&dyn DiskStore, &Disk),
+        sockets: &Path,
+    ) -> Result<Differences, DriverError> {
+        let state = match self.new {
+            New::Below(layer) => State::Below(layer),
+            New::Orphan(_) => State::Written,
+        };
+        let image = image_of(launch, usize::from(self.disk != DiskId::Root))?;
+        Differences::open(store, disk, (self.old, state), image, sockets)
     }
 }
 
@@ -51,19 +90,19 @@ impl LibvirtHost {
         let key @ (vm, _) = (launch.vm, matches!(states.new, New::Orphan(_)));
         let open = lock(&self.host.transfers.senders).remove(&key);
         let mut differences = match open {
-            Some((_, open)) if open.states == states => open,
+            Some((_, (open_states, open))) if open_states == states => open,
             stale => {
-                let open = move |ctx: &CallContext| {
+                let open = move |ctx: &CallContext, launch: &LaunchSpec| {
                     drop(stale);
-                    ctx.open_differences(&launch, states)
+                    ctx.open_differences(launch, states)
                 };
-                self.with_lock(vm, open).await?
+                self.with_disks(&launch, open).await?
             }
         };
         let read = move |ctx: &CallContext| {
             let range = differences.read(offset, data_bytes)?;
             if range.end < range.size {
-                lock(&ctx.transfers.senders).insert(key, (Instant::now(), differences));
+                lock(&ctx.transfers.senders).insert(key, (Instant::now(), (states, differences)));
             } else {
                 drop(differences);
                 ctx.background.add(vm);
@@ -118,7 +157,7 @@ impl CallContext {
         };
         let (_, disk) =
             disk.ok_or_else(|| super::missing(launch, drivers::Part::Disk(states.disk)))?;
-        Differences::open(launch, &disk, &self.socket_directory(), states)
+        states.open(launch, (&*self.store(&disk)?, &disk), &self.socket_directory())
     }
 
     fn read_firmware(

@@ -88,8 +88,12 @@ impl Fixture {
         let (mut receiver, mut bytes) = (self.receiver(transfer), 0);
         let mut next = receiver.receive(&[])?;
         let disk = disk::own_disks(&self.launch, &self.path("from")).remove(0);
-        let states = differences::States::for_replica(transfer, domain::disk::DiskId::Root);
-        let mut differences = Differences::open(&self.launch, &disk, &self.path("nbd"), states)?;
+        let states = States::for_replica(transfer, domain::disk::DiskId::Root);
+        let mut differences = states.open(
+            &self.launch,
+            (&store::layers::Layers::default(), &disk),
+            &self.path("nbd"),
+        )?;
         let firmware = Some(self.path("from/uefi.nvram")).filter(|file| file.exists());
         for _ in 0..chunks {
             let chunk = match &next {

@@ -64,7 +64,7 @@ pub fn name(text: &str) -> Name {
     Name::new(text).unwrap()
 }
 
-fn file(kind: FileKind, path: &Path) -> File {
+pub fn file(kind: FileKind, path: &Path) -> File {
     let content = std::fs::read(path).unwrap();
     File { kind, sha256: Digest::sha256(&content), size_bytes: content.len() as u64 }
 }
@@ -177,7 +177,7 @@ impl LibvirtFixture {
     }
 
     /// Waits until the guest's console has a text `times` times.
-    async fn await_console(&self, vm: VmId, what: &str, times: usize) {
+    pub async fn await_console(&self, vm: VmId, what: &str, times: usize) {
         let begun = Instant::now();
         loop {
             let (output, _) = self.driver.console_log(vm, 0, 1 << 20).await.unwrap();

@@ -40,7 +40,12 @@ fn await_output(cluster: &Cluster, line: &str, expected: &str) -> String {
 }
 
 /// Makes `other` a provider of `cluster`, behind a relay that drops all connections while `is_up` is false.
-fn add_peer(cluster: &Cluster, name: &str, other: &Cluster, mut is_up: watch::Receiver<bool>) {
+pub(crate) fn add_peer(
+    cluster: &Cluster,
+    name: &str,
+    other: &Cluster,
+    mut is_up: watch::Receiver<bool>,
+) {
     let listener = cluster.listen(0).unwrap();
     let address = std::net::SocketAddr::new(COLLECTOR.ip(), listener.local_addr().unwrap().port());
     listener.set_nonblocking(true).unwrap();

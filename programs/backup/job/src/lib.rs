@@ -14,6 +14,7 @@ pub use location::Location;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    ops::Range,
     path::PathBuf,
     time::Duration,
 };
@@ -107,8 +108,8 @@ pub enum Task {
     Restore {
         /// The backup.
         backup: String,
-        /// Existing qcow2 files, by the disk's name in the backup. Only data that differs is written. A disk that is
-        /// larger than its backup is zero beyond it.
+        /// Existing disks as in [`SourceDisk::file`], by their name in the backup. Only data that differs is written. A
+        /// disk that is larger than its backup is zero beyond it.
         disks: BTreeMap<String, PathBuf>,
         /// Plain files to create or replace, by their path in the backup. A path that ends in `/` stands for all files
         /// below it, if there are any, and its target is a directory. A damaged file fails the job, but the other files
@@ -173,11 +174,15 @@ pub struct Save {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SourceDisk {
-    /// The qcow2 file that, with its backing chain, holds the content. No guest writes to it.
+    /// The qcow2 file that, with its backing chain, holds the content; or a raw disk in QEMU's notation `json:{…}`. No
+    /// guest writes to it.
     pub file: PathBuf,
     /// The lowest file of that chain that was written after the parent backup. `None`, or a file that is not in the
     /// chain: all data is read.
     pub changed_from: Option<PathBuf>,
+    /// In place of `changed_from`: every change since the parent backup.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changed: Option<Vec<Range<u64>>>,
 }
 
 /// A line of the program's output.

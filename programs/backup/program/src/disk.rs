@@ -1,4 +1,4 @@
-//! A qcow2 disk. `qemu-nbd` reads and writes it, and holds QEMU's file locks meanwhile. `qemu-img` maps its layers.
+//! A disk. `qemu-nbd` reads and writes it, and holds QEMU's file locks meanwhile. `qemu-img` maps its layers.
 
 use std::{
     fs::{self},
@@ -74,6 +74,7 @@ impl Drop for Running {
 pub struct Disk {
     pub file: PathBuf,
     pub size: u64,
+    format: &'static str,
     access: Access,
     work_directory: PathBuf,
     idle: Mutex<Vec<Connection>>,
@@ -83,12 +84,15 @@ pub struct Disk {
 
 impl Disk {
     pub fn open(file: &Path, access: Access, work_directory: &Path) -> Result<Disk> {
-        // QEMU would take a relative path with a colon for a protocol.
-        let file = std::path::absolute(file).or_cannot("find the disk")?;
+        let (file, format) = match file.to_string_lossy().starts_with("json:") {
+            true => (file.to_owned(), "raw"),
+            // QEMU would take a relative path with a colon for a protocol.
+            false => (std::path::absolute(file).or_cannot("find the disk")?, "qcow2"),
+        };
         let directory = process::private_directory(work_directory)?;
         let open = || {
             let (command, access) = (process::child("qemu-nbd"), (access, DATA_THREADS));
-            let mut server = Server::start(command, (&file, "qcow2"), access, directory.path())?;
+            let mut server = Server::start(command, (&file, format), access, directory.path())?;
             let connections: std::io::Result<Vec<_>> =
                 (0..DATA_THREADS).map(|_| server.connect()).collect();
             connections.map(|connections| (server, connections))
@@ -99,6 +103,7 @@ impl Disk {
         Ok(Disk {
             file,
             size,
+            format,
             access,
             work_directory: work_directory.into(),
             idle,
@@ -158,7 +163,7 @@ impl Disk {
 
     fn inspect<T: DeserializeOwned>(&self, arguments: &[&str]) -> Result<T> {
         let mut command = process::child("qemu-img");
-        command.args(arguments).args(["--output=json", "-f", "qcow2"]);
+        command.args(arguments).args(["--output=json", "-f", self.format]);
         if self.access == Access::Write {
             // The write lock is this disk's own.
             command.arg("--force-share");

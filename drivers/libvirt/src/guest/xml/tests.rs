@@ -18,9 +18,8 @@ fn definition(change: fn(&mut VmSpec, &mut InstanceFiles)) -> String {
     let mut files = InstanceFiles {
         kernel: None,
         initrd: None,
-        disks: vec!["/vm/root.qcow2".into()],
+        disks: vec![Source::local("/vm/root.qcow2".into())],
         volumes: Vec::new(),
-        qemu_owns_disks: false,
         nvram: None,
         seed: Some("/vm/seed.iso".into()),
         directory: "/vm".into(),
@@ -40,12 +39,11 @@ fn domain_xml_matches_the_spec() {
     type Change = fn(&mut VmSpec, &mut InstanceFiles);
     let uefi: Change = |spec, files| {
         spec.firmware = Firmware::Uefi;
-        files.nvram = Some("/vm/uefi.nvram".into());
+        files.nvram = Some(Source::local("/vm/uefi.nvram".into()));
     };
     let secure: Change = |spec, files| {
         spec.firmware = Firmware::UefiSecure;
-        files.nvram = Some("/pool/uefi-secure.nvram".into());
-        files.qemu_owns_disks = true;
+        files.nvram = Some(Source::pooled("/pool/uefi-secure.nvram".into(), true));
     };
     let cases: [(Change, &[&str], &[&str]); 6] = [
         (
@@ -116,7 +114,7 @@ fn every_guest_has_twelve_spare_pcie_ports() {
     let cases: [(Change, usize); 4] = [
         (|_, _| (), 6),
         (|spec, _| spec.nics.clear(), 4),
-        (|_, files| files.disks.push("/vm/disk-0.qcow2".into()), 7),
+        (|_, files| files.disks.push(Source::local("/vm/disk-0.qcow2".into())), 7),
         (|spec, _| spec.disk_bus = DiskBus::Sata, 4),
     ];
     for (change, taken) in cases {

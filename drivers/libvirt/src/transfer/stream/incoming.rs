@@ -4,7 +4,6 @@ use std::{os::unix::net::UnixStream, path::PathBuf, pin::pin};
 
 use domain::{
     id::VmId,
-    image::FileKind,
     instance::{EndReason, ObservedState},
     vm::Firmware,
 };
@@ -22,7 +21,7 @@ use crate::{
     libvirt::error::io,
     network::nics,
     transfer::{
-        ensure_free_space,
+        ensure_space_for,
         export::{Access, Export},
     },
 };
@@ -127,7 +126,7 @@ impl CallContext {
             return Err(conflict("the VM has a guest at the target already"));
         }
         let ids: Vec<_> = self.disks_by_id(launch)?.into_keys().collect();
-        let files = self.restore_files(launch, &ids)?.disks;
+        let files = self.writable_disks(launch, &ids)?;
         let mut record = self.records.claim(vm, launch.fence)?;
         self.create_network(launch, &mut record)?;
         let own = xml::domain(
@@ -151,13 +150,10 @@ impl CallContext {
         }
 
         let (mut exports, mut disks) = (Vec::new(), Vec::new());
-        for file in files.values() {
-            ensure_free_space(file.parent().unwrap_or(file))?;
-            let opened = Export::open_shared(
-                (file, FileKind::Qcow2),
-                Access::Write,
-                &self.socket_directory(),
-            );
+        for source @ (file, kind) in files.values() {
+            ensure_space_for(source)?;
+            let opened =
+                Export::open_shared((file, *kind), Access::Write, &self.socket_directory());
             let (export, [connection]) = opened.map_err(io("the VM's disk"))?;
             exports.push(export);
             disks.push(connection.map_err(io("the VM's disk"))?);

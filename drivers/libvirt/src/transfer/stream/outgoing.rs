@@ -18,7 +18,7 @@ use crate::{
     calls::CallKind,
     disk::snapshot::top_and_target,
     host::{CallContext, LibvirtHost},
-    libvirt::block_graph::{BlockGraph, node_names},
+    libvirt::block_graph::BlockGraph,
     record::HoldReason,
 };
 
@@ -85,12 +85,12 @@ impl CallContext {
         let domain = self.require_domain(launch.vm)?;
         let (graph, mut disks) = (BlockGraph::read(&domain)?, Vec::new());
         for disk in self.disks_by_id(launch)?.values() {
-            let top = top_and_target(&attached, disk).filter(|(top, _)| *top == source.since);
-            let file = top.and_then(|(top, _)| graph.file(&disk.file(top)));
-            let file =
-                file.ok_or_else(|| conflict("a disk has changed its layers since the checkpoint"))?;
-            let [node, _] = node_names(file.index);
-            disks.push(node);
+            let top = self.guest_top(&attached, disk)?.filter(|(top, _)| *top == source.since);
+            let written = top.and_then(|_| top_and_target(&attached, disk));
+            let node = written.and_then(|(layer, _)| graph.node_name(&disk.file(layer)));
+            disks.push(
+                node.ok_or_else(|| conflict("a disk has changed its layers since the checkpoint"))?,
+            );
         }
         let hardware = Hardware::of(&domain.xml_desc(0).map_err(|error| self.failed(&error))?)?;
         record.held = Some(HoldReason::Stream);

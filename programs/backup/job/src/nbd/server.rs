@@ -17,10 +17,13 @@ use std::{
     time::{Duration, Instant},
 };
 
+use rustix::process::{Pid, Signal, kill_process};
+
 use super::Connection;
 
 /// The time for `qemu-nbd` to listen. It may run at idle priority.
 const START_TIMEOUT: Duration = Duration::from_secs(120);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The use of a disk.
@@ -32,7 +35,7 @@ pub enum Access {
     Write,
 }
 
-/// A running `qemu-nbd`. It is killed when it is dropped: a qcow2 file stays consistent, and keeps all that was flushed.
+/// A running `qemu-nbd`. It is ended when it is dropped: a disk stays consistent, and keeps all that was flushed.
 pub struct Server {
     /// The process. It ends when its last client has disconnected.
     pub child: Child,
@@ -120,6 +123,14 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
+        // Let it close the disk: Ceph waits 30 s for a client that was killed.
+        if matches!(self.child.try_wait(), Ok(None)) {
+            _ = kill_process(Pid::from_child(&self.child), Signal::TERM);
+        }
+        let begun = Instant::now();
+        while matches!(self.child.try_wait(), Ok(None)) && begun.elapsed() < EXIT_TIMEOUT {
+            thread::sleep(POLL_INTERVAL);
+        }
         _ = self.child.kill();
         _ = self.child.wait();
         self.remove_socket();

@@ -1,7 +1,9 @@
 //! Writes a backup. The snapshot comes last, so a job that fails leaves only unused packs.
 
 use std::{
+    collections::BTreeSet,
     fs::File,
+    ops::Range,
     os::unix::fs::{FileExt, PermissionsExt},
     path::Path,
     sync::{
@@ -104,6 +106,12 @@ fn validate(save: &Save) -> Result<()> {
     }
 }
 
+/// The numbers of the segments that overlap these ranges.
+fn segments_in(ranges: &[Range<u64>]) -> BTreeSet<u64> {
+    const BYTES: u64 = SEGMENT as u64;
+    ranges.iter().flat_map(|range| range.start / BYTES..range.end.div_ceil(BYTES)).collect()
+}
+
 impl Saver<'_> {
     /// Looks something up in the parent. Returns `None` if the parent is missing or damaged.
     fn in_parent<T>(&self, find: impl Fn(&Index, Id) -> Result<Option<T>>) -> Result<Option<T>> {
@@ -121,11 +129,16 @@ impl Saver<'_> {
             Some(layer) => disk.depth_of(layer)?,
             None => None,
         };
+        let changed_segments = source.changed.as_deref().map(segments_in);
         let earlier =
             self.in_parent(|index, root| tree::list(index, root, &format!("{DISKS}/{name}")))?;
         let unchanged = |segment: &Segment| {
             let file = earlier.as_ref()?.get(segment.number)?;
-            let is_same = segment.depth > changed_depth?
+            let is_unchanged = match &changed_segments {
+                Some(changed) => !changed.contains(&(segment.number as u64)),
+                None => segment.depth > changed_depth?,
+            };
+            let is_same = is_unchanged
                 && file.name == segment_name(segment.number)
                 && file.size == segment.length as u64;
             is_same.then_some(file)

@@ -73,7 +73,11 @@ pub fn backup(id: &str, disk: &Path) -> Save {
         taken_wall_ms: 1_800_000_000_123,
         manifest: format!(r#"{{"id":"{id}"}}"#),
         parent: None,
-        disks: [("root".into(), SourceDisk { file: disk.into(), changed_from: None })].into(),
+        disks: [(
+            "root".into(),
+            SourceDisk { file: disk.into(), changed_from: None, changed: None },
+        )]
+        .into(),
         files: BTreeMap::new(),
     }
 }

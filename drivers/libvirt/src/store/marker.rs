@@ -1,4 +1,4 @@
-//! Decides which copy of a moving disk is current. A marker file is next to the new copy for as long as that copy is
+//! Decides which copy of a disk that moves to a directory is current. A marker file is next to the new copy for as long as that copy is
 //! behind.
 //!
 //! ```text

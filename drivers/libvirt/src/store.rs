@@ -1,0 +1,192 @@
+//! The seam between a VM's disks and the storage that holds them.
+//!
+//! A disk has content that is written, and *boundaries* that preserve earlier content. Both are numbered by [`Layer`]s.
+//! A directory stores each as a qcow2 file; Ceph stores raw images and their snapshots. Code that copies a disk needs
+//! only [`DiskStore::locate`], [`DiskStore::changes`] and NBD, so it works between any two kinds.
+
+pub(crate) mod allocation;
+pub(crate) mod layers;
+mod marker;
+pub(crate) mod pools;
+mod probe;
+pub(crate) mod rbd;
+
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+};
+
+use domain::{Fence, disk::Layer, image::FileKind};
+use drivers::{DriverError, LaunchSpec, SnapshotFile};
+
+use crate::{disk::layer::Disk, host::CallContext};
+use allocation::Allocation;
+use layers::Layers;
+
+/// An image's disk file on this host, and its format.
+pub(crate) type ImageFile<'a> = (&'a Path, FileKind);
+
+/// The content of a new disk.
+#[derive(Clone, Copy)]
+pub(crate) enum Origin<'a> {
+    /// Zeros, of this size in bytes.
+    Empty(u64),
+    /// An image, followed by zeros up to this size in bytes.
+    Image(ImageFile<'a>, u64),
+    /// The content below the boundary `to` of another disk in the same store. The clone writes `layer`.
+    Clone { of: &'a Disk, to: Layer, layer: Layer },
+}
+
+/// A state of a disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum State {
+    /// The content that this boundary preserves.
+    Below(Layer),
+    /// The content that the guest writes.
+    Written,
+}
+
+/// A disk's content as QEMU's tools open it: a name and a format.
+pub(crate) type Source = (PathBuf, FileKind);
+
+/// The places in which two states of a disk may differ.
+#[derive(Default)]
+pub(crate) struct Changes {
+    /// The states are equal wherever these have nothing.
+    pub(crate) unshared: Vec<Allocation>,
+    /// Content that both states build on.
+    pub(crate) shared: Vec<Allocation>,
+}
+
+/// The state against which changes are wanted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Since {
+    Empty,
+    /// The disk's image, or an empty disk if it has none.
+    Image,
+    Below(Layer),
+}
+
+/// One kind of storage. All calls block. Each leaves a disk valid wherever it is interrupted, and can be repeated.
+///
+/// Unless it says otherwise, a call that changes a disk needs one that no guest has open. `fence` is that of the caller.
+pub(crate) trait DiskStore {
+    fn exists(&self, disk: &Disk) -> Result<bool, DriverError>;
+
+    /// QEMU's name for the file or image that the guest writes. Fails if the disk is missing or incomplete.
+    fn written(&self, disk: &Disk) -> Result<PathBuf, DriverError>;
+
+    fn boundaries(&self, disk: &Disk) -> Result<BTreeSet<Layer>, DriverError>;
+
+    /// The highest number that the disk has.
+    fn top(&self, disk: &Disk) -> Result<Layer, DriverError>;
+
+    /// The size of the written content, bytes.
+    fn size(&self, disk: &Disk) -> Result<u64, DriverError>;
+
+    /// Fails with a conflict if a process on any host has the disk open.
+    fn check_unused(&self, disk: &Disk) -> Result<(), DriverError>;
+
+    /// Creates a disk, which is either missing or complete. It never replaces one.
+    fn create(&self, disk: &Disk, origin: Origin, fence: Fence) -> Result<(), DriverError>;
+
+    /// Fails if the disk cannot get another boundary now. `kept` has the boundaries that are still needed.
+    fn check_can_cut(&self, _: &Disk, _kept: &[Layer]) -> Result<(), DriverError> {
+        Ok(())
+    }
+
+    /// Preserves the written content below the boundary `layer`.
+    fn cut(
+        &self,
+        disk: &Disk,
+        layer: Layer,
+        kept: &[Layer],
+        fence: Fence,
+    ) -> Result<(), DriverError>;
+
+    /// Continues as `layer` from the content below `to`. With an image, the content is that, followed by zeros.
+    fn branch(
+        &self,
+        disk: &Disk,
+        layers: (Layer, Layer),
+        image: Option<ImageFile>,
+        launch: &LaunchSpec,
+    ) -> Result<(), DriverError>;
+
+    /// Sets the size, bytes. A smaller one cuts off data.
+    fn resize(&self, disk: &Disk, bytes: u64) -> Result<(), DriverError>;
+
+    fn locate(&self, disk: &Disk, state: State) -> Result<Source, DriverError>;
+
+    /// `image` is the image from which the disk was created.
+    fn changes(
+        &self,
+        disk: &Disk,
+        states: (Since, State),
+        image: Option<ImageFile>,
+    ) -> Result<Changes, DriverError>;
+
+    /// Describes a boundary for the backup program, with its changes since another one if they are known.
+    fn for_backup(
+        &self,
+        disk: &Disk,
+        layer: Layer,
+        since: Option<Layer>,
+    ) -> Result<SnapshotFile, DriverError>;
+
+    /// Begins or restarts the copy that a move writes: marks it as behind, and removes what it has.
+    fn begin_copy(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError>;
+
+    /// Whether the copy has replaced its original. From now on, a lower fence cannot make it do so.
+    fn is_current(&self, copy: &Disk, fence: Fence) -> Result<bool, DriverError>;
+
+    /// Makes the copy replace its original. It must have all writes, and nothing may still write to the original.
+    fn make_current(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError>;
+
+    /// Removes all disks of a directory. Fails if a guest has one open.
+    fn remove(&self, directory: &Path) -> Result<(), DriverError>;
+
+    /// Cuts off every process that still has the disk open, so that it cannot write beside a new guest. `may_exclude`
+    /// is asked after they were listed, and only if there are any. Files need nothing: QEMU locks them.
+    fn exclude(
+        &self,
+        _: &Disk,
+        _may_exclude: &dyn Fn() -> Result<(), DriverError>,
+    ) -> Result<(), DriverError> {
+        Ok(())
+    }
+
+    /// Grows a disk to this size, MiB. Never shrinks it.
+    fn grow(&self, disk: &Disk, size_mib: u32) -> Result<(), DriverError> {
+        let bytes = u64::from(size_mib) << 20;
+        if self.size(disk)? < bytes { self.resize(disk, bytes) } else { Ok(()) }
+    }
+}
+
+impl CallContext {
+    /// The store of a directory, or of anything in it.
+    pub(crate) fn store_at(&self, path: &Path) -> Result<Box<dyn DiskStore>, DriverError> {
+        Ok(match rbd::is_rbd(path) {
+            true => Box::new(self.rbd(path)?),
+            false => Box::new(self.layers(path)?),
+        })
+    }
+
+    pub(crate) fn store(&self, disk: &Disk) -> Result<Box<dyn DiskStore>, DriverError> {
+        self.store_at(&disk.first)
+    }
+
+    pub(crate) fn layers(&self, path: &Path) -> Result<Layers, DriverError> {
+        let is_pooled = self.is_pooled(path);
+        Ok(Layers { is_pooled, owner: if is_pooled { self.qemu_user()? } else { None } })
+    }
+
+    pub(crate) fn rbd(&self, path: &Path) -> Result<rbd::Rbd, DriverError> {
+        Ok(rbd::Rbd::new(self.pools.ceph_of(path)?, self.rbd_answers.clone()))
+    }
+
+    /// See [`DiskStore::written`].
+    pub(crate) fn written(&self, disk: &Disk) -> Result<PathBuf, DriverError> {
+        self.store(disk)?.written(disk)
+    }
+}

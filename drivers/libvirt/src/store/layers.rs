@@ -1,0 +1,325 @@
+//! Disks in a directory, on the host or in a pool. Each boundary is a qcow2 file that is backed by the content which it
+//! preserves.
+
+use std::{
+    collections::BTreeSet,
+    fs::File,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use domain::{Fence, disk::Layer, image::FileKind};
+use drivers::{DriverError, ErrorKind, LaunchSpec, SnapshotFile};
+
+use super::{
+    Changes, DiskStore, ImageFile, Origin, Since, Source, State, allocation::Allocation, marker,
+};
+use crate::{
+    disk::{
+        self, clone,
+        in_use::lock_if_unused,
+        layer::{self, Disk, LayerStack, missing_layer},
+        qcow2, rebuild,
+        reconcile::{check_layer_limit, remove_synced},
+        user::QemuUser,
+        volume,
+    },
+    libvirt::error::io,
+};
+
+const DISK: &str = "the VM's disk";
+
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Layers {
+    /// Whether other hosts see the directory.
+    pub(crate) is_pooled: bool,
+    /// The permanent owner of new files.
+    pub(crate) owner: Option<QemuUser>,
+}
+
+/// The files with a state's content, from the top down.
+type Chain = Vec<Source>;
+
+impl Layers {
+    fn hand_to_qemu(self, file: &Path) -> Result<(), DriverError> {
+        self.owner.map_or(Ok(()), |user| user.chown(&[file.to_owned()]))
+    }
+
+    /// Creates `layer` on top of `backing`.
+    pub(crate) fn create_layer(
+        self,
+        disk: &Disk,
+        layer: Layer,
+        backing: Layer,
+        fence: Fence,
+    ) -> Result<(), DriverError> {
+        disk::create_layer(fence, &disk.file(backing), &disk.file(layer))?;
+        self.hand_to_qemu(&disk.file(layer))
+    }
+
+    /// A disk in a pool is a full copy of its image, because other hosts cannot read this host's image file.
+    fn create_from_image(
+        self,
+        path: &Path,
+        (image, kind): ImageFile,
+        bytes: u64,
+    ) -> Result<(), DriverError> {
+        let is_larger = bytes > u64::from(disk::size_mib(image, kind)?) << 20;
+        let (format, size) = (disk::qemu_format(kind), is_larger.then(|| bytes.to_string()));
+        if !self.is_pooled {
+            let mut create = disk::qemu_img_create();
+            create.args(["-F", format, "-b"]).args([image, path]).args(size);
+            return disk::run_command(create);
+        }
+        let mut convert = Command::new("qemu-img");
+        convert.args(["convert", "-q", "-O", "qcow2", "-f", format]).args([image, path]);
+        disk::run_command(convert)?;
+        if is_larger { resize(path, bytes, None) } else { Ok(()) }
+    }
+}
+
+fn resize(file: &Path, bytes: u64, option: Option<&str>) -> Result<(), DriverError> {
+    let mut resize = Command::new("qemu-img");
+    resize.args(["resize", "-q", "-f", "qcow2"]).args(option).arg(file).arg(bytes.to_string());
+    disk::run_command(resize)
+}
+
+/// The layer that has a state's content.
+fn layer_of(disk: &Disk, state: State) -> Result<Layer, DriverError> {
+    match state {
+        State::Below(layer) => disk.stack()?.below(layer).ok_or_else(|| missing_layer(disk, layer)),
+        State::Written => Ok(layer::split_path(&disk.top_file()?).1),
+    }
+}
+
+fn chain(disk: &Disk, state: State, image: Option<ImageFile>) -> Result<Chain, DriverError> {
+    let top = layer_of(disk, state)?;
+    let mut files: Chain =
+        disk.stack()?.chain(top).map(|it| (disk.file(it), FileKind::Qcow2)).collect();
+    let backing = File::open(&disk.first).and_then(|file| qcow2::backing_file(&file));
+    match (backing.map_err(io(DISK))?, image) {
+        (None, _) => {}
+        (Some(backing), Some((image, kind))) if backing.file_name() == image.file_name() => {
+            files.push((image.to_owned(), kind));
+        }
+        (Some(backing), _) => {
+            let message = format!("the disk has the unknown backing file {}", backing.display());
+            return Err(DriverError::new(ErrorKind::Permanent, message));
+        }
+    }
+    Ok(files)
+}
+
+/// Returns the layer that holds a snapshot's content, and `since` if it is in that layer's chain. `None` if the
+/// snapshot's layer is missing.
+///
+/// A merge only moves data down into the next layer, and never out of a layer that a snapshot keeps. So the layers from
+/// `since` upwards hold every change, if its snapshot still exists.
+fn snapshot_layers(
+    stack: &LayerStack,
+    snapshot: Layer,
+    since: Option<Layer>,
+) -> Option<(Layer, Option<Layer>)> {
+    let content = stack.below(snapshot)?;
+    Some((content, stack.chain(content).find(|layer| Some(*layer) == since)))
+}
+
+impl DiskStore for Layers {
+    fn exists(&self, disk: &Disk) -> Result<bool, DriverError> {
+        disk.first.try_exists().map_err(io(DISK))
+    }
+
+    fn written(&self, disk: &Disk) -> Result<PathBuf, DriverError> {
+        disk.top_file()
+    }
+
+    fn boundaries(&self, disk: &Disk) -> Result<BTreeSet<Layer>, DriverError> {
+        let stack = disk.stack()?;
+        Ok(stack.layers().filter(|layer| stack.below(*layer).is_some()).collect())
+    }
+
+    fn top(&self, disk: &Disk) -> Result<Layer, DriverError> {
+        disk.stack()?.top().ok_or_else(|| layer::missing_disk_error(&disk.first))
+    }
+
+    fn size(&self, disk: &Disk) -> Result<u64, DriverError> {
+        File::open(disk.top_file()?).and_then(|file| qcow2::size_bytes(&file)).map_err(io(DISK))
+    }
+
+    fn check_unused(&self, disk: &Disk) -> Result<(), DriverError> {
+        lock_if_unused(&disk.top_file()?).map(drop).map_err(|_| layer::disk_in_use_error(disk))
+    }
+
+    fn create(&self, disk: &Disk, origin: Origin, fence: Fence) -> Result<(), DriverError> {
+        let directory = disk.first.parent().unwrap_or(&disk.first);
+        std::fs::create_dir_all(directory).map_err(io("the directory of the disk"))?;
+        let partial = disk::partial_path(fence, &disk.first);
+        match origin {
+            Origin::Empty(bytes) => {
+                let mut create = disk::qemu_img_create();
+                create.arg(&partial).arg(bytes.to_string());
+                disk::run_command(create)?;
+                disk::finalize(&partial, &disk.first)?;
+            }
+            Origin::Image(image, bytes) => {
+                self.create_from_image(&partial, image, bytes)?;
+                disk::finalize(&partial, &disk.first)?;
+            }
+            Origin::Clone { of, to, layer } => {
+                let shared = clone::create_top(of, to, &disk.file(layer), fence)?;
+                self.hand_to_qemu(&disk.file(layer))?;
+                clone::link_layers(of, disk, &shared)?;
+            }
+        }
+        if let Err(error) = disk::link_base_image(directory) {
+            tracing::debug!(disk = %disk.first.display(), %error, "cannot hard-link the backing image");
+        }
+        self.hand_to_qemu(&disk.first)
+    }
+
+    fn check_can_cut(&self, disk: &Disk, kept: &[Layer]) -> Result<(), DriverError> {
+        check_layer_limit(disk, disk.lowest_equal(self.top(disk)?, kept)?)
+    }
+
+    fn cut(
+        &self,
+        disk: &Disk,
+        layer: Layer,
+        kept: &[Layer],
+        fence: Fence,
+    ) -> Result<(), DriverError> {
+        let top = self.top(disk)?;
+        let backing = disk.lowest_equal(top, kept)?;
+        self.create_layer(disk, layer, backing, fence)?;
+        if backing == top { Ok(()) } else { remove_synced(&disk.file(top)) }
+    }
+
+    fn branch(
+        &self,
+        disk: &Disk,
+        (layer, to): (Layer, Layer),
+        image: Option<ImageFile>,
+        launch: &LaunchSpec,
+    ) -> Result<(), DriverError> {
+        let backing = layer_of(disk, State::Below(to))?;
+        let Some(image) = image else {
+            return self.create_layer(disk, layer, backing, launch.fence);
+        };
+        rebuild::create_layer(launch, image, &disk.file(backing), &disk.file(layer))?;
+        self.hand_to_qemu(&disk.file(layer))
+    }
+
+    fn resize(&self, disk: &Disk, bytes: u64) -> Result<(), DriverError> {
+        resize(&disk.top_file()?, bytes, (self.size(disk)? > bytes).then_some("--shrink"))
+    }
+
+    fn locate(&self, disk: &Disk, state: State) -> Result<Source, DriverError> {
+        Ok((disk.file(layer_of(disk, state)?), FileKind::Qcow2))
+    }
+
+    /// Only the layers that the two chains do not share can differ, also after a rollback.
+    fn changes(
+        &self,
+        disk: &Disk,
+        (since, state): (Since, State),
+        image: Option<ImageFile>,
+    ) -> Result<Changes, DriverError> {
+        let new = chain(disk, state, image)?;
+        let old = match since {
+            Since::Empty => Chain::new(),
+            Since::Image => image.map(|(path, kind)| (path.to_owned(), kind)).into_iter().collect(),
+            Since::Below(layer) => chain(disk, State::Below(layer), image)?,
+        };
+        let map = |(file, kind): &Source| {
+            Allocation::open(file, *kind).map_err(io("the VM's frozen layers"))
+        };
+        let is_shared = |file: &&Source| new.contains(file) && old.contains(file);
+        let unshared = new.iter().chain(&old).filter(|file| !is_shared(file));
+        Ok(Changes {
+            unshared: unshared.map(map).collect::<Result<_, _>>()?,
+            shared: new.iter().filter(is_shared).map(map).collect::<Result<_, _>>()?,
+        })
+    }
+
+    fn for_backup(
+        &self,
+        disk: &Disk,
+        layer: Layer,
+        since: Option<Layer>,
+    ) -> Result<SnapshotFile, DriverError> {
+        let layers = snapshot_layers(&disk.stack()?, layer, since);
+        let (content, changed_from) = layers.ok_or_else(|| missing_layer(disk, layer))?;
+        let changed_from = changed_from.map(|layer| disk.file(layer));
+        Ok(SnapshotFile { file: disk.file(content), changed_from, changed: None })
+    }
+
+    fn begin_copy(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError> {
+        const EARLIER: &str = "the files of an earlier copy";
+        marker::mark_behind(copy, fence)?;
+        for file in
+            std::fs::read_dir(copy.first.parent().unwrap_or(&copy.first)).map_err(io(EARLIER))?
+        {
+            let path = file.map_err(io(EARLIER))?.path();
+            if layer::split_path(&path).0 == copy.first {
+                std::fs::remove_file(path).map_err(io(EARLIER))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn is_current(&self, copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
+        marker::is_current(copy, fence)
+    }
+
+    fn make_current(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError> {
+        marker::make_current(copy, fence)
+    }
+
+    fn remove(&self, directory: &Path) -> Result<(), DriverError> {
+        volume::remove_directory(directory)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::FileExt;
+
+    use super::*;
+
+    /// `layers` has each layer above the first with its backing layer.
+    #[track_caller]
+    fn check(layers: &[(u64, u64)], snapshot: u64, since: u64, expected: Option<(u64, bool)>) {
+        let directory = tempfile::tempdir().unwrap();
+        let disk = Disk::from_first_file(directory.path().join("root.qcow2"));
+        std::fs::write(&disk.first, [0; 104]).unwrap();
+        for (layer, below) in layers {
+            let file = std::fs::File::create(disk.file(Layer::from_u64(*layer))).unwrap();
+            let name = disk.name(Layer::from_u64(*below));
+            file.write_all_at(&200_u64.to_be_bytes(), 8).unwrap();
+            file.write_all_at(&u32::try_from(name.len()).unwrap().to_be_bytes(), 16).unwrap();
+            file.write_all_at(name.as_bytes(), 200).unwrap();
+        }
+        let since = Layer::from_u64(since);
+        let found = snapshot_layers(&disk.stack().unwrap(), Layer::from_u64(snapshot), Some(since));
+        let expected = expected.map(|(content, is_incremental)| {
+            (Layer::from_u64(content), is_incremental.then_some(since))
+        });
+        assert_eq!(found, expected);
+    }
+
+    #[test]
+    fn changes_are_known_only_if_the_snapshot_builds_on_the_earlier_one() {
+        check(&[(4, 0), (8, 4)], 8, 4, Some((4, true)));
+        check(&[(4, 0), (6, 4), (8, 6), (10, 8)], 8, 4, Some((6, true)));
+        // The other snapshot is the same one, a later one, or merged.
+        check(&[(4, 0)], 4, 4, Some((0, false)));
+        check(&[(4, 0), (8, 4)], 4, 8, Some((0, false)));
+        check(&[(8, 0)], 8, 4, Some((0, false)));
+        // Layer 9 is a rollback: to snapshot 2, to 4, and to 6.
+        check(&[(2, 0), (4, 2), (8, 4), (9, 0), (12, 9)], 12, 4, Some((9, false)));
+        check(&[(4, 0), (8, 4), (9, 0), (12, 9)], 12, 4, Some((9, false)));
+        check(&[(4, 0), (6, 4), (8, 6), (9, 4), (12, 9)], 12, 4, Some((9, true)));
+        // The snapshot was not taken yet.
+        check(&[(4, 0)], 8, 4, None);
+    }
+}

@@ -1,0 +1,249 @@
+//! The storage pools of this host. Each has its own probes and permits, so one that hangs holds up no other.
+
+use std::{
+    collections::BTreeMap,
+    io::ErrorKind as Io,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use anyhow::ensure;
+use domain::{
+    disk::DiskOwner,
+    host::FileSystemUsage,
+    id::{PoolId, VmId},
+    name::Name,
+};
+use drivers::{
+    DriverError, ErrorKind, LaunchSpec,
+    pool::{self, Location},
+};
+
+use super::{
+    probe::Probe,
+    rbd::{self, SharedPool},
+};
+use crate::{disk::disk_space, libvirt::error::io};
+
+/// How long a report waits for a pool. The node waits 3 s for the report.
+const REPORT_TIMEOUT: Duration = Duration::from_millis(1_500);
+/// How long a call waits for the pool of its disks.
+const CALL_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The host's pools, by name.
+pub(crate) struct Pools {
+    all: BTreeMap<Name, Pool>,
+    started_at: Instant,
+}
+
+struct Pool {
+    location: Location,
+    ceph: Option<Arc<SharedPool>>,
+    id: Probe<PoolId>,
+    usage: Probe<FileSystemUsage>,
+}
+
+impl Pool {
+    /// A directory is asked each time, because it may have been unmounted. Asking Ceph takes a process.
+    fn max_age(&self, for_ceph_s: u64) -> Duration {
+        Duration::from_secs(if self.ceph.is_some() { for_ceph_s } else { 0 })
+    }
+
+    fn ask_id(&self) {
+        let location = self.location.clone();
+        self.id.ask(self.max_age(15), move || location.read_id());
+    }
+
+    fn ask_usage(&self) {
+        let location = self.location.clone();
+        self.usage.ask(self.max_age(60), move || match location {
+            Location::Directory(directory) => {
+                disk_space::file_system_space(&directory).map_err(std::io::Error::other)
+            }
+            Location::Rbd(ceph) => ceph.usage(),
+        });
+    }
+
+    /// Whether a file, an image or a directory of them is in the pool.
+    fn has(&self, path: &Path) -> bool {
+        match &self.location {
+            Location::Directory(directory) => path.starts_with(directory),
+            Location::Rbd(ceph) => rbd::split(path).is_some_and(|(pool, _)| pool == ceph.name),
+        }
+    }
+}
+
+fn unavailable(message: String) -> DriverError {
+    DriverError::new(ErrorKind::Transient, message)
+}
+
+impl Pools {
+    pub(crate) fn new(locations: &[(Name, Location)]) -> anyhow::Result<Pools> {
+        let mut all: BTreeMap<Name, Pool> = BTreeMap::new();
+        for (name, location) in locations.iter().cloned() {
+            let ceph = match &location {
+                Location::Directory(_) => None,
+                Location::Rbd(ceph) => {
+                    // libvirt names an image only by its pool.
+                    let mut others = all.values().filter_map(|pool| pool.ceph.as_ref());
+                    ensure!(
+                        others.all(|other| other.ceph.name != ceph.name || other.ceph == *ceph),
+                        "two pools of this host are named {} in Ceph; rename one there",
+                        ceph.name
+                    );
+                    Some(Arc::new(SharedPool::new(ceph.clone())))
+                }
+            };
+            all.insert(name, Pool { location, ceph, id: Probe::new(), usage: Probe::new() });
+        }
+        Ok(Pools { all, started_at: Instant::now() })
+    }
+
+    /// Size and free space of the pools that respond.
+    pub(crate) fn usage_by_pool(&self) -> BTreeMap<PoolId, FileSystemUsage> {
+        self.all.values().for_each(Pool::ask_id);
+        self.all.values().for_each(Pool::ask_usage);
+        let usage = |pool: &Pool| {
+            pool.id.answer(REPORT_TIMEOUT).ok().zip(pool.usage.answer(REPORT_TIMEOUT).ok())
+        };
+        self.all.values().filter_map(usage).collect()
+    }
+
+    /// Ids of the pools that the host has. A pool that has stopped responding stays among them.
+    pub(crate) fn ids(&self) -> Result<BTreeMap<Name, PoolId>, DriverError> {
+        self.all.values().for_each(Pool::ask_id);
+        let mut ids = BTreeMap::new();
+        for (name, pool) in &self.all {
+            if let Err(error) = pool.id.answer(REPORT_TIMEOUT) {
+                if pool.id.open_for().is_none_or(|time| time > CALL_TIMEOUT / 4) {
+                    tracing::warn!(%name, directory = %pool.location, %error, "the pool is unavailable");
+                }
+                // A slow first answer must not take the pool from the host.
+                let is_first =
+                    pool.id.known().is_none() && self.started_at.elapsed() < CALL_TIMEOUT;
+                if is_first && error.kind() == Io::TimedOut {
+                    return Err(unavailable(format!("pool {name} has not responded yet")));
+                }
+            }
+            ids.extend(pool.id.known().map(|id| (name.clone(), id)));
+        }
+        Ok(ids)
+    }
+
+    /// The position of a pool among the host's.
+    pub(crate) fn position(&self, name: &Name) -> Option<usize> {
+        self.all.keys().position(|other| other == name)
+    }
+
+    /// The name of the pool that has a file or an image.
+    pub(crate) fn name_of(&self, path: &Path) -> Option<&Name> {
+        self.all.iter().find(|(_, pool)| pool.has(path)).map(|(name, _)| name)
+    }
+
+    /// The Ceph pool that has an image.
+    pub(crate) fn ceph_of(&self, path: &Path) -> Result<Arc<SharedPool>, DriverError> {
+        let ceph = self.all.values().find(|pool| pool.has(path)).and_then(|pool| pool.ceph.clone());
+        ceph.ok_or_else(|| unavailable(format!("the host has no pool with {}", path.display())))
+    }
+
+    /// Returns a pool's id. Fails if it is not mounted or does not respond.
+    pub(crate) fn id(&self, name: &Name) -> Result<PoolId, DriverError> {
+        let pool = self.pool(name)?;
+        pool.ask_id();
+        let id = pool.id.answer(CALL_TIMEOUT);
+        id.map_err(|error| {
+            unavailable(format!("pool {name} is unavailable at {}: {error}", pool.location))
+        })
+    }
+
+    fn pool(&self, name: &Name) -> Result<&Pool, DriverError> {
+        self.all.get(name).ok_or_else(|| unavailable(format!("the host has no pool {name}")))
+    }
+
+    /// Returns a pool's location. Fails unless the pool that is there has this id.
+    fn verified(&self, name: &Name, id: PoolId) -> Result<&Location, DriverError> {
+        if self.id(name)? != id {
+            return Err(unavailable(format!(
+                "pool {name} on this host is not the one with the VM's disks"
+            )));
+        }
+        Ok(&self.pool(name)?.location)
+    }
+
+    /// The directory of one copy of an owner's disks in a pool.
+    pub(crate) fn copy_directory(
+        &self,
+        (name, id): (&Name, PoolId),
+        owner: DiskOwner,
+        copy: u64,
+    ) -> Result<PathBuf, DriverError> {
+        Ok(match (self.verified(name, id)?, owner) {
+            (Location::Directory(root), DiskOwner::Vm(vm)) => pool::vm_directory(root, vm, copy),
+            (Location::Directory(root), DiskOwner::Volume(id)) => {
+                pool::volume_directory(root, id, copy)
+            }
+            (Location::Rbd(ceph), _) => rbd::directory(ceph, owner, copy),
+        })
+    }
+
+    /// The directory of a VM's disks, if they are in a pool.
+    pub(crate) fn directory(&self, launch: &LaunchSpec) -> Result<Option<PathBuf>, DriverError> {
+        let Some(name) = &launch.spec.pool else { return Ok(None) };
+        let id = launch.pool.ok_or_else(|| {
+            DriverError::new(ErrorKind::Protocol, format!("the request has no id for pool {name}"))
+        })?;
+        self.copy_directory((name, id), DiskOwner::Vm(launch.vm), launch.disks.copy).map(Some)
+    }
+
+    /// Removes all copies of a VM's disks from a directory, as protocols 4 and 5 expect.
+    pub(crate) fn discard(&self, name: &Name, id: PoolId, vm: VmId) -> Result<(), DriverError> {
+        let Location::Directory(root) = self.verified(name, id)? else {
+            return Err(unavailable(format!(
+                "pool {name} needs protocol 6; finish the cluster's upgrade"
+            )));
+        };
+        let first = pool::vm_directory(root, vm, 0);
+        let copies = match std::fs::read_dir(first.parent().unwrap_or(&first)) {
+            Err(error) if error.kind() == Io::NotFound => return Ok(()),
+            copies => copies.map_err(io("the VM's disks"))?,
+        };
+        for copy in copies {
+            let path = copy.map_err(io("the VM's disks"))?.path();
+            if path == first || path.with_extension("") == first {
+                std::fs::remove_dir_all(path).map_err(io("the VM's disks"))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Parses `NAME=LOCATION`.
+pub(crate) fn parse(text: &str) -> Result<(Name, Location), String> {
+    let (name, location) = text.split_once('=').ok_or("use NAME=DIRECTORY or NAME=rbd:POOL")?;
+    let name = Name::new(name).map_err(|error| error.to_string())?;
+    Ok((name, location.parse().map_err(|problem| format!("{location} is {problem}"))?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pool_that_hangs_stays_listed_and_holds_up_no_other() {
+        let directories = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let names = ["hangs", "works"].map(|name| Name::new(name).unwrap());
+        let locations = directories.each_ref().map(|it| Location::Directory(it.path().into()));
+        let ids = locations.each_ref().map(|location| location.create().unwrap());
+        let pools = Pools::new(&names.iter().cloned().zip(locations).collect::<Vec<_>>()).unwrap();
+        assert_eq!(names.each_ref().map(|name| pools.id(name).unwrap()), ids);
+
+        // Opening a pipe blocks, like a file on a server that is gone.
+        let marker = directories[0].path().join("novacron-pool");
+        std::fs::remove_file(&marker).unwrap();
+        rustix::fs::mkfifoat(rustix::fs::CWD, &marker, rustix::fs::Mode::RUSR).unwrap();
+        assert!(pools.ids().unwrap().into_values().eq(ids));
+        assert_eq!(pools.id(&names[1]), Ok(ids[1]));
+        assert!(!pools.usage_by_pool().contains_key(&ids[0]));
+    }
+}

@@ -1,0 +1,112 @@
+//! A question to storage that may never answer. One thread asks it at a time, so a pool that hangs costs one thread.
+
+use std::{
+    io::{Error, ErrorKind, Result},
+    sync::{Arc, Condvar, Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+use crate::host::lock;
+
+pub(super) struct Probe<T>(Arc<(Mutex<State<T>>, Condvar)>);
+
+struct State<T> {
+    /// Set while the question is open.
+    asked_at: Option<Instant>,
+    /// The last answer, and its time. A timeout leaves it as it is; any other failure clears it.
+    known: Option<(T, Instant)>,
+    /// Why the last question has failed.
+    failure: Option<(ErrorKind, String)>,
+}
+
+impl<T: Copy + Send + 'static> Probe<T> {
+    pub(super) fn new() -> Probe<T> {
+        Probe(Arc::new((
+            Mutex::new(State { asked_at: None, known: None, failure: None }),
+            Condvar::new(),
+        )))
+    }
+
+    /// Asks, unless the question is open or was answered less than `max_age` ago.
+    pub(super) fn ask(
+        &self,
+        max_age: Duration,
+        question: impl FnOnce() -> Result<T> + Send + 'static,
+    ) {
+        let mut state = lock(&self.0.0);
+        if state.asked_at.is_some() || state.known.is_some_and(|(_, at)| at.elapsed() < max_age) {
+            return;
+        }
+        state.asked_at = Some(Instant::now());
+        let shared = self.0.clone();
+        std::thread::spawn(move || {
+            let answer = question();
+            let mut state = lock(&shared.0);
+            state.failure = answer.as_ref().err().map(|error| (error.kind(), error.to_string()));
+            match answer {
+                Err(error) if error.kind() == ErrorKind::TimedOut => {}
+                answer => state.known = answer.ok().map(|value| (value, Instant::now())),
+            }
+            state.asked_at = None;
+            shared.1.notify_all();
+        });
+    }
+
+    /// Waits for the answer until the question has been open for `timeout`. So only the first callers wait for storage
+    /// that hangs.
+    pub(super) fn answer(&self, timeout: Duration) -> Result<T> {
+        let state = lock(&self.0.0);
+        let asked_at = state.asked_at;
+        let rest = asked_at.map_or(Duration::ZERO, |at| timeout.saturating_sub(at.elapsed()));
+        let is_open = |state: &mut State<T>| asked_at.is_some() && state.asked_at == asked_at;
+        let waited = self.0.1.wait_timeout_while(state, rest, is_open);
+        let (mut state, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        match (is_open(&mut state), &state.failure, state.known) {
+            (false, None, Some((value, _))) => Ok(value),
+            (false, Some((kind, message)), _) => Err(Error::new(*kind, message.as_str())),
+            (true, ..) | (false, None, None) => Err(Error::new(
+                ErrorKind::TimedOut,
+                "it does not respond; check the storage and its network",
+            )),
+        }
+    }
+
+    /// How long the question has been open.
+    pub(super) fn open_for(&self) -> Option<Duration> {
+        lock(&self.0.0).asked_at.map(|at| at.elapsed())
+    }
+
+    /// The last answer, even if the storage has been silent since.
+    pub(super) fn known(&self) -> Option<T> {
+        lock(&self.0.0).known.map(|(value, _)| value)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::mpsc;
+
+    use super::*;
+
+    const LONG: Duration = Duration::from_secs(60);
+
+    #[test]
+    fn silent_storage_is_asked_once_and_keeps_its_last_answer() {
+        let probe = Probe::new();
+        probe.ask(Duration::ZERO, || Ok(1));
+        assert_eq!(probe.answer(LONG).unwrap(), 1);
+        probe.ask(LONG, || unreachable!("the answer is fresh"));
+
+        let (answer, awaited) = mpsc::channel();
+        probe.ask(Duration::ZERO, move || awaited.recv().unwrap());
+        probe.ask(Duration::ZERO, || unreachable!("the question is open"));
+        assert_eq!(probe.answer(Duration::ZERO).unwrap_err().kind(), ErrorKind::TimedOut);
+        answer.send(Err(ErrorKind::TimedOut.into())).unwrap();
+        assert_eq!(probe.answer(LONG).unwrap_err().kind(), ErrorKind::TimedOut);
+        assert_eq!(probe.known(), Some(1));
+
+        probe.ask(Duration::ZERO, || Err(ErrorKind::NotFound.into()));
+        assert_eq!(probe.answer(LONG).unwrap_err().kind(), ErrorKind::NotFound);
+        assert_eq!(probe.known(), None);
+    }
+}

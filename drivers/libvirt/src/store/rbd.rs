@@ -1,0 +1,293 @@
+//! Disks on Ceph: raw RBD images, whose snapshots are the boundaries. **The guest writes the highest image that exists.**
+//!
+//! ```text
+//!  novacron-vm-ID_root     @4  @8        snapshots 4 and 8
+//!  novacron-vm-ID_root.9   @12           a rollback to 4: a clone of @4, which is written from now on
+//! ```
+//!
+//! A rollback only adds an image, so a crash or a late call destroys nothing. The driver refers to an image by QEMU's
+//! name for it, `rbd:POOL/IMAGE`. A *directory* is the common beginning of the names of one owner's images.
+
+mod clients;
+mod disks;
+mod images;
+mod marker;
+mod tidy;
+
+use std::{
+    collections::BTreeMap,
+    ops::Range,
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex, atomic::AtomicBool},
+    time::{Duration, Instant},
+};
+
+use domain::disk::{DiskOwner, Layer};
+use drivers::{
+    DriverError, ErrorKind,
+    pool::ceph::{self, CephPool, SCHEME, Snapshot},
+};
+use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::json;
+
+use super::State;
+use crate::{
+    disk::layer::{self, Disk, missing_layer},
+    host::lock,
+};
+
+const VOLUME_PREFIX: &str = "novacron-volume-";
+/// Separates a directory from a disk's name.
+const SEPARATOR: char = '_';
+/// The time limit of a command that visits every object of an image.
+const LONG_TIMEOUT: Duration = Duration::from_secs(12 * 3_600);
+
+/// Splits `rbd:POOL/IMAGE`. `None` for a file.
+pub(crate) fn split(path: &Path) -> Option<(&str, &str)> {
+    path.to_str()?.strip_prefix(SCHEME)?.split_once('/')
+}
+
+pub(crate) fn is_rbd(path: &Path) -> bool {
+    split(path).is_some()
+}
+
+/// The inverse of [`split`], for `POOL/IMAGE`.
+pub(crate) fn path(spec: &str) -> PathBuf {
+    format!("{SCHEME}{spec}").into()
+}
+
+pub(super) fn directory(ceph: &CephPool, owner: DiskOwner, copy: u64) -> PathBuf {
+    path(&ceph.spec(&match owner {
+        DiskOwner::Vm(vm) => format!("novacron-vm-{vm}.{copy}"),
+        DiskOwner::Volume(volume) => format!("{VOLUME_PREFIX}{volume}.{copy}"),
+    }))
+}
+
+/// The image with this name in a directory.
+pub(crate) fn join(directory: &Path, name: &str) -> PathBuf {
+    format!("{}{SEPARATOR}{name}", directory.display()).into()
+}
+
+/// The name that [`join`] was given.
+pub(crate) fn name_in_directory(path: &Path) -> Option<&str> {
+    Some(split(path)?.1.split_once(SEPARATOR)?.1)
+}
+
+pub(crate) fn is_volume(path: &Path) -> bool {
+    image_name(path).starts_with(VOLUME_PREFIX)
+}
+
+fn image_name(path: &Path) -> &str {
+    split(path).map_or("", |(_, image)| image)
+}
+
+/// The state of a pool that outlives a call.
+pub(crate) struct SharedPool {
+    pub(crate) ceph: CephPool,
+    /// The user's key, and when it was read.
+    key: Mutex<Option<(Option<String>, Instant)>>,
+    /// Held while an image is imported, so that VMs which are created together import it once.
+    importing: Mutex<()>,
+    /// Set while an image is flattened or removed in the background.
+    is_tidying: AtomicBool,
+}
+
+impl SharedPool {
+    pub(super) fn new(ceph: CephPool) -> SharedPool {
+        SharedPool {
+            ceph,
+            key: Mutex::default(),
+            importing: Mutex::default(),
+            is_tidying: AtomicBool::new(false),
+        }
+    }
+}
+
+/// The output of `rbd` during one call, by its arguments. Each query takes a process, so none is repeated until the
+/// call changes something.
+pub(crate) type Answers = Arc<Mutex<BTreeMap<String, String>>>;
+
+#[derive(Clone)]
+pub(crate) struct Rbd {
+    pool: Arc<SharedPool>,
+    answers: Answers,
+}
+
+impl Rbd {
+    pub(super) const fn new(pool: Arc<SharedPool>, answers: Answers) -> Rbd {
+        Rbd { pool, answers }
+    }
+
+    pub(crate) fn ceph(&self) -> &CephPool {
+        &self.pool.ceph
+    }
+
+    fn failed(&self, error: &std::io::Error) -> DriverError {
+        let is_unknown = error.kind() == std::io::ErrorKind::TimedOut;
+        let kind = if is_unknown { ErrorKind::Ambiguous } else { ErrorKind::Transient };
+        DriverError::new(kind, format!("Ceph pool {}: {error}", self.ceph().name))
+    }
+
+    /// Runs a command that only reads. `image` follows the arguments.
+    fn query<T: DeserializeOwned>(
+        &self,
+        arguments: &[&str],
+        image: &str,
+    ) -> Result<T, DriverError> {
+        let spec =
+            if image.is_empty() { self.ceph().name.clone() } else { self.ceph().spec(image) };
+        let arguments = [arguments, &["--format=json", &spec]].concat();
+        let known = lock(&self.answers).get(&arguments.join(" ")).cloned();
+        let answer =
+            known.map_or_else(|| self.ceph().rbd(&arguments), Ok).map_err(|it| self.failed(&it))?;
+        let parsed = ceph::parse(&answer).map_err(|error| self.failed(&error));
+        lock(&self.answers).insert(arguments.join(" "), answer);
+        parsed
+    }
+
+    /// See [`CephPool::key`]. A changed keyring takes effect within a minute.
+    pub(crate) fn key(&self) -> Result<Option<String>, DriverError> {
+        const MAX_AGE: Duration = Duration::from_secs(60);
+        if let Some((key, _)) =
+            lock(&self.pool.key).as_ref().filter(|(_, at)| at.elapsed() < MAX_AGE)
+        {
+            return Ok(key.clone());
+        }
+        let key = self.ceph().key().map_err(|error| self.failed(&error))?;
+        *lock(&self.pool.key) = Some((key.clone(), Instant::now()));
+        Ok(key)
+    }
+
+    fn try_change(&self, arguments: &[&str], timeout: Duration) -> std::io::Result<()> {
+        let result = self.ceph().run("rbd", arguments, timeout);
+        self.forget_answers();
+        result.map(drop)
+    }
+
+    fn change(&self, arguments: &[&str]) -> Result<(), DriverError> {
+        self.try_change(arguments, ceph::TIMEOUT).map_err(|error| self.failed(&error))
+    }
+
+    fn forget_answers(&self) {
+        lock(&self.answers).clear();
+    }
+
+    fn all_images(&self) -> Result<Vec<String>, DriverError> {
+        self.query(&["ls"], "")
+    }
+
+    fn has_image(&self, image: &str) -> Result<bool, DriverError> {
+        Ok(self.all_images()?.iter().any(|other| other == image))
+    }
+
+    /// A disk's images, by the layer that began each.
+    fn images(&self, disk: &Disk) -> Result<BTreeMap<Layer, String>, DriverError> {
+        let of_disk = |image: String| {
+            let (first, layer) = layer::split_path(&path(&self.ceph().spec(&image)));
+            (first == disk.first).then_some((layer, image))
+        };
+        Ok(self.all_images()?.into_iter().filter_map(of_disk).collect())
+    }
+
+    fn written_image(&self, disk: &Disk) -> Result<(Layer, String), DriverError> {
+        self.images(disk)?.pop_last().ok_or_else(|| layer::missing_disk_error(&disk.first))
+    }
+
+    /// The boundaries in an image. Snapshots that an admin has taken under other names are ignored.
+    fn snapshots(&self, image: &str) -> Result<Vec<Layer>, DriverError> {
+        let all: Vec<Snapshot> = self.query(&["snap", "ls"], image)?;
+        Ok(all.iter().filter_map(|it| it.name.parse().ok()).map(Layer::from_u64).collect())
+    }
+
+    /// The image with a state's content, and its snapshot.
+    fn find(&self, disk: &Disk, state: State) -> Result<(String, Option<u64>), DriverError> {
+        let State::Below(layer) = state else { return Ok((self.written_image(disk)?.1, None)) };
+        for image in self.images(disk)?.into_values().rev() {
+            if self.snapshots(&image)?.contains(&layer) {
+                return Ok((image, Some(layer.as_u64())));
+            }
+        }
+        Err(missing_layer(disk, layer))
+    }
+
+    /// `IMAGE` or `IMAGE@SNAPSHOT`.
+    fn name(&self, disk: &Disk, state: State) -> Result<String, DriverError> {
+        let (image, snapshot) = self.find(disk, state)?;
+        Ok(snapshot.map_or_else(|| image.clone(), |snapshot| format!("{image}@{snapshot}")))
+    }
+
+    /// The name by which QEMU's tools open an image. They read the key from the keyring.
+    fn for_qemu(&self, image: &str, snapshot: Option<u64>) -> PathBuf {
+        let CephPool { name, user, conf } = self.ceph();
+        let mut file =
+            json!({ "driver": "rbd", "pool": name, "image": image, "user": user, "conf": conf });
+        if let Some(snapshot) = snapshot {
+            file["snapshot"] = snapshot.to_string().into();
+        }
+        format!("json:{}", json!({ "driver": "raw", "file": file })).into()
+    }
+
+    /// The objects of a state that were written or discarded since a snapshot of the same image, or else all that
+    /// exist. They are in order.
+    fn objects(&self, name: &str, since: Option<Layer>) -> Result<Vec<Range<u64>>, DriverError> {
+        #[derive(Deserialize)]
+        struct Extent {
+            offset: u64,
+            length: u64,
+        }
+        let since = since.map(|layer| format!("--from-snap={}", layer.as_u64()));
+        let arguments: Vec<&str> =
+            ["diff", "--whole-object"].into_iter().chain(since.as_deref()).collect();
+        let mut extents: Vec<Extent> = self.query(&arguments, name)?;
+        extents.sort_unstable_by_key(|extent| extent.offset);
+        let mut ranges: Vec<Range<u64>> = Vec::new();
+        for Extent { offset, length } in extents {
+            match ranges.last_mut() {
+                Some(last) if last.end >= offset => last.end = last.end.max(offset + length),
+                Some(_) | None => ranges.push(offset..offset + length),
+            }
+        }
+        Ok(ranges)
+    }
+
+    /// The changes from a boundary to a later state of the same image. `None` for other pairs.
+    fn objects_since(
+        &self,
+        disk: &Disk,
+        since: Layer,
+        state: State,
+    ) -> Result<Option<Vec<Range<u64>>>, DriverError> {
+        let (image, snapshot) = self.find(disk, state)?;
+        let is_earlier = snapshot.is_none_or(|snapshot| since.as_u64() < snapshot);
+        let is_known = is_earlier && self.snapshots(&image)?.contains(&since);
+        is_known.then(|| self.objects(&self.name(disk, state)?, Some(since))).transpose()
+    }
+
+    /// Preserves the written content of these disks, which a guest may have open. Each takes up to a second, so all are
+    /// begun at once.
+    pub(crate) fn cut_all(disks: &[(Rbd, &Disk)], layer: Layer) -> Result<(), DriverError> {
+        let images = disks.iter().map(|(store, disk)| Ok((store, store.written_image(disk)?.1)));
+        let images = images.collect::<Result<Vec<_>, DriverError>>()?;
+        std::thread::scope(|scope| {
+            let cut = |(store, image): &'_ (&Rbd, String)| store.snapshot(image, layer);
+            let threads: Vec<_> = images.iter().map(|it| scope.spawn(move || cut(it))).collect();
+            let panicked =
+                |_| DriverError::new(ErrorKind::Ambiguous, "the snapshot's thread has panicked");
+            let results: Vec<_> =
+                threads.into_iter().map(|thread| thread.join().map_err(panicked)?).collect();
+            // A snapshot that may exist matters more than one that does not.
+            let is_unknown = |it: &&Result<(), DriverError>| {
+                it.as_ref().is_err_and(|it| it.kind == ErrorKind::Ambiguous)
+            };
+            results.iter().find(is_unknown).into_iter().chain(&results).cloned().collect()
+        })
+    }
+
+    fn snapshot(&self, image: &str, layer: Layer) -> Result<(), DriverError> {
+        let spec = self.ceph().spec(&format!("{image}@{}", layer.as_u64()));
+        // Quiescing would wait for every client, including dead ones.
+        let created = self.try_change(&["snap", "create", "--skip-quiesce", &spec], ceph::TIMEOUT);
+        ceph::tolerate(std::io::ErrorKind::AlreadyExists, created)
+            .map_err(|error| self.failed(&error))
+    }
+}

@@ -1,0 +1,279 @@
+//! A pool of a Ceph cluster, reached through Ceph's own programs. Unlike a library call, a child that hangs can be
+//! killed. A call that has timed out may still take effect.
+
+use std::{
+    fmt,
+    io::{Error, ErrorKind, Result},
+    path::{Path, PathBuf},
+    process::{Command, Output, Stdio},
+    str::FromStr,
+    time::Duration,
+};
+
+use domain::{host::FileSystemUsage, id::PoolId};
+use newtype_uuid::GenericUuid;
+use serde::{Deserialize, de::DeserializeOwned};
+
+/// The prefix of a Ceph pool's location, and of QEMU's name for an image.
+pub const SCHEME: &str = "rbd:";
+/// The time limit of a command that moves no data. Ceph needs 30 s to notice a dead client.
+pub const TIMEOUT: Duration = Duration::from_secs(60);
+/// The time in which a monitor or an OSD must answer one request, seconds.
+const REQUEST_TIMEOUT_S: u8 = 15;
+const DEFAULT_USER: &str = "admin";
+const DEFAULT_CONF: &str = "/etc/ceph/ceph.conf";
+/// An empty image whose oldest snapshot is named by the pool's id.
+const MARKER: &str = "novacron-pool";
+
+/// A Ceph pool, and how this host signs in.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CephPool {
+    /// The pool's name in Ceph.
+    pub name: String,
+    /// The Ceph user, without `client.`.
+    pub user: String,
+    /// The file that names the monitors and the keyring.
+    pub conf: PathBuf,
+}
+
+/// A snapshot, as `rbd snap ls` prints it.
+#[derive(Debug, Deserialize)]
+pub struct Snapshot {
+    /// Rises with each snapshot of an image.
+    pub id: u64,
+    /// The snapshot's name.
+    pub name: String,
+}
+
+fn is_name(text: &str) -> bool {
+    text.starts_with(|it: char| it.is_ascii_alphanumeric() || it == '_')
+        && text.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it))
+}
+
+impl FromStr for CephPool {
+    type Err = String;
+
+    /// Parses `rbd:POOL?user=NAME&conf=FILE`. The options have defaults.
+    fn from_str(text: &str) -> std::result::Result<CephPool, String> {
+        let text = text.strip_prefix(SCHEME).unwrap_or_default();
+        let (name, options) = text.split_once('?').unwrap_or((text, ""));
+        if !is_name(name) {
+            return Err(
+                "an invalid Ceph pool; use rbd:POOL, with letters, digits, `.`, `_` and `-`".into(),
+            );
+        }
+        let (mut user, mut conf) = (DEFAULT_USER, DEFAULT_CONF);
+        for option in options.split_terminator('&') {
+            match option.split_once('=') {
+                Some(("user", value)) => user = value,
+                Some(("conf", value)) => conf = value,
+                Some(_) | None => {
+                    return Err(format!(
+                        "a Ceph pool with the option `{option}`; it takes user and conf"
+                    ));
+                }
+            }
+        }
+        if !is_name(user) || user.starts_with("client.") {
+            return Err("a Ceph pool with an invalid user; give the name without `client.`".into());
+        }
+        if !Path::new(conf).is_absolute() {
+            return Err("a Ceph pool with a relative conf; use an absolute path".into());
+        }
+        Ok(CephPool { name: name.to_owned(), user: user.to_owned(), conf: conf.into() })
+    }
+}
+
+impl fmt::Display for CephPool {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let user = (self.user != DEFAULT_USER).then(|| format!("user={}", self.user));
+        let conf =
+            (self.conf != Path::new(DEFAULT_CONF)).then(|| format!("conf={}", self.conf.display()));
+        write!(f, "{SCHEME}{}", self.name)?;
+        let mut options = ['?', '&'].into_iter().zip(user.into_iter().chain(conf));
+        options.try_for_each(|(separator, option)| write!(f, "{separator}{option}"))
+    }
+}
+
+/// Parses a program's output.
+///
+/// # Errors
+/// If it is not the expected JSON.
+pub fn parse<T: DeserializeOwned>(output: &str) -> Result<T> {
+    let unexpected = |error| Error::other(format!("Ceph's output is unexpected: {error}"));
+    serde_json::from_str(output).map_err(unexpected)
+}
+
+/// Treats an error of this kind as success, for a step that may have been done before.
+///
+/// # Errors
+/// Every other error.
+pub fn tolerate<T>(kind: ErrorKind, result: Result<T>) -> Result<()> {
+    result.map(drop).or_else(|error| if error.kind() == kind { Ok(()) } else { Err(error) })
+}
+
+impl CephPool {
+    /// The name by which `rbd` knows an image or a snapshot of this pool.
+    #[must_use]
+    pub fn spec(&self, image: &str) -> String {
+        format!("{}/{image}", self.name)
+    }
+
+    /// Runs `rbd`, `rados` or `ceph` as the pool's user, and returns its output.
+    ///
+    /// # Errors
+    /// If it fails. A missing name, a taken name and a timeout have their own kinds.
+    pub fn run(&self, program: &str, arguments: &[&str], timeout: Duration) -> Result<String> {
+        let mut command = with_deadline(program, timeout);
+        command.arg("--conf").arg(&self.conf).args(["--id", &self.user]);
+        for request in ["client-mount", "rados-mon-op", "rados-osd-op"] {
+            command.arg(format!("--{request}-timeout={REQUEST_TIMEOUT_S}"));
+        }
+        self.result(program, &command.args(arguments).output()?)
+    }
+
+    /// Runs an `rbd` command that moves no data.
+    ///
+    /// # Errors
+    /// As [`CephPool::run`].
+    pub fn rbd(&self, arguments: &[&str]) -> Result<String> {
+        self.run("rbd", arguments, TIMEOUT)
+    }
+
+    fn result(&self, program: &str, output: &Output) -> Result<String> {
+        let (user, conf) = (&self.user, self.conf.display());
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        // Earlier lines are the library's log.
+        let reason =
+            stderr.lines().map(str::trim).rfind(|line| !line.is_empty()).unwrap_or(program);
+        let lacks_key = stderr.contains("keyring") && stderr.contains("connect");
+        // The programs exit with the error's number. `timeout` kills itself along with its child.
+        let (kind, message) = match output.status.code() {
+            Some(0) => return Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
+            Some(127) => {
+                (ErrorKind::Other, format!("{program} is missing; run `apt install ceph-common`"))
+            }
+            None | Some(110 | 124 | 137) => (
+                ErrorKind::TimedOut,
+                format!(
+                    "Ceph does not respond; check `ceph health`, and that this host reaches the monitors in {conf}"
+                ),
+            ),
+            _ if !self.conf.exists() => (
+                ErrorKind::Other,
+                format!("{conf} is missing; copy it from a host of the Ceph cluster"),
+            ),
+            Some(code) if code == 13 || lacks_key || stderr.contains("not permitted") => (
+                ErrorKind::PermissionDenied,
+                format!(
+                    "Ceph refuses client.{user}; put the output of `ceph auth get client.{user}` into this host's \
+                     keyring, and check that the user has `profile rbd` for pool {}",
+                    self.name
+                ),
+            ),
+            Some(2) => (ErrorKind::NotFound, reason.to_owned()),
+            Some(17) => (ErrorKind::AlreadyExists, reason.to_owned()),
+            Some(_) => (ErrorKind::Other, reason.to_owned()),
+        };
+        Err(Error::new(kind, message))
+    }
+
+    /// Appends an entry to a log, which is an empty image with a snapshot for each entry. Ceph puts concurrent
+    /// snapshots into one order, so all readers agree on it. An entry that exists keeps its place.
+    ///
+    /// # Errors
+    /// As [`CephPool::run`].
+    pub fn append(&self, log: &str, entry: &str) -> Result<()> {
+        let (log, entry) = (self.spec(log), self.spec(&format!("{log}@{entry}")));
+        let created = self.rbd(&["create", "--size=0", "--image-feature=layering", &log]);
+        tolerate(ErrorKind::AlreadyExists, created)?;
+        tolerate(ErrorKind::AlreadyExists, self.rbd(&["snap", "create", "--skip-quiesce", &entry]))
+    }
+
+    /// The entries of a log, oldest first.
+    ///
+    /// # Errors
+    /// As [`CephPool::run`].
+    pub fn entries(&self, log: &str) -> Result<Vec<String>> {
+        let mut all: Vec<Snapshot> =
+            parse(&self.rbd(&["snap", "ls", "--format=json", &self.spec(log)])?)?;
+        all.sort_by_key(|snapshot| snapshot.id);
+        Ok(all.into_iter().map(|snapshot| snapshot.name).collect())
+    }
+
+    pub(super) fn create_id(&self) -> Result<PoolId> {
+        match self.read_id() {
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            existing => return existing,
+        }
+        self.append(MARKER, &PoolId::from_untyped_uuid(uuid::Uuid::now_v7()).to_string())?;
+        self.read_id()
+    }
+
+    pub(super) fn read_id(&self) -> Result<PoolId> {
+        let entries = match self.entries(MARKER) {
+            Err(error) if error.to_string().contains("error opening pool") => {
+                let message =
+                    format!("Ceph has no pool {}; `ceph osd pool ls` lists its pools", self.name);
+                return Err(Error::other(message));
+            }
+            Err(error) if error.kind() == ErrorKind::NotFound => Vec::new(),
+            entries => entries?,
+        };
+        entries.iter().find_map(|name| name.parse().ok()).ok_or_else(|| {
+            let message = format!(
+                "it is not a pool yet; run `novacron node make-pool '{self}'` on one of its hosts"
+            );
+            Error::new(ErrorKind::NotFound, message)
+        })
+    }
+
+    /// The pool's size and free space, without Ceph's replicas.
+    ///
+    /// # Errors
+    /// As [`CephPool::run`].
+    pub fn usage(&self) -> Result<FileSystemUsage> {
+        let df: serde_json::Value = parse(&self.run("ceph", &["df", "--format=json"], TIMEOUT)?)?;
+        let pool = df["pools"].as_array().into_iter().flatten().find(|it| it["name"] == *self.name);
+        let mib = |key: &str| Some(pool?["stats"][key].as_u64()? >> 20);
+        let figures = mib("stored").zip(mib("max_avail")).filter(|figures| *figures != (0, 0));
+        let (stored_mib, free_mib) = figures.ok_or_else(|| {
+            Error::other("`ceph df` has no figures for the pool; check that a manager runs")
+        })?;
+        Ok(FileSystemUsage { size_mib: stored_mib + free_mib, free_mib })
+    }
+
+    /// The user's key in base64, from the first keyring that exists. `None` without one: Ceph may need no key.
+    ///
+    /// # Errors
+    /// As [`CephPool::run`].
+    pub fn key(&self) -> Result<Option<String>> {
+        let name = format!("client.{}", self.user);
+        let mut show = with_deadline("ceph-conf", TIMEOUT);
+        show.arg("--conf").arg(&self.conf).args([
+            "--name",
+            &name,
+            "--show-config-value",
+            "keyring",
+        ]);
+        let keyrings = self.result("ceph-conf", &show.output()?)?;
+        let mut keyrings = keyrings.split([',', ';', ' ', '\n']);
+        let Some(keyring) = keyrings.find(|path| Path::new(path).is_file()) else {
+            return Ok(None);
+        };
+        let mut print = with_deadline("ceph-authtool", TIMEOUT);
+        let key = self.result(
+            "ceph-authtool",
+            &print.args(["--print-key", "--name", &name, keyring]).output()?,
+        )?;
+        Ok(Some(key.trim().to_owned()))
+    }
+}
+
+/// A command that is killed after a time, even if this process has died.
+#[must_use]
+pub fn with_deadline(program: &str, timeout: Duration) -> Command {
+    let mut command = Command::new("timeout");
+    command.args(["--signal=KILL", &timeout.as_secs().to_string(), program]).stdin(Stdio::null());
+    command
+}
