@@ -22,7 +22,10 @@ pub(crate) use store_worker::{StoreWorker, has_work};
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
-use backup_job::{Failure, Observation, Output, PROGRAM, StoreAccess, Task};
+use backup_job::{
+    Failure, Observation, Output, PROGRAM, StoreAccess, Task,
+    disk_key::{self, Keys},
+};
 use domain::{
     Feature, State,
     backup_store::{BackupStore, Report, StoreCommand},
@@ -87,6 +90,18 @@ impl JobContext {
         Ok(StoreAccess { url: row.url.clone(), secret, repository, append_only, damaged_files })
     }
 
+    /// The keys of the encrypted disks that a task opens.
+    fn disk_keys(&self, state: &State, task: &Task) -> Result<Keys, Failure> {
+        let key = |name: &str| {
+            let id = name
+                .parse()
+                .map_err(|_| permanent(format!("the driver names the unknown key {name}")))?;
+            let key = self.secrets.disk_key(state, id).map_err(transient)?;
+            Ok((name.to_owned(), key.into_text()))
+        };
+        task.disks().filter_map(disk_key::id_in).map(key).collect::<Result<_, _>>().map(Keys)
+    }
+
     /// Runs the backup program in a store.
     async fn run(
         &self,
@@ -97,11 +112,12 @@ impl JobContext {
         tracker: &Tracker,
     ) -> Result<Output, Failure> {
         let access = self.access(state, store)?;
+        let keys = self.disk_keys(state, &task)?;
         let on_progress = |done_bytes, total_bytes| tracker.advance(done_bytes, total_bytes);
         let mut observed = None;
         let output = self
             .program
-            .run_observed(access, task, bandwidth_mib_s, on_progress, &mut observed)
+            .run_observed(access, (task, keys), bandwidth_mib_s, on_progress, &mut observed)
             .await;
         let report = observed.map(|observation| match observation {
             Observation::Space { used_bytes, free_bytes, is_full } => {

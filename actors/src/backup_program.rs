@@ -11,9 +11,10 @@ use std::{
 
 use backup_job::{
     Failure, FailureKind, HEARTBEAT_INTERVAL, Job, MESSAGE_BYTES_MAX, Message, Observation, Output,
-    PROGRAM, StoreAccess, Task,
+    PROGRAM, StoreAccess, Task, disk_key::Keys,
 };
-use domain::{State, sealed::Sealed};
+use domain::{State, id::DiskKeyId, sealed::Sealed};
+use drivers::DiskKey;
 use tokio::{
     io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader},
     process::{Child, ChildStdin, Command},
@@ -34,6 +35,12 @@ pub trait Secrets: Send + Sync {
     /// # Errors
     /// A message for users, if this node lacks the key or the secret is damaged.
     fn open(&self, state: &State, sealed: &Sealed, owner: &str) -> Result<Vec<u8>, String>;
+
+    /// Returns the key of encrypted disks.
+    ///
+    /// # Errors
+    /// As for `open`.
+    fn disk_key(&self, state: &State, id: DiskKeyId) -> Result<DiskKey, String>;
 }
 
 /// The backup program of one node.
@@ -67,14 +74,15 @@ impl BackupProgram {
         bandwidth_mib_s: u32,
         on_progress: impl FnMut(u64, u64) + Send,
     ) -> Result<Output, Failure> {
-        self.run_observed(store, task, bandwidth_mib_s, on_progress, &mut None).await
+        self.run_observed(store, (task, Keys::default()), bandwidth_mib_s, on_progress, &mut None)
+            .await
     }
 
     /// Like [`BackupProgram::run`], and stores what the job has learned about the store in `observed`.
     pub(crate) async fn run_observed(
         &self,
         store: StoreAccess,
-        task: Task,
+        (task, disk_keys): (Task, Keys),
         bandwidth_mib_s: u32,
         on_progress: impl FnMut(u64, u64) + Send,
         observed: &mut Option<Observation>,
@@ -82,8 +90,15 @@ impl BackupProgram {
         let directory = self.temporary_directory().await?;
         let (work_directory, cache_directory) =
             (directory.path().to_owned(), Some(self.work_directory.join("cache")));
-        let job =
-            Job { store, task, work_directory, bandwidth_mib_s, cache_directory, observe: true };
+        let job = Job {
+            store,
+            task,
+            work_directory,
+            bandwidth_mib_s,
+            cache_directory,
+            observe: true,
+            disk_keys,
+        };
         let job = serde_json::to_vec(&job)
             .map_err(|error| permanent(format!("cannot encode the job: {error}")))?;
         let mut child = self.spawn()?;

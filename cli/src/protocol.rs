@@ -12,6 +12,8 @@ pub(crate) const COSTS: u32 = domain::Feature::Costs.protocol();
 pub(crate) const BACKUPS: u32 = domain::Feature::Backups.protocol();
 /// The protocol that brought missing and foreign backups, and the limit on a store's uploads.
 pub(crate) const STORE_RECORDS: u32 = domain::Feature::StoreRecords.protocol();
+/// The protocol that brought encrypted disks.
+pub(crate) const ENCRYPTION: u32 = domain::Feature::Encryption.protocol();
 
 impl Session {
     /// Fails if the cluster's protocol is older than `since`. `option` names what needs it.
@@ -27,9 +29,15 @@ impl Session {
         if project.is_empty() { Ok(()) } else { self.ensure_protocol("--project", 5).await }
     }
 
+    /// Refuses `--encrypt` until all nodes understand it. An older node would store plain text.
+    pub(crate) async fn ensure_encrypt_option(&self, is_given: bool) -> Result<()> {
+        if is_given { self.ensure_protocol("--encrypt", ENCRYPTION).await } else { Ok(()) }
+    }
+
     /// Refuses specs with newer fields until all nodes understand them. An older node would ignore an end or a rule for
     /// places, and run the VM anywhere and for ever.
     pub(crate) async fn ensure_spec_options(&self, specs: &[&v1::VmSpec]) -> Result<()> {
+        self.ensure_encrypt_option(specs.iter().any(|spec| spec.encrypt)).await?;
         match specs.iter().copied().find_map(new_option) {
             Some(option) => self.ensure_protocol(option, COSTS).await,
             None => Ok(()),

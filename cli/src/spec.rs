@@ -38,6 +38,9 @@ pub struct SpecFlags {
     /// The shared storage pool for the disks. `host list -o wide` shows pools.
     #[arg(long, value_name = "NAME", help_heading = "Disks")]
     pool: Option<String>,
+    /// Encrypt the disks. The cluster needs a data key: see `novacron secret init`.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true", help_heading = "Disks")]
+    encrypt: Option<bool>,
     /// A NIC on a network of the project, on `nat` or on `bridge:NAME`; repeat for more. `none` for no NIC. Options
     /// follow the name: `lab,address=IP,mac=MAC,allow=PREFIX,bandwidth=100mbit`. It replaces all NICs.
     #[arg(long = "nic", value_name = "NETWORK", value_parser = nic::parse, help_heading = "Networks")]
@@ -215,6 +218,7 @@ impl SpecFlags {
         set(&mut spec.image, self.image);
         set(&mut spec.root_disk_mib, self.root_disk);
         set(&mut spec.pool, self.pool);
+        set(&mut spec.encrypt, self.encrypt);
         set(&mut spec.cmdline, self.cmdline);
         set(&mut spec.cpu, self.cpu);
         set(&mut spec.firmware, self.firmware);

@@ -72,6 +72,7 @@ fn cluster(vms: u128) -> State {
         size_mib,
         pool,
         delete_with_vm,
+        encrypt: false,
     };
     apply(Command::Volume(create));
     let template = &applier.state().volumes[&volume];

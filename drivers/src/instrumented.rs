@@ -181,6 +181,14 @@ instrument! {
             self.driver.undelete().map(|_| self as &dyn Undelete)
         }
 
+        fn encryption(&self) -> Result<&dyn crate::Encryption, DriverError> {
+            self.driver.encryption()
+        }
+
+        fn set_key_source(&self, source: crate::KeySource) {
+            self.driver.set_key_source(source);
+        }
+
         fn market(&self) -> Option<&dyn Market> {
             self.driver.market()
         }

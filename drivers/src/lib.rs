@@ -9,6 +9,7 @@
 mod adoption;
 mod backup;
 mod capability;
+mod encryption;
 mod error;
 mod guard;
 mod instrumented;
@@ -33,6 +34,7 @@ pub use capability::{
     Console, CpuHistory, CpuReading, ExpectedMachine, Market, Pause, PriceReading, Reconfigure,
     SCREENSHOT_BYTES_MAX, Screen, Undelete,
 };
+pub use encryption::{DiskKey, Encryption, KeySource};
 pub use error::{DriverError, ErrorKind};
 pub use guard::{Guard, GuardProcess};
 pub use instrumented::InstrumentedDriver;
@@ -224,6 +226,14 @@ pub trait Driver: Send + Sync + 'static {
         Err(unsupported(Capability::GuestAccess))
     }
 
+    /// Returns the interface for encrypted disks, or an error if the driver lacks it.
+    fn encryption(&self) -> Result<&dyn Encryption, DriverError> {
+        Err(unsupported(Capability::Encryption))
+    }
+
+    /// Tells the client of a driver in another process where it gets the keys that it sends.
+    fn set_key_source(&self, _: KeySource) {}
+
     /// Whether the driver provides [`Connection::Vlan`] and [`Connection::Routed`]. Only [`Driver::lacks`] reads it.
     fn has_networks(&self) -> bool {
         false
@@ -248,6 +258,7 @@ pub trait Driver: Send + Sync + 'static {
             Capability::MigrateLayers => !self.migration().is_ok_and(Migration::sends_layers),
             Capability::Rebuild => !self.reconfiguring().is_ok_and(Reconfigure::rebuilds),
             Capability::GuestAccess => self.guest_access().is_err(),
+            Capability::Encryption => self.encryption().is_err(),
             Capability::Networks => !self.has_networks(),
             // These depend on the host's software, not on the driver.
             Capability::Uefi | Capability::Tpm => false,

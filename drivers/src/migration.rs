@@ -60,4 +60,6 @@ pub struct OutgoingMigration {
     pub offline: bool,
     /// Whether the disks are in a pool that the target shares, and so are not copied.
     pub pooled: bool,
+    /// The keys of the encrypted disks. They reach a driver in another process as [`Encryption`](crate::Encryption) says.
+    pub keys: Vec<domain::id::DiskKeyId>,
 }

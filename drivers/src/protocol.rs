@@ -209,6 +209,7 @@ fn read_outgoing(outgoing: pb::Departure) -> Result<OutgoingMigration, DriverErr
         },
         offline: outgoing.at_rest,
         pooled: outgoing.pooled,
+        keys: Vec::new(),
     })
 }
 

@@ -232,6 +232,7 @@ async fn migration_suite_passes_between_nodes() {
             policy,
             offline: false,
             pooled: false,
+            keys: Vec::new(),
         };
         let error = from.driver.send(&outgoing).await.unwrap_err();
         assert!(error.message.contains(expected), "{error}");

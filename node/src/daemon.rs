@@ -161,6 +161,11 @@ impl Daemon {
             Arc::new(clouds) as Arc<dyn actors::Clouds>
         });
         let secrets = Arc::new(Sealer::new(&files.authority));
+        for host in &options.hosts {
+            let (views, secrets) = (store.views(), secrets.clone());
+            host.driver
+                .set_key_source(Arc::new(move |id| secrets.disk_key(&views.borrow().state, id)));
+        }
         let node_files = files.clone();
         let certificate_until_wall_ms = Arc::new(move || {
             let (_, expiry_s) = node_files.certificate_validity_s().unwrap_or_default();

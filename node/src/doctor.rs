@@ -3,6 +3,7 @@
 mod backups;
 mod cluster;
 mod disk;
+mod file_systems;
 mod hosts;
 mod identity;
 mod migration;

@@ -6,6 +6,8 @@
 //! recovery key, kept by admins ─── HKDF ─┘
 //! ```
 //!
+//! The keys of encrypted disks follow from the *disk secret*. It is derived from the first data key, and later ones seal it.
+//!
 //! **In calls that take a secret**, use `Sealer::new(&files.authority).seal(state, text, &id.to_string())?`. `id`
 //! identifies the secret's owner, such as the new provider; `key.rs` reseals under the same id. Without a data key
 //! `seal` fails and suggests `novacron secret init`. So the recovery key is shown only to an admin who asks for it, and
@@ -16,6 +18,7 @@
 //!
 //! **For drivers**, call `open` with the same id at each use. Its errors tell the user what to do.
 
+mod disk_key;
 mod key;
 #[cfg(test)]
 mod tests;
@@ -24,10 +27,12 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{
     State,
     data_key::DataKey,
+    id::DiskKeyId,
     limit,
     rejected::{Reason, Rejected},
     sealed::Sealed,
 };
+use drivers::DiskKey;
 use raft_store::identity::CertAuthority;
 use ring::{
     aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce},
@@ -131,19 +136,28 @@ impl Sealer {
 
     /// Returns the data key's row, and the derived key that seals secrets.
     fn data_key<'a>(&self, state: &'a State) -> Result<(&'a DataKey, LessSafeKey), String> {
+        let (row, bytes) = self.unwrap_data_key(state)?;
+        Ok((row, derive_aead_key(&bytes, SECRET_LABEL)))
+    }
+
+    fn unwrap_data_key<'a>(&self, state: &'a State) -> Result<(&'a DataKey, Vec<u8>), String> {
         let row: &DataKey = state.data_key().ok_or(
             "the cluster has no data key yet to encrypt secrets with; run `novacron secret init`",
         )?;
         let bytes = unwrap_key(&self.wrapping_key, row.version, &row.by_authority).ok_or(
             "secrets are locked, since the cluster was restored from a backup; run `novacron secret unlock` with the recovery key",
         )?;
-        Ok((row, derive_aead_key(&bytes, SECRET_LABEL)))
+        Ok((row, bytes))
     }
 }
 
 impl actors::backup_program::Secrets for Sealer {
     fn open(&self, state: &State, sealed: &Sealed, owner: &str) -> Result<Vec<u8>, String> {
         Sealer::open(self, state, sealed, owner)
+    }
+
+    fn disk_key(&self, state: &State, id: DiskKeyId) -> Result<DiskKey, String> {
+        Sealer::disk_key(self, state, id)
     }
 }
 

@@ -185,6 +185,7 @@ impl<'a> PlacementRequest<'a> {
             && spec.cpu.is_empty()
             && spec.firmware == Firmware::default()
             && !spec.tpm
+            && !spec.encrypt
             && spec.rent.is_none()
             && self.affinity.is_empty()
             && self.reserve.is_none()

@@ -212,6 +212,7 @@ fn open_zones(state: &mut State, zones: &[(u64, Offer)]) {
         etag: None,
         description: None,
         advice: None,
+        requires_encryption: None,
     };
     apply(state, Principal::Credential(id(1)), Command::Project(update));
 }
@@ -862,7 +863,15 @@ fn drain_plans_for_the_volumes_on_the_host() {
         let (volume, project, name) = (id(1), name("default"), name("data"));
         let (size_mib, pool, delete_with_vm) = (200, None, false);
         for command in [
-            VolumeCommand::Create { volume, project, name, size_mib, pool, delete_with_vm },
+            VolumeCommand::Create {
+                volume,
+                project,
+                name,
+                size_mib,
+                pool,
+                delete_with_vm,
+                encrypt: false,
+            },
             VolumeCommand::Attach { volume, vm: id(1), operation: id(9) },
         ] {
             apply(&mut state, Principal::Credential(id(1)), Command::Volume(command));

@@ -51,6 +51,7 @@ VMS = {
         "cpu": ("x86-64-v2", "host"),
         "firmware": ("bios", "uefi"),
         "tpm": (True, False),
+        "encrypt": True,
         "disk_bus": ("virtio", "sata"),
         "description": ("The shop", 'Ünïcode "text"'),
         "publish": (["8443:443/tcp", "8080:8080"], ["53/udp"]),
@@ -92,6 +93,7 @@ VMS = {
         "pool": "shared",
         "vm": (ref("vm.moved", "id"), ref("vm.clone", "id")),
         "delete_with_vm": (False, True),
+        "encrypt": True,
     },
     "volume.moved": {"name": "moved", "size_mib": 16, "pool": (None, "shared"), "vm": ref("vm.clone", "id")},
     "vm_group.api": {
@@ -164,7 +166,7 @@ def others(issuer, peer_access, stores):
             "description": ("one", "two"),
             "advice": ({"mode": "off"}, {"mode": "apply", "window": "sat 02:00-05:00"}),
         },
-        "project.blue": {"name": "blue", "isolated": (True, False), "offers": {"providers": [OFFER]}},
+        "project.blue": {"name": "blue", "isolated": (True, False), "requires_encryption": False, "offers": {"providers": [OFFER]}},
         "project.green": {
             "name": "green",
             "offers": {"providers": [{**OFFER, "provider": ref(f"provider.{it}")} for it in ("muc", "ham")]},

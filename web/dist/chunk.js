@@ -1284,6 +1284,7 @@ var vmTexts = {
       disksHint: "The size of each, with spaces between them.",
       pool: "Storage pool",
       noPool: "Disks on its host",
+      encrypt: "Encrypted disks",
       labels: "Labels",
       labelsHint: "KEY=VALUE, one a line.",
       userData: "cloud-init user data",

@@ -628,6 +628,7 @@ var disks = {
     placeHint: "A host or a storage pool",
     pool: "Storage pool",
     noPool: "The host of its first VM",
+    encrypt: "Encrypt it",
     deleteWithVm: "Delete it with its VM",
     attach: "Attach",
     attachTitle: (name) => `Attach ${name}`,
@@ -1357,6 +1358,9 @@ var own = {
     size: "Size",
     allocated: "Allocated",
     allocatedHint: "The size of all disks. They take only what was written to them.",
+    kind: "Kind",
+    kinds: { directory: "Directory", ceph: "Ceph" },
+    silent: (hosts3) => `Does not respond to ${hosts3.join(", ")}`,
     reached: "Reached by",
     hosts: (count2) => count2 === 1 ? "1 host:" : `${n(count2)} hosts:`,
     none: "No pools. They are named in the nodes' configuration."
@@ -1392,6 +1396,7 @@ var own = {
     emptyHint: "Empty fields have no limit. A limit below the current usage stops nothing.",
     offers: "May use",
     offersHint: "What its own credentials may choose, besides nat and the disks of hosts.",
+    requiresEncryption: "New disks must be encrypted",
     isolated: "Cut off from other projects on nat",
     bridges: "Bridges",
     hostLabels: "Host labels",
@@ -2449,6 +2454,7 @@ function groups({ projects = [], images = [], hosts: hosts3 = [], providers = []
         { name: "network", label: f.network, hint: f.networkHint(names.slice(0, HINTED_NETWORKS_MAX)), suggestions, format: NICS, value: initial.network, path: "nics" },
         { name: "publish", label: f.publish, hint: f.publishHint },
         { name: "disks", label: f.disks, hint: f.disksHint, placeholder: "100G" },
+        { name: "encrypt", label: f.encrypt, kind: "check", path: "spec.encrypt" },
         ...deviceFields(),
         { name: "labels", label: f.labels, kind: "area", hint: f.labelsHint, path: "spec.labels" },
         { name: "description", label: text2.notes.title, kind: "prose" },
@@ -2525,6 +2531,7 @@ function toSpec(v2) {
     runPolicy: v2.runPolicy,
     failoverPriority: ifFilled(Number(v2.priority), v2.priority),
     pool: v2.pool,
+    encrypt: v2.encrypt === "true" || void 0,
     host: v2.host,
     until: until(v2.until),
     placement: {
@@ -2559,7 +2566,7 @@ var ruleText = ({ to, ports = [], from, fromPrefixes = [] }) => text2.firewalls.
 var connectedNames = (vms3, project) => [...new Set(vms3.filter((vm) => vm.nicAddresses && (!project || vm.project === project)).map(({ name }) => name))].sort();
 
 // src/pages/vm/change.tsx
-var FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool", "description"];
+var FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool", "encrypt", "description"];
 var valuesOf = (spec) => ({
   vcpus: String(spec.vcpus ?? 1),
   memory: sizeInput(spec.memoryMib),
@@ -2601,7 +2608,7 @@ function groupsOf(options2, spec = {}) {
 }
 var fieldsOf = (spec) => groupsOf({}, spec).flatMap(({ fields: fields9 }) => fields9);
 function changed(spec, values) {
-  const { image: _2, pool: __, disks: ___, userData: ____, description: _____, nics, rent, ...own2 } = toSpec(values);
+  const { image: _2, pool: __, disks: ___, userData: ____, description: _____, encrypt: ______, nics, rent, ...own2 } = toSpec(values);
   return { ...spec, ...own2, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
 }
 function needsExact({ until: until2, placement, publish, nics } = {}) {
@@ -2686,10 +2693,11 @@ function createVolume(projects, pools) {
           { name: "project", label: text2.columns.project, kind: "select", options: projects.map((name) => [name, name]), value: projects.includes("default") ? "default" : projects[0] },
           { name: "pool", label: t11.pool, kind: "select", options: [["", t11.noPool], ...pools.map((name) => [name, name])] },
           { name: "size", label: t11.size, kind: "size", required: true, value: "10G", path: "sizeMib" },
+          { name: "encrypt", label: t11.encrypt, kind: "check" },
           { name: "deleteWithVm", label: t11.deleteWithVm, kind: "check" }
         ],
-        command: (v2) => novacron("volume create", [v2.name], { project: inProject(v2.project), size: v2.size, pool: v2.pool, "delete-with-vm": v2.deleteWithVm === "true" }),
-        run: (v2) => change("POST", urlPath`/v1/projects/${v2.project}/volumes`, { name: v2.name, sizeMib: toMib(v2.size ?? ""), pool: v2.pool, deleteWithVm: v2.deleteWithVm === "true" }),
+        command: (v2) => novacron("volume create", [v2.name], { project: inProject(v2.project), size: v2.size, pool: v2.pool, encrypt: v2.encrypt === "true", "delete-with-vm": v2.deleteWithVm === "true" }),
+        run: (v2) => change("POST", urlPath`/v1/projects/${v2.project}/volumes`, { name: v2.name, sizeMib: toMib(v2.size ?? ""), pool: v2.pool, encrypt: v2.encrypt === "true" || void 0, deleteWithVm: v2.deleteWithVm === "true" }),
         children: a("p", { children: t11.what })
       }
     )
@@ -4058,7 +4066,7 @@ function SavingsPage() {
 
 // src/act/alert-rule.tsx
 var t27 = text.alerts;
-var SIGNALS = "vm-down vm-running host-up silent-voters losable-voters stuck-operations queue-age-s disk-used-percent sync-ms certificate-days credential-days clock-skew-ms canary-failures provider-refused provider-on-hold zone-unattended pool-used-percent host-disk-used-percent emergency-access budget-used-percent prices-doubted vm-misplaced host-network-problem unreachable-peers vm-group-short vm-group-rolled-back".split(" ");
+var SIGNALS = "vm-down vm-running host-up silent-voters losable-voters stuck-operations queue-age-s disk-used-percent sync-ms certificate-days credential-days clock-skew-ms canary-failures provider-refused provider-on-hold zone-unattended pool-used-percent pool-silent-hosts host-disk-used-percent emergency-access budget-used-percent prices-doubted vm-misplaced host-network-problem unreachable-peers vm-group-short vm-group-rolled-back".split(" ");
 var fields2 = (rule) => [
   { name: "name", label: text.columns.name, required: true, value: rule.name, path: "alertRule" },
   { name: "signal", label: t27.signal, kind: "select", options: SIGNALS.map((signal) => [signal, signal]), value: rule.signal ?? "vm-down" },
@@ -6445,6 +6453,7 @@ var createOptions = (v2, defaults) => ({
   "run-policy": unless3("on_failure", v2.runPolicy),
   "failover-priority": v2.priority,
   pool: v2.pool,
+  encrypt: v2.encrypt === "true",
   host: v2.host,
   "host-label": lines2(v2.hostLabels),
   where: words(v2.countries),
@@ -9013,6 +9022,7 @@ var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) 
 ] });
 var columns4 = (guests) => [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ name }) => name },
+  { id: "kind", name: t100.kind, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "", silentFor }) => silentFor?.length ? a("span", { class: "reason", children: t100.silent(silentFor) }) : t100.kinds[kind] ?? kind },
   { id: "used", name: t100.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
   { id: "free", name: t100.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
   { id: "size", name: t100.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
@@ -9051,7 +9061,7 @@ var t101 = text2.projects;
 var size4 = (typed = "") => typed.trim() ? String(toMib(typed)) : void 0;
 var price = (micros3) => Number(micros3 ?? 0) ? String(Number(micros3) / 1e6) : "";
 var micros = (price2 = "") => String(Math.round(Number(price2) * 1e6));
-var fields7 = ({ quota = {}, offers: offers2 = {}, isolated, budget, costLabel }) => [
+var fields7 = ({ quota = {}, offers: offers2 = {}, isolated, requiresEncryption, budget, costLabel }) => [
   { name: "vms", label: text2.pages.vms ?? "", kind: "number", value: quota.vms },
   { name: "vcpus", label: text2.columns.cpus, kind: "number", value: quota.vcpus },
   { name: "memory", label: text2.columns.memory, kind: "size", value: quota.memoryMib && sizeInput(quota.memoryMib), path: "memoryMib" },
@@ -9062,7 +9072,8 @@ var fields7 = ({ quota = {}, offers: offers2 = {}, isolated, budget, costLabel }
   { name: "bridges", label: t101.bridges, value: offers2.bridges?.join(" "), hint: t101.wordsHint },
   { name: "pools", label: text2.pages.pools ?? "", value: offers2.pools?.join(" ") },
   { name: "hostLabels", label: t101.hostLabels, value: offers2.hostLabels?.join(" ") },
-  { name: "isolated", label: t101.isolated, kind: "check", value: isolated ? "true" : "" }
+  { name: "isolated", label: t101.isolated, kind: "check", value: isolated ? "true" : "" },
+  { name: "requiresEncryption", label: t101.requiresEncryption, kind: "check", value: requiresEncryption ? "true" : "" }
 ];
 var rentFields = (providers, { offers: offers2 = {} }) => providers.flatMap((provider) => {
   const offer = offers2.providers?.find((offer2) => offer2.provider === provider);
@@ -9084,6 +9095,7 @@ function costOptions(project, v2) {
   const { budget, costLabel } = costChanges(project, v2);
   return { budget: budget === "" ? "none" : budget, "cost-label": costLabel === "" ? "none" : costLabel };
 }
+var encryptionChange = ({ requiresEncryption = false }, v2) => v2.requiresEncryption === "true" === requiresEncryption ? void 0 : !requiresEncryption;
 function update4(providers, project, v2) {
   const { budget, costLabel } = costChanges(project, v2);
   return change("PATCH", urlPath`/v1/projects/${project.name}`, {
@@ -9091,6 +9103,7 @@ function update4(providers, project, v2) {
     costLabel,
     etag: project.etag,
     isolated: v2.isolated === "true",
+    requiresEncryption: encryptionChange(project, v2),
     quota: { vms: v2.vms || void 0, vcpus: v2.vcpus || void 0, memoryMib: size4(v2.memory), diskMib: size4(v2.disk), operations: v2.operations || void 0 },
     offers: { bridges: words(v2.bridges), pools: words(v2.pools), hostLabels: words(v2.hostLabels), providers: rents(providers, v2) }
   });
@@ -9123,7 +9136,8 @@ function Limits({ project, providers }) {
         "host-label": v2.hostLabels ? words(v2.hostLabels) : "none",
         rent: rents(providers, v2).length ? rents(providers, v2).map(cli) : "none",
         ...costOptions(project, v2),
-        isolated: String(v2.isolated === "true")
+        isolated: String(v2.isolated === "true"),
+        "require-encryption": encryptionChange(project, v2)?.toString()
       }),
       run: save2,
       children: a("p", { children: t101.emptyHint })
@@ -9220,6 +9234,7 @@ function ProjectPage({ names: [name = ""] }) {
           {
             of: [
               [t103.isolated, project.isolated && text2.vm.yes],
+              [t103.requiresEncryption, project.requiresEncryption && text2.vm.yes],
               [t103.bridges, offers2.bridges?.join(", ")],
               [text2.pages.pools ?? "", offers2.pools?.join(", ")],
               [t103.hostLabels, offers2.hostLabels?.join(", ")],
@@ -10075,6 +10090,7 @@ function Summary3({ vm }) {
               [f3.rootDisk, spec.rootDiskMib ? mib(spec.rootDiskMib) : ""],
               [f3.disks, spec.disks?.map(({ sizeMib }) => mib(sizeMib)).join(", ")],
               [f3.pool, spec.pool],
+              [f3.encrypt, spec.encrypt && t115.yes],
               [text2.devices.firmware, text2.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text2.devices.diskBus, spec.diskBus],
               [text2.devices.tpm, spec.tpm && t115.yes],

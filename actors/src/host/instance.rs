@@ -149,6 +149,7 @@ impl InstanceTask {
             policy,
             offline: instance.phase.is_powered_off(),
             pooled: vm.pool.is_some(),
+            keys: launch_spec.disks.keys().collect(),
         });
         launch::add_disk_agent(context, state, vm, &mut launch_spec);
         let missing_image = launch::add_image_paths(context, state, action, &mut launch_spec);

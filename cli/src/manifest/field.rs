@@ -105,6 +105,7 @@ const SPEC: &[Field] = &[
     alias(field("memoryMib", FieldType::Size, "memory: 2G"), "memory"),
     alias(field("rootDiskMib", FieldType::Size, "rootDisk: 20G"), "rootDisk"),
     alias(field("disks", FieldType::List(&FieldType::Fields(DISK)), "disks: [20G, 100G]"), "disk"),
+    field("encrypt", FieldType::Bool, "encrypt: true"),
     field("pool", FieldType::Text, "pool: shared"),
     alias(
         field("nics", FieldType::List(&FieldType::Fields(NIC)), "nics: [nat, 'bridge:br0']"),

@@ -5,6 +5,7 @@
 
 mod copies;
 mod desired;
+mod encryption;
 mod files;
 mod id;
 mod layer;
@@ -35,7 +36,7 @@ use std::sync::Arc;
 
 use crate::{
     Draft, Revision, State,
-    id::{PoolId, VmId},
+    id::{DiskKeyId, PoolId, VmId},
     name::Name,
     pool,
     vm::{Vm, VmSpec},
@@ -54,6 +55,8 @@ pub(crate) trait OwnsDisks {
     fn current_location(&self, state: &State) -> Option<CopyLocation>;
     /// The copies of the files.
     fn copies(&self) -> &Copies;
+    /// The key of the current copy, if it is encrypted.
+    fn key(&self) -> Option<DiskKeyId>;
     /// The VM whose guest uses the disks.
     fn used_by(&self) -> Option<VmId>;
     /// Whether the files must exist, because they may hold data.
@@ -91,6 +94,9 @@ impl OwnsDisks for Vm {
     fn copies(&self) -> &Copies {
         &self.copies
     }
+    fn key(&self) -> Option<DiskKeyId> {
+        self.disk_key()
+    }
     fn used_by(&self) -> Option<VmId> {
         Some(self.id)
     }
@@ -107,7 +113,8 @@ impl OwnsDisks for Vm {
         draft.put(Vm { copies, ..self.clone() });
     }
     fn put_moved(&self, draft: &mut Draft, to: CopyLocation, copies: Copies) {
-        let spec = Arc::new(VmSpec { pool: to.pool, ..VmSpec::clone(&self.spec) });
+        let encrypt = self.spec.encrypt || self.copies.is_encrypting();
+        let spec = Arc::new(VmSpec { pool: to.pool, encrypt, ..VmSpec::clone(&self.spec) });
         let pool = to.place.pool();
         draft.put(Vm { spec, pool, disks_created: pool.is_some(), copies, ..self.clone() });
     }
@@ -129,6 +136,9 @@ impl OwnsDisks for Volume {
     fn copies(&self) -> &Copies {
         &self.copies
     }
+    fn key(&self) -> Option<DiskKeyId> {
+        self.disk_key()
+    }
     fn used_by(&self) -> Option<VmId> {
         self.attached.map(|attached| attached.vm)
     }
@@ -148,7 +158,8 @@ impl OwnsDisks for Volume {
         draft.put(Volume { copies, ..self.clone() });
     }
     fn put_moved(&self, draft: &mut Draft, to: CopyLocation, copies: Copies) {
-        draft.put(Volume { place: Some(to.place), pool: to.pool, copies, ..self.clone() });
+        let encrypt = self.encrypt || self.copies.is_encrypting();
+        draft.put(Volume { place: Some(to.place), pool: to.pool, encrypt, copies, ..self.clone() });
     }
 }
 

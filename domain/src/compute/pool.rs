@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::{Deserialize, Serialize};
+
 use crate::{
     State,
     disk::{DiskPlace, OwnsDisks},
@@ -14,6 +16,7 @@ use crate::{
     rejected::{Reason, Rejected},
     setting::Key,
     table::Sums,
+    variants::variants,
     vm::Vm,
 };
 
@@ -29,6 +32,31 @@ pub(crate) enum AllocationKey {
 /// Allocated space by pool, MiB.
 pub(crate) type Allocations = Sums<AllocationKey, u64>;
 
+/// The storage behind a pool.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[derive(strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "snake_case")]
+pub enum PoolKind {
+    /// A directory on a shared file system.
+    #[default]
+    Directory,
+    /// RBD images in a pool of Ceph.
+    Ceph,
+}
+
+variants!(PoolKind: as_str, ALL);
+
+/// A pool as one host sees it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PoolState {
+    /// Its kind.
+    pub kind: PoolKind,
+    /// Whether it has stopped responding.
+    pub is_silent: bool,
+}
+
 /// A pool under one of its names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pool {
@@ -38,6 +66,10 @@ pub struct Pool {
     pub id: PoolId,
     /// The hosts that see it under that name.
     pub hosts: BTreeSet<HostId>,
+    /// Its kind.
+    pub kind: PoolKind,
+    /// The reachable ones of these hosts to which it does not respond.
+    pub silent_for: BTreeSet<HostId>,
     /// Its size and free space, once a host has reported them.
     pub usage: Option<FileSystemUsage>,
     /// The total size of its disks, MiB.
@@ -91,9 +123,15 @@ impl State {
                 let allocatable_mib = usage.map_or(0, |usage| self.with_overcommit(usage.size_mib));
                 let allocated_mib = self.allocated_in(id, &name);
                 let same_name = ids.iter().copied().filter(|other| *other != id).collect();
+                let rows = || hosts.iter().filter_map(|host| self.hosts.get(host));
+                let mut kinds = rows().map(|host| host.pool_state(id).kind);
+                let silent =
+                    rows().filter(|host| host.is_reachable() && host.pool_state(id).is_silent);
                 Pool {
                     name: name.clone(),
                     id,
+                    kind: kinds.find(|kind| *kind != PoolKind::Directory).unwrap_or_default(),
+                    silent_for: silent.map(|host| host.id).collect(),
                     hosts,
                     usage,
                     allocated_mib,

@@ -69,6 +69,9 @@ pub struct Project {
     /// Its rules for advice about its VMs. Since protocol 6.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub advice: AdvicePolicy,
+    /// Whether its new VMs and volumes must be encrypted. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub requires_encryption: bool,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -95,6 +98,7 @@ impl Project {
             description: String::new(),
             nat_spans_hosts: false,
             advice: AdvicePolicy::default(),
+            requires_encryption: false,
             revision,
         }
     }

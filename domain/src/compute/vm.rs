@@ -42,6 +42,7 @@ pub(crate) use batch::run_batch;
 pub use bridge::{BridgeName, InvalidBridgeName};
 pub use command::{SpecPatch, VmCommand};
 pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
+pub use decide::Import;
 pub(crate) use decide::{NewVm, Origin, Predecessor, ensure_not_cloned, find_vm};
 pub(crate) use deletion::{Spare, continue_deletion, delete, discard};
 pub use demand::{agreement_last_day, demand_refusal, vm_demand_refusal};

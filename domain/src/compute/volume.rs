@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Feature, Revision, State,
     disk::{self, Copies, CopyLocation, DiskPlace, Layer},
-    host::{Capacity, Host},
+    host::{Capability, Capacity, Host},
     id::{HostId, PoolId, VmId, VolumeId},
     name::Name,
     project,
@@ -80,6 +80,9 @@ pub struct Volume {
     /// The requested pool. `None`: the host of the first VM that it is attached to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<Name>,
+    /// Whether it is encrypted. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub encrypt: bool,
     /// Where its files are, once it has been attached.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<DiskPlace>,
@@ -168,6 +171,9 @@ impl Volume {
         let location = self.location();
         let mut locations = location.iter().chain(self.copies.pivot_location());
         let is_inaccessible = locations.any(|location| !location.is_accessible_from(host));
+        if self.encrypt && !host.supports(Capability::Encryption) {
+            return Some(format!("unable to decrypt volume {}", self.name));
+        }
         is_inaccessible.then(|| format!("without volume {}", self.name))
     }
 }

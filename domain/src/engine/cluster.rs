@@ -219,6 +219,7 @@ fn raise_protocol(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
     }
     let had_volume_lists = draft.state().has(Feature::SnapshotVolumes);
     let had_costs = draft.state().has(Feature::Costs);
+    let had_pool_states = draft.state().has(Feature::PoolStates);
     let had_place_rules = draft.state().has(Feature::PlaceRules);
     let had_advice = draft.state().has(Feature::Advice);
     let had_consent = draft.state().has(Feature::DataConsent);
@@ -234,6 +235,9 @@ fn raise_protocol(draft: &mut Draft, to: u32) -> Result<(), Rejected> {
     if !had_place_rules && draft.state().has(Feature::PlaceRules) {
         territory::add_first(draft);
         alert::add_rules_of_protocol_6(draft);
+    }
+    if !had_pool_states && draft.state().has(Feature::PoolStates) {
+        alert::add_rules_of_protocol_7(draft);
     }
     if !had_costs && draft.state().has(Feature::Costs) {
         draft.add_effect(Effect::BeginCharges);

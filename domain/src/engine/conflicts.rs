@@ -45,6 +45,8 @@ pub enum Act {
     ChangeVolume,
     /// Move its disks, or one of its volumes.
     MoveDisks,
+    /// Encrypt its disks, or one of its volumes, in a move.
+    Encrypt,
     /// Take a snapshot, or roll back to one.
     Snapshot,
     /// Delete a snapshot.
@@ -102,6 +104,8 @@ pub enum Condition {
     Member,
     /// It belongs to a VM group that may replace it.
     Replaceable,
+    /// It has a replica or a standby copy.
+    Replicated,
 }
 
 variants!(Act: ALL);
@@ -116,7 +120,7 @@ impl Act {
     pub const fn blockers(self) -> &'static [Condition] {
         use Condition::{
             Advice, Busy, DiskMove, Handover, InTransit, Member, Migration, Passive, Rehearsal,
-            Replaceable, Rollback, UnableHost, Unplaced,
+            Replaceable, Replicated, Rollback, UnableHost, Unplaced,
         };
         match self {
             Act::Power | Act::Rename | Act::ChangeVolume => &[Passive, Rehearsal, Busy],
@@ -129,6 +133,8 @@ impl Act {
             Act::Reconfigure | Act::MoveDisks | Act::DeleteSnapshot | Act::Advise => {
                 &[Passive, Rehearsal, Busy, DiskMove]
             }
+            // Updates would add encrypted layers to its plain text.
+            Act::Encrypt => &[Replicated],
             // A rollback would restore the volume too, without a snapshot of its present data.
             Act::AttachVolume => {
                 &[Passive, Rehearsal, Busy, Replaceable, Unplaced, UnableHost, Rollback]
@@ -200,6 +206,18 @@ impl Condition {
             }
             Condition::Member => vm_group::ensure_not_member(state, vm, act.remedy_for_member()),
             Condition::Replaceable => vm_group::ensure_not_replaceable(state, vm),
+            Condition::Replicated => {
+                let (copy, remedy) = if state.replicas.contains_key(&vm.id) {
+                    ("replica", "take the VM out of the policy that replicates it".to_owned())
+                } else if vm.replication().is_some() {
+                    ("standby copy", format!("give the VM the label {}", standby::EXEMPT_LABEL))
+                } else {
+                    return Ok(());
+                };
+                let message =
+                    format!("the {copy} of VM {} would stay unencrypted; {remedy} first", vm.name);
+                Err(Rejected::new(Reason::VmState, message))
+            }
         }
     }
 }

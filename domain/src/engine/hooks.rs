@@ -103,6 +103,11 @@ pub(crate) fn ensure_snapshot_unused(
     backup::ensure_not_uploaded(state, row)
 }
 
+/// Whether the keys of disks can be derived, at least once the cluster's secrets are unlocked.
+pub(crate) fn can_encrypt(state: &State) -> bool {
+    state.data_key().is_some()
+}
+
 /// Refuses if anybody has a role in a project.
 pub(crate) fn ensure_no_roles(draft: &Draft, project: &Name) -> Result<(), Rejected> {
     credential::ensure_none_in_project(draft, project)?;

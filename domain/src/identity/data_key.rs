@@ -33,6 +33,10 @@ pub struct DataKey {
     /// restored under another certificate authority.
     #[serde(with = "serde_bytes")]
     pub by_recovery: Vec<u8>,
+    /// The secret from which the keys of disks are derived. It outlives data keys. `None`: it is derived from this data
+    /// key, so every backup of the cluster has it. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk_secret: Option<Sealed>,
     /// When it was created, Unix milliseconds.
     #[serde(rename = "made_wall_ms")]
     pub created_wall_ms: u64,
@@ -54,6 +58,9 @@ pub struct Resealed {
     /// Passwords and credentials of backup stores. Since protocol 6.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub stores: BTreeMap<Name, Sealed>,
+    /// See [`DataKey::disk_secret`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk_secret: Option<Sealed>,
 }
 
 impl Resealed {
@@ -174,7 +181,9 @@ impl State {
 fn without_secret(change: &Change) -> Option<Change> {
     let empty = |secret: &Sealed| Sealed { key: secret.key, bytes: Vec::new() };
     if let Change::DataKey(Row::Put(row)) = change {
-        let row = DataKey { by_authority: Vec::new(), by_recovery: Vec::new(), ..**row };
+        let disk_secret = row.disk_secret.as_ref().map(empty);
+        let row =
+            DataKey { by_authority: Vec::new(), by_recovery: Vec::new(), disk_secret, ..**row };
         Some(Change::DataKey(Row::Put(row.into())))
     } else if let Change::Provider(Row::Put(row)) = change {
         let row = Provider { credentials: empty(&row.credentials), ..Provider::clone(row) };
@@ -192,21 +201,29 @@ fn without_secret(change: &Change) -> Option<Change> {
 
 impl ResourceCommand for DataKeyCommand {
     fn facts(&self) -> Facts {
-        let has_stores = match self {
-            DataKeyCommand::Create { resealed, .. } => {
-                resealed.as_ref().is_some_and(|it| !it.stores.is_empty())
-            }
-            DataKeyCommand::Wrap { .. } => false,
+        let resealed = match self {
+            DataKeyCommand::Create { resealed, .. } => resealed.as_ref(),
+            DataKeyCommand::Wrap { .. } => None,
         };
         // Not marked with `grows`: a stolen key must be replaceable while a disk is full.
-        Facts::ADMIN.needs_if(has_stores, Feature::Backups)
+        Facts::ADMIN
+            .needs_if(resealed.is_some_and(|it| !it.stores.is_empty()), Feature::Backups)
+            .needs_if(resealed.is_some_and(|it| it.disk_secret.is_some()), Feature::Encryption)
     }
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
         match self {
             DataKeyCommand::Create { version, by_authority, by_recovery, resealed } => {
                 let (created_wall_ms, revision) = (draft.wall_ms(), Revision::ZERO);
-                let new = DataKey { version, by_authority, by_recovery, created_wall_ms, revision };
+                let disk_secret = resealed.as_ref().and_then(|it| it.disk_secret.clone());
+                let new = DataKey {
+                    version,
+                    by_authority,
+                    by_recovery,
+                    disk_secret,
+                    created_wall_ms,
+                    revision,
+                };
                 create(draft, new, resealed)
             }
             DataKeyCommand::Wrap { version, by_authority } => {
@@ -226,6 +243,14 @@ fn create(draft: &mut Draft, new: DataKey, resealed: Option<Resealed>) -> Result
     let old = state.data_key().map_or(0, |key| key.version);
     if new.version.checked_sub(1) != Some(old) {
         return Err(wrong_version_error(state));
+    }
+    if new.disk_secret.is_none()
+        && let Some(owner) = state.any_encrypted_disks()
+    {
+        let message = format!(
+            "{owner} is encrypted, and could never be read again; run `novacron secret unlock`, or delete it first"
+        );
+        return Err(Rejected::new(Reason::SecretsLocked, message));
     }
     if let Some(mut resealed) = resealed {
         // Secrets under an older key were discarded earlier.

@@ -52,6 +52,8 @@ uuid_kinds! {
     PoolKind = "pool" => PoolId;
     /// A disk that exists independently of VMs.
     VolumeKind = "volume" => VolumeId;
+    /// The key of encrypted disks. It is the id of the VM or volume that first had them.
+    DiskKeyKind = "disk_key" => DiskKeyId;
     /// A point-in-time state of a VM's disks.
     SnapshotKind = "snapshot" => SnapshotId;
     /// A backup of a VM.

@@ -214,6 +214,8 @@ features! {
         Conditions,
         /// Only a user's own choice says that a VM keeps no data.
         DataConsent,
+        /// Disks can be encrypted, and a new data key keeps the secret from which their keys follow.
+        Encryption,
         /// The end of a VM cancels its cloud migration.
         EndsCancelMigrations,
         /// A label such as `no-backup` has no effect with the value `false`, and `no-advice` exists.
@@ -232,6 +234,8 @@ features! {
         PeerRights,
         /// The rules for places hold for every copy of a VM's data.
         PlacedCopies,
+        /// Hosts report the kind of each pool and whether it responds, and VMs can be imported from a pool.
+        PoolStates,
         /// A new data key does not bring back a client secret that was removed in the meantime.
         RemovedSecrets,
         /// Backup policies can pause, name days of the week, and expire the backups of deleted VMs.

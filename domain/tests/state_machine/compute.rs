@@ -9,6 +9,7 @@ pub(crate) mod descriptions;
 pub(crate) mod disk_move;
 pub(crate) mod disks;
 pub(crate) mod duplicate;
+pub(crate) mod encryption;
 pub(crate) mod expiry;
 pub(crate) mod failing_provider;
 pub(crate) mod free_space;

@@ -256,6 +256,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
                 cost_label: Default::default(),
                 description: None,
                 advice: None,
+                requires_encryption: None,
             })
         }
         Step::Tick { .. } => return None,

@@ -101,6 +101,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(power::commands());
     all.extend(remote::commands());
     all.extend(conditional());
+    all.push(import());
     all
 }
 
@@ -114,6 +115,24 @@ fn conditional() -> [Command; 2] {
         Conditional::IfUnchanged(row(), fence(), delete.into()),
     ]
     .map(Command::Conditional)
+}
+
+fn import() -> Command {
+    Command::Vm(VmCommand::Import(Box::new(novacron_domain::vm::Import {
+        vm: id(2),
+        project: name("default"),
+        name: name("old"),
+        spec: novacron_domain::vm::VmSpec {
+            pool: Some(name("fast")),
+            root_disk_mib: 8,
+            image: name("adopted"),
+            ..spec()
+        }
+        .into(),
+        disks: vec!["vm-100-disk-0".to_owned()],
+        start: true,
+        operation: id(3),
+    })))
 }
 
 /// An arbitrary revision, used as fencing token and as etag.
@@ -225,7 +244,13 @@ fn data_key() -> [DataKeyCommand; 2] {
     let (by_authority, by_recovery) = (vec![1, 2], vec![3, 4]);
     let sealed = Sealed { key: 1, bytes: vec![5, 6] };
     let (providers, issuers) = ([(id(1), sealed)].into(), Default::default());
-    let resealed = Some(Resealed { seen: fence(), providers, issuers, stores: Default::default() });
+    let resealed = Some(Resealed {
+        seen: fence(),
+        providers,
+        issuers,
+        stores: Default::default(),
+        disk_secret: None,
+    });
     [
         DataKeyCommand::Create { version: 1, by_authority, by_recovery, resealed },
         DataKeyCommand::Wrap { version: 1, by_authority: vec![7] },
@@ -269,6 +294,7 @@ fn project() -> [ProjectCommand; 3] {
             cost_label: Default::default(),
             description: None,
             advice: None,
+            requires_encryption: None,
         },
         ProjectCommand::Delete { name },
     ]
@@ -336,7 +362,11 @@ fn host() -> [HostCommand; 13] {
     let labels = [(name("rack").into(), Some("a".into())), (name("old").into(), None)].into();
     let schedule = Schedule::Draining;
     let free_space = FileSystemUsage { size_mib: 9, free_mib: 8 };
-    let space = DiskUsage { disk: Some(free_space), pools: [(id(5), free_space)].into() };
+    let space = DiskUsage {
+        disk: Some(free_space),
+        pools: [(id(5), free_space)].into(),
+        states: Default::default(),
+    };
     [
         HostCommand::Renew(vec![(host, fence)]),
         HostCommand::Away { hosts: vec![(host, fence)], for_ms: 9, with_guests: true },
@@ -370,12 +400,20 @@ fn volume() -> [VolumeCommand; 10] {
     let files = DiskFiles { owner: DiskOwner::Vm(vm), copy: 7, pool: Some((name("fast"), id(7))) };
     let (name, to) = (name("data"), name("fast"));
     [
-        VolumeCommand::Create { volume, project, name, size_mib, pool, delete_with_vm },
+        VolumeCommand::Create {
+            volume,
+            project,
+            name,
+            size_mib,
+            pool,
+            delete_with_vm,
+            encrypt: false,
+        },
         VolumeCommand::Update { volume, size_mib: Some(10), delete_with_vm: Some(false), etag },
         VolumeCommand::Delete { volume, etag },
         VolumeCommand::Attach { volume, vm, operation },
         VolumeCommand::Detach { volume, operation },
-        VolumeCommand::Move { volume, pool: Some(to), operation },
+        VolumeCommand::Move { volume, pool: Some(to), operation, encrypt: false },
         VolumeCommand::Copied {
             owner: DiskOwner::Volume(volume),
             copy: 7,
@@ -444,7 +482,7 @@ fn vm() -> [VmCommand; 14] {
         VmCommand::Resume { vm, operation },
         VmCommand::Delete { vm, etag: None, operation, now: false },
         VmCommand::Migrate { vm, to: Some(id(1)), overrides, priority: 7, operation },
-        VmCommand::MoveDisks { vm, pool: Some(name("fast")), operation },
+        VmCommand::MoveDisks { vm, pool: Some(name("fast")), operation, encrypt: false },
         VmCommand::Batch {
             operation,
             project: Some(name("default")),
@@ -575,6 +613,7 @@ fn costs() -> [Command; 7] {
             cost_label: Patch::Set(name("tier").into()),
             description: None,
             advice: None,
+            requires_encryption: None,
         }),
         Command::Provider(ProviderCommand::Update {
             provider,
@@ -656,6 +695,7 @@ fn vm_changes() -> [Command; 6] {
             cost_label: Patch::Keep,
             description: Some(description),
             advice: None,
+            requires_encryption: None,
         }),
     ]
 }

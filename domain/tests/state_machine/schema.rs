@@ -52,6 +52,7 @@ fn every_stored_secret_is_known_to_the_data_key() {
     }
     let known = [
         ("struct record.Row.BackupStore.Put", "secret"),
+        ("struct record.Row.DataKey.Put", "disk_secret"),
         ("struct record.Row.Issuer.Put", "client_secret"),
         ("struct record.Row.Provider.Put", "credentials"),
     ];

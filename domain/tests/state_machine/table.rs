@@ -57,6 +57,7 @@ fn every_field_of_a_spec_is_in_the_table() {
     (whole.rent, whole.until_wall_ms) = (Some(Default::default()), Some(1));
     (whole.cpu, whole.network_config) = ("host".to_owned(), "version: 2".to_owned());
     (whole.firmware, whole.tpm, whole.disk_bus) = (Firmware::Uefi, true, DiskBus::Sata);
+    whole.encrypt = true;
     whole.description = "notes".to_owned();
     whole.publish.insert("80".parse().unwrap());
     let bytes = novacron_domain::codec::encode(&whole);

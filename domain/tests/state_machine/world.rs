@@ -292,6 +292,7 @@ impl World {
             cost_label: Default::default(),
             description: None,
             advice: None,
+            requires_encryption: None,
         }))
     }
 

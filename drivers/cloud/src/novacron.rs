@@ -274,6 +274,7 @@ impl Cloud for RemoteCluster {
         // taken.
         mutation.get_or_insert_default().request_id = wanted.key.to_string();
         let request = v1::CreateVmRequest {
+            import_disks: Vec::new(),
             mutation,
             project: self.project.clone(),
             name: wanted.machine_name(),

@@ -9,6 +9,7 @@ pub(crate) mod copy;
 pub(crate) mod definition;
 pub(crate) mod device;
 pub(crate) mod disk_space;
+pub(crate) mod encryption;
 mod freeze;
 mod hold;
 pub(crate) mod in_use;
@@ -17,6 +18,7 @@ mod merge;
 pub(crate) mod mirror;
 pub(crate) mod paused_snapshot;
 pub(crate) mod qcow2;
+pub(crate) mod qemu_img;
 pub(crate) mod rebuild;
 pub(crate) mod reconcile;
 mod relocate;
@@ -81,13 +83,8 @@ pub(crate) fn has_root_disk(launch: &LaunchSpec) -> bool {
 pub(crate) fn create_layer(fence: Fence, backing: &Path, path: &Path) -> Result<(), DriverError> {
     let partial_path =
         partial_path(fence, &backing.with_file_name(path.file_name().unwrap_or_default()));
-    let mut create = qemu_img_create();
-    // A relative backing path refers to a file in the same directory.
-    create
-        .args(["-F", "qcow2", "-b"])
-        .arg(backing.file_name().unwrap_or_default())
-        .arg(&partial_path);
-    run_command(create)?;
+    let backing = Path::new(backing.file_name().unwrap_or_default());
+    qemu_img::create(&partial_path, Some((backing, FileKind::Qcow2)), None, None)?;
     finalize(&partial_path, path)
 }
 
@@ -124,12 +121,6 @@ pub(crate) fn size_mib(base: &Path, kind: FileKind) -> Result<u32, DriverError> 
             format!("the image's disk {reason}; use another image"),
         )
     })
-}
-
-pub(crate) fn qemu_img_create() -> Command {
-    let mut command = Command::new("qemu-img");
-    command.args(["create", "-q", "-f", "qcow2"]);
-    command
 }
 
 /// Temporary name of a file being created, so that an incomplete disk is never mistaken for a complete one. It contains

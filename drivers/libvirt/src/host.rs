@@ -317,6 +317,10 @@ impl Driver for LibvirtHost {
         Ok(lacks)
     }
 
+    fn encryption(&self) -> Result<&dyn drivers::Encryption, DriverError> {
+        Ok(self)
+    }
+
     fn has_networks(&self) -> bool {
         self.host.net.is_some()
     }

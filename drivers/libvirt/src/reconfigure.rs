@@ -75,7 +75,7 @@ impl CallContext {
     /// Whether the guest's disks and NICs need no change.
     fn is_up_to_date(&self, launch: &LaunchSpec, domain: &Domain) -> Result<bool, DriverError> {
         let (attached, desired) = (live::disks(domain)?, self.desired_disks(launch)?);
-        for DesiredDisk { disk, size_mib } in &desired {
+        for DesiredDisk { disk, size_mib, .. } in &desired {
             let Some((top, _)) = self.guest_top(&attached, disk)? else { return Ok(false) };
             let mut layers = launch.disks.kept_layers.iter();
             if layers.any(|layer| *layer > top && disk.is_in_snapshot(*layer))
@@ -193,6 +193,7 @@ impl CallContext {
             let target = volume::target_names().find(is_free).ok_or_else(|| {
                 DriverError::new(ErrorKind::Permanent, "the guest has too many volumes")
             })?;
+            self.check_key(&disk, attachment.key.filter(|_| attachment.pivot_target.is_none()))?;
             self.plug(domain, &self.volume_device(launch, attachment, target)?.to_xml()?)?;
         }
         Ok(())
@@ -275,9 +276,11 @@ mod tests {
                     backing_indexes,
                 }
             });
-            let desired = desired
-                .iter()
-                .map(|file| DesiredDisk { disk: Disk::from_first_file(file.into()), size_mib: 1 });
+            let desired = desired.iter().map(|file| DesiredDisk {
+                disk: Disk::from_first_file(file.into()),
+                size_mib: 1,
+                key: None,
+            });
             let (attached, desired): (Vec<_>, Vec<_>) = (attached.collect(), desired.collect());
             assert_eq!(matches_desired_disks(&attached, &desired), expected, "{attached:?}");
         };

@@ -5,6 +5,7 @@
 //! only [`DiskStore::locate`], [`DiskStore::changes`] and NBD, so it works between any two kinds.
 
 pub(crate) mod allocation;
+pub(crate) mod export;
 pub(crate) mod layers;
 mod marker;
 pub(crate) mod pools;
@@ -16,7 +17,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use domain::{Fence, disk::Layer, image::FileKind};
+use domain::{Fence, disk::Layer, id::DiskKeyId, image::FileKind};
 use drivers::{DriverError, LaunchSpec, SnapshotFile};
 
 use crate::{disk::layer::Disk, host::CallContext};
@@ -84,11 +85,20 @@ pub(crate) trait DiskStore {
     /// The size of the written content, bytes.
     fn size(&self, disk: &Disk) -> Result<u64, DriverError>;
 
+    /// The key with which all its content is encrypted, apart from its image.
+    fn key(&self, disk: &Disk) -> Result<Option<DiskKeyId>, DriverError>;
+
     /// Fails with a conflict if a process on any host has the disk open.
     fn check_unused(&self, disk: &Disk) -> Result<(), DriverError>;
 
-    /// Creates a disk, which is either missing or complete. It never replaces one.
-    fn create(&self, disk: &Disk, origin: Origin, fence: Fence) -> Result<(), DriverError>;
+    /// Creates a disk, which is either missing or complete. It never replaces one. A clone has its source's key.
+    fn create(
+        &self,
+        disk: &Disk,
+        origin: Origin,
+        key: Option<DiskKeyId>,
+        fence: Fence,
+    ) -> Result<(), DriverError>;
 
     /// Fails if the disk cannot get another boundary now. `kept` has the boundaries that are still needed.
     fn check_can_cut(&self, _: &Disk, _kept: &[Layer]) -> Result<(), DriverError> {
@@ -182,7 +192,16 @@ impl CallContext {
     }
 
     pub(crate) fn rbd(&self, path: &Path) -> Result<rbd::Rbd, DriverError> {
-        Ok(rbd::Rbd::new(self.pools.ceph_of(path)?, self.rbd_answers.clone()))
+        Ok(rbd::Rbd::new(
+            self.pools.ceph_of(path)?,
+            self.rbd_answers.clone(),
+            self.socket_directory(),
+        ))
+    }
+
+    /// The directory for the sockets of exports, and for other files that last a moment.
+    pub(crate) fn socket_directory(&self) -> PathBuf {
+        self.state_directory().join("nbd")
     }
 
     /// See [`DiskStore::written`].

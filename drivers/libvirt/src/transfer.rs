@@ -7,7 +7,6 @@
 
 mod blocks;
 mod differences;
-mod export;
 mod message;
 mod orphans;
 mod promote;
@@ -51,7 +50,7 @@ use crate::{
     host::{CallContext, LibvirtHost, lock},
     instance_locks::InstanceLocks,
     libvirt::error::io,
-    store,
+    store::{self, export},
 };
 use blocks::OpenDisk;
 use differences::Differences;
@@ -162,8 +161,9 @@ fn retry_if_missing(error: DriverError) -> DriverError {
 }
 
 /// Like `ensure_free_space`, for the file system of a disk. Ceph's space is reported with its pool.
-fn ensure_space_for((file, kind): &store::Source) -> Result<(), DriverError> {
-    if *kind == FileKind::Raw { Ok(()) } else { ensure_free_space(file.parent().unwrap_or(file)) }
+fn ensure_space_for((name, _): &store::Source) -> Result<(), DriverError> {
+    let file = disk::encryption::file_in(name);
+    file.as_deref().and_then(Path::parent).map_or(Ok(()), ensure_free_space)
 }
 
 fn ensure_free_space(directory: &Path) -> Result<(), DriverError> {
@@ -266,10 +266,6 @@ impl Transfers for LibvirtHost {
 impl CallContext {
     fn replica_directory(&self, vm: VmId, number: u64) -> PathBuf {
         self.state_directory().join("replicas").join(format!("{vm}.{number}"))
-    }
-
-    fn socket_directory(&self) -> PathBuf {
-        self.state_directory().join("nbd")
     }
 
     fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {

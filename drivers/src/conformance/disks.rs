@@ -35,6 +35,7 @@ pub(super) fn new_volume() -> AttachedVolume {
         serial_id: None,
         earlier_layers: Vec::new(),
         read_only: false,
+        key: None,
     }
 }
 
@@ -92,6 +93,7 @@ impl DiskScenario<'_> {
             fence,
             vm,
             may_pivot: false,
+            key: None,
         };
         // The copy stays in sync, with nothing remaining, until the pivot is allowed.
         for _ in 0..2 {
@@ -215,7 +217,7 @@ pub(super) async fn disks_change_live(fixture: &dyn Fixture) -> Result<(), Strin
 async fn copy_detached(driver: &dyn Driver, volume: VolumeId) -> Result<(), String> {
     let files = |copy| DiskFiles { owner: DiskOwner::Volume(volume), copy, pool: None };
     let (from, to, fence) = (files(10), files(11), fence(9));
-    let task = CopyTask { from, to, created: true, fence, vm: None, may_pivot: false };
+    let task = CopyTask { from, to, created: true, fence, vm: None, may_pivot: false, key: None };
     let driver = ok(driver.reconfiguring())?;
     for _ in 0..2 {
         while ok(driver.copy_volume(&task, None).await)?.is_some() {}

@@ -72,6 +72,7 @@ async fn prepare_migration(
         policy,
         offline: false,
         pooled: false,
+        keys: Vec::new(),
     };
     Ok((target, outgoing))
 }
@@ -194,7 +195,15 @@ async fn layers_migrate(from: &dyn Fixture, to: &dyn Fixture) -> Result<(), Stri
     let launch = LaunchSpec { fence: fence(3), ..scenario.launch };
     let (vm, target) = (launch.vm, ok(migration(to)?.receive(&launch).await)?);
     let (policy, offline, pooled) = (CopyPolicy::default(), false, false);
-    let outgoing = OutgoingMigration { vm, fence: fence(3), target, policy, offline, pooled };
+    let outgoing = OutgoingMigration {
+        vm,
+        fence: fence(3),
+        target,
+        policy,
+        offline,
+        pooled,
+        keys: Vec::new(),
+    };
     ok(migration(from)?.send(&outgoing).await)?;
     await_instance(to, vm, |seen| seen == ObservedState::Arrived).await?;
     ok(to.driver().resume(vm, launch.fence, domain::Fence::ZERO).await)?;

@@ -11,13 +11,16 @@ use async_trait::async_trait;
 use domain::{
     Fence,
     host::{Capability, DiskUsage},
-    id::{PoolId, VmId},
+    id::{DiskKeyId, PoolId, VmId},
     limit::ADDRESSES_MAX,
     name::Name,
     vm::{BridgeName, Cpus},
 };
 use proto::driver::{self as pb, driver_client::DriverClient};
-use tokio::{net::UnixStream, sync::broadcast};
+use tokio::{
+    net::UnixStream,
+    sync::{broadcast, watch},
+};
 use tonic::transport::{Channel, Endpoint};
 
 use super::{
@@ -31,8 +34,9 @@ use super::{
 };
 use crate::{
     Adoptable, Backup, Console, Driver, DriverError, ErrorKind, FOREIGN_MAX, ForeignVm,
-    HostObservation, Inventory, LaunchSpec, Migration, ORPHANS_MAX, Observation, Orphan, Owner,
-    Pause, Reconfigure, ReleaseRequest, SCREENSHOT_BYTES_MAX, Screen, Transfers, Undelete, Usage,
+    HostObservation, Inventory, KeySource, LaunchSpec, Migration, ORPHANS_MAX, Observation, Orphan,
+    Owner, Pause, Reconfigure, ReleaseRequest, SCREENSHOT_BYTES_MAX, Screen, Transfers, Undelete,
+    Usage,
     guest_access::GuestAccess,
     health::{CheckResult, HealthCheck},
 };
@@ -42,6 +46,7 @@ pub struct RemoteDriver {
     client: DriverClient<Channel>,
     changes: broadcast::Sender<VmId>,
     listener: tokio::task::JoinHandle<()>,
+    key_source: watch::Sender<Option<KeySource>>,
 }
 
 /// Changes buffered for a slow subscriber. After an overflow it must observe all instances.
@@ -64,7 +69,7 @@ impl RemoteDriver {
         let client = DriverClient::new(channel).max_decoding_message_size(2 * SCREENSHOT_BYTES_MAX);
         let (changes, _) = broadcast::channel(CHANGES_MAX);
         let listener = tokio::spawn(listen(client.clone(), changes.clone()));
-        RemoteDriver { client, changes, listener }
+        RemoteDriver { client, changes, listener, key_source: watch::Sender::new(None) }
     }
 
     fn call(vm: VmId, fence: Fence) -> pb::Call {
@@ -110,6 +115,30 @@ macro_rules! call {
 // Declared here, because it uses `call!`.
 mod capabilities;
 
+impl RemoteDriver {
+    async fn send_keys(&self, ids: Vec<DiskKeyId>) -> Result<(), DriverError> {
+        let source = self.key_source.borrow().clone();
+        for id in ids {
+            let key =
+                source.as_ref().map_or(Err("the node is starting".to_owned()), |source| source(id));
+            let key = key.map_err(|reason| {
+                DriverError::new(
+                    ErrorKind::Transient,
+                    format!("cannot open an encrypted disk: {reason}"),
+                )
+            })?;
+            call!(self.add_key(pb::DiskKey { id: id.to_string(), key: key.into_text() }))?;
+        }
+        Ok(())
+    }
+
+    /// Sends the keys that a call with `launch` needs, and encodes it.
+    async fn order(&self, launch: &LaunchSpec) -> Result<pb::Order, DriverError> {
+        self.send_keys(launch.disks.keys().collect()).await?;
+        Ok(write_launch(launch))
+    }
+}
+
 #[async_trait]
 impl Driver for RemoteDriver {
     async fn inventory(&self) -> Result<Inventory, DriverError> {
@@ -139,11 +168,11 @@ impl Driver for RemoteDriver {
     }
 
     async fn prepare(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self.prepare(write_launch(launch))).map(drop)
+        call!(self.prepare(self.order(launch).await?)).map(drop)
     }
 
     async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self.start(write_launch(launch))).map(drop)
+        call!(self.start(self.order(launch).await?)).map(drop)
     }
 
     async fn shutdown(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {
@@ -319,6 +348,10 @@ impl Driver for RemoteDriver {
 
     fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
         Ok(self)
+    }
+
+    fn set_key_source(&self, source: KeySource) {
+        self.key_source.send_replace(Some(source));
     }
 
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {

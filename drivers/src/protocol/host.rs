@@ -104,8 +104,8 @@ pub(super) const fn read_usage(usage: &pb::Usage) -> Usage {
 #[cfg(test)]
 mod tests {
     use Capability::{
-        Backup, GuestAccess, MigrateLayers, Networks, Pause, Rebuild, ReplicaVolumes, Replicas,
-        Undelete,
+        Backup, Encryption, GuestAccess, MigrateLayers, Networks, Pause, Rebuild, ReplicaVolumes,
+        Replicas, Undelete,
     };
 
     use super::*;
@@ -131,6 +131,7 @@ mod tests {
                 Networks,
                 Replicas,
                 ReplicaVolumes,
+                Encryption,
             ],
         );
         check(
@@ -145,6 +146,7 @@ mod tests {
                 Networks,
                 Replicas,
                 ReplicaVolumes,
+                Encryption,
             ],
         );
         let all = [
@@ -156,6 +158,7 @@ mod tests {
             "networks",
             "replicas",
             "replica_volumes",
+            "encryption",
             "unknown",
         ];
         check(&["unknown"], &all, &[]);
@@ -171,6 +174,7 @@ mod tests {
                 Networks,
                 Replicas,
                 ReplicaVolumes,
+                Encryption,
             ],
         );
     }

@@ -21,6 +21,7 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
         root_disk_mib,
         disks,
         pool: _,
+        encrypt: _,
         nics,
         cmdline,
         cpu,

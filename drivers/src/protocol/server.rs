@@ -19,7 +19,7 @@ use super::{
     transfer::{read_transfer, serve_read, serve_stream, serve_write},
     write_observation,
 };
-use crate::{Driver, DriverError, ForeignVm, ReleaseRequest, health::CheckResult};
+use crate::{DiskKey, Driver, DriverError, ForeignVm, ReleaseRequest, health::CheckResult};
 
 pub(super) struct DriverService(pub(super) Arc<dyn Driver>);
 
@@ -389,5 +389,11 @@ impl Service for DriverService {
         let action = action.ok_or_else(|| protocol_error("the request has no known action"))?;
         let result = self.0.guest_access()?.call_agent(id, action).await?;
         Ok(Response::new(pb::AgentResponse { result: Some(result) }))
+    }
+
+    async fn add_key(&self, request: Request<pb::DiskKey>) -> Reply<pb::Done> {
+        let pb::DiskKey { id, key } = request.into_inner();
+        self.0.encryption()?.add_key(id.parse().map_err(protocol_error)?, DiskKey::new(key));
+        done(Ok(()))
     }
 }

@@ -6,6 +6,7 @@ use domain::{
     host::{DiskUsage, FileSystemUsage},
     name::Name,
     operation::Progress,
+    pool::{PoolKind, PoolState},
 };
 use proto::driver as pb;
 
@@ -38,7 +39,10 @@ pub(super) fn write_space(space: &DiskUsage) -> pb::Space {
     let size =
         |size: &FileSystemUsage| pb::Room { size_mib: size.size_mib, free_mib: size.free_mib };
     let pools = space.pools.iter().map(|(pool, free)| (pool.to_string(), size(free)));
-    pb::Space { disk: space.disk.as_ref().map(size), pools: pools.collect() }
+    let state =
+        |it: &PoolState| pb::PoolState { kind: it.kind.as_str().to_owned(), silent: it.is_silent };
+    let states = space.states.iter().map(|(pool, it)| (pool.to_string(), state(it))).collect();
+    pb::Space { disk: space.disk.as_ref().map(size), pools: pools.collect(), states }
 }
 
 pub(super) fn read_space(space: pb::Space) -> Result<DiskUsage, DriverError> {
@@ -46,7 +50,16 @@ pub(super) fn read_space(space: pb::Space) -> Result<DiskUsage, DriverError> {
         |size: pb::Room| FileSystemUsage { size_mib: size.size_mib, free_mib: size.free_mib };
     let pools = space.pools.into_iter();
     let pools = pools.map(|(pool, free)| Ok((pool.parse().map_err(protocol_error)?, size(free))));
-    Ok(DiskUsage { disk: space.disk.map(size), pools: pools.collect::<Result<_, DriverError>>()? })
+    let state = |(pool, it): (&String, &pb::PoolState)| {
+        let kind =
+            PoolKind::ALL.into_iter().find(|kind| kind.as_str() == it.kind).unwrap_or_default();
+        Ok((pool.parse().map_err(protocol_error)?, PoolState { kind, is_silent: it.silent }))
+    };
+    Ok(DiskUsage {
+        disk: space.disk.map(size),
+        pools: pools.collect::<Result<_, DriverError>>()?,
+        states: space.states.iter().map(state).collect::<Result<_, DriverError>>()?,
+    })
 }
 
 pub(super) fn write_files(files: &DiskFiles) -> pb::VolumeFiles {
@@ -77,7 +90,8 @@ pub(super) fn read_files(files: &pb::VolumeFiles) -> Result<DiskFiles, DriverErr
 pub(super) fn write_copy_task(task: &CopyTask) -> pb::CopyVolumeRequest {
     let (from, to) = (Some(write_files(&task.from)), Some(write_files(&task.to)));
     let (made, pivots, fence) = (task.created, task.may_pivot, task.fence.as_u64());
-    pb::CopyVolumeRequest { from, to, made, pivots, fence, order: None }
+    let key = task.key.map(|id| id.to_string());
+    pb::CopyVolumeRequest { from, to, made, pivots, fence, key, order: None }
 }
 
 pub(super) fn read_copy_task(request: &pb::CopyVolumeRequest) -> Result<CopyTask, DriverError> {
@@ -90,6 +104,7 @@ pub(super) fn read_copy_task(request: &pb::CopyVolumeRequest) -> Result<CopyTask
         fence: Fence::from_u64(request.fence),
         vm: vm.transpose()?,
         may_pivot: request.pivots,
+        key: request.key.as_ref().map(|id| id.parse().map_err(protocol_error)).transpose()?,
     })
 }
 

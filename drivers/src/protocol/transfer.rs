@@ -3,21 +3,25 @@
 use domain::{disk::Layer, remote::Live, replica::Transfer};
 use proto::driver as pb;
 
-use super::{parse_vm, path_text, protocol_error, read_launch, write_launch};
+use super::{parse_vm, path_text, protocol_error, read_launch};
 use crate::{
     Blocks, DriverError, Extent, LaunchSpec, Part, ReleaseRequest, Transfers, stream::Source,
 };
 
-pub(super) fn write_transfer(
-    launch: &LaunchSpec,
-    transfer: Transfer,
-    data: Vec<u8>,
-) -> pb::Transfer {
+pub(super) fn write_transfer(order: pb::Order, transfer: Transfer, data: Vec<u8>) -> pb::Transfer {
     let [since, until, goal] = [transfer.since, transfer.until, transfer.goal].map(Layer::as_u64);
-    let order = Some(write_launch(launch));
     let Transfer { replica, reuse, .. } = transfer;
     let volume = transfer.volume.map(|id| id.to_string());
-    pb::Transfer { order, since, until, goal, replica, data: data.into(), volume, reuse }
+    pb::Transfer {
+        order: Some(order),
+        since,
+        until,
+        goal,
+        replica,
+        data: data.into(),
+        volume,
+        reuse,
+    }
 }
 
 pub(super) fn read_transfer(

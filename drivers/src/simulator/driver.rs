@@ -336,9 +336,18 @@ impl Driver for Simulator {
         Ok(self)
     }
 
+    fn encryption(&self) -> Result<&dyn crate::Encryption, DriverError> {
+        Ok(self)
+    }
+
     fn has_networks(&self) -> bool {
         self.options.has_networks
     }
+}
+
+/// Simulated disks have no content to encrypt.
+impl crate::Encryption for Simulator {
+    fn add_key(&self, _: domain::id::DiskKeyId, _: crate::DiskKey) {}
 }
 
 #[async_trait]

@@ -52,7 +52,7 @@ impl Simulator {
         let free_mib = if lock(&self.shared.state).is_disk_full { 0 } else { size_mib };
         let space = FileSystemUsage { size_mib, free_mib };
         let pools = self.options.pools.values().map(|pool| (*pool, space));
-        DiskUsage { disk: Some(space), pools: pools.collect() }
+        DiskUsage { disk: Some(space), pools: pools.collect(), ..DiskUsage::default() }
     }
 
     pub(super) fn ownership(&self) -> Result<Ownership, DriverError> {

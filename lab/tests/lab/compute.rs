@@ -3,6 +3,7 @@
 pub(crate) mod ceph;
 pub(crate) mod debian;
 pub(crate) mod driver;
+pub(crate) mod encryption;
 pub(crate) mod failover;
 pub(crate) mod guest_access;
 pub(crate) mod hardware;

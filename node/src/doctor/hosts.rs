@@ -34,6 +34,12 @@ pub(super) fn check_host(config: &Config, host: &HostSection) -> Vec<Finding> {
         findings.push(check_guard(&check("guard"), name, host.guard.as_deref()));
     }
     findings.extend(check_owner(&check("owner"), &config.node.data_directory, host));
+    let state = crate::hosts::state_directory(&config.node.data_directory, host);
+    findings.extend(super::file_systems::check_file_system(
+        &check("disks"),
+        &state,
+        host.reserved_memory_mib,
+    ));
     for (pool, location) in &host.pools {
         findings.extend(super::pools::check_pool(&check(&format!("pool.{pool}")), location));
     }

@@ -2,15 +2,15 @@
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{
-    State,
+    Feature, State,
     data_key::{DataKeyCommand, Resealed},
     rejected::Rejected,
 };
 use proto::convert::{format_time, invalid};
 
 use super::{
-    DATA_KEY_LABEL, SECRET_LABEL, Sealer, derive_aead_key, locked_error, random, seal, unwrap_key,
-    wrap_key,
+    DATA_KEY_LABEL, SECRET_LABEL, Sealer, derive_aead_key, disk_key::DISK_SECRET, locked_error,
+    random, seal, unwrap_key, wrap_key,
 };
 
 /// Prefix of recovery keys, which lets secret scanners recognise them.
@@ -45,7 +45,11 @@ impl Sealer {
     fn reseal(&self, state: &State, version: u32, data_key: &[u8]) -> Result<Resealed, Rejected> {
         let new = derive_aead_key(data_key, SECRET_LABEL);
         let (providers, issuers, stores) = Default::default();
-        let mut resealed = Resealed { seen: state.revision(), providers, issuers, stores };
+        let disk_secret = self.disk_secret(state).map_err(locked_error)?;
+        let disk_secret =
+            state.has(Feature::Encryption).then(|| seal(&new, version, &disk_secret, DISK_SECRET));
+        let mut resealed =
+            Resealed { seen: state.revision(), providers, issuers, stores, disk_secret };
         // Secrets under an older key were discarded earlier.
         let old = state.data_key().map(|key| key.version);
         for (owner, secret) in state.secrets().filter(|(_, secret)| Some(secret.key) == old) {

@@ -19,8 +19,16 @@ fn after(state: &State, command: DataKeyCommand) -> State {
     let (mut state, revision) = (state.clone(), Revision::ZERO);
     match command {
         DataKeyCommand::Create { version, by_authority, by_recovery, resealed } => {
-            let created_wall_ms = 1;
-            let row = DataKey { version, by_authority, by_recovery, created_wall_ms, revision };
+            let (created_wall_ms, disk_secret) =
+                (1, resealed.as_ref().and_then(|it| it.disk_secret.clone()));
+            let row = DataKey {
+                version,
+                by_authority,
+                by_recovery,
+                created_wall_ms,
+                revision,
+                disk_secret,
+            };
             state.data_keys = Default::default();
             state.data_keys.insert(version, row.into());
             let (providers, issuers) =
@@ -164,7 +172,14 @@ fn golden_sealed_secret_still_opens() {
     );
     let bytes = hex("0202020202020202020202029a552e81373aadb873da6a09492fb3d6479bc61c08f07e");
     let (version, by_authority, revision) = (3, Vec::new(), Revision::ZERO);
-    let row = DataKey { version, by_authority, by_recovery, created_wall_ms: 1, revision };
+    let row = DataKey {
+        version,
+        by_authority,
+        by_recovery,
+        created_wall_ms: 1,
+        revision,
+        disk_secret: None,
+    };
     let mut state = State::default();
     state.data_keys.insert(version, row.into());
     let sealer = sealer();
@@ -218,4 +233,23 @@ fn client_token_opens_only_unaltered_and_for_its_purpose() {
     ] {
         assert_eq!(sealer.open_token(text, purpose).as_deref(), expected, "{text} {purpose}");
     }
+}
+
+#[test]
+fn disk_keys_outlive_rotations_and_open_with_an_older_backup() {
+    let (old, new) = (sealer(), sealer());
+    let mut empty = State::default();
+    empty.protocol_version = domain::Feature::Encryption.protocol();
+    let (create, recovery_key) = old.create_key(&empty, 0, false).unwrap();
+    let backup = after(&empty, create);
+    let rotate =
+        |state: &State, version| after(state, old.create_key(state, version, false).unwrap().0);
+    let rotated = rotate(&rotate(&backup, 1), 2);
+    let [one, two] =
+        [1, 2].map(|n| format!("00000000-0000-4000-8000-00000000000{n}").parse().unwrap());
+    let key = old.disk_key(&rotated, one).unwrap();
+    assert_ne!(old.disk_key(&rotated, two).unwrap(), key);
+    assert!(new.disk_key(&backup, one).unwrap_err().contains("novacron secret unlock"));
+    let restored = after(&backup, new.unlock(&backup, &recovery_key).unwrap());
+    assert_eq!(new.disk_key(&restored, one).unwrap(), key);
 }

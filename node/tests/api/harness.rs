@@ -204,6 +204,7 @@ pub async fn create_vm(
         spec: Some(spec),
         stopped: false,
         from: None,
+        import_disks: Vec::new(),
     };
     let outcome = client
         .call(request, async |channel, request| VmsClient::new(channel).create_vm(request).await)

@@ -12,6 +12,12 @@ pub fn pool(state: &State, pool: &Pool) -> v1::Pool {
         id: pool.id.to_string(),
         name: pool.name.to_string(),
         hosts: hosts.map(|host| host.name.to_string()).collect(),
+        kind: pool.kind.as_str().to_owned(),
+        silent_for: pool
+            .silent_for
+            .iter()
+            .filter_map(|host| Some(state.hosts.get(host)?.name.to_string()))
+            .collect(),
         size_mib: pool.usage.map(|usage| usage.size_mib),
         free_mib: pool.usage.map(|usage| usage.free_mib),
         booked_mib: pool.allocated_mib,

@@ -47,6 +47,7 @@ pub fn project(state: &State, project: &Project) -> v1::Project {
             },
         }),
         isolated: project.isolated,
+        requires_encryption: project.requires_encryption,
         budget: cost::budget(state, &Payer::Project(project.name.clone())),
         cost_label: project.cost_label.as_ref().map(ToString::to_string).unwrap_or_default(),
         description: project.description.clone(),

@@ -224,6 +224,7 @@ pub fn spec(spec: &VmSpec) -> v1::VmSpec {
         cpu: spec.cpu.clone(),
         firmware: spec.firmware.as_str().to_owned(),
         tpm: spec.tpm,
+        encrypt: spec.encrypt,
         disk_bus: spec.disk_bus.as_str().to_owned(),
         run_policy: run_policy(spec.run_policy).to_owned(),
         failover: spec.failover.as_str().to_owned(),

@@ -24,6 +24,7 @@ pub fn volume(state: &State, volume: &Volume) -> v1::Volume {
         vm_id: vm.map(|vm| vm.id.to_string()).unwrap_or_default(),
         state: status(state, volume).to_owned(),
         delete_with_vm: volume.delete_with_vm,
+        encrypt: volume.encrypt,
         read_only: volume.read_only,
         serial: volume.serial(),
         created_at: format_time(volume.created_wall_ms),

@@ -1492,6 +1492,8 @@ class Pool(TypedDict, total=False):
     bookedMib: int | str
     bookableMib: int | str
     namesakes: list[str]
+    kind: str
+    silentFor: list[str]
 
 
 class PostVmGroupLoadResponse(TypedDict, total=False):
@@ -1515,6 +1517,7 @@ class Project(TypedDict, total=False):
     description: str
     natSpansHosts: bool
     advice: AdvicePolicy
+    requiresEncryption: bool
 
 
 class Provider(TypedDict, total=False):
@@ -2187,6 +2190,7 @@ class VmSpec(TypedDict, total=False):
     until: str
     description: str
     publish: list[str]
+    encrypt: bool
 
 
 class VmUsage(TypedDict, total=False):
@@ -2213,6 +2217,7 @@ class Volume(TypedDict, total=False):
     readOnly: bool
     serial: str
     vmId: str
+    encrypt: bool
 
 
 WantedVm = TypedDict("WantedVm", {"project": "str", "name": "str", "spec": "VmSpec", "from": "SnapshotOfVm"}, total=False)
@@ -2257,9 +2262,9 @@ class Methods:
         """Returns a project, with its quota and what it uses."""
         return cast(Project, self.call("GetProject", {"project": project, "freshness": freshness}))
 
-    def update_project(self, *, mutation: Mutation | None = None, project: str | None = None, quota: Quota | None = None, offers: Offers | None = None, isolated: bool | None = None, etag: int | str | None = None, budget: BudgetChange | None = None, cost_label: str | None = None, description: str | None = None, advice: AdvicePolicy | None = None, update_mask: str | None = None) -> Outcome:
+    def update_project(self, *, mutation: Mutation | None = None, project: str | None = None, quota: Quota | None = None, offers: Offers | None = None, isolated: bool | None = None, etag: int | str | None = None, budget: BudgetChange | None = None, cost_label: str | None = None, description: str | None = None, advice: AdvicePolicy | None = None, update_mask: str | None = None, requires_encryption: bool | None = None) -> Outcome:
         """Changes what a project may use. A quota below its current usage stops nothing; it only prevents growth."""
-        return cast(Outcome, self.call("UpdateProject", {"mutation": mutation, "project": project, "quota": quota, "offers": offers, "isolated": isolated, "etag": etag, "budget": budget, "costLabel": cost_label, "description": description, "advice": advice, "updateMask": update_mask}))
+        return cast(Outcome, self.call("UpdateProject", {"mutation": mutation, "project": project, "quota": quota, "offers": offers, "isolated": isolated, "etag": etag, "budget": budget, "costLabel": cost_label, "description": description, "advice": advice, "updateMask": update_mask, "requiresEncryption": requires_encryption}))
 
     def list_projects(self, *, page: Page | None = None, freshness: Freshness | None = None) -> Rows[Project]:
         """Lists projects by name."""
@@ -2497,9 +2502,9 @@ class Methods:
         """Deletes an address pool of which no address is taken."""
         return cast(Outcome, self.call("DeleteAddressPool", {"mutation": mutation, "name": name}))
 
-    def create_vm(self, *, mutation: Mutation | None = None, project: str | None = None, name: str | None = None, spec: VmSpec | None = None, stopped: bool | None = None, from_: SnapshotOfVm | None = None) -> Outcome:
+    def create_vm(self, *, mutation: Mutation | None = None, project: str | None = None, name: str | None = None, spec: VmSpec | None = None, stopped: bool | None = None, from_: SnapshotOfVm | None = None, import_disks: list[str] | None = None) -> Outcome:
         """Creates a VM and starts it."""
-        return cast(Outcome, self.call("CreateVm", {"mutation": mutation, "project": project, "name": name, "spec": spec, "stopped": stopped, "from": from_}))
+        return cast(Outcome, self.call("CreateVm", {"mutation": mutation, "project": project, "name": name, "spec": spec, "stopped": stopped, "from": from_, "importDisks": import_disks}))
 
     def get_adoptable_vm(self, *, host: str, domain: str) -> AdoptableVm:
         """Shows what a VM on a host would be like if it was adopted, and what it would lose."""
@@ -2581,9 +2586,9 @@ class Methods:
         """Migrates the VM to another host. A running guest is migrated live, with a short downtime at the end; if the migration fails, it keeps running where it is. A paused guest stays paused. For a stopped VM, only the disks are moved. A VM that migrates to another cluster reboots, and leaves a passive copy here."""
         return cast(Outcome, self.call("MigrateVm", {"mutation": mutation, "project": project, "vm": vm, "host": host, "bandwidthMibPerSecond": bandwidth_mib_per_second, "downtimeMs": downtime_ms, "neverSlowDown": never_slow_down, "priority": priority, "remote": remote, "live": live, "cloud": cloud}))
 
-    def move_vm_disks(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, pool: str | None = None) -> Outcome:
+    def move_vm_disks(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, pool: str | None = None, encrypt: bool | None = None) -> Outcome:
         """Moves the VM's own disks to another storage pool, or from a pool to its host. The guest may run and write to them. If the operation is cancelled or fails, they stay where they were. Volumes are moved one by one, with MoveVolume."""
-        return cast(Outcome, self.call("MoveVmDisks", {"mutation": mutation, "project": project, "vm": vm, "pool": pool}))
+        return cast(Outcome, self.call("MoveVmDisks", {"mutation": mutation, "project": project, "vm": vm, "pool": pool, "encrypt": encrypt}))
 
     def explain_vm(self, *, project: str | None = None, vm: str, host: str | None = None, freshness: Freshness | None = None) -> ExplainVmResponse:
         """Explains placement: for each host, whether the VM would fit there now, and why not."""
@@ -3289,9 +3294,9 @@ class Methods:
         """Deletes a group and its VMs."""
         return cast(Outcome, self.call("DeleteVmGroup", {"mutation": mutation, "project": project, "vmGroup": vm_group, "keepVms": keep_vms, "etag": etag}))
 
-    def create_volume(self, *, mutation: Mutation | None = None, project: str | None = None, name: str | None = None, size_mib: int | None = None, pool: str | None = None, delete_with_vm: bool | None = None) -> Outcome:
+    def create_volume(self, *, mutation: Mutation | None = None, project: str | None = None, name: str | None = None, size_mib: int | None = None, pool: str | None = None, delete_with_vm: bool | None = None, encrypt: bool | None = None) -> Outcome:
         """Creates an empty volume."""
-        return cast(Outcome, self.call("CreateVolume", {"mutation": mutation, "project": project, "name": name, "sizeMib": size_mib, "pool": pool, "deleteWithVm": delete_with_vm}))
+        return cast(Outcome, self.call("CreateVolume", {"mutation": mutation, "project": project, "name": name, "sizeMib": size_mib, "pool": pool, "deleteWithVm": delete_with_vm, "encrypt": encrypt}))
 
     def get_volume(self, *, project: str | None = None, volume: str, freshness: Freshness | None = None) -> Volume:
         """Returns a volume."""
@@ -3317,6 +3322,6 @@ class Methods:
         """Detaches a volume from its VM. A running guest is asked to release it; unmount its file systems first."""
         return cast(Outcome, self.call("DetachVolume", {"mutation": mutation, "project": project, "volume": volume}))
 
-    def move_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str, pool: str | None = None) -> Outcome:
+    def move_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str, pool: str | None = None, encrypt: bool | None = None) -> Outcome:
         """Moves a volume to another storage pool, or from a pool to the host of its VM. The guest may run and write to it. If the operation is cancelled or fails, the volume stays where it was."""
-        return cast(Outcome, self.call("MoveVolume", {"mutation": mutation, "project": project, "volume": volume, "pool": pool}))
+        return cast(Outcome, self.call("MoveVolume", {"mutation": mutation, "project": project, "volume": volume, "pool": pool, "encrypt": encrypt}))

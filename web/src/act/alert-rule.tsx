@@ -12,7 +12,7 @@ import type { FieldSpec } from "../ui/field";
 
 const t = text.alerts;
 const SIGNALS =
-  "vm-down vm-running host-up silent-voters losable-voters stuck-operations queue-age-s disk-used-percent sync-ms certificate-days credential-days clock-skew-ms canary-failures provider-refused provider-on-hold zone-unattended pool-used-percent host-disk-used-percent emergency-access budget-used-percent prices-doubted vm-misplaced host-network-problem unreachable-peers vm-group-short vm-group-rolled-back".split(" ");
+  "vm-down vm-running host-up silent-voters losable-voters stuck-operations queue-age-s disk-used-percent sync-ms certificate-days credential-days clock-skew-ms canary-failures provider-refused provider-on-hold zone-unattended pool-used-percent pool-silent-hosts host-disk-used-percent emergency-access budget-used-percent prices-doubted vm-misplaced host-network-problem unreachable-peers vm-group-short vm-group-rolled-back".split(" ");
 
 const fields = (rule: AlertRule): FieldSpec[] => [
   { name: "name", label: text.columns.name, required: true, value: rule.name, path: "alertRule" },

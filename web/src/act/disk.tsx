@@ -27,10 +27,11 @@ export function createVolume(projects: string[], pools: string[]): void {
         { name: "project", label: text.columns.project, kind: "select", options: projects.map((name) => [name, name]), value: projects.includes("default") ? "default" : projects[0] },
         { name: "pool", label: t.pool, kind: "select", options: [["", t.noPool], ...pools.map((name): [string, string] => [name, name])] },
         { name: "size", label: t.size, kind: "size", required: true, value: "10G", path: "sizeMib" },
+        { name: "encrypt", label: t.encrypt, kind: "check" },
         { name: "deleteWithVm", label: t.deleteWithVm, kind: "check" },
       ]}
-      command={(v) => novacron("volume create", [v.name], { project: inProject(v.project), size: v.size, pool: v.pool, "delete-with-vm": v.deleteWithVm === "true" })}
-      run={(v) => change("POST", urlPath`/v1/projects/${v.project}/volumes`, { name: v.name, sizeMib: toMib(v.size ?? ""), pool: v.pool, deleteWithVm: v.deleteWithVm === "true" })}
+      command={(v) => novacron("volume create", [v.name], { project: inProject(v.project), size: v.size, pool: v.pool, encrypt: v.encrypt === "true", "delete-with-vm": v.deleteWithVm === "true" })}
+      run={(v) => change("POST", urlPath`/v1/projects/${v.project}/volumes`, { name: v.name, sizeMib: toMib(v.size ?? ""), pool: v.pool, encrypt: v.encrypt === "true" || undefined, deleteWithVm: v.deleteWithVm === "true" })}
     >
       <p>{t.what}</p>
     </ActionDialog>,

@@ -1315,6 +1315,8 @@ export interface components {
         CreateVmRequest: {
             /** @description A snapshot to create its disks from, instead of the image. Without a spec, the VM gets the snapshot's. It runs on the host of the snapshot's VM or, if the disks are in a pool, on any host with that pool. Volumes are not copied. It does not inherit `until`, fixed addresses or published ports. Unless a spec names others, it gets the countries, agreements and round trips that the snapshot's VM has now. */
             from?: components["schemas"]["SnapshotOfVm"];
+            /** @description Names of RBD images in the pool of the spec that a stopped VM of another system has, such as Proxmox VE or OpenStack: that of the root disk, then one for each further disk. The VM gets clones of them, so nothing is copied. The spec names no image, and its sizes are at least those of these images. It needs the role admin in the whole cluster. */
+            importDisks?: string[];
             mutation?: components["schemas"]["Mutation"];
             /** @description The new VM's name. */
             name: string;
@@ -1328,6 +1330,8 @@ export interface components {
         CreateVolumeRequest: {
             /** @description Delete it with the VM that has it. */
             deleteWithVm?: boolean;
+            /** @description Encrypt it. The cluster needs a data key. */
+            encrypt?: boolean;
             mutation?: components["schemas"]["Mutation"];
             name: string;
             /** @description A storage pool, so that VMs on any host with that pool can have it. Empty for a volume on the host of the first VM that has it. */
@@ -1706,7 +1710,7 @@ export interface components {
             readonly bridges?: string[];
             /** @description Whether its driver reports its bridges. If not, placement assumes that it has every bridge. */
             readonly bridgesKnown?: boolean;
-            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas or replica_volumes. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes. */
+            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas, replica_volumes or encryption. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes, and encrypt disks. */
             readonly capabilities?: string[];
             /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
             readonly cpu?: string;
@@ -2614,6 +2618,8 @@ export interface components {
             script?: string;
         };
         MoveVmDisksRequest: {
+            /** @description Encrypt the disks. `pool` may then be the one that has them. */
+            encrypt?: boolean;
             mutation?: components["schemas"]["Mutation"];
             /** @description The storage pool to move the disks to. Empty for the VM's host. */
             pool?: string;
@@ -2622,6 +2628,8 @@ export interface components {
             vm?: string;
         };
         MoveVolumeRequest: {
+            /** @description Encrypt it. `pool` may then be the one that has it. */
+            encrypt?: boolean;
             mutation?: components["schemas"]["Mutation"];
             /** @description The storage pool to move it to. Empty for the host of the VM that has it. */
             pool?: string;
@@ -3090,10 +3098,14 @@ export interface components {
             readonly hosts?: string[];
             /** @description Its identity, from the marker file in the directory. */
             readonly id: string;
+            /** @description directory or ceph. */
+            readonly kind?: string;
             /** @description The name that hosts have for it. */
             readonly name: string;
             /** @description The ids of other pools that hosts have under the same name. VMs and volumes in one of them are not in the others. */
             readonly namesakes?: string[];
+            /** @description The reachable hosts to which it does not respond. Their VMs with disks in it wait. */
+            readonly silentFor?: string[];
             /**
              * Format: uint64
              * @description Size, MiB; absent until a host has reported it.
@@ -3142,6 +3154,8 @@ export interface components {
             offers?: components["schemas"]["Offers"];
             /** @description The most that it may use. */
             quota?: components["schemas"]["Quota"];
+            /** @description Whether its new VMs and volumes must be encrypted. */
+            requiresEncryption?: boolean;
             /** @description The project's current usage. A VM counts until it is deleted, also while it is stopped. */
             readonly usage?: components["schemas"]["Usage"];
             /**
@@ -4813,6 +4827,8 @@ export interface components {
             project?: string;
             /** @description The complete new quota. */
             quota?: components["schemas"]["Quota"];
+            /** @description Whether its new VMs and volumes must be encrypted; absent to keep that. */
+            requiresEncryption?: boolean;
             /** @description The only fields that change, such as `quota.vms,description`. */
             updateMask?: string;
         };
@@ -5481,6 +5497,8 @@ export interface components {
             diskBus?: string;
             /** @description Additional, empty disks. */
             disks?: components["schemas"]["Disk"][];
+            /** @description Whether its own disks are encrypted. The cluster needs a data key. MoveVmDisks encrypts the disks of a VM that exists. */
+            encrypt?: boolean;
             /**
              * @description stay, rebuild or restart: what happens when its host is lost. stay, the default: it waits for its host, with its disks. rebuild: it is created again on another host, with new disks from the image. restart: it starts on another host with its own disks, from a pool or a replica. With rebuild and restart, its host ends the guest when it cannot renew its lease, and the VM starts elsewhere only once the guest is known to have ended.
              * @enum {string}
@@ -5577,6 +5595,8 @@ export interface components {
             readonly createdAt?: string;
             /** @description Whether it is deleted with the VM that has it. */
             deleteWithVm?: boolean;
+            /** @description Whether it is encrypted. MoveVolume encrypts a volume that exists. */
+            encrypt?: boolean;
             /**
              * Format: uint64
              * @description Changes with the volume. An update that carries it is refused if the volume has changed since.

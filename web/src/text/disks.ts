@@ -13,6 +13,7 @@ export const disks = {
     placeHint: "A host or a storage pool",
     pool: "Storage pool",
     noPool: "The host of its first VM",
+    encrypt: "Encrypt it",
     deleteWithVm: "Delete it with its VM",
     attach: "Attach",
     attachTitle: (name: string) => `Attach ${name}`,

@@ -194,8 +194,15 @@ async fn send_change(
     let change = match &old {
         None => {
             let spec = Some(spec.clone());
-            let request =
-                v1::CreateVmRequest { mutation, project, name, spec, stopped: false, from: None };
+            let request = v1::CreateVmRequest {
+                import_disks: Vec::new(),
+                mutation,
+                project,
+                name,
+                spec,
+                stopped: false,
+                from: None,
+            };
             VmChange::CreateVm(request)
         }
         // The spec is based on this version of the VM, so send its etag.

@@ -36,8 +36,16 @@ const COLUMNS: &[Column] = &[
     wide("BOOKABLE", |row| mib(row, "bookableMib")),
     column("HOSTS", |row| list(row, "hosts")),
     column("ID", |row| at(row, "id")),
-    column("NOTE", name_conflict_note),
+    column("NOTE", note),
+    column("KIND", |row| at(row, "kind")),
 ];
+
+fn note(row: &Value) -> String {
+    match list(row, "silentFor").as_str() {
+        "-" => name_conflict_note(row),
+        hosts => format!("does not respond to {hosts}; check the storage and its network"),
+    }
+}
 
 /// Warns if other hosts use the pool's name for a different directory.
 fn name_conflict_note(row: &Value) -> String {

@@ -127,6 +127,9 @@ pub struct UpdateFlags {
     /// Whether to isolate its VMs on `nat` from those of other projects on the same host. New projects are isolated.
     #[arg(long, value_name = "BOOL", help_heading = "Permissions")]
     isolated: Option<bool>,
+    /// Whether its new VMs and volumes must be encrypted. Those that exist stay as they are.
+    #[arg(long, value_name = "BOOL", help_heading = "Permissions")]
+    require_encryption: Option<bool>,
     /// Free text, which `project get` shows. Empty for none.
     #[arg(long, value_name = "TEXT")]
     description: Option<String>,
@@ -211,6 +214,7 @@ impl UpdateFlags {
                 },
             }),
             isolated: self.isolated,
+            requires_encryption: self.require_encryption,
             etag: old.etag,
             description: self.description,
             budget: self.budget,
@@ -321,6 +325,9 @@ async fn update(session: &Session, name: String, change: UpdateFlags, done: &str
     ];
     if let Some((option, _)) = newer.into_iter().find(|(_, is_given)| *is_given) {
         session.ensure_protocol(option, protocol::COSTS).await?;
+    }
+    if change.require_encryption.is_some() {
+        session.ensure_protocol("--require-encryption", protocol::ENCRYPTION).await?;
     }
     if change.snapshots.is_some() || change.ports.is_some() {
         session.ensure_protocol("--snapshots or --ports", Feature::MoreShares.protocol()).await?;

@@ -15,6 +15,7 @@ mod guest;
 pub(crate) mod identity;
 pub(crate) mod import;
 mod listing;
+mod move_disks;
 mod placement;
 mod rebuild;
 pub(crate) mod remote;
@@ -188,7 +189,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Activate(options) => remote::activate(session, options).await,
         Verb::MoveDisks { name, to, project } => {
-            move_disks(session, project.resolve(session), name, to.pool_and_label()).await
+            move_disks::run(session, project.resolve(session), name, to).await
         }
         Verb::Attach { name, volume, project } => {
             volume::attach(session, project.resolve(session), name, volume).await
@@ -233,25 +234,6 @@ async fn ensure_name_free(session: &Session, project: &str, name: &str, how: &st
     }
 }
 
-/// Moves the disks that a VM was created with, and names its volumes that stay elsewhere.
-async fn move_disks(
-    session: &Session,
-    project: String,
-    name: String,
-    (pool, destination): (String, String),
-) -> Result<()> {
-    let vm = get(session, &project, &name).await?;
-    let volumes = volume::list_all(session, &project).await?;
-    let staying: Vec<_> = volumes.iter().filter(|it| it.vm == vm.name && it.pool != pool).collect();
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::MoveVmDisksRequest { mutation, project, vm: name.clone(), pool };
-    let outcome = call!(session, VmsClient, move_vm_disks, request).await?;
-    for volume in staying {
-        eprintln!("warning: volume {} is not moved; use `novacron volume move`", volume.name);
-    }
-    session.finish(&format!("disks of VM {name} moved to {destination}"), Some(outcome)).await
-}
-
 /// Refuses to detach a volume that is not attached to the named VM.
 async fn ensure_attached(session: &Session, project: &str, vm: &str, volume: &str) -> Result<()> {
     let vm = get(session, project, vm).await?;
@@ -277,16 +259,30 @@ pub(crate) async fn create(
     from: Option<(String, String)>,
     stopped: bool,
 ) -> Result<()> {
-    session.ensure_spec_options(&[&spec]).await?;
     let from = from.map(|(vm, snapshot)| v1::SnapshotOfVm { vm, snapshot });
-    let request = v1::CreateVmRequest {
-        mutation: session.client.new_mutation().await?,
-        project,
-        name: name.clone(),
-        spec: Some(spec),
-        stopped,
-        from,
-    };
+    send_create(
+        session,
+        v1::CreateVmRequest {
+            project,
+            name,
+            spec: Some(spec),
+            stopped,
+            from,
+            ..Default::default()
+        },
+    )
+    .await
+}
+
+async fn send_create(session: &Session, request: v1::CreateVmRequest) -> Result<()> {
+    session.ensure_spec_options(&Vec::from_iter(&request.spec)).await?;
+    if !request.import_disks.is_empty() {
+        session
+            .ensure_protocol("an import from a pool", domain::Feature::PoolStates.protocol())
+            .await?;
+    }
+    let name = request.name.clone();
+    let request = v1::CreateVmRequest { mutation: session.client.new_mutation().await?, ..request };
     let outcome = call!(session, VmsClient, create_vm, request).await?;
     session.finish_vm(&name, "created", &outcome).await
 }

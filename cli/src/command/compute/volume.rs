@@ -28,26 +28,45 @@ pub struct NewVolume {
     /// Delete the volume with the VM that has it. Otherwise it is kept.
     #[arg(long)]
     delete_with_vm: bool,
+    /// Encrypt the volume. The cluster needs a data key: see `novacron secret init`.
+    #[arg(long)]
+    encrypt: bool,
 }
 
 /// Where disks are moved to.
 #[derive(Args, Clone, Debug)]
-#[group(required = true, multiple = false)]
+#[group(required = true, multiple = true)]
 pub struct Destination {
     /// The pool to move to.
     #[arg(long, value_name = "POOL")]
     to: Option<String>,
     /// Move from a pool to the host of the VM.
-    #[arg(long)]
+    #[arg(long, conflicts_with = "to")]
     to_host: bool,
+    /// Encrypt the copy. Without another option, it is written where the original is.
+    #[arg(long)]
+    pub(crate) encrypt: bool,
 }
 
 impl Destination {
-    /// Returns the pool for the API (empty for the host), and a description for messages.
-    pub(crate) fn pool_and_label(self) -> (String, String) {
-        let destination =
-            self.to.as_ref().map_or("its host".to_owned(), |pool| format!("pool {pool}"));
-        (self.to.unwrap_or_default(), destination)
+    /// Whether the disks stay where they are.
+    pub(crate) const fn stays(&self) -> bool {
+        self.to.is_none() && !self.to_host
+    }
+
+    /// The pool for the API, which is empty for the host. `current` has the disks now.
+    pub(crate) fn pool(&self, current: &str) -> String {
+        if self.stays() { current.to_owned() } else { self.to.clone().unwrap_or_default() }
+    }
+
+    /// The end of the message about a finished move.
+    pub(crate) fn result(&self) -> String {
+        let place = self.to.as_ref().map_or("its host".to_owned(), |pool| format!("pool {pool}"));
+        match (self.encrypt, self.stays()) {
+            (true, true) => "encrypted".to_owned(),
+            (true, false) => format!("encrypted and moved to {place}"),
+            (false, _) => format!("moved to {place}"),
+        }
     }
 }
 
@@ -129,11 +148,13 @@ const COLUMNS: &[Column] = &[
     wide("ID", |row| at(row, "id")),
     column("READ-ONLY", |row| yes_no(row, "readOnly")),
     wide("SERIAL", |row| at(row, "serial")),
+    wide("ENCRYPTED", |row| yes_no(row, "encrypt")),
 ];
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
-        Verb::Create(NewVolume { name, project, size, pool, delete_with_vm }) => {
+        Verb::Create(NewVolume { name, project, size, pool, delete_with_vm, encrypt }) => {
+            session.ensure_encrypt_option(encrypt).await?;
             let request = v1::CreateVolumeRequest {
                 mutation: session.client.new_mutation().await?,
                 project: project.resolve(session),
@@ -141,6 +162,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 size_mib: size,
                 pool,
                 delete_with_vm,
+                encrypt,
             };
             let outcome = call!(session, VolumesClient, create_volume, request).await?;
             session.finish(&format!("volume {name} created"), Some(outcome)).await
@@ -175,15 +197,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.finish(&format!("volume {name} resized"), Some(outcome)).await
         }
         Verb::Move { name, to, project } => {
-            let (pool, destination) = to.pool_and_label();
-            let request = v1::MoveVolumeRequest {
-                mutation: session.client.new_mutation().await?,
-                project: project.resolve(session),
-                volume: name.clone(),
-                pool,
-            };
-            let outcome = call!(session, VolumesClient, move_volume, request).await?;
-            session.finish(&format!("volume {name} moved to {destination}"), Some(outcome)).await
+            move_volume(session, project.resolve(session), name, to).await
         }
         Verb::Delete { name, project, confirm } => {
             let project_name = project.resolve(session);
@@ -242,4 +256,31 @@ pub(crate) async fn list_all(session: &Session, project: &str) -> Result<Vec<v1:
     let request = v1::ListVolumesRequest { project: project.to_owned(), page, freshness: None };
     let (volumes, _) = all_pages!(session, VolumesClient, list_volumes, request, volumes);
     Ok(volumes)
+}
+
+async fn move_volume(
+    session: &Session,
+    project: String,
+    name: String,
+    to: Destination,
+) -> Result<()> {
+    session.ensure_encrypt_option(to.encrypt).await?;
+    let mut current = String::new();
+    if to.stays() {
+        let request = v1::GetVolumeRequest {
+            project: project.clone(),
+            volume: name.clone(),
+            freshness: None,
+        };
+        current = call!(session, VolumesClient, get_volume, request).await?.pool;
+    }
+    let request = v1::MoveVolumeRequest {
+        mutation: session.client.new_mutation().await?,
+        project,
+        volume: name.clone(),
+        pool: to.pool(&current),
+        encrypt: to.encrypt,
+    };
+    let outcome = call!(session, VolumesClient, move_volume, request).await?;
+    session.finish(&format!("volume {name} {}", to.result()), Some(outcome)).await
 }

@@ -126,6 +126,7 @@ fn check_rental_policy(spec: &VmSpec, violations: &mut Vec<Violation>) {
     }
     let own_host_features = [
         (spec.pool.is_some(), "disks in a pool"),
+        (spec.encrypt, "encrypted disks"),
         (spec.host.is_some(), "a pinned host"),
         (!spec.disks.is_empty(), "further disks"),
         (!spec.cmdline.is_empty(), "a kernel command line"),

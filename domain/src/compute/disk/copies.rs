@@ -34,6 +34,9 @@ pub struct DiskMove {
     /// Whether the host may already have pivoted to the new copy.
     #[serde(rename = "pivots", default, skip_serializing_if = "std::ops::Not::not")]
     pub may_pivot: bool,
+    /// Whether the copy is encrypted, while the original is not. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub encrypts: bool,
 }
 
 /// The copies of one row's disk files.
@@ -49,6 +52,9 @@ pub struct Copies {
     /// Unused copies that await removal.
     #[serde(rename = "left", skip_serializing_if = "Vec::is_empty")]
     pub unused: Vec<CopyLocation>,
+    /// Another system's images, of which the current copy's disks are clones. Since protocol 7.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub imported: Vec<String>,
 }
 
 impl Copies {
@@ -113,14 +119,14 @@ impl Copies {
     pub(crate) fn without_move(&self) -> Copies {
         let destination = self.moving.iter().map(|moving| moving.to.clone());
         let unused = self.unused.iter().cloned().chain(destination).collect();
-        Copies { current: self.current, moving: None, unused }
+        Copies { moving: None, unused, ..self.clone() }
     }
 
     /// Completes the move: its copy becomes current, and `before` is listed for removal.
     pub(crate) fn after_move(&self, before: Option<CopyLocation>) -> Copies {
         let current = self.moving.as_ref().map_or(self.current, |moving| moving.to.copy);
         let unused = self.unused.iter().cloned().chain(before).collect();
-        Copies { current, moving: None, unused }
+        Copies { current, unused, ..Copies::default() }
     }
 
     /// Drops the copies that no longer exist. If the move's destination was lost with its host, the old copy stays

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{DiskFiles, DiskOwner, Layer};
 use crate::{
     State,
-    id::{ImageId, PoolId, VmId, VolumeId},
+    id::{DiskKeyId, ImageId, PoolId, VmId, VolumeId},
     name::Name,
     state::is_zero,
     vm::Vm,
@@ -55,6 +55,13 @@ pub struct DesiredDisks {
     /// Only drivers with [`Capability::Replicas`](crate::host::Capability::Replicas) get one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replica: Option<u64>,
+    /// The key of the VM's own disks, or of `pivot_target` if only that is encrypted. Only drivers with
+    /// [`Capability::Encryption`](crate::host::Capability::Encryption) get one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<DiskKeyId>,
+    /// Another system's images in the VM's pool, which the driver clones instead of creating the VM's own disks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub imported: Vec<String>,
 }
 
 impl DesiredDisks {
@@ -62,6 +69,11 @@ impl DesiredDisks {
     #[must_use]
     pub const fn are_adopted_originals(&self) -> bool {
         self.adopted && !self.restored && self.origin.is_none() && self.copy == 0
+    }
+
+    /// The keys of all encrypted disks.
+    pub fn keys(&self) -> impl Iterator<Item = DiskKeyId> {
+        self.key.into_iter().chain(self.volumes.iter().filter_map(|volume| volume.key))
     }
 
     /// Whether any disk may have pivoted to a copy that the log does not yet record as current.
@@ -100,6 +112,9 @@ pub struct CloneSource {
     /// The number of the current copy of the source's disks.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub copy: u64,
+    /// The key of the source's disks, if they are encrypted. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<DiskKeyId>,
 }
 
 /// A volume that is attached to a VM.
@@ -136,6 +151,9 @@ pub struct AttachedVolume {
     /// [`Capability::Backup`](crate::host::Capability::Backup) get one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub read_only: bool,
+    /// As [`DesiredDisks::key`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<DiskKeyId>,
 }
 
 impl AttachedVolume {
@@ -173,12 +191,16 @@ impl State {
     fn desired_disks(&self, vm: &Vm, includes: fn(Attachment) -> bool) -> DesiredDisks {
         let (copy, pivot_target) =
             (vm.copies.current, vm.copies.pivot_target(DiskOwner::Vm(vm.id)));
+        let key = vm.disk_key().or(vm.copies.pivot_key(DiskOwner::Vm(vm.id)));
+        let imported = if vm.disks_created { Vec::new() } else { vm.copies.imported.clone() };
         if vm.changes == 0 && vm.origin.is_none() && vm.restore.is_none() {
             return DesiredDisks {
                 adopted: vm.adopted,
                 restored: vm.is_restored() && vm.adopted,
                 copy,
                 pivot_target,
+                key,
+                imported,
                 ..DesiredDisks::default()
             };
         }
@@ -200,6 +222,8 @@ impl State {
             pivot_target,
             volumes: self.attached_volumes(vm.id, includes),
             replica: replica.and_then(|row| row.promoted).map(|copy| copy.number),
+            key,
+            imported,
         }
     }
 
@@ -226,6 +250,7 @@ impl State {
                 since,
                 earlier_layers: earlier_layers(row.id, since),
                 read_only: row.read_only,
+                key: row.disk_key().or(row.copies.pivot_key(DiskOwner::Volume(row.id))),
             };
         all.into_iter().map(attached_volumes).collect()
     }

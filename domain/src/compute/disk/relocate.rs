@@ -95,6 +95,19 @@ pub(crate) fn begin_move(
         }
         None => fits_host(draft.state(), copies.clone())?,
     }
+    let state = draft.state();
+    if let Some(host) =
+        state.hosts.get(&moving.host).filter(|_| moving.encrypts || row.key().is_some())
+    {
+        host.require(Capability::Encryption)?;
+        // The host's allocation counts these disks only once.
+        let is_beside = row.current_location(state).is_some_and(|it| it.place == moving.to.place);
+        if is_beside && moving.to.pool.is_none() && state.lacks_free_space(host, row.size_mib()) {
+            let message =
+                format!("host {} lacks the space for a second copy of the disks", host.name);
+            return Err(Rejected::new(Reason::HostUnfit, message));
+        }
+    }
     let opened = open(draft)?;
     row.put_copies(draft, copies);
     reallocate(draft, row.owner());

@@ -10,7 +10,7 @@ use super::{CopyLocation, DiskFiles, DiskMove, DiskOwner, DiskPlace, OwnsDisks};
 use crate::{
     Fence, State,
     host::{Capability, Host},
-    id::{HostId, PoolId, VmId, VolumeId},
+    id::{DiskKeyId, HostId, PoolId, VmId, VolumeId},
     limit,
     name::Name,
     table::shift,
@@ -32,6 +32,8 @@ pub struct CopyTask {
     /// Whether the host may pivot to the copy. If a VM uses the files, the host waits for this once nothing remains to
     /// be copied.
     pub may_pivot: bool,
+    /// The key of the destination, if it is encrypted. The source has the same, or none.
+    pub key: Option<DiskKeyId>,
 }
 
 impl State {
@@ -100,6 +102,7 @@ impl State {
                 fence,
                 vm: row.used_by(),
                 may_pivot: moving.may_pivot,
+                key: row.key().or(moving.encrypts.then(|| owner.own_key())),
             })
         });
         tasks.take(limit::COPIES_PER_HOST_MAX)

@@ -53,6 +53,8 @@ pub enum Capability {
     Replicas,
     /// Replicate volumes, and take the blocks of a new replica from orphaned disks. Since protocol 7.
     ReplicaVolumes,
+    /// Encrypt disks. Since protocol 7.
+    Encryption,
 }
 
 variants!(Capability: as_str, ALL);
@@ -71,6 +73,7 @@ impl Capability {
                 | Capability::Networks
                 | Capability::Replicas
                 | Capability::ReplicaVolumes
+                | Capability::Encryption
         )
     }
 
@@ -98,6 +101,7 @@ impl Capability {
             Capability::Networks => "has neither networks across hosts nor VLANs; use a bridge",
             Capability::Replicas => "cannot replicate disks; use a pool or backups",
             Capability::ReplicaVolumes => "cannot replicate volumes; upgrade it, or use a pool",
+            Capability::Encryption => "cannot encrypt disks; upgrade it, or encrypt in the guest",
             Capability::Rebuild => "cannot rebuild VMs; create a new one",
             Capability::Undelete => "cannot keep the disks of deleted VMs",
             Capability::MigrateLayers => {
@@ -129,7 +133,8 @@ impl Host {
         let lacks: BTreeSet<_> = missing.iter().copied().filter(|it| !it.is_opt_in()).collect();
         let has = Capability::ALL.into_iter().filter(|it| it.is_opt_in() && !missing.contains(it));
         let is_known = |it: &Capability| {
-            *it != Capability::ReplicaVolumes || state.has(Feature::ReplicaVolumes)
+            (*it != Capability::ReplicaVolumes || state.has(Feature::ReplicaVolumes))
+                && (*it != Capability::Encryption || state.has(Feature::Encryption))
         };
         let has: BTreeSet<_> = has.filter(is_known).collect();
         let mut reports = Vec::new();

@@ -170,12 +170,20 @@ impl ResourceCommand for HostCommand {
             | HostCommand::Fencing { .. }
             | HostCommand::PoweredOff { .. } => Facts::NODE,
             HostCommand::Away { .. } => Facts::NODE.needs(Feature::Absences),
-            HostCommand::Space { .. } => Facts::NODE.needs(Feature::DiskSpace),
+            HostCommand::Space { space, .. } => Facts::NODE
+                .needs(Feature::DiskSpace)
+                .needs_if(!space.states.is_empty(), Feature::PoolStates),
             HostCommand::Capabilities { lacks: named, .. }
             | HostCommand::OptIns { has: named, .. }
                 if named.contains(&Capability::ReplicaVolumes) =>
             {
                 Facts::NODE.needs(Feature::ReplicaVolumes)
+            }
+            HostCommand::Capabilities { lacks: named, .. }
+            | HostCommand::OptIns { has: named, .. }
+                if named.contains(&Capability::Encryption) =>
+            {
+                Facts::NODE.needs(Feature::Encryption)
             }
             HostCommand::Capabilities { lacks, .. } if lacks.iter().any(|it| it.is_opt_in()) => {
                 Facts::NODE.needs(Feature::Backups)

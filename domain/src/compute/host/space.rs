@@ -10,9 +10,10 @@ use serde::{Deserialize, Serialize};
 
 use super::Host;
 use crate::{
-    Draft, State,
+    Draft, Feature, State,
     id::PoolId,
     limit,
+    pool::PoolState,
     rejected::{Reason, Rejected},
 };
 
@@ -57,6 +58,9 @@ pub struct DiskUsage {
     /// The file systems of its pools.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub pools: BTreeMap<PoolId, FileSystemUsage>,
+    /// Its pools as this host sees them. A missing one is a directory that responds. Since protocol 7.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub states: BTreeMap<PoolId, PoolState>,
 }
 
 impl DiskUsage {
@@ -72,6 +76,12 @@ impl Host {
     #[must_use]
     pub fn space(&self) -> Option<&DiskUsage> {
         self.machine().map(|machine| &machine.space)
+    }
+
+    /// One of its pools, as it has last reported it.
+    #[must_use]
+    pub fn pool_state(&self, pool: PoolId) -> PoolState {
+        self.space().and_then(|space| space.states.get(&pool)).copied().unwrap_or_default()
     }
 
     /// Whether a new disk of this size, or this much growth, exceeds the free space that the host has reported. A host
@@ -102,7 +112,13 @@ impl State {
             .pools
             .into_iter()
             .filter(|(pool, usage)| usage.differs_enough(self.pool_usage(*pool)));
+        let is_news = |(pool, state): &(PoolId, PoolState)| {
+            self.has(Feature::PoolStates)
+                && host.pools().values().any(|id| id == pool)
+                && *state != host.pool_state(*pool)
+        };
         DiskUsage {
+            states: observed.states.into_iter().filter(is_news).collect(),
             disk: observed.disk.filter(|disk| disk.differs_enough(known)),
             pools: pools.collect(),
         }
@@ -111,7 +127,7 @@ impl State {
 
 /// Records a host's report. It replaces other hosts' reports about the same pools.
 pub(super) fn record(draft: &mut Draft, host: Host, report: DiskUsage) -> Result<(), Rejected> {
-    if report.pools.len() > limit::HOST_POOLS_MAX {
+    if report.pools.len().max(report.states.len()) > limit::HOST_POOLS_MAX {
         let message = format!("a host can have at most {} pools", limit::HOST_POOLS_MAX);
         return Err(Rejected::new(Reason::TooLarge, message));
     }
@@ -126,7 +142,13 @@ pub(super) fn record(draft: &mut Draft, host: Host, report: DiskUsage) -> Result
             machine.space.pools.retain(|pool, _| !report.pools.contains_key(pool));
         }));
     }
+    let pools: Vec<PoolId> = host.pools().values().copied().collect();
     draft.put(host.with_machine(|machine| {
+        machine.space.states.extend(report.states);
+        machine
+            .space
+            .states
+            .retain(|pool, state| pools.contains(pool) && *state != PoolState::default());
         machine.space.disk = report.disk.or(machine.space.disk);
         machine.space.pools.extend(report.pools);
     }));

@@ -48,6 +48,9 @@ pub enum ProjectCommand {
         /// See [`Project::advice`](super::Project::advice). Setting it also resumes a policy that has paused.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         advice: Option<AdvicePolicy>,
+        /// See [`Project::requires_encryption`](super::Project::requires_encryption).
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        requires_encryption: Option<bool>,
     },
     /// Delete an empty project.
     Delete {
@@ -67,6 +70,7 @@ impl ResourceCommand for ProjectCommand {
                 cost_label,
                 description,
                 advice,
+                requires_encryption,
                 ..
             } => {
                 let mut bridges = offers.iter().flat_map(|offers| &offers.bridges);
@@ -75,6 +79,7 @@ impl ResourceCommand for ProjectCommand {
                     .needs_if(!budget_micros.is_keep() || !cost_label.is_keep(), Feature::Costs)
                     .needs_if(description.is_some(), Feature::Descriptions)
                     .needs_if(advice.is_some(), Feature::Advice)
+                    .needs_if(requires_encryption.is_some(), Feature::Encryption)
                     .needs_if(bridges.any(BridgeName::needs_protocol_6), Feature::Bridges)
                     .needs_if(offers.iter().any(|it| !it.regions.is_empty()), Feature::PeerRights)
                     .needs_if(offers.iter().any(|it| it.ports.is_some()), Feature::MoreShares)

@@ -29,6 +29,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
             cost_label,
             description,
             advice,
+            requires_encryption,
         } => {
             let old = find_project(draft.state(), &name)?;
             Rejected::check_etag(Project::KIND, &name, old.revision, etag)?;
@@ -55,6 +56,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
                 quota: quota.unwrap_or(old.quota),
                 offers: offers.map_or_else(|| old.offers.clone(), |offers| *offers),
                 isolated: isolated.unwrap_or(old.isolated),
+                requires_encryption: requires_encryption.unwrap_or(old.requires_encryption),
                 budget_micros: budget_micros.apply(old.budget_micros),
                 cost_label: cost_label.apply(old.cost_label.clone()),
                 ..Project::clone(old)

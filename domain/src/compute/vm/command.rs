@@ -143,6 +143,9 @@ pub enum VmCommand {
         vm: VmId,
         /// The target pool; `None` for the host.
         pool: Option<Name>,
+        /// Whether to encrypt them. They may then stay where they are. Since protocol 7.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        encrypt: bool,
         /// The operation's id.
         operation: OperationId,
     },
@@ -181,6 +184,8 @@ pub enum VmCommand {
         /// The operation's id.
         operation: OperationId,
     },
+    /// Create a VM from another system's images in a pool on Ceph. Since protocol 7.
+    Import(Box<super::Import>),
 }
 
 impl ResourceCommand for VmCommand {
@@ -193,6 +198,7 @@ impl ResourceCommand for VmCommand {
             VmCommand::Adopt(adoption) => adoption
                 .spec
                 .add_required_features(Facts::OPERATOR.grows().needs(Feature::Adoption)),
+            VmCommand::Import(_) => Facts::ADMIN.grows().needs(Feature::PoolStates),
             VmCommand::Update { patch, .. } => {
                 let labels = patch.labels.iter().flat_map(Labels::keys);
                 let facts = Facts::OPERATOR
@@ -212,7 +218,9 @@ impl ResourceCommand for VmCommand {
             | VmCommand::Migrate { .. } => Facts::OPERATOR,
             VmCommand::Delete { now, .. } => Facts::OPERATOR.needs_if(*now, Feature::Backups),
             VmCommand::Reboot { force, .. } => Facts::OPERATOR.needs_if(*force, Feature::Reboots),
-            VmCommand::MoveDisks { .. } => Facts::OPERATOR.needs(Feature::DiskChanges),
+            VmCommand::MoveDisks { encrypt, .. } => {
+                Facts::OPERATOR.needs(Feature::DiskChanges).needs_if(*encrypt, Feature::Encryption)
+            }
             VmCommand::Batch { action, .. } => Facts::OPERATOR
                 .needs(Feature::Batches)
                 .needs_if(*action == BatchAction::DeleteNow, Feature::Backups),
@@ -243,6 +251,7 @@ impl ResourceCommand for VmCommand {
             }
             // Naming a host needs a cluster role: hosts are hidden from projects.
             VmCommand::Adopt(_)
+            | VmCommand::Import(_)
             | VmCommand::Migrate { to: Some(_), .. }
             | VmCommand::Batch { project: None, .. }
             | VmCommand::Expire(_)
@@ -282,9 +291,9 @@ pub struct SpecPatch {
     /// The whole spec, as `apply` sends it. The other fields must then be absent.
     #[serde(rename = "whole")]
     pub full_spec: Option<Box<VmSpec>>,
-    /// Whether the VM keeps its end, description, `prefer_apart_from`, rules for places, published ports and the choices
-    /// of its NICs where the new spec has none. Older clients do not know these fields, and drop them from a spec that
-    /// they read and write back. Since protocol 6.
+    /// Whether the VM keeps its encryption, end, description, `prefer_apart_from`, rules for places, published ports
+    /// and the choices of its NICs where the new spec has none. Older clients do not know these fields, and drop them
+    /// from a spec that they read and write back. Since protocol 6.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub keep_omitted: bool,
     /// See [`VmSpec::publish`]. Since protocol 6.
@@ -313,6 +322,7 @@ impl SpecPatch {
         set(&mut new.deletion_protection, self.deletion_protection);
         set(&mut new.labels, self.labels);
         if self.keep_omitted {
+            new.encrypt |= old.encrypt;
             new.until_wall_ms = new.until_wall_ms.or(old.until_wall_ms);
             new.placement.inherit_demands(&old.placement);
             if new.description.is_empty() {

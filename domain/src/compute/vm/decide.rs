@@ -2,10 +2,12 @@
 
 mod clone;
 mod create;
+mod import;
 mod rename;
 
 pub(crate) use clone::ensure_not_cloned;
 pub(crate) use create::{NewVm, Origin, Predecessor};
+pub use import::Import;
 
 use super::{
     Desired, Vm, VmCommand, adopt, awaits_failover, batch, delete, evacuate, expiry, rebuild,
@@ -33,6 +35,7 @@ pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Reject
             clone::begin(draft, vm, snapshot, project, name, spec, start, operation)
         }
         VmCommand::Adopt(adoption) => adopt::adopt(draft, *adoption),
+        VmCommand::Import(import) => import::import(draft, *import),
         VmCommand::Update { vm, patch, etag } => update(draft, vm, *patch, etag),
         VmCommand::Start { vm, operation } => {
             set_power_state(draft, vm, operation, Kind::Start, Desired::Running)
@@ -54,7 +57,9 @@ pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Reject
         VmCommand::Migrate { vm, to, overrides, priority, operation } => {
             evacuate::migrate(draft, vm, to, overrides, priority, operation)
         }
-        VmCommand::MoveDisks { vm, pool, operation } => relocate::begin(draft, vm, pool, operation),
+        VmCommand::MoveDisks { vm, pool, encrypt, operation } => {
+            relocate::begin(draft, vm, pool, encrypt, operation)
+        }
         VmCommand::Batch { operation, project, action, vms } => {
             batch::begin(draft, operation, project, action, vms)
         }

@@ -46,12 +46,13 @@ pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Returns the firmware or TPM that a host lacks for this spec, as a phrase for a placement summary such as "3 without
+/// Returns the firmware, TPM or encryption that a host lacks for this spec, as a phrase for a placement summary such as "3 without
 /// UEFI firmware".
 pub(super) fn firmware_or_tpm_refusal(spec: &VmSpec, host: &Host) -> Option<String> {
     let needs = [
         (spec.firmware != Firmware::Bios, Capability::Uefi, "without UEFI firmware (package ovmf)"),
         (spec.tpm, Capability::Tpm, "without a TPM emulator (package swtpm-tools)"),
+        (spec.encrypt, Capability::Encryption, "unable to encrypt disks"),
     ];
     let missing =
         needs.into_iter().find(|(is_used, needed, _)| *is_used && !host.supports(*needed));

@@ -28,6 +28,7 @@ pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
     ("root_disk_mib", TakesEffect::Reconfigure, |a, b| a.root_disk_mib != b.root_disk_mib),
     ("disks", TakesEffect::Reconfigure, |a, b| a.disks != b.disks),
     ("pool", TakesEffect::Never, |a, b| a.pool != b.pool),
+    ("encrypt", TakesEffect::Never, |a, b| a.encrypt != b.encrypt),
     ("nics", TakesEffect::Reconfigure, |a, b| {
         a.nics.iter().map(Nic::visible_to_guest).ne(b.nics.iter().map(Nic::visible_to_guest))
     }),
@@ -91,6 +92,7 @@ pub(crate) fn check(
             (true, TakesEffect::Never) => {
                 let remedy = match *field {
                     "pool" => "move the VM's disks with `novacron vm move-disks`",
+                    "encrypt" if new.encrypt => "use `novacron vm move-disks --encrypt`",
                     "image" | "user_data" => "use `novacron vm rebuild`, or create a new VM",
                     _ => "create a new VM",
                 };

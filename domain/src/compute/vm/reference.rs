@@ -38,6 +38,7 @@ impl VmSpec {
             memory_mib: _,
             root_disk_mib: _,
             disks: _,
+            encrypt: _,
             cmdline: _,
             cpu: _,
             user_data: _,

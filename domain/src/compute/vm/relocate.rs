@@ -1,9 +1,10 @@
-//! Moves all of a VM's own disks to another pool, or to its host. The guest can keep running.
+//! Moves all of a VM's own disks to another pool, or to its host, or encrypts them. The guest can keep running.
 
 use super::{Desired, Firmware, Vm, VmSpec, decide::find_vm, update::ensure_fits};
 use crate::{
     Draft, State,
     admission::{self, Admitted},
+    conflicts::Act,
     disk::{self, DiskMove, OwnsDisks},
     id::{OperationId, VmId},
     name::Name,
@@ -16,26 +17,32 @@ pub(super) fn begin(
     draft: &mut Draft,
     id: VmId,
     pool: Option<Name>,
+    encrypt: bool,
     operation: OperationId,
 ) -> Result<(), Rejected> {
     let vm = find_vm(draft, id, None)?;
     let state = draft.state();
-    if pool == vm.spec.pool {
+    let encrypts = encrypt && !vm.spec.encrypt;
+    if encrypts {
+        state.check_encryption(&vm.project, "encrypt", true)?;
+        state.ensure_allowed(&vm, Act::Encrypt)?;
+    } else if pool == vm.spec.pool {
         let place = pool.map_or("on its host".to_owned(), |pool| format!("in pool {pool}"));
-        return refuse_pool(format!("the disks of VM {} are {place} already", vm.name));
+        let and = if encrypt { "encrypted and " } else { "" };
+        return refuse_pool(format!("the disks of VM {} are {and}{place} already", vm.name));
     }
     let (host, to) = disk::move_destination(state, &vm, pool.clone(), draft.revision().as_u64())?;
-    if vm.current_location(state).is_some_and(|location| location.place == to.place) {
+    if !encrypts && vm.current_location(state).is_some_and(|location| location.place == to.place) {
         return refuse_pool(format!(
             "the disks of VM {} are there already: that pool has two names",
             vm.name
         ));
     }
     ensure_movable(state, &vm)?;
-    let spec = VmSpec { pool, ..VmSpec::clone(&vm.spec) };
+    let spec = VmSpec { pool, encrypt: encrypt || vm.spec.encrypt, ..VmSpec::clone(&vm.spec) };
     let offers = project::offers_for_caller(draft, &vm.project)?;
     admission::admit(state, &vm.project, offers, &spec, Admitted::Vm(&vm))?;
-    let moving = DiskMove { operation, host, to, may_pivot: false };
+    let moving = DiskMove { operation, host, to, may_pivot: false, encrypts };
     let fits = |state: &State, copies| ensure_fits(state, &Vm { copies, ..vm.clone() });
     let open = |draft: &Draft| operation::open_vm_disk_move(draft, operation, &vm);
     disk::begin_move(draft, &vm, moving, fits, open)?;

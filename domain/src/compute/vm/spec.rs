@@ -100,6 +100,9 @@ pub struct VmSpec {
     /// The pool that holds its disks; `None` for disks on its host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<Name>,
+    /// Whether its own disks are encrypted. Since protocol 7.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub encrypt: bool,
     /// Its NICs; empty for a VM without a network.
     #[serde(default)]
     pub nics: Vec<Nic>,
@@ -180,6 +183,7 @@ impl VmSpec {
             root_disk_mib: 0,
             disks: Vec::new(),
             pool: None,
+            encrypt: false,
             nics: Vec::new(),
             cmdline: String::new(),
             cpu: String::new(),
@@ -235,6 +239,7 @@ impl VmSpec {
             || !self.network_config.is_empty();
         facts
             .needs_if(has_hardware, Feature::GuestHardware)
+            .needs_if(self.encrypt, Feature::Encryption)
             .needs_if(self.rent.is_some(), Feature::Renting)
             .needs_if(self.until_wall_ms.is_some(), Feature::Costs)
             .needs_if(self.placement.has_demands(), Feature::PlaceRules)

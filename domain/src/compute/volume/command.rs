@@ -33,6 +33,9 @@ pub enum VolumeCommand {
         /// Whether it is deleted with the VM that has it.
         #[serde(rename = "goes_with_vm")]
         delete_with_vm: bool,
+        /// Whether it is encrypted. Since protocol 7.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        encrypt: bool,
     },
     /// Change a volume. Fields that are `None` stay unchanged.
     Update {
@@ -75,6 +78,9 @@ pub enum VolumeCommand {
         volume: VolumeId,
         /// The target pool; `None` for the host.
         pool: Option<Name>,
+        /// Whether to encrypt it. It may then stay where it is. Since protocol 7.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        encrypt: bool,
         /// The operation's id.
         operation: OperationId,
     },
@@ -111,12 +117,16 @@ pub enum VolumeCommand {
 impl ResourceCommand for VolumeCommand {
     fn facts(&self) -> Facts {
         match self {
-            VolumeCommand::Create { .. } => Facts::OPERATOR.grows(),
+            VolumeCommand::Create { encrypt, .. } => {
+                Facts::OPERATOR.grows().needs_if(*encrypt, Feature::Encryption)
+            }
+            VolumeCommand::Move { encrypt, .. } => {
+                Facts::OPERATOR.needs_if(*encrypt, Feature::Encryption)
+            }
             VolumeCommand::Update { .. }
             | VolumeCommand::Delete { .. }
             | VolumeCommand::Attach { .. }
-            | VolumeCommand::Detach { .. }
-            | VolumeCommand::Move { .. } => Facts::OPERATOR,
+            | VolumeCommand::Detach { .. } => Facts::OPERATOR,
             VolumeCommand::Copied { .. } | VolumeCommand::Removed(_) => Facts::NODE,
             VolumeCommand::FilesRemoved { .. } => Facts::NODE.needs(Feature::FencedRemovals),
             VolumeCommand::RemovalFailed { .. } => Facts::NODE.needs(Feature::UnifiedRemoval),

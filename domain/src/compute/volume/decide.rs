@@ -21,13 +21,22 @@ use crate::{
 
 pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Rejected> {
     match command {
-        VolumeCommand::Create { volume, project, name, size_mib, pool, delete_with_vm } => {
+        VolumeCommand::Create {
+            volume,
+            project,
+            name,
+            size_mib,
+            pool,
+            delete_with_vm,
+            encrypt,
+        } => {
             let volume = Volume {
                 id: volume,
                 project,
                 name,
                 size_mib,
                 pool,
+                encrypt,
                 place: None,
                 copies: Copies::default(),
                 second_copy: None,
@@ -49,8 +58,8 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
         VolumeCommand::Delete { volume, etag } => delete(draft, volume, etag),
         VolumeCommand::Attach { volume, vm, operation } => attach(draft, volume, vm, operation),
         VolumeCommand::Detach { volume, operation } => detach(draft, volume, operation),
-        VolumeCommand::Move { volume, pool, operation } => {
-            relocate::begin(draft, volume, pool, operation)
+        VolumeCommand::Move { volume, pool, encrypt, operation } => {
+            relocate::begin(draft, volume, pool, encrypt, operation)
         }
         VolumeCommand::Copied { owner, copy, copied } => {
             draft.add_effect(Effect::DisksCopied(owner, copy, copied));
@@ -87,6 +96,7 @@ pub(crate) fn create(draft: &mut Draft, volume: Volume) -> Result<(), Rejected> 
         violations.extend(problem.map(|message| Violation::new("pool", message)));
     }
     Rejected::check_violations(violations)?;
+    state.check_encryption(&volume.project, "encrypt", volume.encrypt)?;
     if state.volume_named(&volume.project, &volume.name).is_some() {
         return Err(Rejected::name_taken_in(&volume.project, "volume", &volume.name));
     }
@@ -237,6 +247,9 @@ pub(crate) fn placed_for(
 ) -> Result<Volume, Rejected> {
     if volume.read_only {
         host.require(Capability::Backup)?;
+    }
+    if volume.encrypt {
+        host.require(Capability::Encryption)?;
     }
     let place = place(state, volume, vm, host)?;
     vm::ensure_disks_allowed(state, vm, place)?;

@@ -1,4 +1,4 @@
-//! Moving volumes to other pools, and back to hosts.
+//! Moving volumes to other pools, and back to hosts. A move can encrypt them.
 
 use std::sync::Arc;
 
@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     Draft, State,
+    conflicts::Act,
     disk::{self, CopyLocation, CopyReport, DiskMove, DiskPlace},
     host::{Capability, Host},
     id::{HostId, OperationId, VolumeId},
@@ -23,26 +24,35 @@ pub(super) fn begin(
     draft: &mut Draft,
     id: VolumeId,
     pool: Option<Name>,
+    encrypt: bool,
     operation: OperationId,
 ) -> Result<(), Rejected> {
     let old = find_volume(draft.state(), id, None)?;
     ensure_writable(&old)?;
     let state = draft.state();
     let offers = project::offers_for_caller(draft, &old.project)?;
+    let encrypts = encrypt && !old.encrypt;
     let problem = match &pool {
-        _ if pool == old.pool => Some(already_there_message(&old)),
+        _ if pool == old.pool => (!encrypts).then(|| already_there_message(&old)),
         Some(pool) => pool_problem(state, offers, &old.project, pool),
         None => None,
     };
     refuse_pool(problem)?;
-    let Some(location) = old.location() else { return set_pool(draft, &old, pool) };
+    if encrypts {
+        state.check_encryption(&old.project, "encrypt", true)?;
+    }
+    let new = Volume { encrypt: encrypt || old.encrypt, ..Volume::clone(&old) };
+    let Some(location) = old.location() else { return set_pool(draft, &new, pool) };
     let vm = old.attached.map(|attached| vm::find_vm(draft, attached.vm, None)).transpose()?;
+    if let Some(vm) = vm.as_ref().filter(|_| encrypts) {
+        state.ensure_allowed(vm, Act::Encrypt)?;
+    }
     let copy = draft.revision().as_u64();
     let (host, to) = match &vm {
         Some(vm) => disk::move_destination(state, vm, pool, copy)?,
-        None => choose_destination(state, &old, &location, pool, copy)?,
+        None => choose_destination(state, &new, pool, copy)?,
     };
-    if location.place == to.place {
+    if !encrypts && location.place == to.place {
         refuse_pool(Some(format!("{}: that pool has two names", already_there_message(&old))))?;
     }
     let fits = |state: &State, copies| {
@@ -53,7 +63,13 @@ pub(super) fn begin(
         Some(vm) => operation::open_vm_disk_move(draft, operation, vm),
         None => operation::open_volume_move(draft, operation, &old),
     };
-    disk::begin_move(draft, &*old, DiskMove { operation, host, to, may_pivot: false }, fits, open)?;
+    disk::begin_move(
+        draft,
+        &*old,
+        DiskMove { operation, host, to, may_pivot: false, encrypts },
+        fits,
+        open,
+    )?;
     draft.reply_object("volume", id);
     Ok(())
 }
@@ -102,7 +118,7 @@ fn refuse_pool(problem: Option<String>) -> Result<(), Rejected> {
 
 /// Changes the pool of a volume that has no files yet. Nothing is copied.
 fn set_pool(draft: &mut Draft, old: &Volume, pool: Option<Name>) -> Result<(), Rejected> {
-    if let Some(pool) = &pool {
+    if let Some(pool) = pool.as_ref().filter(|_| pool != old.pool) {
         pool::ensure_pool_capacity(draft.state(), pool, None, old.size_mib.into())?;
     }
     draft.put(Volume { pool, ..old.clone() });
@@ -114,7 +130,6 @@ fn set_pool(draft: &mut Draft, old: &Volume, pool: Option<Name>) -> Result<(), R
 fn choose_destination(
     state: &State,
     old: &Volume,
-    location: &CopyLocation,
     pool: Option<Name>,
     copy: u64,
 ) -> Result<(HostId, CopyLocation), Rejected> {
@@ -126,7 +141,7 @@ fn choose_destination(
         return Err(Rejected::new(Reason::VmState, message));
     };
     let capable = |host: &&Arc<Host>| {
-        host.is_reachable() && host.supports(Capability::Disks) && location.is_accessible_from(host)
+        host.is_reachable() && host.supports(Capability::Disks) && old.host_refusal(host).is_none()
     };
     let mut hosts = state.hosts.values().filter(capable);
     let found = hosts.find_map(|host| Some((host.id, *host.pools().get(&pool)?)));

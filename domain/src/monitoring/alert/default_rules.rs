@@ -49,6 +49,12 @@ const RULES_OF_PROTOCOL_6: [DefaultRule; 19] = [
         "the project may not recover as promised"),
 ];
 
+#[rustfmt::skip]
+const RULES_OF_PROTOCOL_7: [DefaultRule; 1] = [
+    ("pool-silent", Signal::PoolSilentHosts, RuleCondition::Above(0), 60_000, Severity::Critical,
+        "the storage pool does not respond; its VMs wait, and do not fail over"),
+];
+
 /// Summaries of default rules: as they were stored before protocol 6, and since.
 const REWORDED: [(&str, &str); 3] = [
     (
@@ -74,7 +80,16 @@ pub(crate) fn add_rules_of_protocol_6(draft: &mut Draft) {
     for rule in rules.filter_map(|rule| reworded(rule)).collect::<Vec<_>>() {
         draft.put(rule);
     }
-    for rule in RULES_OF_PROTOCOL_6.map(to_rule) {
+    add_rules(draft, &RULES_OF_PROTOCOL_6);
+}
+
+/// Like [`add_rules_of_protocol_6`].
+pub(crate) fn add_rules_of_protocol_7(draft: &mut Draft) {
+    add_rules(draft, &RULES_OF_PROTOCOL_7);
+}
+
+fn add_rules(draft: &mut Draft, new: &[DefaultRule]) {
+    for rule in new.iter().copied().map(to_rule) {
         let rules = &draft.state().alert_rules;
         if rules.len() < limit::ALERT_RULES_MAX && !rules.contains_key(&rule.name) {
             draft.put(rule);
@@ -149,6 +164,7 @@ impl Rule {
         ]
         .into_iter()
         .chain(RULES_OF_PROTOCOL_6)
+        .chain(RULES_OF_PROTOCOL_7)
         .filter(move |(_, signal, ..)| signal.feature().is_none_or(|it| it.protocol() <= protocol))
         .map(to_rule)
         .map(move |rule| {

@@ -124,6 +124,15 @@ pub(super) fn sample(state: &State, rule: &Rule, wall_ms: u64) -> Vec<Sample> {
             let pools = pools.flat_map(|space| &space.pools);
             pools.map(|(pool, usage)| (Subject::Pool(*pool), used_percent(*usage))).collect()
         }
+        Signal::PoolSilentHosts => {
+            // A pool may have several names.
+            let mut silent = std::collections::BTreeMap::new();
+            for pool in state.pools() {
+                *silent.entry(pool.id).or_insert(0) +=
+                    i64::try_from(pool.silent_for.len()).unwrap_or(0);
+            }
+            silent.into_iter().map(|(pool, hosts)| (Subject::Pool(pool), hosts)).collect()
+        }
         Signal::HostDiskUsedPercent => {
             let disk = |host: &Arc<Host>| {
                 Some((Subject::Host(host.id), used_percent(host.space()?.disk?)))

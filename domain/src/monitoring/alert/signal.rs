@@ -79,6 +79,8 @@ pub enum Signal {
     StandbyOverdue,
     /// The number of findings in the last rehearsal of a project's standby.
     RehearsalFindings,
+    /// The number of hosts to which a storage pool does not respond.
+    PoolSilentHosts,
 }
 
 variants!(Signal: ALL);
@@ -215,6 +217,11 @@ impl Signal {
             Signal::PoolUsedPercent => {
                 gauge_signal("pool-used-percent", "pool", "usage of the storage pool, in percent")
             }
+            Signal::PoolSilentHosts => gauge_signal(
+                "pool-silent-hosts",
+                "pool",
+                "number of reachable hosts to which the storage pool does not respond",
+            ),
             Signal::HostDiskUsedPercent => gauge_signal(
                 "host-disk-used-percent",
                 "host",
@@ -337,6 +344,7 @@ impl Signal {
             Signal::HostPowerFailed => Some(Feature::SleepingHosts),
             Signal::VmReplicaOverdue => Some(Feature::Replicas),
             Signal::StandbyOverdue | Signal::RehearsalFindings => Some(Feature::Remote),
+            Signal::PoolSilentHosts => Some(Feature::PoolStates),
             Signal::AdviceUndone => Some(Feature::Advice),
             Signal::VmMisplaced => Some(Feature::PlaceRules),
             Signal::VmBackupOverdue

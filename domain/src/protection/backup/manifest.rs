@@ -113,6 +113,9 @@ pub struct VolumeManifest {
     pub pool: Option<Name>,
     /// See [`Volume::delete_with_vm`].
     pub delete_with_vm: bool,
+    /// See [`Volume::encrypt`]. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub encrypt: bool,
     /// See [`Volume::serial_id`]. Since protocol 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_id: Option<VolumeId>,
@@ -166,10 +169,15 @@ impl Manifest {
     }
 
     pub(super) fn as_in_protocol_6(&self) -> Manifest {
-        let volumes = self.volumes.iter().map(|it| VolumeManifest { first_id: None, ..it.clone() });
+        let volumes = self.volumes.iter().map(|it| VolumeManifest {
+            first_id: None,
+            encrypt: false,
+            ..it.clone()
+        });
         let volumes = volumes.collect();
         Manifest {
             volumes,
+            spec: Arc::new(VmSpec { encrypt: false, ..VmSpec::clone(&self.spec) }),
             first_id: None,
             first_name: None,
             rebuilt_from: None,
@@ -242,6 +250,7 @@ impl VolumeManifest {
             size_mib: volume.size_mib,
             pool: volume.pool.clone(),
             delete_with_vm: volume.delete_with_vm,
+            encrypt: volume.encrypt,
             first_id: volume.serial_id(),
         }
     }

@@ -155,8 +155,19 @@ fn attach(draft: &mut Draft, source: &Source, id: VmId, wanted: &[DiskId]) -> Re
         let name = format!("{}-{}-backup", manifest.name, manifest.disk_name(disk));
         let name = unused_volume_name(draft.state(), &vm.project, &name);
         let pool = vm.spec.pool.clone();
-        let wanted =
-            VolumeManifest { id, name, size_mib, pool, delete_with_vm: true, first_id: None };
+        let encrypt = match disk {
+            DiskId::Root | DiskId::Data(_) => manifest.spec.encrypt,
+            DiskId::Volume(id) => manifest.volumes.iter().any(|it| it.id == id && it.encrypt),
+        };
+        let wanted = VolumeManifest {
+            id,
+            name,
+            size_mib,
+            pool,
+            delete_with_vm: true,
+            encrypt,
+            first_id: None,
+        };
         let row = create_volume(draft, &vm, wanted, true)?;
         let placed = volume::placed_for(draft.state(), &row, &vm, &host)?;
         // The data is the backed-up VM's, so its rules apply too.
@@ -185,7 +196,7 @@ fn open(draft: &mut Draft, vm: &Vm, restore: Box<Restore>) -> Result<(), Rejecte
 pub(crate) fn create_volume(
     draft: &mut Draft,
     vm: &Vm,
-    VolumeManifest { id, name, size_mib, pool, delete_with_vm, first_id }: VolumeManifest,
+    VolumeManifest { id, name, size_mib, pool, delete_with_vm, encrypt, first_id }: VolumeManifest,
     read_only: bool,
 ) -> Result<Volume, Rejected> {
     let since = if read_only { Layer::NEVER } else { Layer::for_revision(draft.revision()) };
@@ -196,6 +207,7 @@ pub(crate) fn create_volume(
         name,
         size_mib,
         pool,
+        encrypt: encrypt || draft.state().requires_encryption(&vm.project),
         place: None,
         copies: Copies::default(),
         second_copy: None,

@@ -120,7 +120,11 @@ pub enum RestoreTarget {
 impl ResourceCommand for RestoreCommand {
     fn facts(&self) -> Facts {
         match self {
-            RestoreCommand::Begin(_) => Facts::OPERATOR.grows(),
+            RestoreCommand::Begin(request) => {
+                let encrypts =
+                    matches!(&request.target, RestoreTarget::NewVm { spec, .. } if spec.encrypt);
+                Facts::OPERATOR.grows().needs_if(encrypts, crate::Feature::Encryption)
+            }
             RestoreCommand::BeginDueTest(_) => Facts::NODE.grows(),
             RestoreCommand::Done { .. } => Facts::NODE,
         }

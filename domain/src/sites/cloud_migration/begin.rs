@@ -271,6 +271,7 @@ impl State {
                 !vm.spec.disks.is_empty() || self.volumes_of(vm.id).next().is_some(),
                 "it has more than one disk",
             ),
+            (vm.spec.encrypt, "its disk is encrypted, and would not be at the provider"),
             (vm.spec.tpm, "its TPM cannot go along"),
             (
                 instance.rental.as_ref().is_some_and(|it| it.spot.is_some()),

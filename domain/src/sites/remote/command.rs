@@ -100,6 +100,10 @@ impl ResourceCommand for RemoteCommand {
                 Order::Offer(offer) => Facts::OPERATOR
                     .grows()
                     .needs_if(offer.rebuilt_from.is_some(), Feature::References)
+                    .needs_if(
+                        offer.spec.encrypt || offer.volumes.iter().any(|it| it.encrypt),
+                        Feature::Encryption,
+                    )
                     .needs_if(offer.first_id.is_some(), Feature::GuestIdentity)
                     .needs_if(
                         offer.volumes.iter().any(|it| it.first_id.is_some()),

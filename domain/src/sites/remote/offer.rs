@@ -211,8 +211,15 @@ fn with_rebuild(state: &State, vm: &Vm, offer: &Offer) -> Vm {
 
 /// Gives a copy the offered name, spec and volumes, and returns it.
 fn update(draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<Vm, Rejected> {
-    let VmSpec { image, pool, host, .. } = VmSpec::clone(&vm.spec);
-    let spec = VmSpec { image, pool, host, ..offer.spec.clone() };
+    let VmSpec { image, pool, host, encrypt, .. } = VmSpec::clone(&vm.spec);
+    let is_plain = |id| draft.state().volumes.get(&id).is_some_and(|row| !row.encrypt);
+    if offer.spec.encrypt && !encrypt
+        || offer.volumes.iter().any(|it| it.encrypt && is_plain(it.id))
+    {
+        let message = format!("its copy of VM {} is not encrypted; delete that first", vm.name);
+        return Err(Rejected::new(Reason::VmState, message));
+    }
+    let spec = VmSpec { image, pool, host, encrypt, ..offer.spec.clone() };
     set_spec(draft, vm, spec)?;
     VmCommand::Rename { vm: vm.id, name: offer.name.clone() }.decide(draft)?;
     update_volumes(draft, vm, offer)?;

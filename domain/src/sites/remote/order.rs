@@ -92,8 +92,8 @@ pub struct Offer {
     /// The target's name for the image of its last rebuild. Since protocol 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rebuilt_from: Option<Name>,
-    /// The id by which its guest knows it. Set if the VM or a volume is restored, so that a target of protocol 6 refuses
-    /// the VM instead of changing its identity.
+    /// The id by which its guest knows it. Set if the VM or a volume is restored, or a volume is encrypted, so that a
+    /// target of protocol 6 refuses the VM instead of changing its identity or storing plain text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_id: Option<VmId>,
 }
@@ -174,7 +174,8 @@ impl State {
         let volumes = volumes
             .map(|it| VolumeManifest { pool: pool_there(&it.pool), ..VolumeManifest::of(it) });
         let volumes: Vec<_> = volumes.collect();
-        let has_restored_volume = volumes.iter().any(|volume| volume.first_id.is_some());
+        let has_new_fields =
+            volumes.iter().any(|volume| volume.first_id.is_some() || volume.encrypt);
         Offer {
             cluster: self.cluster.as_ref().map_or_else(Name::first, |it| it.name.clone()),
             is_standby: !vm.is_in_transit(),
@@ -191,7 +192,7 @@ impl State {
             firewalls: self.firewalls_of(vm).map(|firewall| firewall.name.clone()).collect(),
             snapshots: self.shared_snapshots(vm).iter().map(|it| self.snapshot_id(it)).collect(),
             rebuilt_from: None,
-            first_id: vm.first_id().or(has_restored_volume.then_some(vm.id)),
+            first_id: vm.first_id().or(has_new_fields.then_some(vm.id)),
         }
     }
 

@@ -32,6 +32,7 @@ fn describe(text: &str) -> [Command; 3] {
         cost_label: Patch::Keep,
         description: Some(text.to_owned()),
         advice: None,
+        requires_encryption: None,
     };
     [
         update(VmSpec { description: text.to_owned(), ..spec() }, false),

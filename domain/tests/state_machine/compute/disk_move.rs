@@ -58,9 +58,11 @@ fn move_to(world: &mut World, owner: DiskOwner, to: Option<&str>) -> Result<Oper
     let (operation, pool) = (id(1_000 + u128::from(world.state.index)), to.map(name));
     let command = match owner {
         DiskOwner::Volume(volume) => {
-            Command::Volume(VolumeCommand::Move { volume, pool, operation })
+            Command::Volume(VolumeCommand::Move { volume, pool, operation, encrypt: false })
         }
-        DiskOwner::Vm(vm) => Command::Vm(VmCommand::MoveDisks { vm, pool, operation }),
+        DiskOwner::Vm(vm) => {
+            Command::Vm(VmCommand::MoveDisks { vm, pool, operation, encrypt: false })
+        }
     };
     world.apply_as_admin(command).map(|_| operation)
 }

@@ -80,8 +80,15 @@ pub fn add_running_vms(mut world: World, vms: &[(u128, u128)], spec: &VmSpec) ->
 pub fn volume(world: &mut World, n: u128, pool: Option<&str>) -> Result<(), Rejected> {
     let (volume, pool) = (id(n), pool.map(name));
     let (project, name) = (name("default"), name(&format!("data{n}")));
-    let create =
-        VolumeCommand::Create { volume, project, name, size_mib: 10, pool, delete_with_vm: n > 5 };
+    let create = VolumeCommand::Create {
+        volume,
+        project,
+        name,
+        size_mib: 10,
+        pool,
+        delete_with_vm: n > 5,
+        encrypt: false,
+    };
     world.apply_as_admin(Command::Volume(create)).map(drop)
 }
 

@@ -211,8 +211,15 @@ fn project_gets_only_its_share_of_volumes() {
         let (index, principal) = (applier.state().index + 1, Principal::Credential(id(author)));
         let (project, name) = (name("default"), name(&format!("v{n}")));
         let (volume, size_mib, pool, delete_with_vm) = (id(n as u128 + 1), 1, None, false);
-        let create =
-            VolumeCommand::Create { volume, project, name, size_mib, pool, delete_with_vm };
+        let create = VolumeCommand::Create {
+            volume,
+            project,
+            name,
+            size_mib,
+            pool,
+            delete_with_vm,
+            encrypt: false,
+        };
         let (request, trace, command) = (None, None, Command::Volume(create));
         let envelope = Envelope { at_ms, wall_ms: 1, principal, request, trace, command };
         applier.apply(index, envelope)

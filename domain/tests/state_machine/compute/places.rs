@@ -316,7 +316,12 @@ fn disks_enter_a_pool_only_if_all_its_hosts_fit() {
 }
 
 fn move_disks(world: &mut World) -> Result<(), Rejected> {
-    let command = VmCommand::MoveDisks { vm: id(1), pool: Some(name("fast")), operation: id(50) };
+    let command = VmCommand::MoveDisks {
+        vm: id(1),
+        pool: Some(name("fast")),
+        operation: id(50),
+        encrypt: false,
+    };
     world.apply_as_admin(Command::Vm(command)).map(drop)
 }
 
@@ -329,8 +334,12 @@ fn move_attached_volume(world: &mut World) -> Result<(), Rejected> {
     volume(world, 1, None).unwrap();
     attach(world, 1, 1).unwrap();
     report(world, id(1), ObservedState::Running, 1);
-    let command =
-        VolumeCommand::Move { volume: id(1), pool: Some(name("fast")), operation: id(50) };
+    let command = VolumeCommand::Move {
+        volume: id(1),
+        pool: Some(name("fast")),
+        operation: id(50),
+        encrypt: false,
+    };
     world.apply_as_admin(Command::Volume(command)).map(drop)
 }
 

@@ -32,7 +32,11 @@ fn report_pool(world: &mut World, host: u128, pool: u128) {
 /// A report in which the host's own disk and pool 7 each have 100 GiB, with this much free.
 fn space_with(free_mib: u64) -> DiskUsage {
     let free_space = FileSystemUsage { size_mib: 100 * GIB, free_mib };
-    DiskUsage { disk: Some(free_space), pools: [(id(7), free_space)].into() }
+    DiskUsage {
+        disk: Some(free_space),
+        pools: [(id(7), free_space)].into(),
+        states: Default::default(),
+    }
 }
 
 /// Reports the host's free space if it has changed enough, and returns whether it did.
@@ -87,6 +91,7 @@ fn volume(world: &mut World, n: u128, gib: u64) -> Result<(), Rejected> {
         size_mib,
         pool: Some(name("fast")),
         delete_with_vm: false,
+        encrypt: false,
     };
     world.apply_as_admin(Command::Volume(create)).map(drop)
 }
@@ -242,5 +247,38 @@ fn full_disks_raise_alerts() {
         assert_eq!(firing_alerts(&world, "pool-filling"), expected(pool), "{free_gib}");
         assert_eq!(firing_alerts(&world, "host-disk-filling"), expected(disk), "{free_gib}");
         world.apply_as_node(crate::world::grant(1)).unwrap();
+    }
+}
+
+#[test]
+fn silent_pool_is_reported_once_by_each_host() {
+    use novacron_domain::pool::{PoolKind, PoolState};
+    let mut world = World::new();
+    (1..=2).for_each(|host| report_pool(&mut world, host, 7));
+    for (host, is_silent, is_news, silent_for) in [
+        (1, false, true, &[][..]),
+        (1, false, false, &[]),
+        (2, true, true, &[2]),
+        (1, true, true, &[1, 2]),
+        (2, false, true, &[1]),
+    ] {
+        let (row, states) = (
+            world.state.hosts[&id(host)].clone(),
+            [(id(7), PoolState { kind: PoolKind::Ceph, is_silent })].into(),
+        );
+        let space = world.state.usage_to_report(&row, DiskUsage { states, ..DiskUsage::default() });
+        assert_eq!(!space.is_empty(), is_news);
+        world
+            .apply_as_node(Command::Host(HostCommand::Space {
+                host: row.id,
+                fence: row.fence,
+                space,
+            }))
+            .unwrap();
+        let pool = world.state.pools().remove(0);
+        assert_eq!(
+            (pool.kind, pool.silent_for),
+            (PoolKind::Ceph, silent_for.iter().map(|host| id(*host)).collect())
+        );
     }
 }

@@ -41,6 +41,7 @@ fn set_quota(quota: Quota) -> Command {
         cost_label: Default::default(),
         description: None,
         advice: None,
+        requires_encryption: None,
     })
 }
 

@@ -57,7 +57,15 @@ fn create_credential(n: u128, project: &str) -> Command {
 fn create_volume(n: u128, project: &str) -> Command {
     let (volume, project, name) = (id(n), name(project), name(&format!("v{n}")));
     let (size_mib, pool, delete_with_vm) = (100, None, true);
-    Command::Volume(VolumeCommand::Create { volume, project, name, size_mib, pool, delete_with_vm })
+    Command::Volume(VolumeCommand::Create {
+        volume,
+        project,
+        name,
+        size_mib,
+        pool,
+        delete_with_vm,
+        encrypt: false,
+    })
 }
 
 fn run_vm(world: &mut World, n: u128, project: &str, host: u128) {

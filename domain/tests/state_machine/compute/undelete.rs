@@ -355,6 +355,7 @@ fn undelete_is_admitted_like_a_new_vm() {
             cost_label: Default::default(),
             description: None,
             advice: None,
+            requires_encryption: None,
         };
         world.apply_as_admin(Command::Project(update)).unwrap();
     });
@@ -404,8 +405,15 @@ fn volume_whose_name_was_taken_gets_a_numbered_one() {
     delete(&mut world, 1, false);
     let (volume, project) = (id(9), name("default"));
     let (name, delete_with_vm) = (name("data6"), false);
-    let create =
-        VolumeCommand::Create { volume, project, name, size_mib: 1, pool: None, delete_with_vm };
+    let create = VolumeCommand::Create {
+        volume,
+        project,
+        name,
+        size_mib: 1,
+        pool: None,
+        delete_with_vm,
+        encrypt: false,
+    };
     world.apply_as_admin(Command::Volume(create)).unwrap();
     undelete(&mut world, None).unwrap();
     assert_eq!(world.state.volumes[&id(6)].name.as_str(), "data6-2");

@@ -302,7 +302,7 @@ fn after_two_moves() -> World {
     }
     // The operation's id and the destination: pool `a`, then the host's own disk.
     for (n, pool) in [(20, Some(name("a"))), (21, None)] {
-        let moves = VmCommand::MoveDisks { vm: id(1), pool, operation: id(n) };
+        let moves = VmCommand::MoveDisks { vm: id(1), pool, operation: id(n), encrypt: false };
         world.apply_as_admin(Command::Vm(moves)).unwrap();
         let copy = world.state.files_to_copy(id(1)).next().unwrap().to.copy;
         let copied = VolumeCommand::Copied {

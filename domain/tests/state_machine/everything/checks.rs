@@ -225,7 +225,11 @@ impl Walk {
         }
         for host in state.hosts.values() {
             let disk = Some(FileSystemUsage { size_mib: 100_000, free_mib: 90_000 });
-            let (host, fence, space) = (host.id, host.fence, DiskUsage { disk, pools: [].into() });
+            let (host, fence, space) = (
+                host.id,
+                host.fence,
+                DiskUsage { disk, pools: [].into(), states: Default::default() },
+            );
             commands.push(Command::Host(HostCommand::Space { host, fence, space }));
             commands.push(Command::Link(LinkCommand::Health {
                 host,

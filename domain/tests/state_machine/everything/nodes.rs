@@ -8,13 +8,14 @@ use novacron_domain::{
     canary::CanaryCommand,
     cluster::ClusterCommand,
     disk::CopyReport,
-    host::{Capability, Capacity, Fencing, Grant, Host, HostCommand, Schedule},
+    host::{Capability, Capacity, DiskUsage, Fencing, Grant, Host, HostCommand, Schedule},
     instance::{
         Action, EndReason, Failure, Instance, InstanceCommand, Liveness, MigrationEndpoint,
         ObservedState, Phase, PlacementProposal, Report, Role,
     },
     node::{HealthReport, NodeCommand, ReportedCondition},
     operation::{OperationCommand, Status},
+    pool::{PoolKind, PoolState},
     replica::{Replica, ReplicaCommand},
     restore::RestoreCommand,
     standby::{Notification, StandbyCommand},
@@ -97,15 +98,20 @@ impl Walk {
         }
         let state = self.state(at);
         let fence = state.hosts[&host].fence;
-        let is_known =
-            |it: &Capability| *it != Capability::ReplicaVolumes || state.protocol_version > 6;
+        let is_known = |it: &Capability| {
+            !matches!(it, Capability::ReplicaVolumes | Capability::Encryption)
+                || state.protocol_version > 6
+        };
         let has =
             Capability::ALL.into_iter().filter(|it| it.is_opt_in()).filter(is_known).collect();
+        let ceph = (id(7 + at as u128), PoolState { kind: PoolKind::Ceph, is_silent: false });
+        let states = (state.protocol_version > 6).then_some(ceph).into_iter().collect();
         for command in [
             HostCommand::OptIns { host, fence, has },
             HostCommand::Capabilities { host, fence, lacks: [].into() },
             HostCommand::Fencing { host, fence, fencing: Fencing::Guard },
             HostCommand::Pools { host, fence, pools: [(name("fast"), id(7 + at as u128))].into() },
+            HostCommand::Space { host, fence, space: DiskUsage { states, ..DiskUsage::default() } },
         ] {
             self.try_send(at, Command::Host(command));
         }

@@ -35,7 +35,7 @@ const MODELLED: &[&str] = &[
 ];
 /// The verbs that create their subject, and those whose operation exists.
 const CREATING: &[&str] =
-    &["create", "create-by-policy", "adopt", "clone", "turn", "scale", "join"];
+    &["create", "create-by-policy", "adopt", "import", "clone", "turn", "scale", "join"];
 const CONTINUING: &[&str] = &[
     "cancel", "retry", "abandon", "probed", "progress", "failed", "job-done", "notified", "report",
 ];
@@ -114,6 +114,9 @@ impl Walk {
             ("etag", _) => Value::Null,
             ("revision", _) if kind == "issuer.update" => {
                 json!(state.issuers.values().next().map(|it| it.revision).unwrap_or_default())
+            }
+            ("key", _) if kind == "backup-store.create" => {
+                json!(state.data_key().map(|it| it.version))
             }
             ("seen", _) => json!(state.revision()),
             ("test", _) if kind == "alert.set-rule" => json!(RuleCondition::Above(0)),

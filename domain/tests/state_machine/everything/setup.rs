@@ -132,6 +132,7 @@ impl Walk {
                 image(2, "disk2"),
                 image(3, "disk3"),
                 image(4, "canary"),
+                placeholder(),
                 set_standby(at, seed % 4 >= 2),
             ];
             for command in first.into_iter().chain(set_policies()) {
@@ -143,6 +144,20 @@ impl Walk {
         (0..4).for_each(|_| walk.step(6));
         walk
     }
+}
+
+/// The image without files that an imported VM names.
+fn placeholder() -> Command {
+    let (image, name, origin) = (id(5), name("adopted"), String::new());
+    Command::Image(ImageCommand::Create {
+        image,
+        name,
+        project: None,
+        files: Vec::new(),
+        disk_mib: 0,
+        origin,
+        holder: None,
+    })
 }
 
 fn image(n: u8, text: &str) -> Command {

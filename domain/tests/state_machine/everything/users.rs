@@ -66,6 +66,7 @@ impl Walk {
             failover: if self.rng.one_in(4) { Failover::Stay } else { Failover::Restart },
             pool: self.rng.one_in(5).then(|| name("fast")),
             until_wall_ms: self.rng.one_in(8).then_some(FIRST_WALL_MS + self.now_ms + 200_000),
+            encrypt: n == 3 && state.protocol_version > 6 && state.data_key().is_some(),
             ..VmSpec::new(name("disk2"), 2, 64)
         };
         let rented = VmSpec { until_wall_ms: spec.until_wall_ms, ..rented_spec(30_000) };
@@ -230,6 +231,7 @@ impl Walk {
                     size_mib,
                     pool,
                     delete_with_vm,
+                    encrypt: row.spec.encrypt,
                 }));
             }
             (_, Some(row)) if row.attached.is_none() => {

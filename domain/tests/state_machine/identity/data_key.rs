@@ -53,6 +53,7 @@ fn resealed_now(
         providers,
         issuers: Default::default(),
         stores: Default::default(),
+        disk_secret: None,
     }
 }
 
@@ -331,6 +332,7 @@ fn largest_rotation_fits_into_a_command() {
         providers: (0..).take(limit::PROVIDERS_MAX).map(|n| (id(n), secret.clone())).collect(),
         issuers: named(limit::ISSUERS_MAX),
         stores: named(limit::BACKUP_STORES_MAX),
+        disk_secret: None,
     };
     assert!(codec::encode(&resealed).len() + 4096 < limit::COMMAND_BYTES_MAX);
 }

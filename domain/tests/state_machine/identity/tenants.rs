@@ -87,6 +87,7 @@ fn update_project(project_name: &str, isolated: Option<bool>, offers: Option<Off
         cost_label: Default::default(),
         description: None,
         advice: None,
+        requires_encryption: None,
     })
 }
 

@@ -229,6 +229,7 @@ fn update_project(
         cost_label,
         description: None,
         advice: None,
+        requires_encryption: None,
     })
 }
 

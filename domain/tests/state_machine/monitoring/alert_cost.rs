@@ -32,6 +32,7 @@ fn set_project_budget(world: &mut World, project: &str, budget_micros: Patch<u64
         cost_label: Patch::Keep,
         description: None,
         advice: None,
+        requires_encryption: None,
     };
     world.apply_as_admin(Command::Project(update)).unwrap();
 }
@@ -195,6 +196,7 @@ fn upgrade_adds_default_rules_unless_name_is_taken_or_limit_is_reached() {
     }
     let mut untouched = World::at_protocol(5);
     untouched.raise_protocol(6);
+    untouched.raise_protocol(7);
     assert!(untouched.state.alert_rules.keys().eq(new.state.alert_rules.keys()));
 
     // An admin has taken the first name, and left room for two more rules.

@@ -188,6 +188,7 @@ pub(crate) fn update_project(world: &mut World, quota: Option<Quota>, offers: Op
         cost_label: Default::default(),
         description: None,
         advice: None,
+        requires_encryption: None,
     };
     send(world, Command::Project(update)).unwrap();
 }

@@ -295,7 +295,7 @@ fn what_is_not_replicated_is_refused_by_name() {
     check(attach(&mut world, 1, 1), "volumes in pools are not replicated");
     volumes::add_volume(&mut world, 2);
     let (pool, operation) = (Some(name("fast")), new_id());
-    let to_pool = VolumeCommand::Move { volume: id(2), pool, operation };
+    let to_pool = VolumeCommand::Move { volume: id(2), pool, operation, encrypt: false };
     check(send(&mut world, Command::Volume(to_pool)), "set its failover to stay");
     for failover in [Failover::Stay, Failover::Restart, Failover::Stay] {
         set_failover(&mut world, failover).unwrap();

@@ -74,6 +74,7 @@ impl RandomCluster {
             cost_label: self.rng.choose([Patch::Clear, Patch::Set(name("tier").into())]).unwrap(),
             description: None,
             advice: None,
+            requires_encryption: None,
         };
         ("project budget", Some(Command::Project(update)))
     }

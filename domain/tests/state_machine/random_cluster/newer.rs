@@ -133,6 +133,7 @@ impl RandomCluster {
                 size_mib: 10,
                 pool,
                 delete_with_vm: self.rng.one_in(3),
+                encrypt: false,
             };
             return ("create volume", Some(Command::Volume(create)));
         };
@@ -148,7 +149,7 @@ impl RandomCluster {
                 ("update volume", update)
             }
             9 => ("delete volume", VolumeCommand::Delete { volume, etag }),
-            _ => ("move volume", VolumeCommand::Move { volume, pool, operation }),
+            _ => ("move volume", VolumeCommand::Move { volume, pool, operation, encrypt: false }),
         };
         (label, Some(Command::Volume(command)))
     }
@@ -163,7 +164,7 @@ impl RandomCluster {
         let (label, command) = match (choice, snapshot) {
             (0, _) => {
                 let pool = self.rng.choose([None, Some(name("fast")), Some(name("slow"))]).unwrap();
-                let moves = VmCommand::MoveDisks { vm, pool, operation };
+                let moves = VmCommand::MoveDisks { vm, pool, operation, encrypt: false };
                 return ("move disks", Some(Command::Vm(moves)));
             }
             (1, _) => {

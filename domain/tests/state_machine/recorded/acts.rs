@@ -73,7 +73,7 @@ fn on_vm(state: &State, row: &Vm, new: u128) -> Vec<VmCommand> {
         VmCommand::Reboot { vm, force: true, operation },
         VmCommand::Delete { vm, etag: None, operation, now: false },
         VmCommand::Migrate { vm, to: None, overrides, priority: 1, operation },
-        VmCommand::MoveDisks { vm, pool: Some(name("fast")), operation },
+        VmCommand::MoveDisks { vm, pool: Some(name("fast")), operation, encrypt: false },
         VmCommand::Rename { vm, name: name("renamed") },
         VmCommand::Rebuild { vm, image: None, user_data: None, etag: None, operation },
         update(|spec| spec.description = "new".to_owned()),
@@ -99,7 +99,7 @@ fn on_disks(state: &State, row: &Vm, new: u128) -> Vec<Command> {
         [
             VolumeCommand::Attach { volume, vm, operation },
             VolumeCommand::Detach { volume, operation },
-            VolumeCommand::Move { volume, pool: Some(name("fast")), operation },
+            VolumeCommand::Move { volume, pool: Some(name("fast")), operation, encrypt: false },
             VolumeCommand::Update { volume, size_mib, delete_with_vm: None, etag: None },
         ]
     });

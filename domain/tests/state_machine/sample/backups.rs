@@ -69,6 +69,7 @@ pub fn manifest() -> Manifest {
         pool: Some(name("ceph")),
         delete_with_vm: true,
         first_id: None,
+        encrypt: false,
     };
     Manifest {
         schedule: None,
@@ -213,7 +214,7 @@ fn others() -> Vec<Command> {
     let (vm, operation) = (id(2), id(3));
     let (providers, issuers) = Default::default();
     let stores = [(name("vault"), sealed())].into();
-    let resealed = Some(Resealed { seen: fence(), providers, issuers, stores });
+    let resealed = Some(Resealed { seen: fence(), providers, issuers, stores, disk_secret: None });
     let (by_authority, by_recovery) = (vec![1], vec![2]);
     let has = [Capability::Backup, Capability::Undelete, Capability::MigrateLayers].into();
     vec![

@@ -43,6 +43,7 @@ pub fn commands() -> impl Iterator<Item = Command> {
         size_mib: 6,
         pool: None,
         delete_with_vm: true,
+        encrypt: false,
     };
     let offer = Offer {
         cluster: name("ber"),

@@ -1,11 +1,12 @@
 //! Clones disks from another VM's snapshot. Both VMs then share the same read-only layers.
 
-use std::{path::Path, process::Command};
+use std::path::Path;
 
 use domain::{
     Fence,
     disk::{DiskFiles, DiskOwner, Layer},
     id::VmId,
+    image::FileKind,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 
@@ -13,6 +14,7 @@ use crate::{
     disk::{
         self,
         layer::{Disk, missing_layer},
+        qemu_img,
         reconcile::{remove_synced, sync},
     },
     host::CallContext,
@@ -51,6 +53,7 @@ impl CallContext {
             store.create(
                 &disk,
                 Origin::Clone { of, to: origin.to, layer: origin.layer },
+                launch.disks.key,
                 launch.fence,
             )?;
         }
@@ -90,9 +93,9 @@ pub(crate) fn create_top(
     disk::create_layer(fence, &source.file(chain[0]), file)?;
     if !copied.is_empty() {
         // The clone's directory has no lower layers yet, so the copy reads those of the source.
-        rebase(file, &source.file(chain[0]), &["-u"])?;
-        rebase(file, &source.file(shared[0]), &[])?;
-        rebase(file, source.name(shared[0]).as_ref(), &["-u"])?;
+        qemu_img::set_backing(file, (&source.file(chain[0]), FileKind::Qcow2))?;
+        qemu_img::rebase(file, &source.file(shared[0]))?;
+        qemu_img::set_backing(file, (source.name(shared[0]).as_ref(), FileKind::Qcow2))?;
         sync(file)?;
     }
     Ok(shared.to_vec())
@@ -110,12 +113,4 @@ pub(crate) fn link_layers(
         linked.map_err(io("a layer of the other VM's disk"))?;
     }
     sync(clone.first.parent().unwrap_or(&clone.first))
-}
-
-/// Changes a layer's backing file. Without `-u`, it gets the data in which the old and the new one differ.
-fn rebase(file: &Path, backing: &Path, options: &[&str]) -> Result<(), DriverError> {
-    let mut rebase = Command::new("qemu-img");
-    rebase.args(["rebase", "-q", "-f", "qcow2", "-F", "qcow2"]).args(options);
-    rebase.arg("-b").args([backing, file]);
-    disk::run_command(rebase)
 }

@@ -12,16 +12,16 @@ use std::{
     time::Duration,
 };
 
-use domain::{disk::Layer, id::VmId};
+use domain::{disk::Layer, id::VmId, image::FileKind};
 use drivers::{DriverError, ErrorKind};
 use rustix::process::{Signal, set_parent_process_death_signal};
 
 use crate::{
     background::Recheck,
     disk::{
-        self,
         in_use::is_shared_with_clone,
         layer::{Disk, LayerCleanup},
+        qemu_img,
         reconcile::{remove_synced, sync},
     },
     host::{CallContext, lock},
@@ -41,14 +41,12 @@ pub(crate) struct OfflineMerge {
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl OfflineMerge {
-    fn start(disk: &Disk, top: Layer, base: Layer) -> Result<Arc<OfflineMerge>, DriverError> {
-        let top_file = disk.file(top);
-        let mut commit = Command::new("qemu-img");
-        commit.args(["commit", "-q", "-f", "qcow2", "-r", &format!("{MERGE_MIB_PER_S}M")]);
-        // Name the base as the upper layer does. Without `-b`, everything would be committed into the image.
-        commit.args(["-b", &disk.name(base), &disk.name(top)]);
-        commit.current_dir(top_file.parent().unwrap_or(&top_file));
-        commit.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    fn start(top_file: PathBuf) -> Result<Arc<OfflineMerge>, DriverError> {
+        let mut commit = qemu_img::commit(&top_file)?;
+        commit
+            .args(["-r", &format!("{MERGE_MIB_PER_S}M")])
+            .stdout(Stdio::null())
+            .stderr(Stdio::null());
         let job = Arc::new(OfflineMerge {
             top: top_file,
             is_cancelled: AtomicBool::new(false),
@@ -59,8 +57,7 @@ impl OfflineMerge {
         std::thread::Builder::new()
             .name("merge".to_owned())
             .spawn(move || {
-                let succeeded =
-                    die_with_parent(&mut commit).spawn().is_ok_and(|child| shared.wait(child));
+                let succeeded = commit.spawn().is_ok_and(|child| shared.wait(child));
                 let _ = shared.succeeded.set(succeeded);
             })
             .map_err(io("the thread of a merge"))?;
@@ -138,8 +135,8 @@ impl CallContext {
                     remove_synced(&disk.file(*top))?;
                     return Ok(Recheck::Soon);
                 }
-                Some(LayerCleanup::Merge { top, base, .. }) => {
-                    let commit = OfflineMerge::start(disk, *top, *base)?;
+                Some(LayerCleanup::Merge { top, .. }) => {
+                    let commit = OfflineMerge::start(disk.file(*top))?;
                     lock(&self.offline_merges).insert(id, commit);
                     return Ok(Recheck::Soon);
                 }
@@ -168,8 +165,5 @@ impl CallContext {
 
 /// Changes a layer's backing file to `base`, which must have the same content as the old one.
 pub(crate) fn set_backing(disk: &Disk, layer: Layer, base: Layer) -> Result<(), DriverError> {
-    let mut rebase = Command::new("qemu-img");
-    rebase.args(["rebase", "-q", "-u", "-f", "qcow2", "-F", "qcow2", "-b", &disk.name(base)]);
-    rebase.arg(disk.file(layer));
-    disk::run_command(rebase)
+    qemu_img::set_backing(&disk.file(layer), (disk.name(base).as_ref(), FileKind::Qcow2))
 }

@@ -17,6 +17,7 @@ use std::{
 use domain::{
     Fence,
     disk::{DiskOwner, Layer},
+    id::DiskKeyId,
     operation::Progress,
 };
 use drivers::{DriverError, ErrorKind};
@@ -56,6 +57,15 @@ pub(crate) struct DiskCopy {
     pub(crate) top_layer: Option<Layer>,
     /// The VM's image, which may back the disk.
     pub(crate) image: Option<Source>,
+    /// The key of the copy, if it is encrypted.
+    pub(crate) key: Option<DiskKeyId>,
+}
+
+impl DiskCopy {
+    /// Whether its layers are copied as files. Otherwise their content is replayed.
+    pub(crate) fn copies_files(&self) -> bool {
+        self.from.is_layered() && self.to.is_layered() && self.key.is_none()
+    }
 }
 
 type CopyResult = Option<Result<(), DriverError>>;
@@ -147,7 +157,7 @@ impl CallContext {
         for DiskCopy { to, .. } in disk_copies {
             self.store(to)?.begin_copy(to, fence)?;
         }
-        match disk_copies.iter().all(|it| it.from.is_layered() && it.to.is_layered()) {
+        match disk_copies.iter().all(DiskCopy::copies_files) {
             true => self.copy_layers(disk_copies, job),
             false => self.replay(disk_copies, fence, job),
         }

@@ -9,7 +9,10 @@ use quick_xml::{
 };
 
 use crate::{
-    disk::layer::{self, Disk},
+    disk::{
+        encryption,
+        layer::{self, Disk},
+    },
     store::rbd,
 };
 
@@ -38,6 +41,23 @@ pub(crate) fn with_top_layers(definition: &str, written: Written) -> Result<Stri
     String::from_utf8(writer.into_inner()).map_err(|error| xml_error(&error))
 }
 
+/// Adds the encrypted layers, which libvirt cannot detect. `backing` returns them as XML for a disk's top file.
+pub(crate) fn with_encrypted_layers(
+    definition: &str,
+    backing: &dyn Fn(&Path) -> Result<String, DriverError>,
+) -> Result<String, DriverError> {
+    let document = roxmltree::Document::parse(definition).map_err(|error| xml_error(&error))?;
+    let mut completed = definition.to_owned();
+    for encryption in document.descendants().rev().filter(|node| node.has_tag_name("encryption")) {
+        if let Some(source) = encryption.parent()
+            && let Some(file) = source.attribute("file")
+        {
+            completed.insert_str(source.range().end, &backing(file.as_ref())?);
+        }
+    }
+    Ok(completed)
+}
+
 /// Removes the NICs.
 pub(crate) fn without_nics(definition: &str) -> Result<String, DriverError> {
     let mut reader = Reader::from_str(definition);
@@ -60,7 +80,8 @@ fn update_source<'a>(
     element: BytesStart<'a>,
     written: Written,
 ) -> Result<BytesStart<'a>, DriverError> {
-    let path = source_path(&element)?.filter(|path| rbd::is_rbd(path) || is_qcow2(path));
+    let path =
+        source_path(&element)?.filter(|path| rbd::is_rbd(path) || encryption::is_layer(path));
     let Some(path) = path.filter(|_| element.name().as_ref() == "source") else {
         return Ok(element);
     };
@@ -78,10 +99,6 @@ fn update_source<'a>(
         }
     }
     Ok(updated)
-}
-
-fn is_qcow2(file: &Path) -> bool {
-    file.extension().is_some_and(|extension| extension == "qcow2")
 }
 
 /// The file or the RBD image that a `<source>` element names.

@@ -1,13 +1,16 @@
 //! The `<disk>` element, for a definition, for hotplug and for the target of a mirror.
 
-use std::path::{Path, PathBuf};
+use std::{
+    ffi::OsString,
+    path::{Path, PathBuf},
+};
 
 use base64::{Engine, prelude::BASE64_STANDARD};
 use domain::id::PoolId;
 use drivers::{DriverError, ErrorKind, pool::ceph::CephPool};
 use serde::Serialize;
 
-use crate::{host::CallContext, store::rbd};
+use crate::{disk::encryption, host::CallContext, store::rbd};
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename = "disk")]
@@ -19,7 +22,7 @@ pub(crate) struct DiskDevice {
     driver: Driver,
     source: Source,
     #[serde(rename = "backingStore", skip_serializing_if = "Option::is_none")]
-    end_of_chain: Option<Empty>,
+    backing: Option<Backing>,
     target: Target,
     #[serde(skip_serializing_if = "Option::is_none")]
     serial: Option<String>,
@@ -29,6 +32,37 @@ pub(crate) struct DiskDevice {
 
 #[derive(Clone, Debug, Serialize)]
 struct Empty {}
+
+/// An encrypted layer below the top one, which libvirt would open without its key. Without fields: the chain's end.
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(rename = "backingStore")]
+struct Backing {
+    #[serde(rename = "@type", skip_serializing_if = "Option::is_none")]
+    kind: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    format: Option<Format>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source: Option<Source>,
+    #[serde(rename = "backingStore", skip_serializing_if = "Option::is_none")]
+    backing: Option<Box<Backing>>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Format {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+}
+
+impl Format {
+    pub(crate) const QCOW2: Format = Format { kind: "qcow2" };
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Encryption {
+    #[serde(rename = "@format")]
+    format: &'static str,
+    secret: Secret,
+}
 
 #[derive(Clone, Debug, Serialize)]
 struct Driver {
@@ -60,6 +94,9 @@ pub(crate) struct Source {
     path: PathBuf,
     #[serde(skip)]
     is_pooled: bool,
+    /// The names of the encrypted layers below it.
+    #[serde(skip)]
+    below: Vec<OsString>,
     #[serde(rename = "@file", skip_serializing_if = "Option::is_none")]
     file: Option<PathBuf>,
     #[serde(rename = "@protocol", skip_serializing_if = "Option::is_none")]
@@ -72,6 +109,8 @@ pub(crate) struct Source {
     auth: Option<Auth>,
     #[serde(skip_serializing_if = "Option::is_none")]
     seclabel: Option<Label>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    encryption: Option<Encryption>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -132,6 +171,23 @@ impl Source {
         }
     }
 
+    /// The encrypted layers below it, if they are in the directory of `top`.
+    fn backing(&self, top: &Path) -> Option<Backing> {
+        self.below.iter().rev().fold(None, |backing, name| {
+            let source = Source { file: Some(top.with_file_name(name)), ..self.clone() };
+            let (kind, format) = (Some(source.kind()), Some(Format::QCOW2));
+            Some(Backing { kind, format, source: Some(source), backing: backing.map(Box::new) })
+        })
+    }
+
+    /// The `<backingStore>` element for a disk that has the same layers at `top`. Empty if libvirt needs none.
+    pub(crate) fn backing_xml(&self, top: &Path) -> Result<String, DriverError> {
+        let xml = self.backing(top).map(|backing| quick_xml::se::to_string(&backing)).transpose();
+        Ok(xml
+            .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))?
+            .unwrap_or_default())
+    }
+
     pub(crate) const fn path(&self) -> &PathBuf {
         &self.path
     }
@@ -151,13 +207,17 @@ impl DiskDevice {
             device: "disk",
             driver: Driver {
                 name: "qemu",
-                format: if source.file.is_some() { "qcow2" } else { "raw" },
+                format: if source.file.is_some() || source.encryption.is_some() {
+                    "qcow2"
+                } else {
+                    "raw"
+                },
                 cache: source.is_pooled.then_some("none"),
                 discard: Some("unmap"),
                 error_policy: source.is_pooled.then_some("stop"),
             },
+            backing: source.backing(&source.path),
             source,
-            end_of_chain: None,
             target: Target { device: target, bus: "virtio" },
             serial: None,
             readonly: None,
@@ -192,7 +252,7 @@ impl DiskDevice {
 
     /// Sets whether libvirt ignores the file's backing file.
     pub(crate) fn without_backing(self, is_ignored: bool) -> DiskDevice {
-        DiskDevice { end_of_chain: is_ignored.then_some(Empty {}), ..self }
+        DiskDevice { backing: is_ignored.then(Backing::default).or(self.backing), ..self }
     }
 
     /// The top layer.
@@ -212,22 +272,33 @@ impl DiskDevice {
 }
 
 impl CallContext {
-    /// Builds the `<source>` element for a file or an image, and gives libvirt the key that it needs.
+    /// Builds the `<source>` element for a file or an image, and gives libvirt the keys that it needs.
     pub(crate) fn source(&self, path: PathBuf) -> Result<Source, DriverError> {
-        if rbd::is_rbd(&path) {
-            let secret = self.define_secret(&path)?;
-            Ok(Source::rbd(path.clone(), self.rbd(&path)?.ceph(), secret))
-        } else if self.is_pooled(&path) {
-            Ok(Source::pooled(path, self.qemu_user()?.is_some()))
+        let (mut source, key) = if rbd::is_rbd(&path) {
+            let (store, secret) = (self.rbd(&path)?, self.define_secret(&path)?);
+            (Source::rbd(path.clone(), store.ceph(), secret), store.key_at(&path)?)
         } else {
-            Ok(Source::local(path))
+            let key = if encryption::is_layer(&path) { encryption::key_of(&path)? } else { None };
+            match self.is_pooled(&path) {
+                true => (Source::pooled(path, self.qemu_user()?.is_some()), key),
+                false => (Source::local(path), key),
+            }
+        };
+        let Some(key) = key else { return Ok(source) };
+        self.define_key(key)?;
+        let secret = Secret { kind: "passphrase", id: key.to_string() };
+        source.encryption = Some(Encryption { format: "luks", secret });
+        if let Some(file) = &source.file {
+            let below = encryption::layers_below(file)?;
+            source.below = below.iter().filter_map(|it| it.file_name()).map(Into::into).collect();
         }
+        Ok(source)
     }
 
     /// Stores the Ceph user's key in libvirt under the pool's id, which is the same on a migration's target. libvirt
     /// keeps it only in memory, and never returns it. Returns `None` if the host has no key.
     fn define_secret(&self, image: &Path) -> Result<Option<PoolId>, DriverError> {
-        let Some((name, key)) = self.pools.name_of(image).zip(self.rbd(image)?.key()?) else {
+        let Some((name, key)) = self.pools.name_of(image).zip(self.rbd(image)?.user_key()?) else {
             return Ok(None);
         };
         let failed = |error: &dyn std::fmt::Display| {

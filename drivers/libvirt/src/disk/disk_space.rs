@@ -30,6 +30,7 @@ impl CallContext {
         Ok(DiskUsage {
             disk: Some(file_system_space(&self.instances_dir)?),
             pools: self.pools.usage_by_pool(),
+            states: self.pools.states(),
         })
     }
 

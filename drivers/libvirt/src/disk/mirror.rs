@@ -2,7 +2,6 @@
 
 use std::{
     path::{Path, PathBuf},
-    process::Command,
     sync::atomic::Ordering,
     time::{Duration, Instant},
 };
@@ -10,6 +9,7 @@ use std::{
 use domain::{
     Fence,
     disk::{CopyTask, Layer},
+    image::FileKind,
     operation::Progress,
 };
 use drivers::{DriverError, ErrorKind};
@@ -18,11 +18,10 @@ use virt::domain::Domain;
 
 use crate::{
     disk::{
-        self,
         copy::{CopyJob, DiskCopy, GuestState},
         device::DiskDevice,
         layer::{self, Disk},
-        qcow2,
+        qcow2, qemu_img,
         reconcile::sync,
         relocate::MoveStep,
         snapshot::{disk_not_attached, top_and_target},
@@ -122,7 +121,7 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let DiskCopy { from, to, .. } = disk_copy;
         let is_shallow = from.is_layered() && from.stack()?.below(top).is_some();
-        match from.is_layered() && to.is_layered() {
+        match disk_copy.copies_files() {
             true => self.create_top_layer(disk_copy, top)?,
             false => self.prepare_mirror_target(disk_copy, fence)?,
         }
@@ -137,13 +136,9 @@ impl CallContext {
         let below = disk_copy.from.stack()?.below(top);
         let opened = std::fs::File::open(&from).map_err(io("the VM's disk"))?;
         let size_bytes = qcow2::size_bytes(&opened).map_err(io("the VM's disk"))?;
-        let mut create = Command::new("qemu-img");
-        create.args(["create", "-q", "-f", "qcow2"]);
-        if let Some(below) = below {
-            create.args(["-F", "qcow2", "-b", &disk_copy.to.name(below)]);
-        }
-        create.arg(&to).arg(size_bytes.to_string());
-        disk::run_command(create)?;
+        let backing = below.map(|below| disk_copy.to.name(below));
+        let backing = backing.as_ref().map(|name| (name.as_ref(), FileKind::Qcow2));
+        qemu_img::create(&to, backing, Some(size_bytes), None)?;
         self.chown_if_pooled(&to)?;
         sync(to.parent().unwrap_or(&to))
     }

@@ -36,6 +36,29 @@ pub(crate) fn size_bytes(file: &File) -> io::Result<u64> {
     read_u64(file, SIZE_OFFSET)
 }
 
+/// The offset of the LUKS header in a qcow2 file. `None` if it is not encrypted.
+///
+/// # Errors
+/// If the header cannot be read, or the file has another kind of encryption.
+pub(crate) fn luks_header(file: &File) -> io::Result<Option<u64>> {
+    const METHOD_OFFSET: u64 = 32;
+    const HEADER_LENGTH_OFFSET: u64 = 100;
+    const LUKS_EXTENSION: u64 = 0x0537_be77;
+    if read_u64(file, METHOD_OFFSET)? >> 32 == 0 {
+        return Ok(None);
+    }
+    // Each extension is a type, a length, and data that is padded to 8 bytes.
+    let mut offset = read_u64(file, HEADER_LENGTH_OFFSET)? >> 32;
+    loop {
+        let extension = read_u64(file, offset)?;
+        match extension >> 32 {
+            0 => return Err(io::Error::other("it is encrypted, but not with LUKS")),
+            LUKS_EXTENSION => return read_u64(file, offset + 8).map(Some),
+            _ => offset += 8 + (extension & 0xffff_ffff).next_multiple_of(8),
+        }
+    }
+}
+
 /// Whether a qcow2 file was never written to: its L1 table is empty.
 ///
 /// # Errors

@@ -1,10 +1,11 @@
 //! Creates the layer of a rebuild: a copy of an image that hides all layers below it.
 
-use std::{fs::File, path::Path, process::Command};
+use std::{fs::File, path::Path};
 
+use domain::image::FileKind;
 use drivers::{DriverError, LaunchSpec};
 
-use super::{finalize, partial_path, qcow2, qemu_format, qemu_img_create, run_command, size_mib};
+use super::{encryption::qemu_name, finalize, partial_path, qcow2, qemu_img, size_mib};
 use crate::{libvirt::error::io, store::ImageFile};
 
 /// Creates a layer at `path` that reads as the new image, followed by zeros. It is backed by `backing`, like every
@@ -17,22 +18,15 @@ pub(crate) fn create_layer(
 ) -> Result<(), DriverError> {
     let below = File::open(backing).and_then(|file| qcow2::size_bytes(&file));
     let wanted_mib = size_mib(image, kind)?.max(launch.spec.root_disk_mib);
-    let size = below.map_err(io("the VM's disk"))?.max(u64::from(wanted_mib) << 20).to_string();
+    let size = below.map_err(io("the VM's disk"))?.max(u64::from(wanted_mib) << 20);
     let partial = partial_path(launch.fence, path);
     // An overlay of the full size makes `convert` write the zeros behind the image too.
     let padded = partial.with_extension("padded.partial");
     let fill = || {
-        let mut create = qemu_img_create();
-        create.args(["-F", qemu_format(kind), "-b"]).arg(image).arg(&padded).arg(&size);
-        run_command(create)?;
-        let mut create = qemu_img_create();
-        let backing = backing.file_name().unwrap_or_default();
-        create.args(["-F", "qcow2", "-b"]).arg(backing).arg(&partial).arg(&size);
-        run_command(create)?;
-        let mut convert = Command::new("qemu-img");
-        convert.args(["convert", "-q", "-n", "-f", "qcow2", "-O", "qcow2"]);
-        convert.arg(&padded).arg(&partial);
-        run_command(convert)?;
+        qemu_img::create(&padded, Some((image, kind)), Some(size), None)?;
+        let backing = Path::new(backing.file_name().unwrap_or_default());
+        qemu_img::create(&partial, Some((backing, FileKind::Qcow2)), Some(size), None)?;
+        qemu_img::fill(&qemu_name(&partial)?, (&padded, FileKind::Qcow2), false)?;
         finalize(&partial, path)
     };
     let filled = fill();
@@ -44,9 +38,12 @@ pub(crate) fn create_layer(
 
 #[cfg(test)]
 mod tests {
-    use domain::{Fence, image::FileKind};
+    use std::process::Command;
+
+    use domain::Fence;
 
     use super::*;
+    use crate::disk::run_command;
 
     #[test]
     fn layer_reads_as_the_image_and_hides_the_old_data() {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use domain::{
     disk::{AttachedVolume, DiskFiles, Layer},
+    id::DiskKeyId,
     instance::EndReason,
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
@@ -32,6 +33,7 @@ pub(crate) struct DesiredDisk {
     pub(crate) disk: Disk,
     /// Disks only grow. 0 for a read-only volume, which keeps its size.
     pub(crate) size_mib: u32,
+    pub(crate) key: Option<DiskKeyId>,
 }
 
 impl CallContext {
@@ -68,12 +70,14 @@ impl CallContext {
         let root_mib = disk::has_root_disk(launch).then_some(launch.spec.root_disk_mib);
         let sizes = root_mib.into_iter().chain(launch.spec.disks.iter().map(|disk| disk.size_mib));
         let own = self.own_disks(launch)?.into_iter().zip(sizes);
-        let mut desired_disks: Vec<DesiredDisk> =
-            own.map(|(disk, size_mib)| DesiredDisk { disk, size_mib }).collect();
+        let mut desired_disks: Vec<DesiredDisk> = own
+            .map(|(disk, size_mib)| DesiredDisk { disk, size_mib, key: launch.disks.key })
+            .collect();
         for attachment in &launch.disks.volumes {
             desired_disks.push(DesiredDisk {
                 disk: self.volume(launch, attachment)?,
                 size_mib: if attachment.read_only { 0 } else { attachment.size_mib },
+                key: attachment.key,
             });
         }
         Ok(desired_disks)
@@ -101,6 +105,7 @@ impl CallContext {
         if offline {
             self.reconcile_offline(launch)?;
         }
+        self.check_encrypted(launch)?;
         let device = |(attachment, target)| self.volume_device(launch, attachment, target);
         let volumes = launch.disks.volumes.iter().zip(volume::target_names()).map(device);
         let source = |disk| {
@@ -136,6 +141,15 @@ impl CallContext {
         if is_pooled && launch.disks_created {
             return disks.iter().try_for_each(|disk| store.written(disk).map(drop));
         }
+        if !launch.disks.imported.is_empty() {
+            let sizes = [launch.spec.root_disk_mib]
+                .into_iter()
+                .chain(launch.spec.disks.iter().map(|it| it.size_mib));
+            let imports = launch.disks.imported.iter().zip(disks).zip(sizes);
+            let imports: Vec<_> =
+                imports.map(|((original, disk), mib)| (original.as_str(), disk, mib)).collect();
+            return self.rbd(&directory)?.import_disks(&imports);
+        }
         if !rbd::is_rbd(&directory) {
             std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
         }
@@ -156,7 +170,7 @@ impl CallContext {
             if let Some(origin) = origin
                 && !store.exists(disk)?
             {
-                store.create(disk, origin, launch.fence)?;
+                store.create(disk, origin, launch.disks.key, launch.fence)?;
             }
         }
         Ok(())
@@ -165,7 +179,8 @@ impl CallContext {
     /// Reconciles the disks of a stopped guest with `launch`: takes snapshots, rolls back and resizes.
     pub(crate) fn reconcile_offline(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let (snapshots, rollback) = (&launch.disks.kept_layers, launch.disks.rollback);
-        for (position, DesiredDisk { disk, size_mib }) in (0..).zip(self.desired_disks(launch)?) {
+        for (position, DesiredDisk { disk, size_mib, .. }) in (0..).zip(self.desired_disks(launch)?)
+        {
             let (store, kept) = (self.store(&disk)?, disk.kept_layers(snapshots));
             let cuts =
                 snapshots.iter().filter(|it| disk.is_in_snapshot(**it)).map(|it| (*it, None));

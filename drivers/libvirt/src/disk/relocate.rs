@@ -10,8 +10,8 @@
 //!  7. resume the guest, report to the log
 //! ```
 //!
-//! To or from Ceph, step 1 replays the snapshots block by block. For a stopped guest, all layers are copied as files, and steps 4 to 7 only remove the marker. Each disk pivots
-//! separately.
+//! With Ceph or encryption, step 1 replays the snapshots block by block. For a stopped guest, step 1 copies all layers,
+//! and steps 4 to 7 only remove the marker. Each disk pivots separately.
 
 use std::{
     sync::Arc,
@@ -206,7 +206,13 @@ impl CallContext {
                 continue;
             }
             if self.store(&from)?.exists(&from)? {
-                disk_copies.push(DiskCopy { from, to, top_layer: None, image: image.clone() });
+                disk_copies.push(DiskCopy {
+                    from,
+                    to,
+                    top_layer: None,
+                    image: image.clone(),
+                    key: task.key,
+                });
             } else if task.created {
                 return Err(layer::missing_disk_error(&from.first));
             }
@@ -277,6 +283,9 @@ impl CallContext {
             None => directory,
         };
         let to = layer::join(&to, layer::entry_name(&nvram));
+        if to == nvram {
+            return Ok(());
+        }
         let Some(from) = self.firmware_as_file(launch.vm, nvram)? else { return Ok(()) };
         if rbd::is_rbd(&to) {
             return self.rbd(&to)?.write_file(&from, &to);

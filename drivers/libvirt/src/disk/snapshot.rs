@@ -14,7 +14,7 @@ use virt::{domain::Domain, sys};
 use crate::{
     adopt::original_path,
     disk::{
-        device::Source,
+        device::{Format, Source},
         freeze::ThawResult,
         in_use::in_use_error,
         layer::{self, Disk},
@@ -52,12 +52,6 @@ struct SnapshotDisk {
     driver: Option<Format>,
     #[serde(skip_serializing_if = "Option::is_none")]
     source: Option<Source>,
-}
-
-#[derive(Serialize)]
-struct Format {
-    #[serde(rename = "@type")]
-    kind: &'static str,
 }
 
 /// Takes a snapshot.
@@ -186,7 +180,7 @@ impl CallContext {
             Ok(SnapshotDisk {
                 name: disk.target.clone(),
                 kind: if new_file.is_some() { "external" } else { "no" },
-                driver: new_file.map(|_| Format { kind: "qcow2" }),
+                driver: new_file.map(|_| Format::QCOW2),
                 source: new_file.map(|(_, file)| self.source(file.clone())).transpose()?,
             })
         };

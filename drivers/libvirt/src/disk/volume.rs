@@ -78,7 +78,12 @@ impl CallContext {
         if attachment.created {
             return Err(layer::missing_disk_error(&disk.first));
         }
-        store.create(&disk, Origin::Empty(u64::from(attachment.size_mib) << 20), launch.fence)?;
+        store.create(
+            &disk,
+            Origin::Empty(u64::from(attachment.size_mib) << 20),
+            attachment.key,
+            launch.fence,
+        )?;
         Ok(disk)
     }
 

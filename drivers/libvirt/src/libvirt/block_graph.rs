@@ -4,6 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
+use backup_job::disk_key;
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -138,7 +139,7 @@ impl BlockGraph<'_> {
         let node = self.nodes(index).next().filter(|node| node.is_read_only != read_only);
         let Some(node) = node else { return Ok(()) };
         let backing = backing.and_then(|index| self.nodes(*index).next());
-        let options = json!({
+        let mut options = json!({
             "node-name": node.name,
             "driver": "qcow2",
             "read-only": read_only,
@@ -147,6 +148,12 @@ impl BlockGraph<'_> {
             "file": format!("libvirt-{index}-storage"),
             "backing": backing.map(|node| &node.name),
         });
+        // QEMU refuses to drop an option. It shows this one in the node's name.
+        if let Some(secret) =
+            options_in(&node.file).as_ref().and_then(|it| it.get(disk_key::OPTION))
+        {
+            options["encrypt"] = json!({ "format": "luks", "key-secret": secret });
+        }
         qmp::<Value>(self.domain, "blockdev-reopen", &json!({ "options": [options] })).map(drop)
     }
 }
@@ -158,9 +165,13 @@ pub(crate) fn reopen_read_only(domain: &Domain, disk: &AttachedDisk) -> Result<(
     BlockGraph::read(domain)?.reopen(*layer, below.first(), true)
 }
 
-/// QEMU describes an RBD image by its options.
+/// The options by which QEMU names a node that a path does not describe.
+fn options_in(name: &Path) -> Option<Value> {
+    serde_json::from_str(name.to_str()?.strip_prefix("json:")?).ok()
+}
+
 fn rbd_image(name: &Path) -> Option<PathBuf> {
-    let options: Value = serde_json::from_str(name.to_str()?.strip_prefix("json:")?).ok()?;
+    let options = options_in(name)?;
     Some(rbd::path(&format!("{}/{}", options["pool"].as_str()?, options["image"].as_str()?)))
 }
 

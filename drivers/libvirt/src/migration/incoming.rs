@@ -97,6 +97,7 @@ impl CallContext {
             self.records.write(launch.vm, &record)?;
         }
         self.create_incoming_networks(launch, &mut record)?;
+        launch.disks.keys().try_for_each(|key| self.define_key(key))?;
         // Volumes on the host come only from the source. An empty file in their place could be taken for their data.
         let mut launch = launch.clone();
         launch.disks.volumes.retain(|attachment| attachment.pool.is_some());

@@ -36,7 +36,7 @@ use super::{
 };
 use crate::{
     disk::{
-        self,
+        self, encryption,
         layer::{self, Disk},
         qcow2,
         snapshot::top_and_target,
@@ -210,9 +210,10 @@ impl LayerTransfer {
             frozen.push(FrozenLayer { layer, file_bytes, allocated_bytes });
             self.files.push((disk.file(layer), metadata));
         }
+        let key = encryption::key_of(&disk.first)?;
         let top = top.map(|layer| {
             let virtual_bytes = qcow2::size_bytes(&File::open(disk.file(layer))?)?;
-            Ok(TopLayer { layer, below: stack.below(layer), virtual_bytes })
+            Ok(TopLayer { layer, below: stack.below(layer), virtual_bytes, key })
         });
         let top = top.transpose().map_err(io("the VM's disk"))?;
         let image = File::open(&disk.first).and_then(|file| qcow2::backing_file(&file));

@@ -100,6 +100,8 @@ pub(super) struct TopLayer {
     pub(super) layer: Layer,
     pub(super) below: Option<Layer>,
     pub(super) virtual_bytes: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) key: Option<domain::id::DiskKeyId>,
 }
 
 /// A part of a frozen layer's file. The chunks of a file are sent in order.

@@ -32,11 +32,13 @@ impl CallContext {
         let flags = sys::VIR_DOMAIN_XML_INACTIVE | sys::VIR_DOMAIN_XML_SECURE;
         let definition = domain.xml_desc(flags).map_err(|error| self.failed(&error))?;
         let definition = definition::without_nics(&definition)?;
-        // Building the source gives libvirt the key for Ceph, which it forgets when it restarts.
+        // Building the source gives libvirt its keys, which it forgets when it restarts.
         let written = |disk: &Disk| Ok(self.source(self.written(disk)?)?.path().clone());
-        let newest =
-            self.connect()?.define_domain_xml(&definition::with_top_layers(&definition, &written)?);
-        newest.map_err(|error| self.failed(&error))?;
+        let newest = definition::with_top_layers(&definition, &written)?;
+        let newest = definition::with_encrypted_layers(&newest, &|top| {
+            self.source(top.to_owned())?.backing_xml(top)
+        })?;
+        self.connect()?.define_domain_xml(&newest).map_err(|error| self.failed(&error))?;
         let flags = sys::VIR_DOMAIN_START_PAUSED | sys::VIR_DOMAIN_START_FORCE_BOOT;
         domain.create_with_flags(flags).map_err(|error| self.failed(&error))
     }

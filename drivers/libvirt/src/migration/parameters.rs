@@ -8,6 +8,7 @@ use virt::{
 };
 
 use crate::{
+    disk::definition::with_encrypted_layers,
     host::CallContext,
     libvirt::live::{self, host_of},
     migration::target_paths::TargetPaths,
@@ -57,7 +58,16 @@ impl CallContext {
         let live = live.map_err(|error| crate::libvirt::error::from_libvirt(&error))?;
         let target = TargetPaths::from_json(&outgoing.target.definition)?;
         target.check_bridges(&live::nics(domain)?)?;
-        let definition = target.apply(&live)?;
+        let attached = live::disks(domain)?;
+        let backing = |there: &std::path::Path| {
+            let here = attached
+                .iter()
+                .find(|it| target.target_disk_path(&it.file).is_some_and(|path| path == there));
+            here.map_or(Ok(String::new()), |disk| {
+                self.source(disk.file.clone())?.backing_xml(there)
+            })
+        };
+        let definition = with_encrypted_layers(&target.apply(&live)?, &backing)?;
         let parameters = MigrateParameters {
             parallel_connections: (connections > 1).then_some(connections.into()),
             bandwidth: (bandwidth_mib_s > 0).then_some(u64::from(bandwidth_mib_s)),

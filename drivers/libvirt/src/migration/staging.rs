@@ -8,10 +8,9 @@ use std::{
     io::ErrorKind as Io,
     os::unix::fs::{FileExt, MetadataExt},
     path::{Path, PathBuf},
-    process::Command,
 };
 
-use domain::disk::Layer;
+use domain::{disk::Layer, image::FileKind};
 use drivers::DriverError;
 use serde::{Deserialize, Serialize};
 
@@ -24,9 +23,11 @@ use crate::{
         disk_space::file_system_space,
         in_use::lock_if_unused,
         layer::{self, Disk},
+        qemu_img,
         reconcile::{remove_synced, sync},
     },
     libvirt::error::io,
+    store::ImageFile,
 };
 
 const STAGED: &str = "an incoming layer";
@@ -47,6 +48,12 @@ pub(super) struct BackingFile {
     pub(super) path: PathBuf,
     /// `qcow2` or `raw`.
     pub(super) format: String,
+}
+
+impl BackingFile {
+    fn as_file(&self) -> ImageFile<'_> {
+        (&self.path, if self.format == "raw" { FileKind::Raw } else { FileKind::Qcow2 })
+    }
 }
 
 /// Where a VM's incoming layers go.
@@ -199,9 +206,7 @@ impl Staging {
         for frozen in &layout.frozen {
             let staged = self.staged_path(layout, frozen.layer);
             if let Some(image) = image.filter(|_| frozen.layer == Layer::FIRST) {
-                let mut rebase = qemu_img(&["rebase", "-u"], Some(image));
-                rebase.arg(&staged);
-                disk::run_command(rebase)?;
+                qemu_img::set_backing(&staged, image.as_file())?;
             }
             sync(&staged)?;
             std::fs::hard_link(&staged, disk.file(frozen.layer)).map_err(io(STAGED))?;
@@ -290,19 +295,13 @@ fn create_top_layer(
     let path = disk.file(top.layer);
     let partial_path = path.with_extension("partial");
     remove_synced(&partial_path)?;
-    let mut create = qemu_img(&["create"], backing.as_ref());
-    create.arg(&partial_path).arg(top.virtual_bytes.to_string());
-    disk::run_command(create)?;
+    qemu_img::create(
+        &partial_path,
+        backing.as_ref().map(BackingFile::as_file),
+        Some(top.virtual_bytes),
+        top.key,
+    )?;
     disk::finalize(&partial_path, &path)
-}
-
-fn qemu_img(arguments: &[&str], backing: Option<&BackingFile>) -> Command {
-    let mut command = Command::new("qemu-img");
-    command.args(arguments).args(["-q", "-f", "qcow2"]);
-    if let Some(backing) = backing {
-        command.args(["-F", &backing.format, "-b"]).arg(&backing.path);
-    }
-    command
 }
 
 /// Removes all layers of a disk, since a leftover higher one would become the top. Removes none if a QEMU has locked one.

@@ -166,7 +166,7 @@ impl TargetPaths {
     }
 
     /// A disk's path on the target. Keeps the source's file name, because only the source knows the top layer.
-    fn target_disk_path(&self, file: &Path) -> Option<PathBuf> {
+    pub(super) fn target_disk_path(&self, file: &Path) -> Option<PathBuf> {
         let key = |path: &Path| {
             let (first, _) = layer::split_path(path);
             let volume = volume::is_volume(path).then(|| first.parent()?.file_name()).flatten();

@@ -10,12 +10,15 @@ use crate::disk::qcow2::{read_u64, size_bytes};
 /// The resolution of a map, bytes.
 pub(crate) const UNIT: usize = 64 << 10;
 
+/// More ranges would not fit into a message to the node.
+pub(crate) const RANGES_MAX: usize = 8_192;
+
 const CLUSTER_BITS_OFFSET: u64 = 16;
-const L1_TABLE_OFFSET: u64 = 40;
+pub(super) const L1_TABLE_OFFSET: u64 = 40;
 const INCOMPATIBLE_FEATURES_OFFSET: u64 = 72;
 /// The features "dirty" and "compression type", which do not change the meaning of the tables.
 const KNOWN_FEATURES: u64 = 0b1001;
-const OFFSET_MASK: u64 = 0x00ff_ffff_ffff_fe00;
+pub(super) const OFFSET_MASK: u64 = 0x00ff_ffff_ffff_fe00;
 /// An L2 entry that reads as zeros and has no data.
 const ZERO_ENTRY: u64 = 1;
 
@@ -109,5 +112,54 @@ impl Tables {
             cluster += count;
         }
         Ok(())
+    }
+}
+
+/// Adds a range to ranges that are in order. It must not begin before the last one.
+pub(crate) fn append(ranges: &mut Vec<Range<u64>>, range: Range<u64>) {
+    match ranges.last_mut() {
+        Some(last) if last.end >= range.start => last.end = last.end.max(range.end),
+        Some(_) | None => ranges.push(range),
+    }
+}
+
+/// The ranges of a disk of `size` bytes in which any of these has content.
+pub(crate) fn ranges(all: &[Allocation], size: u64) -> io::Result<Vec<Range<u64>>> {
+    const UNITS: usize = 8_192;
+    let mut ranges = Vec::new();
+    for start in (0..size).step_by(UNITS * UNIT) {
+        let mut map = [Content::Nothing; UNITS];
+        all.iter().try_for_each(|it| it.add_to(start, &mut map).map(drop))?;
+        for (at, _) in (start..size).step_by(UNIT).zip(map).filter(|it| it.1 > Content::Nothing) {
+            append(&mut ranges, at..size.min(at + UNIT as u64));
+        }
+    }
+    Ok(ranges)
+}
+
+/// Joins the ranges with the smallest gaps between them, until at most `count_max` are left.
+pub(crate) fn coarsen(mut ranges: Vec<Range<u64>>, count_max: usize) -> Vec<Range<u64>> {
+    let mut gap = 1;
+    while ranges.len() > count_max {
+        gap *= 2;
+        ranges.dedup_by(|next, last| {
+            let is_near = next.start - last.end < gap;
+            last.end = if is_near { next.end } else { last.end };
+            is_near
+        });
+    }
+    ranges
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn coarser_ranges_cover_the_finer_ones() {
+        let ranges = vec![0..1, 2..3, 50..51, 55..60, 900..901];
+        assert_eq!(coarsen(ranges.clone(), 5), ranges);
+        assert_eq!(coarsen(ranges.clone(), 3), [0..3, 50..60, 900..901]);
+        assert_eq!(coarsen(ranges, 2), [0..60, 900..901]);
     }
 }

@@ -5,21 +5,23 @@ use std::{
     collections::BTreeSet,
     fs::File,
     path::{Path, PathBuf},
-    process::Command,
 };
 
-use domain::{Fence, disk::Layer, image::FileKind};
+use domain::{Fence, disk::Layer, id::DiskKeyId, image::FileKind};
 use drivers::{DriverError, ErrorKind, LaunchSpec, SnapshotFile};
 
 use super::{
-    Changes, DiskStore, ImageFile, Origin, Since, Source, State, allocation::Allocation, marker,
+    Changes, DiskStore, ImageFile, Origin, Since, Source, State,
+    allocation::{self, Allocation},
+    marker,
 };
 use crate::{
     disk::{
         self, clone,
+        encryption::{key_of, qemu_name},
         in_use::lock_if_unused,
         layer::{self, Disk, LayerStack, missing_layer},
-        qcow2, rebuild,
+        qcow2, qemu_img, rebuild,
         reconcile::{check_layer_limit, remove_synced},
         user::QemuUser,
         volume,
@@ -63,25 +65,20 @@ impl Layers {
         path: &Path,
         (image, kind): ImageFile,
         bytes: u64,
+        key: Option<DiskKeyId>,
     ) -> Result<(), DriverError> {
-        let is_larger = bytes > u64::from(disk::size_mib(image, kind)?) << 20;
-        let (format, size) = (disk::qemu_format(kind), is_larger.then(|| bytes.to_string()));
+        let image_bytes = u64::from(disk::size_mib(image, kind)?) << 20;
         if !self.is_pooled {
-            let mut create = disk::qemu_img_create();
-            create.args(["-F", format, "-b"]).args([image, path]).args(size);
-            return disk::run_command(create);
+            return qemu_img::create(
+                path,
+                Some((image, kind)),
+                (bytes > image_bytes).then_some(bytes),
+                key,
+            );
         }
-        let mut convert = Command::new("qemu-img");
-        convert.args(["convert", "-q", "-O", "qcow2", "-f", format]).args([image, path]);
-        disk::run_command(convert)?;
-        if is_larger { resize(path, bytes, None) } else { Ok(()) }
+        qemu_img::create(path, None, Some(bytes.max(image_bytes)), key)?;
+        qemu_img::fill(&qemu_name(path)?, (image, kind), true)
     }
-}
-
-fn resize(file: &Path, bytes: u64, option: Option<&str>) -> Result<(), DriverError> {
-    let mut resize = Command::new("qemu-img");
-    resize.args(["resize", "-q", "-f", "qcow2"]).args(option).arg(file).arg(bytes.to_string());
-    disk::run_command(resize)
 }
 
 /// The layer that has a state's content.
@@ -146,23 +143,36 @@ impl DiskStore for Layers {
         File::open(disk.top_file()?).and_then(|file| qcow2::size_bytes(&file)).map_err(io(DISK))
     }
 
+    fn key(&self, disk: &Disk) -> Result<Option<DiskKeyId>, DriverError> {
+        let keys = disk
+            .stack()?
+            .layers()
+            .map(|layer| key_of(&disk.file(layer)))
+            .collect::<Result<BTreeSet<_>, _>>()?;
+        Ok(keys.first().copied().filter(|_| keys.len() == 1).flatten())
+    }
+
     fn check_unused(&self, disk: &Disk) -> Result<(), DriverError> {
         lock_if_unused(&disk.top_file()?).map(drop).map_err(|_| layer::disk_in_use_error(disk))
     }
 
-    fn create(&self, disk: &Disk, origin: Origin, fence: Fence) -> Result<(), DriverError> {
+    fn create(
+        &self,
+        disk: &Disk,
+        origin: Origin,
+        key: Option<DiskKeyId>,
+        fence: Fence,
+    ) -> Result<(), DriverError> {
         let directory = disk.first.parent().unwrap_or(&disk.first);
         std::fs::create_dir_all(directory).map_err(io("the directory of the disk"))?;
         let partial = disk::partial_path(fence, &disk.first);
         match origin {
             Origin::Empty(bytes) => {
-                let mut create = disk::qemu_img_create();
-                create.arg(&partial).arg(bytes.to_string());
-                disk::run_command(create)?;
+                qemu_img::create(&partial, None, Some(bytes), key)?;
                 disk::finalize(&partial, &disk.first)?;
             }
             Origin::Image(image, bytes) => {
-                self.create_from_image(&partial, image, bytes)?;
+                self.create_from_image(&partial, image, bytes, key)?;
                 disk::finalize(&partial, &disk.first)?;
             }
             Origin::Clone { of, to, layer } => {
@@ -210,11 +220,11 @@ impl DiskStore for Layers {
     }
 
     fn resize(&self, disk: &Disk, bytes: u64) -> Result<(), DriverError> {
-        resize(&disk.top_file()?, bytes, (self.size(disk)? > bytes).then_some("--shrink"))
+        qemu_img::resize(&qemu_name(&disk.top_file()?)?, bytes, self.size(disk)? > bytes)
     }
 
     fn locate(&self, disk: &Disk, state: State) -> Result<Source, DriverError> {
-        Ok((disk.file(layer_of(disk, state)?), FileKind::Qcow2))
+        Ok((qemu_name(&disk.file(layer_of(disk, state)?))?, FileKind::Qcow2))
     }
 
     /// Only the layers that the two chains do not share can differ, also after a rollback.
@@ -247,10 +257,26 @@ impl DiskStore for Layers {
         layer: Layer,
         since: Option<Layer>,
     ) -> Result<SnapshotFile, DriverError> {
-        let layers = snapshot_layers(&disk.stack()?, layer, since);
-        let (content, changed_from) = layers.ok_or_else(|| missing_layer(disk, layer))?;
-        let changed_from = changed_from.map(|layer| disk.file(layer));
-        Ok(SnapshotFile { file: disk.file(content), changed_from, changed: None })
+        let stack = disk.stack()?;
+        let (content, since) =
+            snapshot_layers(&stack, layer, since).ok_or_else(|| missing_layer(disk, layer))?;
+        let file = qemu_name(&disk.file(content))?;
+        let Some(since) = since.filter(|_| file != disk.file(content)) else {
+            return Ok(SnapshotFile {
+                file,
+                changed_from: since.map(|it| disk.file(it)),
+                changed: None,
+            });
+        };
+        // `qemu-img` cannot list the chain of an encrypted file, but its tables are plain text.
+        let changed = || {
+            let layers = stack.chain(content).take_while(|layer| *layer >= since);
+            let maps = layers.map(|layer| Allocation::open(&disk.file(layer), FileKind::Qcow2));
+            let size = qcow2::size_bytes(&File::open(disk.file(content))?)?;
+            allocation::ranges(&maps.collect::<Result<Vec<_>, _>>()?, size)
+        };
+        let changed = allocation::coarsen(changed().map_err(io(DISK))?, allocation::RANGES_MAX);
+        Ok(SnapshotFile { file, changed_from: None, changed: Some(changed) })
     }
 
     fn begin_copy(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError> {

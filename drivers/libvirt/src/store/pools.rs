@@ -14,6 +14,7 @@ use domain::{
     host::FileSystemUsage,
     id::{PoolId, VmId},
     name::Name,
+    pool::{PoolKind, PoolState},
 };
 use drivers::{
     DriverError, ErrorKind, LaunchSpec,
@@ -108,6 +109,18 @@ impl Pools {
             pool.id.answer(REPORT_TIMEOUT).ok().zip(pool.usage.answer(REPORT_TIMEOUT).ok())
         };
         self.all.values().filter_map(usage).collect()
+    }
+
+    /// The kind of each pool whose id is known, and whether it responds.
+    pub(crate) fn states(&self) -> BTreeMap<PoolId, PoolState> {
+        let state = |pool: &Pool| {
+            let kind = if pool.ceph.is_some() { PoolKind::Ceph } else { PoolKind::Directory };
+            Some((
+                pool.id.known()?,
+                PoolState { kind, is_silent: pool.id.is_silent(CALL_TIMEOUT / 2) },
+            ))
+        };
+        self.all.values().filter_map(state).collect()
     }
 
     /// Ids of the pools that the host has. A pool that has stopped responding stays among them.

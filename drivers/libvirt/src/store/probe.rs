@@ -76,6 +76,12 @@ impl<T: Copy + Send + 'static> Probe<T> {
         lock(&self.0.0).asked_at.map(|at| at.elapsed())
     }
 
+    /// Whether the last question has timed out, or the present one has been open for longer than `limit`.
+    pub(super) fn is_silent(&self, limit: Duration) -> bool {
+        let has_timed_out = matches!(lock(&self.0.0).failure, Some((ErrorKind::TimedOut, _)));
+        has_timed_out || self.open_for().is_some_and(|time| time > limit)
+    }
+
     /// The last answer, even if the storage has been silent since.
     pub(super) fn known(&self) -> Option<T> {
         lock(&self.0.0).known.map(|(value, _)| value)
@@ -101,9 +107,10 @@ mod tests {
         probe.ask(Duration::ZERO, move || awaited.recv().unwrap());
         probe.ask(Duration::ZERO, || unreachable!("the question is open"));
         assert_eq!(probe.answer(Duration::ZERO).unwrap_err().kind(), ErrorKind::TimedOut);
+        assert_eq!([LONG, Duration::ZERO].map(|limit| probe.is_silent(limit)), [false, true]);
         answer.send(Err(ErrorKind::TimedOut.into())).unwrap();
         assert_eq!(probe.answer(LONG).unwrap_err().kind(), ErrorKind::TimedOut);
-        assert_eq!(probe.known(), Some(1));
+        assert_eq!((probe.known(), probe.is_silent(LONG)), (Some(1), true));
 
         probe.ask(Duration::ZERO, || Err(ErrorKind::NotFound.into()));
         assert_eq!(probe.answer(LONG).unwrap_err().kind(), ErrorKind::NotFound);

@@ -10,7 +10,9 @@
 
 mod clients;
 mod disks;
+mod encrypted;
 mod images;
+mod import;
 mod marker;
 mod tidy;
 
@@ -28,9 +30,9 @@ use drivers::{
     pool::ceph::{self, CephPool, SCHEME, Snapshot},
 };
 use serde::{Deserialize, de::DeserializeOwned};
-use serde_json::json;
+use serde_json::{Value, json};
 
-use super::State;
+use super::{State, allocation};
 use crate::{
     disk::layer::{self, Disk, missing_layer},
     host::lock,
@@ -111,11 +113,13 @@ pub(crate) type Answers = Arc<Mutex<BTreeMap<String, String>>>;
 pub(crate) struct Rbd {
     pool: Arc<SharedPool>,
     answers: Answers,
+    /// See [`CallContext::socket_directory`](crate::host::CallContext::socket_directory).
+    sockets: PathBuf,
 }
 
 impl Rbd {
-    pub(super) const fn new(pool: Arc<SharedPool>, answers: Answers) -> Rbd {
-        Rbd { pool, answers }
+    pub(super) const fn new(pool: Arc<SharedPool>, answers: Answers, sockets: PathBuf) -> Rbd {
+        Rbd { pool, answers, sockets }
     }
 
     pub(crate) fn ceph(&self) -> &CephPool {
@@ -140,13 +144,15 @@ impl Rbd {
         let known = lock(&self.answers).get(&arguments.join(" ")).cloned();
         let answer =
             known.map_or_else(|| self.ceph().rbd(&arguments), Ok).map_err(|it| self.failed(&it))?;
-        let parsed = ceph::parse(&answer).map_err(|error| self.failed(&error));
+        // Some lists are printed as nothing if they are empty.
+        let parsed = ceph::parse(if answer.trim().is_empty() { "null" } else { &answer })
+            .map_err(|error| self.failed(&error));
         lock(&self.answers).insert(arguments.join(" "), answer);
         parsed
     }
 
     /// See [`CephPool::key`]. A changed keyring takes effect within a minute.
-    pub(crate) fn key(&self) -> Result<Option<String>, DriverError> {
+    pub(crate) fn user_key(&self) -> Result<Option<String>, DriverError> {
         const MAX_AGE: Duration = Duration::from_secs(60);
         if let Some((key, _)) =
             lock(&self.pool.key).as_ref().filter(|(_, at)| at.elapsed() < MAX_AGE)
@@ -216,38 +222,62 @@ impl Rbd {
         Ok(snapshot.map_or_else(|| image.clone(), |snapshot| format!("{image}@{snapshot}")))
     }
 
-    /// The name by which QEMU's tools open an image. They read the key from the keyring.
-    fn for_qemu(&self, image: &str, snapshot: Option<u64>) -> PathBuf {
+    /// QEMU's options for an image. It reads the user's key from the keyring.
+    fn options(&self, image: &str, snapshot: Option<u64>) -> Value {
         let CephPool { name, user, conf } = self.ceph();
-        let mut file =
+        let mut options =
             json!({ "driver": "rbd", "pool": name, "image": image, "user": user, "conf": conf });
         if let Some(snapshot) = snapshot {
-            file["snapshot"] = snapshot.to_string().into();
+            options["snapshot"] = snapshot.to_string().into();
         }
-        format!("json:{}", json!({ "driver": "raw", "file": file })).into()
+        options
     }
 
-    /// The objects of a state that were written or discarded since a snapshot of the same image, or else all that
-    /// exist. They are in order.
-    fn objects(&self, name: &str, since: Option<Layer>) -> Result<Vec<Range<u64>>, DriverError> {
+    /// The name by which QEMU's tools open the bytes of an image.
+    fn for_qemu(&self, image: &str, snapshot: Option<u64>) -> PathBuf {
+        format!("json:{}", json!({ "driver": "raw", "file": self.options(image, snapshot) })).into()
+    }
+
+    /// The parts of an image that were written or discarded since one of its snapshots, or else all that exist. They are
+    /// in order. Whole objects are much quicker to list than exact ranges.
+    fn diff(
+        &self,
+        name: &str,
+        since: Option<Layer>,
+        is_exact: bool,
+    ) -> Result<Vec<Range<u64>>, DriverError> {
         #[derive(Deserialize)]
         struct Extent {
             offset: u64,
             length: u64,
         }
         let since = since.map(|layer| format!("--from-snap={}", layer.as_u64()));
+        let options = [(!is_exact).then_some("--whole-object"), since.as_deref()];
         let arguments: Vec<&str> =
-            ["diff", "--whole-object"].into_iter().chain(since.as_deref()).collect();
+            ["diff"].into_iter().chain(options.into_iter().flatten()).collect();
         let mut extents: Vec<Extent> = self.query(&arguments, name)?;
         extents.sort_unstable_by_key(|extent| extent.offset);
-        let mut ranges: Vec<Range<u64>> = Vec::new();
-        for Extent { offset, length } in extents {
-            match ranges.last_mut() {
-                Some(last) if last.end >= offset => last.end = last.end.max(offset + length),
-                Some(_) | None => ranges.push(offset..offset + length),
-            }
-        }
+        let mut ranges = Vec::new();
+        extents
+            .iter()
+            .for_each(|it| allocation::append(&mut ranges, it.offset..it.offset + it.length));
         Ok(ranges)
+    }
+
+    /// The ranges of a state that may have changed since a boundary of the same image, or else all that may have data.
+    fn data(
+        &self,
+        disk: &Disk,
+        state: State,
+        since: Option<Layer>,
+    ) -> Result<Vec<Range<u64>>, DriverError> {
+        let ((image, snapshot), name) = (self.find(disk, state)?, self.name(disk, state)?);
+        if self.key_of(&image)?.is_none() {
+            return self.diff(&name, since, false);
+        }
+        let since =
+            since.map(|layer| Ok::<_, DriverError>((layer, self.diff(&name, since, true)?)));
+        self.clusters(&image, snapshot, since.transpose()?)
     }
 
     /// The changes from a boundary to a later state of the same image. `None` for other pairs.
@@ -260,7 +290,7 @@ impl Rbd {
         let (image, snapshot) = self.find(disk, state)?;
         let is_earlier = snapshot.is_none_or(|snapshot| since.as_u64() < snapshot);
         let is_known = is_earlier && self.snapshots(&image)?.contains(&since);
-        is_known.then(|| self.objects(&self.name(disk, state)?, Some(since))).transpose()
+        is_known.then(|| self.data(disk, state, Some(since))).transpose()
     }
 
     /// Preserves the written content of these disks, which a guest may have open. Each takes up to a second, so all are

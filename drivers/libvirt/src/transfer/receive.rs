@@ -14,7 +14,6 @@ use std::{
     io::Write,
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
-    process::Command,
 };
 
 use domain::{disk::Layer, image::FileKind, replica::Transfer};
@@ -32,9 +31,10 @@ use super::{
 use crate::{
     disk::{
         self,
-        commit::{die_with_parent, set_backing},
+        commit::set_backing,
+        encryption::qemu_name,
         layer::{Disk, LayerCleanup},
-        qcow2,
+        qcow2, qemu_img,
         reconcile::{remove_synced, sync},
     },
     libvirt::error::io,
@@ -227,11 +227,23 @@ impl Receiver<'_> {
                     .map(|(path, kind)| (path.to_owned(), kind)),
                 since => Some((disk.name(base_layer(disk, since)?).into(), FileKind::Qcow2)),
             };
-            create(&file, backing, Some(size))?;
+            let key = match self.transfer.volume {
+                Some(id) => super::attachment(self.launch, id)?.key,
+                None => self.launch.disks.key,
+            };
+            remove_synced(&file)?;
+            qemu_img::create(
+                &file,
+                backing.as_ref().map(|(path, kind)| (&**path, *kind)),
+                Some(size),
+                key,
+            )?;
         }
-        let open =
-            |file: &Path, access| Export::open((file, FileKind::Qcow2), access, &self.sockets);
-        let export = open(&file, Access::Write).map_err(io(REPLICA))?;
+        let open = |file: &Path, access| {
+            Export::open((&qemu_name(file)?, FileKind::Qcow2), access, &self.sockets)
+                .map_err(io(REPLICA))
+        };
+        let export = open(&file, Access::Write)?;
         let orphan = self.similar_file(progress).and_then(|file| open(&file, Access::Read).ok());
         let (transfer, wanted) = (self.transfer, Vec::new());
         Ok(Writer { transfer, export, orphan, wanted, progress, unsynced_bytes: 0 })
@@ -312,18 +324,7 @@ fn merge(disk: &Disk, kept: &[Layer]) -> Result<(), DriverError> {
             LayerCleanup::Remove(layer) => layer,
             LayerCleanup::Merge { top, base, above } => {
                 shrink_to(&disk.file(base), &disk.file(top))?;
-                let mut commit = Command::new("qemu-img");
-                commit.args([
-                    "commit",
-                    "-q",
-                    "-f",
-                    "qcow2",
-                    "-b",
-                    &disk.name(base),
-                    &disk.name(top),
-                ]);
-                die_with_parent(commit.current_dir(disk.first.parent().unwrap_or(&disk.first)));
-                disk::run_command(commit)?;
+                disk::run_command(qemu_img::commit(&disk.file(top))?)?;
                 sync(&disk.file(base))?;
                 if let Some(above) = above {
                     set_backing(disk, above, base)?;
@@ -345,29 +346,13 @@ fn shrink_to(base: &Path, top: &Path) -> Result<(), DriverError> {
     if size(base)? <= bytes {
         return Ok(());
     }
-    let mut resize = Command::new("qemu-img");
-    resize.args(["resize", "-q", "--shrink", "-f", "qcow2"]).arg(base).arg(bytes.to_string());
-    die_with_parent(&mut resize);
-    disk::run_command(resize)
-}
-
-fn create(
-    file: &Path,
-    backing: Option<(PathBuf, FileKind)>,
-    size: Option<u64>,
-) -> Result<(), DriverError> {
-    remove_synced(file)?;
-    let mut create = disk::qemu_img_create();
-    if let Some((backing, kind)) = backing {
-        create.args(["-F", disk::qemu_format(kind), "-b"]).arg(backing);
-    }
-    create.arg(file).args(size.map(|size| size.to_string()));
-    disk::run_command(create)
+    qemu_img::resize(&qemu_name(base)?, bytes, true)
 }
 
 fn replace_with_empty(disk: &Disk, layer: Layer, backing: Layer) -> Result<(), DriverError> {
     let file = disk.first.with_extension("empty");
-    create(&file, Some((disk.name(backing).into(), FileKind::Qcow2)), None)?;
+    remove_synced(&file)?;
+    qemu_img::create(&file, Some((disk.name(backing).as_ref(), FileKind::Qcow2)), None, None)?;
     rename_synced(&file, &disk.file(layer))
 }
 

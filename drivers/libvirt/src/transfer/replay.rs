@@ -1,4 +1,4 @@
-//! Copies a disk to another kind of store. Each boundary is written as its differences from the one before, so the
+//! Copies a disk to another kind of store, or encrypts it. Each boundary is written as its differences from the one before, so the
 //! copy's history is a straight line even if the original was rolled back.
 
 use domain::{Fence, disk::Layer};
@@ -11,10 +11,7 @@ use super::{
     send::CHUNK_BYTES,
 };
 use crate::{
-    disk::{
-        copy::{CopyJob, DiskCopy},
-        layer::Disk,
-    },
+    disk::copy::{CopyJob, DiskCopy},
     host::CallContext,
     libvirt::error::io,
     store::{Origin, Since, State},
@@ -42,14 +39,14 @@ impl CallContext {
             job.expect_bytes(store.size(from)? * states.len() as u64);
             plans.push((disk_copy, layers, states));
         }
-        for (DiskCopy { from, to, image, .. }, layers, states) in plans {
+        for (disk_copy @ DiskCopy { from, to, image, .. }, layers, states) in plans {
             let (mut since, image) =
                 (Since::Empty, image.as_ref().map(|(file, kind)| (&**file, *kind)));
             for state in states {
                 let sockets = self.socket_directory();
                 let mut differences =
                     Differences::open(&*self.store(from)?, from, (since, state), image, &sockets)?;
-                self.apply(&mut differences, to, fence, job)?;
+                self.apply(&mut differences, disk_copy, fence, job)?;
                 if let State::Below(layer) = state {
                     self.store(to)?.cut(to, layer, &layers, fence)?;
                     since = Since::Below(layer);
@@ -62,12 +59,12 @@ impl CallContext {
     fn apply(
         &self,
         differences: &mut Differences,
-        to: &Disk,
+        disk_copy: &DiskCopy,
         fence: Fence,
         job: &CopyJob,
     ) -> Result<(), DriverError> {
         let (size, mut offset) = (differences.size(), 0);
-        let mut export = self.open_with_size(to, size, fence)?;
+        let mut export = self.open_with_size(disk_copy, size, fence)?;
         while offset < size {
             job.check_cancelled()?;
             let range = differences.read(offset, CHUNK_BYTES)?;
@@ -88,10 +85,16 @@ impl CallContext {
     }
 
     /// Creates or resizes a copy, and opens it for writing.
-    fn open_with_size(&self, copy: &Disk, bytes: u64, fence: Fence) -> Result<Export, DriverError> {
+    fn open_with_size(
+        &self,
+        disk_copy: &DiskCopy,
+        bytes: u64,
+        fence: Fence,
+    ) -> Result<Export, DriverError> {
+        let DiskCopy { to: copy, key, .. } = disk_copy;
         let store = self.store(copy)?;
         if !store.exists(copy)? {
-            store.create(copy, Origin::Empty(bytes), fence)?;
+            store.create(copy, Origin::Empty(bytes), *key, fence)?;
         } else if store.size(copy)? != bytes {
             store.resize(copy, bytes)?;
         }
@@ -108,9 +111,9 @@ impl CallContext {
         const STEP: usize = 1 << 30;
         let DiskCopy { from, to, .. } = disk_copy;
         let size = self.store(from)?.size(from)?;
-        let mut export = self.open_with_size(to, size, fence)?;
+        let mut export = self.open_with_size(disk_copy, size, fence)?;
         // QEMU will not know the file's backing file, and may skip zeros. Old data must not show through there later.
-        if to.is_layered() && self.store(to)?.top(to)? > Layer::FIRST {
+        if !from.is_layered() && to.is_layered() && self.store(to)?.top(to)? > Layer::FIRST {
             for offset in (0..size).step_by(STEP) {
                 let length = usize::try_from(size - offset).unwrap_or(STEP).min(STEP);
                 export.connection.write_zeros(offset, length).map_err(io(COPY))?;

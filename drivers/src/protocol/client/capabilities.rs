@@ -53,7 +53,7 @@ impl Reconfigure for RemoteDriver {
     }
 
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self.reconfigure(write_launch(launch))).map(drop)
+        call!(self.reconfigure(self.order(launch).await?)).map(drop)
     }
 
     async fn remove_volume(&self, files: &DiskFiles) -> Result<(), DriverError> {
@@ -65,6 +65,8 @@ impl Reconfigure for RemoteDriver {
         task: &CopyTask,
         launch: Option<&LaunchSpec>,
     ) -> Result<Option<Progress>, DriverError> {
+        let keys = launch.into_iter().flat_map(|launch| launch.disks.keys()).chain(task.key);
+        self.send_keys(keys.collect()).await?;
         let launch = launch.map(write_launch);
         let request = pb::CopyVolumeRequest { order: launch, ..write_copy_task(task) };
         call!(self.copy_volume(request)).map(|seen| read_progress(&seen))
@@ -92,11 +94,12 @@ impl Migration for RemoteDriver {
     }
 
     async fn receive(&self, launch: &LaunchSpec) -> Result<MigrationEndpoint, DriverError> {
-        let endpoint = call!(self.receive(write_launch(launch)))?;
+        let endpoint = call!(self.receive(self.order(launch).await?))?;
         Ok(MigrationEndpoint { address: endpoint.address, definition: endpoint.definition })
     }
 
     async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
+        self.send_keys(outgoing.keys.clone()).await?;
         call!(self.send(write_outgoing(outgoing))).map(drop)
     }
 
@@ -125,7 +128,7 @@ impl Backup for RemoteDriver {
     ) -> Result<SnapshotFiles, DriverError> {
         let (snapshot, since) = (snapshot.as_u64(), since.map(Layer::as_u64));
         let request =
-            pb::SnapshotFilesRequest { order: Some(write_launch(launch)), snapshot, since };
+            pb::SnapshotFilesRequest { order: Some(self.order(launch).await?), snapshot, since };
         read_snapshot_files(call!(self.get_snapshot_files(request))?)
     }
 
@@ -135,7 +138,7 @@ impl Backup for RemoteDriver {
         disks: &[DiskId],
     ) -> Result<RestoreFiles, DriverError> {
         let disks = disks.iter().map(ToString::to_string).collect();
-        let request = pb::RestoreFilesRequest { order: Some(write_launch(launch)), disks };
+        let request = pb::RestoreFilesRequest { order: Some(self.order(launch).await?), disks };
         read_restore_files(call!(self.get_restore_files(request))?)
     }
 }
@@ -163,7 +166,7 @@ impl GuestAccess for RemoteDriver {
 #[async_trait]
 impl Transfers for RemoteDriver {
     async fn check_layers(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        call!(self.check_layers(write_launch(launch))).map(drop)
+        call!(self.check_layers(self.order(launch).await?)).map(drop)
     }
 
     async fn read_changes(
@@ -172,7 +175,9 @@ impl Transfers for RemoteDriver {
         transfer: Transfer,
         cursor: Vec<u8>,
     ) -> Result<Vec<u8>, DriverError> {
-        let chunk = call!(self.read_changes(write_transfer(launch, transfer, cursor)))?.data;
+        let chunk =
+            call!(self.read_changes(write_transfer(self.order(launch).await?, transfer, cursor)))?
+                .data;
         chunk.map(Vec::from).ok_or_else(|| protocol_error("ReadChanges has returned no data"))
     }
 
@@ -182,7 +187,9 @@ impl Transfers for RemoteDriver {
         transfer: Transfer,
         chunk: Vec<u8>,
     ) -> Result<Option<Vec<u8>>, DriverError> {
-        Ok(call!(self.write_changes(write_transfer(launch, transfer, chunk)))?.data.map(Vec::from))
+        Ok(call!(self.write_changes(write_transfer(self.order(launch).await?, transfer, chunk)))?
+            .data
+            .map(Vec::from))
     }
 
     async fn read_blocks(
@@ -192,7 +199,7 @@ impl Transfers for RemoteDriver {
         layers: (Layer, Layer),
         offset: u64,
     ) -> Result<Blocks, DriverError> {
-        let (order, part) = (Some(write_launch(launch)), part.to_string());
+        let (order, part) = (Some(self.order(launch).await?), part.to_string());
         let [since, until] = [layers.0, layers.1].map(Layer::as_u64);
         let request = pb::ReadBlocksRequest { order, part, since, until, offset };
         call!(self.read_blocks(request)).map(transfer::read_blocks)
@@ -204,7 +211,7 @@ impl Transfers for RemoteDriver {
         part: Part,
         blocks: Blocks,
     ) -> Result<(), DriverError> {
-        let (order, part) = (Some(write_launch(launch)), part.to_string());
+        let (order, part) = (Some(self.order(launch).await?), part.to_string());
         let blocks = Some(transfer::write_blocks(blocks));
         call!(self.write_blocks(pb::WriteBlocksRequest { order, part, blocks })).map(drop)
     }
@@ -214,7 +221,7 @@ impl Transfers for RemoteDriver {
         launch: &LaunchSpec,
         source: Option<Source>,
     ) -> Result<PathBuf, DriverError> {
-        let (order, source) = (Some(write_launch(launch)), source.map(transfer::write_source));
+        let (order, source) = (Some(self.order(launch).await?), source.map(transfer::write_source));
         call!(self.open_stream(pb::OpenStreamRequest { order, source })).map(|it| it.path.into())
     }
 

@@ -1,21 +1,15 @@
 //! VMs on a real Ceph, with the commands that a user types.
-//!
-//! `db` writes consecutive numbers to its disk, and prints each once it is flushed. At each boot it prints how many the
-//! disk has, up to the first gap.
+
+mod lab;
 
 use std::{path::Path, process::Command};
 
-use novacron_lab::{Ceph, Cluster, ClusterOptions, Guest, Hosts};
+use novacron_lab::Guest;
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::Value;
 use tokio::sync::watch;
 
-use crate::{
-    harness::{guest, programs, start},
-    protection::replicas::until,
-    sites::remote::add_peer,
-    ticking_guest,
-};
+use crate::{harness::guest, protection::replicas::until, sites::remote::add_peer, ticking_guest};
+pub use lab::Lab;
 
 /// Like `ticking_guest::can_run`, for a test that needs Ceph.
 pub fn can_run(what: &str) -> bool {
@@ -23,133 +17,6 @@ pub fn can_run(what: &str) -> bool {
     assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");
     println!("SKIPPED {what}: {reason}");
     false
-}
-
-struct Lab {
-    cluster: Cluster,
-    /// The node on whose machine commands are typed.
-    terminal: usize,
-}
-
-impl Lab {
-    async fn start(nodes: usize) -> Lab {
-        let cluster = start(ClusterOptions {
-            ceph: true,
-            ..ClusterOptions::new(nodes, Hosts::Real, programs())
-        })
-        .await;
-        cluster.await_voters(nodes).await.unwrap();
-        let lab = Lab { cluster, terminal: 0 };
-        until(|| {
-            let hosts = lab.json("pool get ceph")?["hosts"].as_array().map(Vec::len);
-            if hosts == Some(nodes) {
-                Ok(())
-            } else {
-                Err(format!("{hosts:?} hosts have the pool"))
-            }
-        });
-        lab
-    }
-
-    fn ceph(&self) -> &Ceph {
-        self.cluster.ceph.as_ref().unwrap()
-    }
-
-    fn try_run(&self, line: &str) -> Result<String, String> {
-        let words: Vec<String> = line.split(' ').map(|word| word.replace('~', " ")).collect();
-        let output =
-            self.cluster.novacron(self.terminal, &words.iter().map(|it| &**it).collect::<Vec<_>>());
-        output.map_err(|error| format!("{error:#}"))
-    }
-
-    /// Runs commands, which `; ` separates. `~` is a space inside a word.
-    #[track_caller]
-    fn run(&self, lines: &str) {
-        for line in lines.split("; ") {
-            println!("novacron {line}");
-            self.try_run(line).unwrap();
-        }
-    }
-
-    fn json(&self, line: &str) -> Result<Value, String> {
-        Ok(serde_json::from_str(&self.try_run(&format!("{line} -o json"))?).unwrap())
-    }
-
-    #[track_caller]
-    fn await_output(&self, line: &str, expected: &str) {
-        until(|| {
-            self.try_run(line).and_then(|it| if it.contains(expected) { Ok(()) } else { Err(it) })
-        });
-    }
-
-    fn field(&self, vm: &str, field: &str) -> String {
-        until(|| self.json(&format!("vm get {vm}")))[field].as_str().unwrap().to_owned()
-    }
-
-    fn create_db(&self, options: &str) {
-        guest().import(&self.cluster, "tiny").unwrap();
-        // `g.unaligned` keeps QEMU from corrupting an emulated guest that migrates.
-        let cmdline = "g.tick=0~g.noshell=1~g.numbers=1~g.unaligned=1";
-        self.run(&format!("vm create db --image tiny --memory 128 --nic none --disk 64 --cmdline {cmdline} {options}"));
-    }
-
-    /// The numbers after `prefix` on a host's console of a VM.
-    fn printed_on(&self, host: &str, vm: &str, prefix: &str) -> Vec<u64> {
-        let log = std::fs::read(self.cluster.console_file(host, vm)).unwrap_or_default();
-        let log = String::from_utf8_lossy(&log);
-        let lines = log.split_inclusive('\n').filter(|line| line.ends_with('\n'));
-        lines.filter_map(|line| line.strip_prefix(prefix)?.trim().parse().ok()).collect()
-    }
-
-    fn printed(&self, vm: &str, prefix: &str) -> Vec<u64> {
-        self.printed_on(&self.field(vm, "host"), &self.field(vm, "id"), prefix)
-    }
-
-    /// Waits until `db` has flushed more numbers, and returns the last.
-    fn await_writes(&self) -> u64 {
-        let before = self.printed("db", "numbers written ").len();
-        until(|| {
-            let written = self.printed("db", "numbers written ");
-            written
-                .last()
-                .copied()
-                .filter(|_| written.len() > before + 5)
-                .ok_or("it does not write".to_owned())
-        })
-    }
-
-    /// Runs commands that boot a VM on its host, and returns how many numbers it finds.
-    fn found_after(&self, lines: &str, vm: &str) -> u64 {
-        let exists = self.try_run(&format!("vm get {vm}")).is_ok();
-        let boots = if exists { self.printed(vm, "numbers found ").len() } else { 0 };
-        self.run(lines);
-        until(|| {
-            self.printed(vm, "numbers found ")
-                .get(boots)
-                .copied()
-                .ok_or("it does not boot".to_owned())
-        })
-    }
-
-    fn check_nothing_is_lost(&self) {
-        let flushed = self.await_writes();
-        let found = self.found_after("vm stop db --force; vm start db", "db");
-        assert!(found >= flushed, "{found} of {flushed}");
-    }
-
-    /// Takes a snapshot of `db`, and returns the range of numbers that it must end in.
-    fn snapshot(&self, name: &str) -> std::ops::RangeInclusive<u64> {
-        let before = self.await_writes();
-        self.run(&format!("snapshot create db {name}"));
-        before..=self.await_writes()
-    }
-
-    fn await_images(&self, count: usize) {
-        until(|| {
-            let images = self.ceph().images().unwrap();
-            if images.len() == count { Ok(()) } else { Err(format!("{images:?}")) }
-        });
-    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -181,11 +48,11 @@ async fn vm_on_ceph_is_cloned_backed_up_restored_and_undeleted() {
     if !can_run("backups on Ceph") {
         return;
     }
-    let (lab, store) = (Lab::start(1).await, tempfile::tempdir().unwrap());
+    let lab = Lab::start(1).await;
+    lab.run("secret init");
+    let store = lab.add_store();
     let [repository, password] =
         ["repository", "password"].map(|name| store.path().join(name).display().to_string());
-    std::fs::write(&password, "a password for this test\n").unwrap();
-    lab.run(&format!("secret init; store create nas {repository} --password-file {password}"));
     lab.await_output("pool list -o csv --columns name,size", "ceph,3");
     lab.create_db("--pool ceph");
     let early = lab.snapshot("early");
@@ -292,6 +159,8 @@ async fn no_flushed_write_is_lost_when_hosts_and_ceph_fail() {
     ));
     lab.await_output("vm logs other", "GUEST-UP");
     lab.run("vm delete other --now");
+    lab.await_output("pool list", "does not respond");
+    lab.await_output("alert list", "pool-silent");
     lab.ceph().set_hanging(false).unwrap();
     lab.await_output("snapshot list db", "ready");
     lab.await_writes();
@@ -364,4 +233,42 @@ async fn guest_on_ceph_migrates_to_another_cluster_and_back() {
     assert!(muc.printed("db", "numbers found ")[0] >= flushed);
     muc.run("vm migrate db --to ber --live");
     ber.check_nothing_is_lost();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn stopped_vm_of_another_system_is_imported_without_copying() {
+    if !can_run("an import from Ceph") {
+        return;
+    }
+    let lab = Lab::start(1).await;
+    let file = |name: &str| lab.cluster.access_file().with_file_name(name);
+    let content = vec![7; 12 << 20];
+    std::fs::write(file("content"), &content).unwrap();
+    let rbd = |line: String| lab.ceph().run(&format!("rbd {line}")).unwrap();
+    rbd(format!("import --no-progress {} vms/vm-100-disk-0", file("content").display()));
+    rbd("create --size 8M vms/vm-100-disk-1".to_owned());
+    let disks = "scsi0: ceph:vm-100-disk-0,size=12M\nscsi1: ceph:vm-100-disk-1,size=8192K\n";
+    std::fs::write(file("100.conf"), format!("name: old\nmemory: 96\n{disks}")).unwrap();
+    lab.await_output("pool list -o csv --columns name,kind", "ceph,ceph");
+
+    let create = "vm create bad --memory 96 --nic none --stopped --import-disk";
+    for (options, expected) in [
+        ("vm-100-disk-0 --pool shared --root-disk 12", "must be a pool on Ceph"),
+        ("vms/vm-100-disk-0 --pool ceph --root-disk 12", "without the pool"),
+        ("vm-100-disk-0 --pool ceph --root-disk 11", "has 12 MiB"),
+        ("vm-7-disk-0 --pool ceph --root-disk 12", "has no image"),
+    ] {
+        let refusal = lab.try_run(&format!("{create} {options}")).unwrap_err();
+        assert!(refusal.contains(expected), "{refusal}");
+        _ = lab.try_run("vm delete bad --now");
+    }
+
+    lab.run(&format!("vm import {} --pool ceph --in-pool", file("100.conf").display()));
+    let root = format!("vms/novacron-vm-{}.0_root", lab.field("old", "id"));
+    assert!(rbd(format!("info {root}")).contains("parent: vms/vm-100-disk-0@"));
+    rbd(format!("export --no-progress {root} {}", file("exported").display()));
+    assert!(std::fs::read(file("exported")).unwrap() == content);
+    assert_eq!(rbd("snap ls vms/vm-100-disk-0".to_owned()), "");
+    lab.run("snapshot create old first; vm move-disks old --to shared; vm delete old --now");
+    lab.await_images(2);
 }

@@ -300,7 +300,7 @@ async fn libvirt_rollbacks_and_clones_have_the_snapshots_data() {
     launch.disks.rollback = None;
 
     // A clone of snapshot 6 finds count 2, and so counts 3.
-    let origin = Some(CloneSource { vm, to: layer(6), layer: layer(7), copy: 0 });
+    let origin = Some(CloneSource { vm, to: layer(6), layer: layer(7), copy: 0, key: None });
     let mut clone = with_boot_counter(libvirt.launch_spec(Fence::new(1, 1)), 16);
     clone.disks.origin = origin;
     driver.prepare(&clone).await.unwrap();
@@ -371,7 +371,8 @@ async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
     launch.disks.kept_layers.push(layer(6));
     reconfigure(&launch).await;
     let mut clone = with_boot_counter(libvirt.launch_spec(Fence::new(1, 1)), 256);
-    clone.disks.origin = Some(CloneSource { vm, to: layer(6), layer: layer(7), copy: 0 });
+    clone.disks.origin =
+        Some(CloneSource { vm, to: layer(6), layer: layer(7), copy: 0, key: None });
     driver.prepare(&clone).await.unwrap();
     driver.start(&clone).await.unwrap();
     libvirt.await_console(clone.vm, "disk-count 3", 1).await;

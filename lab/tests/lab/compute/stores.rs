@@ -6,7 +6,8 @@ mod faults;
 use std::{collections::BTreeMap, sync::Arc};
 
 use domain::{
-    disk::{CloneSource, DiskId, Layer, Rollback},
+    disk::{CloneSource, DesiredDisks, DiskId, Layer, Rollback},
+    id::DiskKeyId,
     image::{FileKind, Image},
 };
 use drivers::{Blocks, Extent, LaunchSpec, Part, conformance::Fixture};
@@ -98,11 +99,12 @@ impl Bench {
     }
 
     async fn create_clone(&mut self, of: &Model, to: Layer) -> Model {
-        let (vm, disks) = (self.libvirt.launch_spec(self.entry).vm, Default::default());
+        let (vm, key) = (self.libvirt.launch_spec(self.entry).vm, of.launch.disks.key);
+        let disks = DesiredDisks { key, ..Default::default() };
         let mut launch = LaunchSpec { vm, disks, disks_created: false, ..of.launch.clone() };
         let layer = self.next(&mut launch);
         launch.disks.origin =
-            Some(CloneSource { vm: of.launch.vm, to, layer, copy: of.launch.disks.copy });
+            Some(CloneSource { vm: of.launch.vm, to, layer, copy: of.launch.disks.copy, key });
         self.prepare(&mut launch).await;
         let mut written = of.snapshots[&to].clone();
         written.resize(of.written.len(), 0);
@@ -192,14 +194,24 @@ impl Bench {
     }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Encrypted {
+    Never,
+    Always,
+    ByMoves,
+}
+
 /// Begins in the first place, and moves among all. `SEED` chooses other steps.
-async fn check(places: &[Place], steps: usize) {
+async fn check(places: &[Place], steps: usize, encrypted: Encrypted) {
     if !can_run("the disk stores") {
         return;
     }
     let mut rng = Rng::with_seed(std::env::var("SEED").map_or(1, |seed| seed.parse().unwrap()));
     let mut bench = Bench::start().await;
+    let key: DiskKeyId = "01990000-0000-7000-8000-000000000007".parse().unwrap();
+    bench.key = (encrypted == Encrypted::Always).then_some(key);
     let mut vms = vec![bench.create(places[0]).await];
+    bench.key = (encrypted != Encrypted::Never).then_some(key);
     for _ in 0..steps {
         let at = rng.usize(..vms.len());
         println!("{}", bench.step(&mut vms, at, places, &mut rng).await);
@@ -217,20 +229,35 @@ async fn check(places: &[Place], steps: usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn disks_on_the_host_match_the_model() {
-    check(&[Place::Host], 30).await;
+    check(&[Place::Host], 30, Encrypted::Never).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn disks_in_a_directory_match_the_model() {
-    check(&[Place::Directory], 30).await;
+    check(&[Place::Directory], 30, Encrypted::Never).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn disks_on_ceph_match_the_model() {
-    check(&[Place::Ceph], 20).await;
+    check(&[Place::Ceph], 20, Encrypted::Never).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn disks_that_move_between_all_stores_match_the_model() {
-    check(&[Place::Host, Place::Ceph, Place::Directory, Place::Ceph], 20).await;
+    check(&[Place::Host, Place::Ceph, Place::Directory, Place::Ceph], 20, Encrypted::Never).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn encrypted_disks_on_the_host_match_the_model() {
+    check(&[Place::Host], 25, Encrypted::Always).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn encrypted_disks_on_ceph_match_the_model() {
+    check(&[Place::Ceph], 15, Encrypted::Always).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn encrypted_disks_that_move_between_all_stores_match_the_model() {
+    check(&[Place::Host, Place::Ceph, Place::Directory], 15, Encrypted::ByMoves).await;
 }

@@ -159,6 +159,7 @@ pub async fn vm(client: &Client, project: &str) -> v1::Outcome {
         spec: Some(v1::VmSpec { image: project.to_owned(), ..spec() }),
         stopped: false,
         from: None,
+        import_disks: Vec::new(),
     };
     let created = client
         .call(request, async |channel, request| VmsClient::new(channel).create_vm(request).await);

@@ -182,6 +182,7 @@ async fn set_price_and_budget(lab: &Lab) {
         cost_label: Patch::Keep,
         description: None,
         advice: None,
+        requires_encryption: None,
     };
     propose_as_admin(lab, envelope::Command::Project(update)).await;
 }

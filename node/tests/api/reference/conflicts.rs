@@ -23,6 +23,7 @@ const ROWS: &[(&str, &[Act])] = &[
     ("attach a volume", &[Act::AttachVolume]),
     ("grow or detach a volume", &[Act::ChangeVolume]),
     ("move disks or a volume", &[Act::MoveDisks]),
+    ("encrypt them", &[Act::MoveDisks, Act::Encrypt]),
     ("take a snapshot, a backup or an image, roll back", &[Act::Snapshot]),
     ("delete a snapshot", &[Act::DeleteSnapshot]),
     ("delete a diverged snapshot", &[Act::DeleteDivergedSnapshot]),
@@ -62,6 +63,7 @@ const fn column(condition: Condition) -> (&'static str, &'static str) {
         }
         Condition::Unplaced => ("no host", "It has no host yet."),
         Condition::UnableHost => ("driver", "Its host's driver cannot do this."),
+        Condition::Replicated => ("replicated", "It has a replica or a standby copy."),
         Condition::Member => ("member", "It belongs to a VM group."),
         Condition::Replaceable => {
             ("unprotected", "It belongs to a VM group, and is not protected.")

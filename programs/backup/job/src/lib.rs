@@ -7,6 +7,7 @@
 //! or stays silent for [`HEARTBEAT_TIMEOUT`], so it never outlives the node's right to run the job. Every job may be
 //! killed at any moment and repeated.
 
+pub mod disk_key;
 mod location;
 pub mod nbd;
 
@@ -15,7 +16,7 @@ pub use location::Location;
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
-    path::PathBuf,
+    path::{Path, PathBuf},
     time::Duration,
 };
 
@@ -48,6 +49,9 @@ pub struct Job {
     /// Whether the node understands [`Message::Observed`]. Until it restarts, a node of protocol 6 runs the new program.
     #[serde(default)]
     pub observe: bool,
+    /// The keys of the task's encrypted disks.
+    #[serde(default, skip_serializing_if = "disk_key::Keys::is_empty")]
+    pub disk_keys: disk_key::Keys,
 }
 
 /// Everything that is needed to open a store.
@@ -136,6 +140,16 @@ pub enum Task {
     },
 }
 
+impl Task {
+    /// The disks that it opens.
+    pub fn disks(&self) -> impl Iterator<Item = &Path> {
+        let saved = if let Task::Save(save) = self { Some(&save.disks) } else { None };
+        let restored = if let Task::Restore { disks, .. } = self { Some(disks) } else { None };
+        let saved = saved.into_iter().flat_map(BTreeMap::values).map(|disk| &disk.file);
+        saved.chain(restored.into_iter().flat_map(BTreeMap::values)).map(PathBuf::as_path)
+    }
+}
+
 /// The subject of a backup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -174,8 +188,8 @@ pub struct Save {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SourceDisk {
-    /// The qcow2 file that, with its backing chain, holds the content; or a raw disk in QEMU's notation `json:{…}`. No
-    /// guest writes to it.
+    /// The qcow2 file that, with its backing chain, holds the content; or QEMU's notation `json:{…}` for a raw disk or
+    /// an encrypted qcow2 one. No guest writes to it.
     pub file: PathBuf,
     /// The lowest file of that chain that was written after the parent backup. `None`, or a file that is not in the
     /// chain: all data is read.

@@ -5,7 +5,7 @@ use std::{
     io::BufReader,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
-    process::{Child, Stdio},
+    process::{Child, Command, Stdio},
     sync::{
         Mutex,
         atomic::{AtomicUsize, Ordering::Relaxed},
@@ -15,7 +15,10 @@ use std::{
 };
 
 pub use backup_job::nbd::Access;
-use backup_job::nbd::{Connection, Server};
+use backup_job::{
+    disk_key::{self, Keys},
+    nbd::{Connection, Server},
+};
 use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::{
@@ -75,6 +78,7 @@ pub struct Disk {
     pub file: PathBuf,
     pub size: u64,
     format: &'static str,
+    keys: Keys,
     access: Access,
     work_directory: PathBuf,
     idle: Mutex<Vec<Connection>>,
@@ -83,15 +87,17 @@ pub struct Disk {
 }
 
 impl Disk {
-    pub fn open(file: &Path, access: Access, work_directory: &Path) -> Result<Disk> {
+    pub fn open(file: &Path, keys: &Keys, access: Access, work_directory: &Path) -> Result<Disk> {
         let (file, format) = match file.to_string_lossy().starts_with("json:") {
+            true if disk_key::id_in(file).is_some() => (file.to_owned(), "qcow2"),
             true => (file.to_owned(), "raw"),
             // QEMU would take a relative path with a colon for a protocol.
             false => (std::path::absolute(file).or_cannot("find the disk")?, "qcow2"),
         };
         let directory = process::private_directory(work_directory)?;
         let open = || {
-            let (command, access) = (process::child("qemu-nbd"), (access, DATA_THREADS));
+            let (mut command, access) = (process::child("qemu-nbd"), (access, DATA_THREADS));
+            give_key(&mut command, &file, keys)?;
             let mut server = Server::start(command, (&file, format), access, directory.path())?;
             let connections: std::io::Result<Vec<_>> =
                 (0..DATA_THREADS).map(|_| server.connect()).collect();
@@ -104,6 +110,7 @@ impl Disk {
             file,
             size,
             format,
+            keys: keys.clone(),
             access,
             work_directory: work_directory.into(),
             idle,
@@ -164,6 +171,7 @@ impl Disk {
     fn inspect<T: DeserializeOwned>(&self, arguments: &[&str]) -> Result<T> {
         let mut command = process::child("qemu-img");
         command.args(arguments).args(["--output=json", "-f", self.format]);
+        give_key(&mut command, &self.file, &self.keys).or_cannot("start qemu-img")?;
         if self.access == Access::Write {
             // The write lock is this disk's own.
             command.arg("--force-share");
@@ -223,6 +231,13 @@ impl Disk {
         lock(&self.idle).push(connection);
         Ok(result)
     }
+}
+
+fn give_key(command: &mut Command, disk: &Path, keys: &Keys) -> std::io::Result<()> {
+    let Some(id) = disk_key::id_in(disk) else { return Ok(()) };
+    let key =
+        keys.0.get(id).ok_or_else(|| std::io::Error::other("the node has not sent its key"))?;
+    disk_key::give(command, id, key)
 }
 
 /// Fails unless the process ends successfully in time.

@@ -27,7 +27,8 @@ use crate::{
 };
 
 pub fn run(job: Job) -> Result<Output> {
-    let Job { store, task, work_directory, bandwidth_mib_s, cache_directory, observe } = job;
+    let Job { store, task, work_directory, bandwidth_mib_s, cache_directory, observe, disk_keys } =
+        job;
     let open = |access| Repository::open(access, &work_directory, bandwidth_mib_s);
     let cache = cache_directory.unwrap_or_else(|| work_directory.join("cache"));
     let open_cached = |access| open(access).map(|repository| repository.with_cache(&cache));
@@ -38,11 +39,13 @@ pub fn run(job: Job) -> Result<Output> {
         Task::Open { create: false } => opened(&open(&store)?),
         Task::Save(save) => {
             process::lower_priority();
-            write(&open_cached(&store)?, observe, |it| save::run(it, save, &work_directory))
+            write(&open_cached(&store)?, observe, |it| {
+                save::run(it, save, &disk_keys, &work_directory)
+            })
         }
-        Task::Restore { backup, disks, files } => {
-            read(&open(&store)?, |it| restore::run(it, backup, disks, files, &work_directory))
-        }
+        Task::Restore { backup, disks, files } => read(&open(&store)?, |it| {
+            restore::run(it, backup, disks, files, &disk_keys, &work_directory)
+        }),
         Task::List => list(&open(&store)?),
         Task::Forget(backups) => forget(&open(&store)?, backups),
         Task::Prune => prune::run(&open(&store)?),

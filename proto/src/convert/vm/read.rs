@@ -87,6 +87,7 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         cpu: spec.cpu,
         firmware: firmware.unwrap_or(Firmware::Bios),
         tpm: spec.tpm,
+        encrypt: spec.encrypt,
         disk_bus: disk_bus.unwrap_or(DiskBus::Virtio),
         run_policy: run_policy.unwrap_or(RunPolicy::OnFailure),
         failover: failover.unwrap_or(Failover::Stay),

@@ -31,6 +31,7 @@ export const createOptions = (v: Values, defaults: Values) => ({
   "run-policy": unless("on_failure", v.runPolicy),
   "failover-priority": v.priority,
   pool: v.pool,
+  encrypt: v.encrypt === "true",
   host: v.host,
   "host-label": lines(v.hostLabels),
   where: words(v.countries),

@@ -29,6 +29,7 @@ const Used = ({ share }: { share?: number }) =>
 
 const columns = (guests: Map<string, number>): Column<Pool>[] => [
   { id: "name", name: text.columns.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ name }) => name },
+  { id: "kind", name: t.kind, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "", silentFor }) => (silentFor?.length ? <span class="reason">{t.silent(silentFor)}</span> : (t.kinds[kind] ?? kind)) },
   { id: "used", name: t.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => <Used share={used(pool)} /> },
   { id: "free", name: t.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => (freeMib ? mib(freeMib) : "–") },
   { id: "size", name: t.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => (sizeMib ? mib(sizeMib) : "–") },

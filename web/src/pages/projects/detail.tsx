@@ -81,6 +81,7 @@ export function ProjectPage({ names: [name = ""] }: PageProps) {
           <Facts
             of={[
               [t.isolated, project.isolated && text.vm.yes],
+              [t.requiresEncryption, project.requiresEncryption && text.vm.yes],
               [t.bridges, offers.bridges?.join(", ")],
               [text.pages.pools ?? "", offers.pools?.join(", ")],
               [t.hostLabels, offers.hostLabels?.join(", ")],

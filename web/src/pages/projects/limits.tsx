@@ -21,7 +21,7 @@ const size = (typed = "") => (typed.trim() ? String(toMib(typed)) : undefined);
 const price = (micros?: string) => (Number(micros ?? 0) ? String(Number(micros) / 1e6) : "");
 const micros = (price = "") => String(Math.round(Number(price) * 1e6));
 
-const fields = ({ quota = {}, offers = {}, isolated, budget, costLabel }: Project): FieldSpec[] => [
+const fields = ({ quota = {}, offers = {}, isolated, requiresEncryption, budget, costLabel }: Project): FieldSpec[] => [
   { name: "vms", label: text.pages.vms ?? "", kind: "number", value: quota.vms },
   { name: "vcpus", label: text.columns.cpus, kind: "number", value: quota.vcpus },
   { name: "memory", label: text.columns.memory, kind: "size", value: quota.memoryMib && sizeInput(quota.memoryMib), path: "memoryMib" },
@@ -33,6 +33,7 @@ const fields = ({ quota = {}, offers = {}, isolated, budget, costLabel }: Projec
   { name: "pools", label: text.pages.pools ?? "", value: offers.pools?.join(" ") },
   { name: "hostLabels", label: t.hostLabels, value: offers.hostLabels?.join(" ") },
   { name: "isolated", label: t.isolated, kind: "check", value: isolated ? "true" : "" },
+  { name: "requiresEncryption", label: t.requiresEncryption, kind: "check", value: requiresEncryption ? "true" : "" },
 ];
 
 /** Two price limits for each provider: per VM, and in total. */
@@ -65,6 +66,9 @@ function costOptions(project: Project, v: Values) {
   return { budget: budget === "" ? "none" : budget, "cost-label": costLabel === "" ? "none" : costLabel };
 }
 
+/** `undefined` if it is unchanged, because a cluster refuses the field during an upgrade. */
+const encryptionChange = ({ requiresEncryption = false }: Project, v: Values) => ((v.requiresEncryption === "true") === requiresEncryption ? undefined : !requiresEncryption);
+
 function update(providers: string[], project: Project, v: Values) {
   const { budget, costLabel } = costChanges(project, v);
   return change("PATCH", urlPath`/v1/projects/${project.name}`, {
@@ -72,6 +76,7 @@ function update(providers: string[], project: Project, v: Values) {
     costLabel,
     etag: project.etag,
     isolated: v.isolated === "true",
+    requiresEncryption: encryptionChange(project, v),
     quota: { vms: v.vms || undefined, vcpus: v.vcpus || undefined, memoryMib: size(v.memory), diskMib: size(v.disk), operations: v.operations || undefined },
     offers: { bridges: words(v.bridges), pools: words(v.pools), hostLabels: words(v.hostLabels), providers: rents(providers, v) },
   });
@@ -106,6 +111,7 @@ function Limits({ project, providers }: { project: Project; providers: string[] 
           rent: rents(providers, v).length ? rents(providers, v).map(cli) : "none",
           ...costOptions(project, v),
           isolated: String(v.isolated === "true"),
+          "require-encryption": encryptionChange(project, v)?.toString(),
         })
       }
       run={save}

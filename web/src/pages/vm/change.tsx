@@ -21,7 +21,7 @@ import { fromLines, toLines, words } from "../create/pairs";
 import { useNetworks } from "../networks/data";
 
 /** Fields that are immutable, or are changed elsewhere. */
-const FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool", "description"];
+const FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool", "encrypt", "description"];
 
 export const valuesOf = (spec: Partial<VmSpec>): Values => ({
   vcpus: String(spec.vcpus ?? 1),
@@ -71,7 +71,7 @@ export const fieldsOf = (spec: Partial<VmSpec>) => groupsOf({}, spec).flatMap(({
 
 /** Merges the form into the spec. An update sends the whole spec, so fields that the form lacks must be kept. */
 export function changed(spec: Partial<VmSpec>, values: Values): Partial<VmSpec> {
-  const { image: _, pool: __, disks: ___, userData: ____, description: _____, nics, rent, ...own } = toSpec(values);
+  const { image: _, pool: __, disks: ___, userData: ____, description: _____, encrypt: ______, nics, rent, ...own } = toSpec(values);
   return { ...spec, ...own, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
 }
 

@@ -43,6 +43,7 @@ export function Summary({ vm }: { vm: Vm }) {
               [f.rootDisk, spec.rootDiskMib ? mib(spec.rootDiskMib) : ""],
               [f.disks, spec.disks?.map(({ sizeMib }) => mib(sizeMib)).join(", ")],
               [f.pool, spec.pool],
+              [f.encrypt, spec.encrypt && t.yes],
               [text.devices.firmware, text.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text.devices.diskBus, spec.diskBus],
               [text.devices.tpm, spec.tpm && t.yes],

@@ -14,6 +14,9 @@ use crate::{
     spec::{SpecFlags, nic, ssh_keys},
 };
 
+/// The image without files that VMs name if they bring their disks along.
+const IMPORTED: &str = "adopted";
+
 /// The options of `vm create`.
 #[derive(Args, Clone, Debug)]
 pub struct Create {
@@ -29,6 +32,10 @@ pub struct Create {
     /// for fixed addresses: without --network-config, the clone of such a VM uses DHCP.
     #[arg(long, value_name = "VM/SNAPSHOT", value_parser = snapshot_of, conflicts_with_all = ["image", "ssh_keys"])]
     from: Option<(String, String)>,
+    /// Start with a clone of this RBD image in --pool, which a stopped VM of OpenStack or another system has. The first
+    /// is the root disk; repeat for each --disk. Give their sizes with --root-disk and --disk.
+    #[arg(long = "import-disk", value_name = "IMAGE", requires_all = ["pool", "root_disk"], conflicts_with_all = ["image", "ssh_keys", "from", "dry_run"], help_heading = "Disks")]
+    import_disks: Vec<String>,
     /// Do not start the VM.
     #[arg(long)]
     stopped: bool,
@@ -79,8 +86,20 @@ fn snapshot_of(text: &str) -> Result<(String, String), String> {
 }
 
 pub(super) async fn run(session: &Session, options: Create) -> Result<()> {
-    let Create { name, project, spec: flags, keys, from, stopped, dry_run } = options;
+    let Create { name, project, spec: flags, keys, from, import_disks, stopped, dry_run } = options;
     let project = project.resolve(session);
+    if !import_disks.is_empty() {
+        let spec = Some(spec_with_image(session, &project, *flags, IMPORTED).await?);
+        let request = v1::CreateVmRequest {
+            project,
+            name,
+            spec,
+            stopped,
+            import_disks,
+            ..Default::default()
+        };
+        return super::send_create(session, request).await;
+    }
     let wants_keys = !flags.sets_user_data() && from.is_none();
     let mut spec = match &from {
         Some((vm, snapshot)) => clone::spec(session, &project, vm, snapshot, *flags).await?,
@@ -117,6 +136,16 @@ pub(crate) async fn new_spec(
     project: &str,
     flags: SpecFlags,
 ) -> Result<v1::VmSpec> {
+    spec_with_image(session, project, flags, "").await
+}
+
+/// Like `new_spec`, with the image that applies unless a flag names one.
+async fn spec_with_image(
+    session: &Session,
+    project: &str,
+    flags: SpecFlags,
+    image: &str,
+) -> Result<v1::VmSpec> {
     let request = v1::GetVmDefaultsRequest { project: project.to_owned() };
     let defaults = match call!(session, VmsClient, get_vm_defaults, request).await {
         Err(error) if error.code() == Some(Code::Unimplemented) => defaults_of_older_nodes(),
@@ -124,7 +153,8 @@ pub(crate) async fn new_spec(
     };
     let wants_restart = defaults.failover_in_pool == "restart" && !flags.sets_failover();
     let v1::VmDefaults { vcpus, memory_mib, nics, failover_in_pool } = defaults;
-    let mut spec = v1::VmSpec { vcpus, memory_mib, nics, ..Default::default() };
+    let mut spec =
+        v1::VmSpec { vcpus, memory_mib, nics, image: image.to_owned(), ..Default::default() };
     flags.apply_to(&mut spec)?;
     if spec.image.is_empty() {
         let text = "a VM needs an image: name one with --image; `novacron image list` shows all";

@@ -1,5 +1,5 @@
 //! `vm import`: creates a VM from the files of Proxmox VE, VMware or VirtualBox. The configuration becomes the spec,
-//! and the boot disk an image.
+//! and the boot disk an image. Disks on Ceph can be cloned there instead.
 
 mod machine;
 mod ovf;
@@ -50,6 +50,9 @@ pub struct Import {
     /// Leave the data of further disks behind. Without this, VMs with several disks are refused.
     #[arg(long)]
     boot_disk_only: bool,
+    /// The disks are RBD images in --pool. Clone all of them there, which copies nothing. The VM must be stopped.
+    #[arg(long, requires = "pool", conflicts_with_all = ["files", "boot_disk_only", "image", "disks"])]
+    in_pool: bool,
     /// Do not start the VM.
     #[arg(long)]
     stopped: bool,
@@ -100,9 +103,15 @@ impl ImportPlan {
         let original = machine.spec.clone();
         import.spec.clone().apply_to(&mut machine.spec)?;
         machine.record_overrides(&original);
+        if import.in_pool {
+            clone_in_pool(&mut machine, path)?;
+        }
         let image = format!("image {}, from which the VM boots", machine.name);
         for (number, disk) in machine.disks.clone().iter().enumerate() {
             match number {
+                _ if import.in_pool => {
+                    machine.record_imported(&disk.key, &disk.location, "a clone in the same pool")
+                }
                 0 => machine.record_imported(&disk.key, &disk.location, image.as_str()),
                 _ => machine.record_skipped(
                     &disk.key,
@@ -130,7 +139,7 @@ impl ImportPlan {
     fn ensure_no_disk_skipped(&self, import: &Import) -> Result<()> {
         let other_disks = self.machine.disks.iter().skip(1).map(|disk| disk.key.as_str());
         let other_disks = other_disks.collect::<Vec<_>>().join(", ");
-        if other_disks.is_empty() || import.boot_disk_only {
+        if other_disks.is_empty() || import.boot_disk_only || import.in_pool {
             return Ok(());
         }
         let text = format!(
@@ -139,6 +148,21 @@ impl ImportPlan {
         );
         Err(Exit::Usage(text).into())
     }
+}
+
+/// Gives the spec all disks of the configuration, with their sizes.
+fn clone_in_pool(machine: &mut ImportedVm, path: &Path) -> Result<()> {
+    let sizes: Option<Vec<u32>> = machine.disks.iter().map(|disk| disk.size_mib).collect();
+    let Some([root, others @ ..]) = sizes.as_deref() else {
+        let text = format!(
+            "{} lacks the sizes of its disks; use `novacron vm create --import-disk`",
+            path.display()
+        );
+        return Err(Exit::Usage(text).into());
+    };
+    machine.spec.root_disk_mib = machine.spec.root_disk_mib.max(*root);
+    machine.spec.disks = others.iter().map(|size_mib| v1::Disk { size_mib: *size_mib }).collect();
+    Ok(())
 }
 
 /// Reads a configuration. Also returns whether it was in an archive with its disks.
@@ -205,7 +229,7 @@ pub(crate) fn show_dry_run(import: &Import, output: &Output) -> Result<()> {
     let plan = ImportPlan::of(import)?;
     output.rows(&plan.machine.settings, COLUMNS)?;
     plan.ensure_no_disk_skipped(import)?;
-    plan.boot_disk.map(drop)
+    if import.in_pool { Ok(()) } else { plan.boot_disk.map(drop) }
 }
 
 pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
@@ -216,8 +240,21 @@ pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
     }
     plan.ensure_no_disk_skipped(&import)?;
     let project = import.project.resolve(session);
-    let ImportedVm { name, mut spec, .. } = plan.machine;
+    let ImportedVm { name, mut spec, disks, .. } = plan.machine;
     vm::ensure_name_free(session, &project, &name, " with --name").await?;
+    if import.in_pool {
+        let import_disks =
+            disks.into_iter().filter_map(|disk| disk.files.into_iter().next()).collect();
+        let request = v1::CreateVmRequest {
+            project,
+            name,
+            spec: Some(spec),
+            stopped: import.stopped,
+            import_disks,
+            ..Default::default()
+        };
+        return vm::send_create(session, request).await;
+    }
     if spec.image.is_empty() {
         ensure_admitted(session, &project, &name, &spec).await?;
         add_image(session, &project, &name, plan.boot_disk?).await?;

@@ -314,7 +314,7 @@ pub enum Verb {
     /// Volumes are moved with `novacron volume move`.
     #[command(
         visible_alias = "move-disk",
-        after_help = "Examples:\n  novacron vm move-disks web --to fast\n  novacron vm move-disks web --to-host"
+        after_help = "Examples:\n  novacron vm move-disks web --to fast\n  novacron vm move-disks web --to-host\n  novacron vm move-disks web --encrypt"
     )]
     MoveDisks {
         /// The name or id of the VM.

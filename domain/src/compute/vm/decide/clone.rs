@@ -22,7 +22,7 @@ pub(super) fn begin(
     (source, snapshot): SnapshotKey,
     project: Name,
     name: Name,
-    spec: Arc<VmSpec>,
+    mut spec: Arc<VmSpec>,
     start: bool,
     operation: OperationId,
 ) -> Result<(), Rejected> {
@@ -33,6 +33,10 @@ pub(super) fn begin(
     let source = find_vm(draft, source, None)?;
     draft.state().ensure_allowed(&source, Act::Clone)?;
     let image_mib = draft.state().images.get(&source.image).map_or(0, |image| image.disk_mib);
+    // The snapshot's spec may be older than the encryption of its disks.
+    if source.spec.encrypt {
+        Arc::make_mut(&mut spec).encrypt = true;
+    }
     check_clone(&source, &found, &spec, image_mib)?;
     let origin = Origin::Clone(&source, found.layer);
     let vm = NewVm { id, project, name, spec, start, operation, origin }.create(draft)?;
@@ -70,6 +74,11 @@ fn check_clone(
     let fits = spec.disks.len() == old.disks.len()
         && spec.disks.iter().zip(&old.disks).all(|(new, old)| new.size_mib >= old.size_mib);
     require(fits, "spec.disks", "must be those of the snapshot, or larger".to_owned());
+    require(
+        spec.encrypt == source.spec.encrypt,
+        "spec.encrypt",
+        "cannot be set, because a clone shares its source's data; use `novacron vm move-disks --encrypt` afterwards".to_owned(),
+    );
     let place =
         source.spec.pool.as_ref().map_or("no pool".to_owned(), |pool| format!("pool {pool}"));
     require(

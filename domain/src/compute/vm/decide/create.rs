@@ -40,6 +40,8 @@ pub(crate) enum Origin<'a> {
     Clone(&'a Vm, Layer),
     /// A guest that exists in this power state. A rented machine's MAC addresses are unknown.
     Adopted(Desired, Option<Vec<Mac>>),
+    /// These images of another system in the VM's pool.
+    Imported(Vec<String>),
     /// A deleted VM with the same id. The caller gives its disks back.
     Undeleted(&'a Vm),
     /// A backup.
@@ -62,7 +64,12 @@ pub(crate) struct Predecessor<'a> {
 
 impl NewVm<'_> {
     /// Admits and stores the VM, and begins its operation.
-    pub(crate) fn create(self, draft: &mut Draft) -> Result<Vm, Rejected> {
+    pub(crate) fn create(mut self, draft: &mut Draft) -> Result<Vm, Rejected> {
+        // These specs come from elsewhere, so the user cannot add the flag.
+        let is_copy = matches!(self.origin, Origin::Backup(_) | Origin::Cluster(_));
+        if is_copy && draft.state().requires_encryption(&self.project) {
+            Arc::make_mut(&mut self.spec).encrypt = true;
+        }
         let mut vm = self.row(draft, self.admit(draft)?);
         project::check_vm_quota(draft.state(), &vm)?;
         ensure_pool_capacity_for_vm(draft.state(), &vm)?;
@@ -101,6 +108,13 @@ impl NewVm<'_> {
             let message =
                 "is set, and a spot machine cannot be stopped; start the VM when you create it";
             Rejected::check_violations(vec![Violation::new("spec.rent.spot", message)])?;
+        }
+        if spec.encrypt && matches!(self.origin, Origin::Adopted(..) | Origin::Imported(_)) {
+            let message = "cannot be set for disks that exist; use `novacron vm move-disks --encrypt` afterwards";
+            Rejected::check_violations(vec![Violation::new("spec.encrypt", message)])?;
+        }
+        if self.undeleted().is_none() {
+            state.check_encryption(project, "spec.encrypt", spec.encrypt)?;
         }
         // Disks that exist keep their image, even if another image has that name by now.
         let admitted = if let Origin::Clone(source, _) | Origin::Undeleted(source) = self.origin {
@@ -179,7 +193,8 @@ impl Origin<'_> {
             Origin::Member(member) => Vm { group: Some(Box::new(member)), ..vm },
             Origin::Clone(source, to) => {
                 let (layer, copy) = (Layer::for_revision(draft.revision()), source.copies.current);
-                let origin = Some(CloneSource { vm: source.id, to, layer, copy });
+                let origin =
+                    Some(CloneSource { vm: source.id, to, layer, copy, key: source.disk_key() });
                 // Use the pool that holds the snapshot; its name may mean another pool on other hosts.
                 Vm { origin, pool: source.pool, adopted: source.adopted, ..vm }
             }
@@ -188,6 +203,14 @@ impl Origin<'_> {
                 let macs = macs.unwrap_or(vm.macs);
                 Vm { macs, addresses: Vec::new(), desired, adopted: true, seeded: false, ..vm }
             }
+            // As after a restore, the driver creates the disks.
+            Origin::Imported(imported) => Vm {
+                copies: Copies { imported, ..vm.copies },
+                adopted: true,
+                restored: Restored::Flag(true),
+                seeded: false,
+                ..vm
+            },
             Origin::Backup(old) | Origin::Cluster(old) => old.replace_by(draft, vm)?,
             Origin::Cloud(source) => Vm {
                 first_name: Some(source.launch_name().clone()),

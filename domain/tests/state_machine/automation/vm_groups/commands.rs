@@ -209,6 +209,7 @@ fn only_protected_members_can_have_volumes_or_be_paused() {
         size_mib: 10,
         pool: None,
         delete_with_vm: false,
+        encrypt: false,
     };
     let attach = || Command::Volume(VolumeCommand::Attach { volume, vm, operation });
     check([

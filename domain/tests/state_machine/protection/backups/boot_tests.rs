@@ -143,6 +143,7 @@ fn project_runs_only_its_share_of_the_tests() {
         cost_label: Default::default(),
         description: None,
         advice: None,
+        requires_encryption: None,
     };
     send(&mut world, Command::Project(isolate)).unwrap();
     let tests = [1, 2].map(|vm| {

@@ -1,5 +1,7 @@
 //! A source's layers go to a target's `Staging` without libvirt. The files are made and compared by `qemu-img`.
 
+use std::process::Command;
+
 use super::*;
 use crate::{
     disk::qcow2,

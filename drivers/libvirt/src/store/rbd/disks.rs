@@ -2,18 +2,20 @@
 
 use std::{
     collections::BTreeSet,
-    ops::Range,
     path::{Path, PathBuf},
 };
 
-use domain::{Fence, disk::Layer, image::FileKind};
+use domain::{Fence, disk::Layer, id::DiskKeyId};
 use drivers::{DriverError, LaunchSpec, SnapshotFile};
 
 use super::{Rbd, image_name};
 use crate::{
     disk::layer::{self, Disk},
     libvirt::error::io,
-    store::{Changes, DiskStore, ImageFile, Origin, Since, Source, State, allocation::Allocation},
+    store::{
+        Changes, DiskStore, ImageFile, Origin, Since, Source, State,
+        allocation::{Allocation, RANGES_MAX, coarsen},
+    },
 };
 
 impl DiskStore for Rbd {
@@ -43,7 +45,11 @@ impl DiskStore for Rbd {
     }
 
     fn size(&self, disk: &Disk) -> Result<u64, DriverError> {
-        Ok(self.info(&self.written_image(disk)?.1)?.size)
+        self.content_bytes(&self.written_image(disk)?.1, None)
+    }
+
+    fn key(&self, disk: &Disk) -> Result<Option<DiskKeyId>, DriverError> {
+        self.key_of(&self.written_image(disk)?.1)
     }
 
     fn check_unused(&self, disk: &Disk) -> Result<(), DriverError> {
@@ -53,14 +59,24 @@ impl DiskStore for Rbd {
         }
     }
 
-    fn create(&self, disk: &Disk, origin: Origin, _: Fence) -> Result<(), DriverError> {
+    fn create(
+        &self,
+        disk: &Disk,
+        origin: Origin,
+        key: Option<DiskKeyId>,
+        _: Fence,
+    ) -> Result<(), DriverError> {
         let name = image_name(&disk.first);
-        match origin {
-            Origin::Empty(bytes) => {
+        match (origin, key) {
+            (Origin::Empty(bytes), None) => {
                 self.create_image(name, |partial| self.create_empty(partial, bytes))
             }
-            Origin::Image(image, bytes) => self.create_from_image(name, image, bytes),
-            Origin::Clone { of, to, .. } => {
+            (Origin::Image(image, bytes), None) => self.create_from_image(name, image, bytes),
+            (Origin::Empty(bytes), Some(key)) => self.create_encrypted(name, None, bytes, key),
+            (Origin::Image(image, bytes), Some(key)) => {
+                self.create_encrypted(name, Some(image), bytes, key)
+            }
+            (Origin::Clone { of, to, .. }, _) => {
                 let parent = self.name(of, State::Below(to))?;
                 self.create_image(name, |partial| self.clone_image(&parent, partial))
             }
@@ -76,12 +92,19 @@ impl DiskStore for Rbd {
         disk: &Disk,
         (layer, to): (Layer, Layer),
         image: Option<ImageFile>,
-        _: &LaunchSpec,
+        launch: &LaunchSpec,
     ) -> Result<(), DriverError> {
         let (branch, parent) = (disk.file(layer), self.name(disk, State::Below(to))?);
         match image {
             Some(image) => {
-                self.create_from_image(image_name(&branch), image, self.info(&parent)?.size)
+                let (old, snapshot) = self.find(disk, State::Below(to))?;
+                let origin = Origin::Image(image, self.content_bytes(&old, snapshot)?);
+                self.create(
+                    &Disk::from_first_file(branch),
+                    origin,
+                    self.key_of(&old)?,
+                    launch.fence,
+                )
             }
             None => {
                 self.create_image(image_name(&branch), |partial| self.clone_image(&parent, partial))
@@ -91,6 +114,9 @@ impl DiskStore for Rbd {
 
     fn resize(&self, disk: &Disk, bytes: u64) -> Result<(), DriverError> {
         let image = self.written_image(disk)?.1;
+        if self.key_of(&image)?.is_some() {
+            return self.resize_encrypted(&image, bytes);
+        }
         // Without the flag, a request that arrives late cannot shrink a disk that has grown since.
         let shrinks = self.info(&image)?.size > bytes;
         self.resize_image(&image, bytes, shrinks.then_some("--allow-shrink"))
@@ -98,7 +124,7 @@ impl DiskStore for Rbd {
 
     fn locate(&self, disk: &Disk, state: State) -> Result<Source, DriverError> {
         let (image, snapshot) = self.find(disk, state)?;
-        Ok((self.for_qemu(&image, snapshot), FileKind::Raw))
+        self.content(&image, snapshot)
     }
 
     /// Across a rollback, and against the image, every object counts as changed.
@@ -108,7 +134,7 @@ impl DiskStore for Rbd {
         (since, state): (Since, State),
         image: Option<ImageFile>,
     ) -> Result<Changes, DriverError> {
-        let all = |state| self.objects(&self.name(disk, state)?, None).map(Allocation::Ranges);
+        let all = |state| self.data(disk, state, None).map(Allocation::Ranges);
         let old = match (since, image) {
             (Since::Empty, _) | (Since::Image, None) => None,
             (Since::Image, Some((file, kind))) => {
@@ -133,8 +159,6 @@ impl DiskStore for Rbd {
         layer: Layer,
         since: Option<Layer>,
     ) -> Result<SnapshotFile, DriverError> {
-        /// More would not fit into a message to the node.
-        const RANGES_MAX: usize = 8_192;
         let state = State::Below(layer);
         let changed = since.map_or(Ok(None), |since| self.objects_since(disk, since, state))?;
         let changed = changed.map(|ranges| coarsen(ranges, RANGES_MAX));
@@ -164,32 +188,5 @@ impl DiskStore for Rbd {
         may_exclude: &dyn Fn() -> Result<(), DriverError>,
     ) -> Result<(), DriverError> {
         self.blocklist_clients(disk, may_exclude)
-    }
-}
-
-/// Joins the ranges with the smallest gaps between them, until at most `count_max` are left.
-fn coarsen(mut ranges: Vec<Range<u64>>, count_max: usize) -> Vec<Range<u64>> {
-    let mut gap = 1;
-    while ranges.len() > count_max {
-        gap *= 2;
-        ranges.dedup_by(|next, last| {
-            let is_near = next.start - last.end < gap;
-            last.end = if is_near { next.end } else { last.end };
-            is_near
-        });
-    }
-    ranges
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn coarser_ranges_cover_the_finer_ones() {
-        let ranges = vec![0..1, 2..3, 50..51, 55..60, 900..901];
-        assert_eq!(coarsen(ranges.clone(), 5), ranges);
-        assert_eq!(coarsen(ranges.clone(), 3), [0..3, 50..60, 900..901]);
-        assert_eq!(coarsen(ranges, 2), [0..60, 900..901]);
     }
 }

@@ -45,7 +45,7 @@ fn now() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
-fn partial_name() -> String {
+pub(super) fn partial_name() -> String {
     format!("{PARTIAL_PREFIX}{}-{:x}", now().as_secs(), fastrand::u64(..))
 }
 
@@ -124,7 +124,12 @@ impl Rbd {
     }
 
     /// Creates an image with the content of a file, followed by zeros.
-    fn import(&self, image: &str, (file, kind): ImageFile, bytes: u64) -> Result<(), DriverError> {
+    pub(super) fn import(
+        &self,
+        image: &str,
+        (file, kind): ImageFile,
+        bytes: u64,
+    ) -> Result<(), DriverError> {
         self.create_empty(image, bytes)?;
         let mut convert = ceph::with_deadline("qemu-img", LONG_TIMEOUT);
         convert.args(["convert", "-q", "-n", "-W", "--target-is-zero", "-O", "raw"]);

@@ -61,7 +61,7 @@ impl Rbd {
         if self.pool.is_tidying.swap(true, Ordering::SeqCst) {
             return;
         }
-        let store = Rbd::new(self.pool.clone(), super::Answers::default());
+        let store = Rbd::new(self.pool.clone(), super::Answers::default(), self.sockets.clone());
         std::thread::spawn(move || {
             if let Err(error) = step(&store) {
                 tracing::info!(%error, "cannot remove an unused image yet");

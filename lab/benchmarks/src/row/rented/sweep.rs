@@ -161,6 +161,7 @@ fn allow_provider() -> Result<Command> {
         cost_label: Default::default(),
         description: None,
         advice: None,
+        requires_encryption: None,
     }))
 }
 

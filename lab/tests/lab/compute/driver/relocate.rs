@@ -92,6 +92,7 @@ impl WritingGuest {
             fence: self.launch.fence,
             vm: Some(self.launch.vm),
             may_pivot,
+            key: None,
         };
         self.libvirt.driver.reconfiguring()?.copy_volume(&task, Some(&self.launch)).await
     }

@@ -6,10 +6,10 @@ use std::{path::Path, sync::Arc};
 use domain::{
     Fence,
     disk::{CopyTask, DiskFiles, DiskId, DiskOwner, Layer},
-    id::PoolId,
+    id::{DiskKeyId, PoolId},
     name::Name,
 };
-use drivers::{Driver, Extent, LaunchSpec, Part, conformance::Fixture};
+use drivers::{DiskKey, Driver, Extent, LaunchSpec, Part, conformance::Fixture};
 use novacron_lab::{Ceph, DriverHost};
 
 use crate::{
@@ -28,7 +28,11 @@ pub enum Place {
 pub struct Bench {
     pub libvirt: LibvirtFixture,
     pub entry: Fence,
+    /// The key of new VMs, and of the copies that moves write.
+    pub key: Option<DiskKeyId>,
 }
+
+const PASSPHRASE: &str = "random";
 
 fn files(launch: &LaunchSpec) -> DiskFiles {
     let pool = launch.spec.pool.clone().zip(launch.pool);
@@ -43,7 +47,9 @@ fn set_files(launch: &mut LaunchSpec, files: &DiskFiles) {
 impl Bench {
     pub async fn start() -> Bench {
         let host = DriverHost::start_with_ceph(1, &programs()).unwrap().remove(0);
-        Bench { libvirt: LibvirtFixture::connect(host).await, entry: Fence::new(1, 1) }
+        let libvirt = LibvirtFixture::connect(host).await;
+        libvirt.driver.set_key_source(Arc::new(|_| Ok(DiskKey::new(PASSPHRASE.to_owned()))));
+        Bench { libvirt, entry: Fence::new(1, 1), key: None }
     }
 
     pub fn driver(&self) -> &dyn Driver {
@@ -79,6 +85,7 @@ impl Bench {
         let mut launch = self.libvirt.launch_spec(self.entry);
         let files = DiskFiles { pool: self.pool(place).await, ..files(&launch) };
         set_files(&mut launch, &files);
+        launch.disks.key = self.key;
         self.next(&mut launch);
         launch
     }
@@ -119,6 +126,7 @@ impl Bench {
             fence: self.entry,
             vm: Some(launch.vm),
             may_pivot: false,
+            key: self.key,
         }
     }
 
@@ -129,6 +137,7 @@ impl Bench {
             assert!(begun.elapsed() < self.libvirt.timeout(), "the copy does not end");
         }
         (task.may_pivot, launch.disks.pivot_target) = (true, Some(task.to.clone()));
+        launch.disks.key = task.key;
     }
 
     pub async fn pivot(&self, launch: &LaunchSpec, task: &CopyTask) {
@@ -154,8 +163,9 @@ impl Bench {
     pub fn read(&self, disk: &Path) -> Vec<u8> {
         let raw = self.libvirt.host.state().join("raw");
         let mut convert = self.libvirt.host.command("qemu-img");
-        let output =
-            convert.args(["convert", "-U", "-O", "raw"]).args([disk, &raw]).output().unwrap();
+        convert.args(["convert", "-U", "-O", "raw"]);
+        convert.args(self.key.map(|id| format!("--object=secret,id=key-{id},data={PASSPHRASE}")));
+        let output = convert.args([disk, &raw]).output().unwrap();
         assert!(output.status.success(), "{output:?}");
         std::fs::read(raw).unwrap()
     }

@@ -259,8 +259,13 @@ async fn time_until_a_clone_of_10_gib_runs() {
         bench.prepare(&mut origin).await;
         for _ in 0..5 {
             let mut clone = LaunchSpec { spec: origin.spec.clone(), ..bench.launch(place).await };
-            clone.disks.origin =
-                Some(CloneSource { vm: origin.vm, to, layer: bench.next(&mut clone), copy: 0 });
+            clone.disks.origin = Some(CloneSource {
+                vm: origin.vm,
+                to,
+                layer: bench.next(&mut clone),
+                copy: 0,
+                key: None,
+            });
             Arc::make_mut(&mut clone.spec).nics.clear();
             let begun = Instant::now();
             bench.prepare(&mut clone).await;

@@ -80,6 +80,7 @@ impl Projects for Api {
                 cost_label: convert::project::read_cost_label(message.cost_label.as_deref())?,
                 description: message.description.clone(),
                 advice,
+                requires_encryption: message.requires_encryption,
             }))
         })
         .await

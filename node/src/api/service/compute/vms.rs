@@ -39,7 +39,19 @@ const MESSAGE: &str = "novacron.v1.Vm";
 
 impl Vms for Api {
     async fn create_vm(&self, request: Request<v1::CreateVmRequest>) -> Reply {
-        let id: VmId = new_id();
+        let (id, message): (VmId, _) = (new_id(), request.get_ref());
+        if !message.import_disks.is_empty() {
+            let image =
+                convert::name("spec.image", drivers::ADOPTED_IMAGE).map_err(errors::rejected)?;
+            let is_dry_run = message.mutation.as_ref().is_some_and(|it| it.validate_only);
+            let dry_run =
+                |view: &CallerView| create_command(message, view, id, new_id()).map(Command::Vm);
+            if let Some(outcome) =
+                self.add_placeholder(&image, is_dry_run.then_some(&dry_run)).await?
+            {
+                return Ok(outcome);
+            }
+        }
         self.change(request, |message, view, operation| {
             create_command(message, view, id, operation).map(Command::Vm)
         })
@@ -218,7 +230,12 @@ impl Vms for Api {
         let pool = convert::pool(&request.get_ref().pool).map_err(errors::rejected)?;
         self.change(request, |message, view, operation| {
             let vm = view.vm(&message.project, &message.vm)?.id;
-            Ok(Command::Vm(VmCommand::MoveDisks { vm, pool: pool.clone(), operation }))
+            Ok(Command::Vm(VmCommand::MoveDisks {
+                vm,
+                pool: pool.clone(),
+                encrypt: message.encrypt,
+                operation,
+            }))
         })
         .await
     }
@@ -296,7 +313,7 @@ impl Api {
     }
 }
 
-/// Builds the command that creates a VM from an image or from a snapshot.
+/// Builds the command that creates a VM from an image, a snapshot or another system's disks.
 fn create_command(
     message: &v1::CreateVmRequest,
     view: &CallerView,
@@ -304,6 +321,29 @@ fn create_command(
     operation: OperationId,
 ) -> Result<VmCommand, Rejected> {
     let (project, start) = (view.project(&message.project)?, !message.stopped);
+    if !message.import_disks.is_empty() {
+        if message.from.is_some() {
+            return Err(convert::invalid(
+                "import_disks",
+                "cannot be combined with `from`; leave out one of them",
+            ));
+        }
+        let mut spec = message.spec.clone().unwrap_or_default();
+        if spec.image.is_empty() {
+            drivers::ADOPTED_IMAGE.clone_into(&mut spec.image);
+        }
+        let (name, spec) = view.read_name_and_spec(&project, &message.name, Some(spec))?;
+        let (spec, disks) = (spec.into(), message.import_disks.clone());
+        return Ok(VmCommand::Import(Box::new(domain::vm::Import {
+            vm,
+            project,
+            name,
+            spec,
+            disks,
+            start,
+            operation,
+        })));
+    }
     let Some(from) = &message.from else {
         let (name, spec) =
             view.read_name_and_spec(&project, &message.name, message.spec.clone())?;

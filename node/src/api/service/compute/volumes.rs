@@ -28,6 +28,7 @@ impl Volumes for Api {
                 size_mib: message.size_mib,
                 pool: pool.clone(),
                 delete_with_vm: message.delete_with_vm,
+                encrypt: message.encrypt,
             }))
         })
         .await
@@ -102,7 +103,12 @@ impl Volumes for Api {
         let pool = convert::pool(&request.get_ref().pool).map_err(errors::rejected)?;
         self.change(request, |message, view, operation| {
             let volume = view.volume(&message.project, &message.volume)?.id;
-            Ok(Command::Volume(VolumeCommand::Move { volume, pool: pool.clone(), operation }))
+            Ok(Command::Volume(VolumeCommand::Move {
+                volume,
+                pool: pool.clone(),
+                encrypt: message.encrypt,
+                operation,
+            }))
         })
         .await
     }

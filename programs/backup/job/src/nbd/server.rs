@@ -49,7 +49,8 @@ pub struct Server {
 
 impl Server {
     /// Serves a file of this format, with its backing chain, to a number of clients. `command` must run `qemu-nbd` so that
-    /// it dies with the thread that spawns it. Only this user may enter `directory`, which gets the socket.
+    /// it dies with the thread that spawns it, and has the disk's key if it needs one. Only this user may enter
+    /// `directory`, which gets the socket.
     pub fn start(
         mut command: Command,
         (file, format): (&Path, &str),
@@ -70,7 +71,7 @@ impl Server {
         command
             .arg(if access == Access::Read { "--read-only" } else { "--discard=unmap" })
             .arg(file);
-        command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log.try_clone()?);
+        command.stdout(Stdio::null()).stderr(log.try_clone()?);
         let ((parent, dropped), (sender, spawned)) = (mpsc::channel(), mpsc::channel());
         thread::Builder::new().name("nbd".to_owned()).spawn(move || {
             _ = sender.send(command.spawn());

@@ -6,7 +6,7 @@ use std::{
     sync::LazyLock,
 };
 
-use backup_job::Output;
+use backup_job::{Output, disk_key::Keys};
 use rustic_core::{Id, repofile::BlobType};
 
 use super::restore_file;
@@ -43,6 +43,7 @@ pub fn run(
     backup: &str,
     disks: &BTreeMap<String, PathBuf>,
     files: &BTreeMap<String, PathBuf>,
+    keys: &Keys,
     work_directory: &Path,
 ) -> Result<Output> {
     let backups = Backups::load(repository)?;
@@ -54,7 +55,7 @@ pub fn run(
     for (name, file) in disks {
         let stored = tree::list(&index, root, &format!("{DISKS}/{name}"))?
             .ok_or_else(|| permanent(format!("backup {backup} has no disk {name}")))?;
-        let disk = Disk::open(file, Access::Write, work_directory)?;
+        let disk = Disk::open(file, keys, Access::Write, work_directory)?;
         plans.push((plan(&index, &disk, name, &stored)?, disk));
     }
     restore_file::write_all(&index, &files)?;

@@ -12,7 +12,7 @@ use std::{
     },
 };
 
-use backup_job::{Entry, Output, Save, SourceDisk};
+use backup_job::{Entry, Output, Save, SourceDisk, disk_key::Keys};
 use rustic_core::{Id, repofile::BlobType};
 
 use crate::{
@@ -47,14 +47,19 @@ enum Source {
     Disk,
 }
 
-pub fn run(repository: &Repository, save: &Save, work_directory: &Path) -> Result<Output> {
+pub fn run(
+    repository: &Repository,
+    save: &Save,
+    keys: &Keys,
+    work_directory: &Path,
+) -> Result<Output> {
     validate(save)?;
     let backups = Backups::load(repository)?;
     if let Some(saved) = backups.find(&save.backup) {
         return Ok(Output::Saved { read_bytes: 0, added_bytes: saved.entry.added_bytes });
     }
     // All disks are opened first, because their locks keep the driver from merging their layers.
-    let open = |source: &SourceDisk| Disk::open(&source.file, Access::Read, work_directory);
+    let open = |source: &SourceDisk| Disk::open(&source.file, keys, Access::Read, work_directory);
     let disks: Vec<Disk> = save.disks.values().map(open).collect::<Result<_>>()?;
     let saver = Saver {
         packer: Packer::new(Index::load(repository)?),

@@ -207,7 +207,15 @@ impl Fixture {
     pub fn job(&self, task: Task) -> Job {
         let (store, work_directory) = (self.store.clone(), self.work_directory());
         let (bandwidth_mib_s, cache_directory) = (self.bandwidth_mib_s, Some(self.path("cache")));
-        Job { store, task, work_directory, bandwidth_mib_s, cache_directory, observe: true }
+        Job {
+            store,
+            task,
+            work_directory,
+            bandwidth_mib_s,
+            cache_directory,
+            observe: true,
+            disk_keys: Default::default(),
+        }
     }
 
     /// The environment has no proxy and no credentials.

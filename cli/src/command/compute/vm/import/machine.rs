@@ -24,6 +24,8 @@ pub(super) struct Disk {
     pub(super) location: String,
     /// The names that its file may have.
     pub(super) files: Vec<String>,
+    /// Its size, MiB, if the configuration has it.
+    pub(super) size_mib: Option<u32>,
 }
 
 /// The result of importing one setting.

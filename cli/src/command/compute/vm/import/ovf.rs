@@ -188,7 +188,7 @@ fn import_disk(
         location.ok_or_else(|| format!("has {key} without a file; export the VM again"))?;
     let location =
         percent_decode_str(location).decode_utf8_lossy().trim_start_matches("./").to_owned();
-    machine.disks.push(Disk { key, files: vec![location.clone()], location });
+    machine.disks.push(Disk { key, files: vec![location.clone()], location, size_mib: None });
     Ok(())
 }
 

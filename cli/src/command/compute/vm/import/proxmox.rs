@@ -319,7 +319,13 @@ fn import_drive(machine: &mut ImportedVm, key: &str, value: &str) {
     if property(value, "media") != Some("cdrom") {
         // `vma extract` writes the second name when it unpacks a backup.
         let files = vec![file.to_owned(), format!("disk-drive-{key}.raw")];
-        machine.disks.push(Disk { key: key.to_owned(), location: location.to_owned(), files });
+        let size_mib = property(value, "size").and_then(size_mib);
+        machine.disks.push(Disk {
+            key: key.to_owned(),
+            location: location.to_owned(),
+            files,
+            size_mib,
+        });
         let limits = ["iops", "mbps", "bps"].map(|name| (name, "disks have no rate limit"));
         record_lost_parts(machine, key, value, &limits);
     } else if file.contains("cloudinit") {
@@ -329,6 +335,15 @@ fn import_drive(machine: &mut ImportedVm, key: &str, value: &str) {
     } else {
         machine.record_skipped(key, value, "VMs have no CD drive");
     }
+}
+
+/// Parses a size such as `32G` or `2252M`, and rounds it up to MiB. Without a unit it is in bytes.
+fn size_mib(text: &str) -> Option<u32> {
+    let number = text.trim_end_matches(char::is_alphabetic);
+    let unit = ["", "K", "M", "G", "T"]
+        .iter()
+        .position(|it| it.eq_ignore_ascii_case(&text[number.len()..]))?;
+    number.parse::<u64>().ok()?.checked_mul(1 << (10 * unit))?.div_ceil(1 << 20).try_into().ok()
 }
 
 #[cfg(test)]

@@ -69,7 +69,7 @@ impl Api {
         if let Some(outcome) = self.previous_response(message).await? {
             return Ok(outcome);
         }
-        let mut view = self.view(None).await?;
+        let view = self.view(None).await?;
         let adoptable = inspect_domain(local, &message.domain).await?;
         let adoptable = match view.full_state()?.hosts.get(&local.id) {
             Some(host) => with_price_limit(view.full_state()?, host, adoptable),
@@ -91,23 +91,39 @@ impl Api {
                 operation,
             }))))
         };
-        if view.full_state()?.image_named(&adoptable.spec.image).is_none() {
-            let image = placeholder_image(adoptable.spec.image.clone());
-            if message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only) {
-                view.dry_run(None, image).map_err(errors::rejected)?;
-                let adopt_command = command(message, &view, new_id()).map_err(errors::rejected)?;
-                return view
-                    .dry_run(None, adopt_command)
-                    .map(to_response)
-                    .map_err(errors::rejected);
-            }
-            match self.store.propose(None, image).await {
-                // A concurrent request has created it.
-                Err(refused) if refused.code() == Code::AlreadyExists => {}
-                result => drop(result?),
-            }
+        let is_dry_run = message.mutation.as_ref().is_some_and(|mutation| mutation.validate_only);
+        let dry_run = |view: &CallerView| command(message, view, new_id());
+        match self.add_placeholder(&adoptable.spec.image, is_dry_run.then_some(&dry_run)).await? {
+            Some(outcome) => Ok(outcome),
+            None => self.change(request, command).await,
         }
-        self.change(request, command).await
+    }
+
+    /// Creates an image without files, unless the cluster has one of that name. For a dry run it creates none, and
+    /// returns the outcome of the run's command with such an image.
+    pub(super) async fn add_placeholder(
+        &self,
+        name: &Name,
+        dry_run: Option<&(dyn Fn(&CallerView) -> Result<Command, Rejected> + Sync)>,
+    ) -> Result<Option<Response<v1::Outcome>>, Status> {
+        let mut view = self.view(None).await?;
+        if view.full_state()?.image_named(name).is_some() {
+            return Ok(None);
+        }
+        let image = placeholder_image(name.clone());
+        if let Some(command) = dry_run {
+            view.dry_run(None, image).map_err(errors::rejected)?;
+            let command = command(&view).map_err(errors::rejected)?;
+            return view
+                .dry_run(None, command)
+                .map(|it| Some(to_response(it)))
+                .map_err(errors::rejected);
+        }
+        match self.store.propose(None, image).await {
+            // A concurrent request has created it.
+            Err(refused) if refused.code() == Code::AlreadyExists => Ok(None),
+            result => Ok(result.map(|_| None)?),
+        }
     }
 }
 

@@ -5,23 +5,23 @@ use std::{
     io,
     os::unix::{fs::DirBuilderExt, net::UnixStream},
     path::Path,
-    process::Command,
+    process::{Command, Stdio},
 };
 
-pub(super) use backup_job::nbd::Access;
+pub(crate) use backup_job::nbd::Access;
 use backup_job::nbd::{Connection, Server};
 use domain::image::FileKind;
 
-use crate::disk::{commit::die_with_parent, qemu_format};
+use crate::disk::{commit::die_with_parent, encryption, qemu_format};
 
-pub(super) struct Export {
-    pub(super) connection: Connection,
+pub(crate) struct Export {
+    pub(crate) connection: Connection,
     _server: Server,
 }
 
 impl Export {
     /// Opens a file with its backing chain. The socket is in `sockets` until it is connected.
-    pub(super) fn open(
+    pub(crate) fn open(
         file: (&Path, FileKind),
         access: Access,
         sockets: &Path,
@@ -30,14 +30,14 @@ impl Export {
     }
 
     /// Like `open`, with further connections for other clients, which negotiate by themselves.
-    pub(super) fn open_shared<const N: usize>(
+    pub(crate) fn open_shared<const N: usize>(
         (file, kind): (&Path, FileKind),
         access: Access,
         sockets: &Path,
     ) -> io::Result<(Export, [io::Result<UnixStream>; N])> {
         DirBuilder::new().recursive(true).mode(0o700).create(sockets)?;
         let mut command = Command::new("qemu-nbd");
-        die_with_parent(&mut command);
+        encryption::unlock(die_with_parent(&mut command).stdin(Stdio::null()), file)?;
         let mut server =
             Server::start(command, (file, qemu_format(kind)), (access, N + 1), sockets)?;
         let connection = server.connect()?;
@@ -47,7 +47,7 @@ impl Export {
     }
 
     /// Reads a range. The part beyond the disk's end is zeros.
-    pub(super) fn read(&mut self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
+    pub(crate) fn read(&mut self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
         let rest = usize::try_from(self.connection.size.saturating_sub(offset)).unwrap_or(length);
         let mut data = if rest > 0 {
             self.connection.read(offset, rest.min(length))?
