@@ -2,18 +2,22 @@
 //! so that an empty mount point is never mistaken for the pool.
 
 pub mod ceph;
+pub mod lvm;
 
 use std::{
     fmt,
     io::{Error, ErrorKind, Result, Write},
     path::{Path, PathBuf},
+    process::{Command, Stdio},
     str::FromStr,
+    time::Duration,
 };
 
 use domain::id::{PoolId, VmId, VolumeId};
 use newtype_uuid::GenericUuid;
 
 use ceph::CephPool;
+use lvm::VolumeGroup;
 
 const ID_FILE: &str = "novacron-pool";
 
@@ -24,6 +28,8 @@ pub enum Location {
     Directory(PathBuf),
     /// A pool of a Ceph cluster.
     Rbd(CephPool),
+    /// A volume group on a shared LUN.
+    Lvm(VolumeGroup),
 }
 
 impl Location {
@@ -35,6 +41,7 @@ impl Location {
         match self {
             Location::Directory(directory) => create(directory),
             Location::Rbd(ceph) => ceph.create_id(),
+            Location::Lvm(group) => group.create_id(),
         }
     }
 
@@ -51,6 +58,7 @@ impl Location {
                 Error::new(error.kind(), message)
             }),
             Location::Rbd(ceph) => ceph.read_id(),
+            Location::Lvm(group) => group.read_id(),
         }
     }
 }
@@ -58,14 +66,17 @@ impl Location {
 impl FromStr for Location {
     type Err = String;
 
-    /// Parses an absolute path, or `rbd:POOL` with its options.
+    /// Parses an absolute path, `rbd:POOL` with its options, or `lvm:GROUP`.
     fn from_str(text: &str) -> std::result::Result<Location, String> {
         if text.starts_with(ceph::SCHEME) {
             text.parse().map(Location::Rbd)
+        } else if text.starts_with(lvm::SCHEME) {
+            text.parse().map(Location::Lvm)
         } else if Path::new(text).is_absolute() {
             Ok(Location::Directory(text.into()))
         } else {
-            Err("a relative path; use an absolute one, or rbd:POOL for Ceph".to_owned())
+            Err("a relative path; use an absolute one, rbd:POOL for Ceph, or lvm:GROUP for a SAN"
+                .to_owned())
         }
     }
 }
@@ -75,8 +86,22 @@ impl fmt::Display for Location {
         match self {
             Location::Directory(directory) => directory.display().fmt(f),
             Location::Rbd(ceph) => ceph.fmt(f),
+            Location::Lvm(group) => group.fmt(f),
         }
     }
+}
+
+fn is_name(text: &str) -> bool {
+    text.starts_with(|it: char| it.is_ascii_alphanumeric() || it == '_')
+        && text.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it))
+}
+
+/// A command that is killed after a time, even if this process has died.
+#[must_use]
+pub fn with_deadline(program: &str, timeout: Duration) -> Command {
+    let mut command = Command::new("timeout");
+    command.args(["--signal=KILL", &timeout.as_secs().to_string(), program]).stdin(Stdio::null());
+    command
 }
 
 /// Makes a directory a pool and returns its id. An existing pool keeps its id.
@@ -133,13 +158,19 @@ mod tests {
 
     #[test]
     fn locations_are_printed_as_they_are_parsed() {
-        for text in
-            ["/mnt/a?b", "rbd:vms", "rbd:a.b?user=nc", "rbd:vms?user=nc&conf=/etc/ceph/b.conf"]
-        {
+        for text in [
+            "/mnt/a?b",
+            "lvm:san-1",
+            "rbd:vms",
+            "rbd:a.b?user=nc",
+            "rbd:vms?user=nc&conf=/etc/ceph/b.conf",
+        ] {
             assert_eq!(text.parse::<Location>().unwrap().to_string(), text);
         }
         for (text, remedy) in [
             ("mnt", "use an absolute one"),
+            ("lvm:a/b", "lvm:GROUP"),
+            ("lvm:a-b-c-d-e-f-g-h", "vgrename"),
             ("rbd:", "rbd:POOL"),
             ("rbd:vms/disk", "rbd:POOL"),
             ("rbd:-p", "rbd:POOL"),

@@ -24,6 +24,7 @@ mod qemu;
 mod records;
 mod root;
 pub mod rpc;
+mod san;
 mod simulated_cloud;
 mod watchdog;
 
@@ -57,5 +58,6 @@ pub use records::{
     execution_history::{ExecutionHistory, Interval},
     ledger::Ledger,
 };
+pub use san::{SanHost, is_possible as san_is_possible};
 pub use simulated_cloud::{SimulatedCloud, VENDORS, Vendor, VendorRegion};
 pub use watchdog::Watchdog;

@@ -155,9 +155,9 @@ pub struct HostSection {
     /// `/run/novacron`; other hosts then have only their own NAT and bridges.
     #[serde(default)]
     pub network_socket: Option<PathBuf>,
-    /// Pools: each name with the directory where the pool is mounted on this machine, or with a Ceph pool, as in
-    /// `pools = { fast = "/mnt/fast", ceph = "rbd:vms?user=novacron" }`. Hosts that share a pool use the same name for
-    /// it. `novacron node make-pool` prepares it.
+    /// Pools: each name with the directory where the pool is mounted on this machine, a Ceph pool or a volume
+    /// group, as in `pools = { fast = "/mnt/fast", ceph = "rbd:vms?user=novacron", san = "lvm:san1" }`. Hosts that share
+    /// a pool use the same name for it. `novacron node make-pool` prepares it.
     #[serde(default)]
     pub pools: BTreeMap<Name, String>,
     /// Path of the driver's program. Default for libvirt: next to `novacron`.

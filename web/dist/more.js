@@ -1359,7 +1359,7 @@ var own = {
     allocated: "Allocated",
     allocatedHint: "The size of all disks. They take only what was written to them.",
     kind: "Kind",
-    kinds: { directory: "Directory", ceph: "Ceph" },
+    kinds: { directory: "Directory", ceph: "Ceph", lvm: "LVM" },
     silent: (hosts3) => `Does not respond to ${hosts3.join(", ")}`,
     reached: "Reached by",
     hosts: (count2) => count2 === 1 ? "1 host:" : `${n(count2)} hosts:`,

@@ -43,6 +43,8 @@ pub enum PoolKind {
     Directory,
     /// RBD images in a pool of Ceph.
     Ceph,
+    /// Logical volumes on a shared LUN.
+    Lvm,
 }
 
 variants!(PoolKind: as_str, ALL);
@@ -120,17 +122,17 @@ impl State {
             let ids: BTreeSet<PoolId> = pools.keys().copied().collect();
             all.extend(pools.into_iter().map(|(id, hosts)| {
                 let usage = self.pool_usage(id);
-                let allocatable_mib = usage.map_or(0, |usage| self.with_overcommit(usage.size_mib));
+                let allocatable_mib =
+                    usage.map_or(0, |usage| self.with_overcommit(id, usage.size_mib));
                 let allocated_mib = self.allocated_in(id, &name);
                 let same_name = ids.iter().copied().filter(|other| *other != id).collect();
-                let rows = || hosts.iter().filter_map(|host| self.hosts.get(host));
-                let mut kinds = rows().map(|host| host.pool_state(id).kind);
+                let rows = hosts.iter().filter_map(|host| self.hosts.get(host));
                 let silent =
-                    rows().filter(|host| host.is_reachable() && host.pool_state(id).is_silent);
+                    rows.filter(|host| host.is_reachable() && host.pool_state(id).is_silent);
                 Pool {
                     name: name.clone(),
                     id,
-                    kind: kinds.find(|kind| *kind != PoolKind::Directory).unwrap_or_default(),
+                    kind: self.pool_kind(id),
                     silent_for: silent.map(|host| host.id).collect(),
                     hosts,
                     usage,
@@ -156,22 +158,28 @@ impl State {
         allocated(AllocationKey::Id(id)) + allocated(AllocationKey::Named(name.clone()))
     }
 
-    /// Applies the overcommit setting to `mib`.
-    fn with_overcommit(&self, mib: u64) -> u64 {
-        mib.saturating_mul(self.setting(Key::PoolOvercommitPercent)) / 100
+    fn pool_kind(&self, id: PoolId) -> PoolKind {
+        let mut kinds = self.hosts.values().map(|host| host.pool_state(id).kind);
+        kinds.find(|kind| *kind != PoolKind::Directory).unwrap_or_default()
+    }
+
+    /// Applies the overcommit setting to `mib`. On a SAN, each disk takes its full size.
+    fn with_overcommit(&self, id: PoolId, mib: u64) -> u64 {
+        let allowed = mib.saturating_mul(self.setting(Key::PoolOvercommitPercent)) / 100;
+        if self.pool_kind(id) == PoolKind::Lvm { allowed.min(mib) } else { allowed }
     }
 
     /// How much more can be allocated in a pool, MiB; `None` until a host has reported its usage. The actual free space
     /// also limits this, since other programs may write there.
     fn available_in_pool(&self, id: PoolId, name: &Name) -> Option<u64> {
         let usage = self.usage_without_deleted_vms(DiskPlace::Pool(id), self.pool_usage(id)?);
-        Some(self.unallocated_in_pool(id, name)?.min(self.with_overcommit(usage.free_mib)))
+        Some(self.unallocated_in_pool(id, name)?.min(self.with_overcommit(id, usage.free_mib)))
     }
 
     /// The part of a pool's capacity that is not allocated, MiB; `None` until a host has reported its usage.
     pub(crate) fn unallocated_in_pool(&self, id: PoolId, name: &Name) -> Option<u64> {
         let size_mib = self.pool_usage(id)?.size_mib;
-        Some(self.with_overcommit(size_mib).saturating_sub(self.allocated_in(id, name)))
+        Some(self.with_overcommit(id, size_mib).saturating_sub(self.allocated_in(id, name)))
     }
 }
 

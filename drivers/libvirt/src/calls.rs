@@ -18,7 +18,7 @@ use crate::{
         connections::{is_alive, unreachable},
         error::from_libvirt,
     },
-    store::rbd,
+    store::{lvm, rbd},
 };
 
 /// Classes of calls. Each has its own concurrency limit.
@@ -121,6 +121,7 @@ impl LibvirtHost {
                 host,
                 connection: RefCell::default(),
                 rbd_answers: rbd::Answers::default(),
+                lvm_call: lvm::Call::default(),
             })
         });
         done.await.unwrap_or_else(|error| {
@@ -201,6 +202,7 @@ pub(crate) struct CallContext {
     host: Arc<Host>,
     connection: RefCell<Option<Connect>>,
     pub(crate) rbd_answers: rbd::Answers,
+    pub(crate) lvm_call: lvm::Call,
 }
 
 impl Deref for CallContext {

@@ -110,7 +110,7 @@ impl LibvirtHost {
             migration_address: options.migration_uri.clone(),
             guard_socket: options.guard.clone(),
             net: options.network_socket.clone().map(NetProcess::new),
-            pools: Pools::new(&options.pools)?,
+            pools: Pools::new(&options.pools, state)?,
             tpm_state_dir: (options.tpm_state.clone())
                 .unwrap_or_else(|| firmware_state::default_tpm_state_dir(uri)),
             connections: Connections::new(uri),

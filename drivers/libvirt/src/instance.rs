@@ -46,6 +46,7 @@ impl CallContext {
             self.adopt(launch)?;
         }
         let mut record = self.records.claim_to_create(launch.vm, launch.fence)?;
+        self.allow_preemption(launch);
         self.check_disks_exist(launch, &record)?;
         // A migration from or to this host left disks behind. Reset the rest of its record.
         if record.sending || record.receiving {
@@ -93,7 +94,10 @@ impl CallContext {
             initrd: initrd.map(|(path, _)| path.to_owned()),
             disks,
             volumes,
-            nvram: self.nvram(launch, &directory)?.map(|path| self.source(path)).transpose()?,
+            nvram: self
+                .nvram(launch, &directory)?
+                .map(|path| self.nvram_source(launch.vm, path))
+                .transpose()?,
             seed: seed::ensure(launch, &directory, boots_disk, offline)?,
             directory,
         })
@@ -131,6 +135,7 @@ impl CallContext {
             ));
         }
         self.create_network(launch, &mut record)?;
+        self.allow_preemption(launch);
         self.check_disks_exist(launch, &record)?;
         self.exclude_earlier_clients(launch, &record)?;
         // Redefine with the newest spec. Never create the domain directly from XML: a late start must fail if the
@@ -285,6 +290,7 @@ impl CallContext {
             // The guest stays paused. The next observation shows why.
             ObservedState::Paused if self.waits_for_space(id, &domain, &state)? => Ok(()),
             ObservedState::Paused | ObservedState::Arrived => {
+                self.refresh_volumes(&domain)?;
                 self.connect_taps(id, &domain)?;
                 // The guard (which kills guests when the host's lease expires) does not know an adopted guest before
                 // its next start, so there is nothing to ask it.

@@ -55,8 +55,8 @@ struct Options {
     /// encrypted, `qemu+tcp://h1/system` is not. Without it, no guest can migrate to this host.
     #[arg(long, value_name = "URI")]
     migration_uri: Option<String>,
-    /// A pool with its mount point, or with `rbd:POOL?user=NAME` for Ceph; repeat for more. `novacron node make-pool`
-    /// prepares a pool.
+    /// A pool with its mount point, `rbd:POOL?user=NAME` for Ceph, or `lvm:GROUP`; repeat for more.
+    /// `novacron node make-pool` prepares a pool.
     #[arg(long = "pool", value_name = "NAME=LOCATION", value_parser = pools::parse)]
     pools: Vec<(domain::name::Name, drivers::pool::Location)>,
     /// The socket of the host's guard. Guests then run only with the guard's permission.

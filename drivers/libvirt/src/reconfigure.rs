@@ -32,6 +32,9 @@ impl CallContext {
             self.stop_merging(launch.vm)?;
         }
         let domain = self.require_domain(launch.vm)?;
+        if !record.sending && !record.receiving {
+            self.allow_preemption(launch);
+        }
         match self.inspect(launch.vm, &mut record)? {
             seen @ (ObservedState::Running | ObservedState::Paused) => {
                 if launch.disks.rollback.is_some() {

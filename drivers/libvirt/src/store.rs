@@ -1,13 +1,15 @@
 //! The seam between a VM's disks and the storage that holds them.
 //!
 //! A disk has content that is written, and *boundaries* that preserve earlier content. Both are numbered by [`Layer`]s.
-//! A directory stores each as a qcow2 file; Ceph stores raw images and their snapshots. Code that copies a disk needs
+//! A directory or a SAN stores each as a qcow2 layer; Ceph stores raw images and their snapshots. Code that copies a disk needs
 //! only [`DiskStore::locate`], [`DiskStore::changes`] and NBD, so it works between any two kinds.
 
 pub(crate) mod allocation;
 pub(crate) mod export;
 pub(crate) mod layers;
+pub(crate) mod lvm;
 mod marker;
+pub(crate) mod medium;
 pub(crate) mod pools;
 mod probe;
 pub(crate) mod rbd;
@@ -23,6 +25,8 @@ use drivers::{DriverError, LaunchSpec, SnapshotFile};
 use crate::{disk::layer::Disk, host::CallContext};
 use allocation::Allocation;
 use layers::Layers;
+use lvm::Access;
+use medium::Files;
 
 /// An image's disk file on this host, and its format.
 pub(crate) type ImageFile<'a> = (&'a Path, FileKind);
@@ -126,6 +130,11 @@ pub(crate) trait DiskStore {
     /// Sets the size, bytes. A smaller one cuts off data.
     fn resize(&self, disk: &Disk, bytes: u64) -> Result<(), DriverError>;
 
+    /// Prepares for this many bytes to be written to the disk by another process than a guest.
+    fn reserve(&self, _: &Disk, _bytes: u64) -> Result<(), DriverError> {
+        Ok(())
+    }
+
     fn locate(&self, disk: &Disk, state: State) -> Result<Source, DriverError>;
 
     /// `image` is the image from which the disk was created.
@@ -157,7 +166,8 @@ pub(crate) trait DiskStore {
     fn remove(&self, directory: &Path) -> Result<(), DriverError>;
 
     /// Cuts off every process that still has the disk open, so that it cannot write beside a new guest. `may_exclude`
-    /// is asked after they were listed, and only if there are any. Files need nothing: QEMU locks them.
+    /// is asked after they were listed, and only if there are any. Layers need nothing: QEMU locks files, and only
+    /// one host holds logical volumes.
     fn exclude(
         &self,
         _: &Disk,
@@ -171,6 +181,11 @@ pub(crate) trait DiskStore {
         let bytes = u64::from(size_mib) << 20;
         if self.size(disk)? < bytes { self.resize(disk, bytes) } else { Ok(()) }
     }
+}
+
+/// Whether a path is in a file system, and not on Ceph or a SAN.
+pub(crate) fn has_files(path: &Path) -> bool {
+    !rbd::is_rbd(path) && !lvm::is_lvm(path)
 }
 
 impl CallContext {
@@ -188,7 +203,35 @@ impl CallContext {
 
     pub(crate) fn layers(&self, path: &Path) -> Result<Layers, DriverError> {
         let is_pooled = self.is_pooled(path);
-        Ok(Layers { is_pooled, owner: if is_pooled { self.qemu_user()? } else { None } })
+        let medium: Box<dyn medium::Medium> = match self.volumes(path, Access::Exclusive)? {
+            Some(volumes) => Box::new(volumes),
+            None => Box::new(Files { owner: if is_pooled { self.qemu_user()? } else { None } }),
+        };
+        Ok(Layers { is_pooled, medium })
+    }
+
+    /// Whether a small image or volume that is no disk exists, such as that of UEFI variables.
+    pub(crate) fn has_blob(&self, path: &Path) -> Result<bool, DriverError> {
+        match self.volumes(path, Access::Exclusive)? {
+            Some(_) => Ok(path.is_symlink()),
+            None => self.rbd(path)?.has_file(path),
+        }
+    }
+
+    /// Replaces a file with the content of such an image or volume.
+    pub(crate) fn read_blob(&self, from: &Path, to: &Path) -> Result<(), DriverError> {
+        match self.volumes(from, Access::Exclusive)? {
+            Some(_) => lvm::Volumes::read_file(from, to),
+            None => self.rbd(from)?.read_file(from, to),
+        }
+    }
+
+    /// Replaces such an image or volume with the content of a file.
+    pub(crate) fn write_blob(&self, from: &Path, to: &Path) -> Result<(), DriverError> {
+        match self.volumes(to, Access::Exclusive)? {
+            Some(volumes) => volumes.write_file(from, to),
+            None => self.rbd(to)?.write_file(from, to),
+        }
     }
 
     pub(crate) fn rbd(&self, path: &Path) -> Result<rbd::Rbd, DriverError> {

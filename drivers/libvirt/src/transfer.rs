@@ -36,6 +36,8 @@ use drivers::{
     pool::volume_directory, stream::Source,
 };
 
+pub(crate) use receive::write_durably;
+
 use crate::{
     calls::CallKind,
     disk::{

@@ -5,7 +5,7 @@ use std::{
     fmt,
     io::{Error, ErrorKind, Result},
     path::{Path, PathBuf},
-    process::{Command, Output, Stdio},
+    process::Output,
     str::FromStr,
     time::Duration,
 };
@@ -13,6 +13,8 @@ use std::{
 use domain::{host::FileSystemUsage, id::PoolId};
 use newtype_uuid::GenericUuid;
 use serde::{Deserialize, de::DeserializeOwned};
+
+use super::{is_name, with_deadline};
 
 /// The prefix of a Ceph pool's location, and of QEMU's name for an image.
 pub const SCHEME: &str = "rbd:";
@@ -43,11 +45,6 @@ pub struct Snapshot {
     pub id: u64,
     /// The snapshot's name.
     pub name: String,
-}
-
-fn is_name(text: &str) -> bool {
-    text.starts_with(|it: char| it.is_ascii_alphanumeric() || it == '_')
-        && text.chars().all(|it| it.is_ascii_alphanumeric() || "._-".contains(it))
 }
 
 impl FromStr for CephPool {
@@ -268,12 +265,4 @@ impl CephPool {
         )?;
         Ok(Some(key.trim().to_owned()))
     }
-}
-
-/// A command that is killed after a time, even if this process has died.
-#[must_use]
-pub fn with_deadline(program: &str, timeout: Duration) -> Command {
-    let mut command = Command::new("timeout");
-    command.args(["--signal=KILL", &timeout.as_secs().to_string(), program]).stdin(Stdio::null());
-    command
 }

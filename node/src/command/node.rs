@@ -8,7 +8,7 @@ use std::{
 use anyhow::{Context, Result, anyhow, bail};
 use clap::Subcommand;
 use domain::name::Name;
-use drivers::pool::{Location, ceph};
+use drivers::pool::{Location, ceph, lvm};
 use novacron::{
     adoption::HostInventory,
     config::{Config, NETWORK_SOCKET, location},
@@ -42,12 +42,12 @@ pub(super) enum Node {
         #[arg(long)]
         yes: bool,
     },
-    /// Make a shared directory or a Ceph pool a pool for the disks of VMs.
+    /// Make a shared directory, a Ceph pool or a shared volume group a pool for the disks of VMs.
     ///
     /// Run it once for each pool: it stores an id there, by which all hosts recognise the pool. Then add the pool to
     /// the section of each host in its configuration file.
     MakePool {
-        /// A directory on storage that several hosts share, or `rbd:POOL`.
+        /// A directory on storage that several hosts share, `rbd:POOL` or `lvm:GROUP`.
         location: String,
         /// The Ceph user, without `client.`. The default is admin.
         #[arg(long, value_name = "NAME")]
@@ -138,6 +138,7 @@ pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
 
 fn make_pool(text: &str, ceph_user: Option<&str>) -> Result<()> {
     let location = match (text.starts_with(ceph::SCHEME), ceph_user) {
+        (false, None) if text.starts_with(lvm::SCHEME) => text.parse(),
         (false, None) => Ok(Location::Directory(text.into())),
         (false, Some(_)) => bail!("--ceph-user needs a Ceph pool; write it as rbd:{text}"),
         (true, None) => text.parse(),

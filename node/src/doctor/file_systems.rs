@@ -3,7 +3,7 @@
 use std::{path::Path, time::Duration};
 
 use cli::Finding;
-use drivers::pool::ceph::with_deadline;
+use drivers::pool::with_deadline;
 
 /// The size of a qcow2 cluster. A larger record is read and written whole for each of the guest's writes.
 const RECORD_BYTES_MAX: u64 = 64 << 10;

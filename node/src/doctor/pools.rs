@@ -8,24 +8,35 @@ use drivers::pool::Location;
 pub(super) fn check_pool(check: &str, location: &str) -> Vec<Finding> {
     // The check of the configuration reports an invalid one.
     let Ok(location) = location.parse::<Location>() else { return Vec::new() };
-    let finding = match location.read_id() {
-        Ok(id) => Finding::good(check, format!("{location} is pool {id}")),
-        Err(error) => {
-            let message = error.to_string();
-            let (found, remedy) =
-                message.split_once("; ").unwrap_or((&message, "check the storage"));
-            Finding::bad(check, format!("{location}: {found}"), remedy)
-        }
+    let failed = |check: &str, error: std::io::Error| {
+        let message = error.to_string();
+        let (found, remedy) = message.split_once("; ").unwrap_or((&message, "check the storage"));
+        Finding::bad(check, format!("{location}: {found}"), remedy)
     };
-    let needs_module = matches!(location, Location::Rbd(_)) && !qemu_has_rbd();
-    let module = needs_module.then(|| {
-        Finding::bad(
+    let id = location.read_id();
+    let of_kind = match &location {
+        Location::Rbd(_) if !qemu_has_rbd() => Some(Finding::bad(
             &format!("{check}.qemu"),
             "QEMU cannot open Ceph's images",
             "apt install qemu-block-extra",
-        )
-    });
-    [finding].into_iter().chain(module).collect()
+        )),
+        Location::Lvm(group) if id.is_ok() => {
+            let check = format!("{check}.reservations");
+            Some(match group.check_reservations() {
+                Ok(1) => Finding::good(&check, "the LUN has reservations, and one path"),
+                Ok(paths) => {
+                    Finding::good(&check, format!("the LUN has reservations, and {paths} paths"))
+                }
+                Err(error) => failed(&check, error),
+            })
+        }
+        Location::Directory(_) | Location::Rbd(_) | Location::Lvm(_) => None,
+    };
+    let finding = match id {
+        Ok(id) => Finding::good(check, format!("{location} is pool {id}")),
+        Err(error) => failed(check, error),
+    };
+    [finding].into_iter().chain(of_kind).collect()
 }
 
 fn qemu_has_rbd() -> bool {

@@ -3098,7 +3098,7 @@ export interface components {
             readonly hosts?: string[];
             /** @description Its identity, from the marker file in the directory. */
             readonly id: string;
-            /** @description directory or ceph. */
+            /** @description directory, ceph or lvm. */
             readonly kind?: string;
             /** @description The name that hosts have for it. */
             readonly name: string;

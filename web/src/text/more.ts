@@ -45,7 +45,7 @@ const own = {
     allocated: "Allocated",
     allocatedHint: "The size of all disks. They take only what was written to them.",
     kind: "Kind",
-    kinds: { directory: "Directory", ceph: "Ceph" } as Record<string, string>,
+    kinds: { directory: "Directory", ceph: "Ceph", lvm: "LVM" } as Record<string, string>,
     silent: (hosts: string[]) => `Does not respond to ${hosts.join(", ")}`,
     reached: "Reached by",
     hosts: (count: number) => (count === 1 ? "1 host:" : `${n(count)} hosts:`),

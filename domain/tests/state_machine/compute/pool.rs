@@ -282,3 +282,19 @@ fn silent_pool_is_reported_once_by_each_host() {
         );
     }
 }
+
+#[test]
+fn pool_on_a_san_is_not_overcommitted() {
+    use novacron_domain::pool::{PoolKind, PoolState};
+    for (kind, gib, fits) in
+        [(PoolKind::Ceph, 120, true), (PoolKind::Lvm, 60, true), (PoolKind::Lvm, 61, false)]
+    {
+        let mut world = World::new();
+        report_pool(&mut world, 1, 7);
+        let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
+        let states = [(id(7), PoolState { kind, is_silent: false })].into();
+        let space = DiskUsage { states, ..space_with(60 * GIB) };
+        world.apply_as_node(Command::Host(HostCommand::Space { host, fence, space })).unwrap();
+        assert_eq!(volume(&mut world, 1, gib).is_ok(), fits, "{gib} GiB on {kind:?}");
+    }
+}

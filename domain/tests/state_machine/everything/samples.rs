@@ -87,12 +87,12 @@ impl Walk {
         }
     }
 
-    /// Whether a command says only what is true about hosts.
+    /// Whether a command says only what is true about hosts. Those of the witness never connect.
     fn is_true(&self, at: usize, command: &Command) -> bool {
         use novacron_domain::host::HostCommand::{ConfirmDead, PoweredOff, Remove};
         match command {
             Command::Host(ConfirmDead { host, .. } | PoweredOff { host, .. } | Remove { host }) => {
-                !self.sites[at].boots.contains_key(host)
+                at == WITNESS || !self.sites[at].boots.contains_key(host)
             }
             _ => true,
         }

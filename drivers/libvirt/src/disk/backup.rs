@@ -126,6 +126,7 @@ impl CallContext {
                 return Err(disk_in_use_error(disk));
             }
             store.check_unused(disk)?;
+            store.reserve(disk, store.size(disk)?)?;
             Ok((id, store.locate(disk, State::Written)?))
         });
         let disks = disks.collect::<Result<_, DriverError>>()?;

@@ -19,7 +19,7 @@ use crate::{
     },
     host::CallContext,
     libvirt::{block_job, error::io, live},
-    store::Origin,
+    store::{Origin, lvm::Access},
 };
 
 /// The most layers that a clone shares. A shared layer is never merged, so each one lengthens both disks for good.
@@ -42,6 +42,7 @@ impl CallContext {
                 continue;
             }
             let of = &disk.in_directory(&source_files);
+            self.volumes(&source_files, Access::Read)?;
             if !store.boundaries(of)?.contains(&origin.to) {
                 let message = format!(
                     "VM {} has no such snapshot of its disk {} on this host; choose a snapshot that exists",

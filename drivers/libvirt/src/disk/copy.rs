@@ -31,7 +31,7 @@ use crate::{
     disk::{commit::die_with_parent, layer::Disk, qcow2, reconcile::sync},
     host::{CallContext, lock},
     libvirt::error::io,
-    store::Source,
+    store::{Source, has_files},
 };
 
 /// A copy is cancelled if it is not polled for this long.
@@ -64,7 +64,7 @@ pub(crate) struct DiskCopy {
 impl DiskCopy {
     /// Whether its layers are copied as files. Otherwise their content is replayed.
     pub(crate) fn copies_files(&self) -> bool {
-        self.from.is_layered() && self.to.is_layered() && self.key.is_none()
+        has_files(&self.from.first) && has_files(&self.to.first) && self.key.is_none()
     }
 }
 

@@ -13,7 +13,7 @@ use crate::{
         encryption,
         layer::{self, Disk},
     },
-    store::rbd,
+    store::{lvm, rbd},
 };
 
 /// Returns the file or image of a disk that is written.
@@ -50,7 +50,7 @@ pub(crate) fn with_encrypted_layers(
     let mut completed = definition.to_owned();
     for encryption in document.descendants().rev().filter(|node| node.has_tag_name("encryption")) {
         if let Some(source) = encryption.parent()
-            && let Some(file) = source.attribute("file")
+            && let Some(file) = source.attribute("file").or(source.attribute("dev"))
         {
             completed.insert_str(source.range().end, &backing(file.as_ref())?);
         }
@@ -88,6 +88,7 @@ fn update_source<'a>(
     let top = written(&Disk::from_first_file(layer::split_path(&path).0))?;
     let (key, value) = match rbd::split(&top) {
         Some((pool, image)) => ("name", format!("{pool}/{image}")),
+        None if lvm::is_lvm(&top) => ("dev", top.to_string_lossy().into_owned()),
         None => ("file", top.to_string_lossy().into_owned()),
     };
     let mut updated = BytesStart::new("source");
@@ -101,11 +102,14 @@ fn update_source<'a>(
     Ok(updated)
 }
 
-/// The file or the RBD image that a `<source>` element names.
+/// The file, logical volume or RBD image that a `<source>` element names.
 pub(crate) fn source_path(element: &BytesStart) -> Result<Option<PathBuf>, DriverError> {
     Ok(match attribute(element, "protocol")?.as_deref() {
         Some("rbd") => attribute(element, "name")?.as_deref().map(rbd::path),
-        Some(_) | None => attribute(element, "file")?.map(PathBuf::from),
+        Some(_) | None => {
+            let volume = attribute(element, "dev")?.map(PathBuf::from).filter(|it| lvm::is_lvm(it));
+            attribute(element, "file")?.map(PathBuf::from).or(volume)
+        }
     })
 }
 

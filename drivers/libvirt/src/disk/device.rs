@@ -1,16 +1,14 @@
 //! The `<disk>` element, for a definition, for hotplug and for the target of a mirror.
 
-use std::{
-    ffi::OsString,
-    path::{Path, PathBuf},
-};
+mod source;
 
-use base64::{Engine, prelude::BASE64_STANDARD};
-use domain::id::PoolId;
-use drivers::{DriverError, ErrorKind, pool::ceph::CephPool};
+use std::path::PathBuf;
+
+use drivers::{DriverError, ErrorKind};
 use serde::Serialize;
 
-use crate::{disk::encryption, host::CallContext, store::rbd};
+use source::Backing;
+pub(crate) use source::{Format, Source};
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename = "disk")]
@@ -32,37 +30,6 @@ pub(crate) struct DiskDevice {
 
 #[derive(Clone, Debug, Serialize)]
 struct Empty {}
-
-/// An encrypted layer below the top one, which libvirt would open without its key. Without fields: the chain's end.
-#[derive(Clone, Debug, Default, Serialize)]
-#[serde(rename = "backingStore")]
-struct Backing {
-    #[serde(rename = "@type", skip_serializing_if = "Option::is_none")]
-    kind: Option<&'static str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    format: Option<Format>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    source: Option<Source>,
-    #[serde(rename = "backingStore", skip_serializing_if = "Option::is_none")]
-    backing: Option<Box<Backing>>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct Format {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-}
-
-impl Format {
-    pub(crate) const QCOW2: Format = Format { kind: "qcow2" };
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Encryption {
-    #[serde(rename = "@format")]
-    format: &'static str,
-    secret: Secret,
-}
 
 #[derive(Clone, Debug, Serialize)]
 struct Driver {
@@ -87,117 +54,6 @@ struct Target {
     bus: &'static str,
 }
 
-/// A file or an RBD image.
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct Source {
-    #[serde(skip)]
-    path: PathBuf,
-    #[serde(skip)]
-    is_pooled: bool,
-    /// The names of the encrypted layers below it.
-    #[serde(skip)]
-    below: Vec<OsString>,
-    #[serde(rename = "@file", skip_serializing_if = "Option::is_none")]
-    file: Option<PathBuf>,
-    #[serde(rename = "@protocol", skip_serializing_if = "Option::is_none")]
-    protocol: Option<&'static str>,
-    #[serde(rename = "@name", skip_serializing_if = "Option::is_none")]
-    image: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    config: Option<Config>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    auth: Option<Auth>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    seclabel: Option<Label>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    encryption: Option<Encryption>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Config {
-    #[serde(rename = "@file")]
-    file: PathBuf,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Auth {
-    #[serde(rename = "@username")]
-    user: String,
-    secret: Secret,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Secret {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    #[serde(rename = "@uuid")]
-    id: String,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Label {
-    #[serde(rename = "@model")]
-    model: &'static str,
-    #[serde(rename = "@relabel")]
-    relabel: &'static str,
-}
-
-impl Source {
-    /// A file on the host.
-    pub(crate) fn local(file: PathBuf) -> Source {
-        Source { path: file.clone(), file: Some(file), ..Source::default() }
-    }
-
-    /// A file in a pool. With `keeps_owner`, libvirt leaves its owner unchanged.
-    pub(crate) fn pooled(file: PathBuf, keeps_owner: bool) -> Source {
-        let seclabel = keeps_owner.then_some(Label { model: "dac", relabel: "no" });
-        Source { is_pooled: true, seclabel, ..Source::local(file) }
-    }
-
-    /// `secret` is the id under which libvirt has the user's key, if Ceph needs one.
-    fn rbd(path: PathBuf, ceph: &CephPool, secret: Option<PoolId>) -> Source {
-        let auth = |id: PoolId| Auth {
-            user: ceph.user.clone(),
-            secret: Secret { kind: "ceph", id: id.to_string() },
-        };
-        Source {
-            protocol: Some("rbd"),
-            image: rbd::split(&path).map(|(_, image)| ceph.spec(image)),
-            config: Some(Config { file: ceph.conf.clone() }),
-            auth: secret.map(auth),
-            is_pooled: true,
-            path,
-            ..Source::default()
-        }
-    }
-
-    /// The encrypted layers below it, if they are in the directory of `top`.
-    fn backing(&self, top: &Path) -> Option<Backing> {
-        self.below.iter().rev().fold(None, |backing, name| {
-            let source = Source { file: Some(top.with_file_name(name)), ..self.clone() };
-            let (kind, format) = (Some(source.kind()), Some(Format::QCOW2));
-            Some(Backing { kind, format, source: Some(source), backing: backing.map(Box::new) })
-        })
-    }
-
-    /// The `<backingStore>` element for a disk that has the same layers at `top`. Empty if libvirt needs none.
-    pub(crate) fn backing_xml(&self, top: &Path) -> Result<String, DriverError> {
-        let xml = self.backing(top).map(|backing| quick_xml::se::to_string(&backing)).transpose();
-        Ok(xml
-            .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))?
-            .unwrap_or_default())
-    }
-
-    pub(crate) const fn path(&self) -> &PathBuf {
-        &self.path
-    }
-
-    /// The `type` of the element that has this source.
-    pub(crate) const fn kind(&self) -> &'static str {
-        if self.file.is_some() { "file" } else { "network" }
-    }
-}
-
 impl DiskDevice {
     /// A writable virtio disk. In a pool it bypasses the page cache, because several hosts access it, and an error
     /// pauses the guest until the storage is back.
@@ -207,16 +63,12 @@ impl DiskDevice {
             device: "disk",
             driver: Driver {
                 name: "qemu",
-                format: if source.file.is_some() || source.encryption.is_some() {
-                    "qcow2"
-                } else {
-                    "raw"
-                },
+                format: source.format(),
                 cache: source.is_pooled.then_some("none"),
                 discard: Some("unmap"),
                 error_policy: source.is_pooled.then_some("stop"),
             },
-            backing: source.backing(&source.path),
+            backing: source.backing(source.path()),
             source,
             target: Target { device: target, bus: "virtio" },
             serial: None,
@@ -257,7 +109,7 @@ impl DiskDevice {
 
     /// The top layer.
     pub(crate) const fn file(&self) -> &PathBuf {
-        &self.source.path
+        self.source.path()
     }
 
     pub(crate) fn is_virtio(&self) -> bool {
@@ -271,57 +123,10 @@ impl DiskDevice {
     }
 }
 
-impl CallContext {
-    /// Builds the `<source>` element for a file or an image, and gives libvirt the keys that it needs.
-    pub(crate) fn source(&self, path: PathBuf) -> Result<Source, DriverError> {
-        let (mut source, key) = if rbd::is_rbd(&path) {
-            let (store, secret) = (self.rbd(&path)?, self.define_secret(&path)?);
-            (Source::rbd(path.clone(), store.ceph(), secret), store.key_at(&path)?)
-        } else {
-            let key = if encryption::is_layer(&path) { encryption::key_of(&path)? } else { None };
-            match self.is_pooled(&path) {
-                true => (Source::pooled(path, self.qemu_user()?.is_some()), key),
-                false => (Source::local(path), key),
-            }
-        };
-        let Some(key) = key else { return Ok(source) };
-        self.define_key(key)?;
-        let secret = Secret { kind: "passphrase", id: key.to_string() };
-        source.encryption = Some(Encryption { format: "luks", secret });
-        if let Some(file) = &source.file {
-            let below = encryption::layers_below(file)?;
-            source.below = below.iter().filter_map(|it| it.file_name()).map(Into::into).collect();
-        }
-        Ok(source)
-    }
-
-    /// Stores the Ceph user's key in libvirt under the pool's id, which is the same on a migration's target. libvirt
-    /// keeps it only in memory, and never returns it. Returns `None` if the host has no key.
-    fn define_secret(&self, image: &Path) -> Result<Option<PoolId>, DriverError> {
-        let Some((name, key)) = self.pools.name_of(image).zip(self.rbd(image)?.user_key()?) else {
-            return Ok(None);
-        };
-        let failed = |error: &dyn std::fmt::Display| {
-            DriverError::new(
-                ErrorKind::Transient,
-                format!("cannot give libvirt the key of pool {name}: {error}"),
-            )
-        };
-        let key = BASE64_STANDARD.decode(key).map_err(|error| failed(&error))?;
-        let id = self.pools.id(name)?;
-        let xml = format!(
-            "<secret ephemeral='yes' private='yes'><uuid>{id}</uuid>\
-             <usage type='ceph'><name>novacron-{id}</name></usage></secret>"
-        );
-        let stored =
-            self.connect()?.define_secret_xml(&xml, 0).and_then(|secret| secret.set_value(&key, 0));
-        stored.map_err(|error| failed(&self.failed(&error).message))?;
-        Ok(Some(id))
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use domain::id::PoolId;
+
     use super::*;
 
     #[test]
@@ -334,6 +139,13 @@ mod tests {
                 format!(
                     "<disk type=\"file\" device=\"disk\"><driver name=\"qemu\" type=\"qcow2\" {shared}\
                      <source file=\"/pool/disk.4.qcow2\"><seclabel model=\"dac\" relabel=\"no\"/></source>"
+                ),
+            ),
+            (
+                Source::volume("/san/disk.4.qcow2".into()),
+                format!(
+                    "<disk type=\"block\" device=\"disk\"><driver name=\"qemu\" type=\"qcow2\" {shared}\
+                     <source dev=\"/san/disk.4.qcow2\"/>"
                 ),
             ),
             (

@@ -12,6 +12,7 @@ use virt::domain::Domain;
 use crate::{
     host::CallContext,
     libvirt::{live, observe::DomainState},
+    store::lvm,
 };
 
 /// Size and free space of the file system that holds `path`. Blocks reserved for root are not free, because QEMU does
@@ -46,13 +47,15 @@ impl CallContext {
     }
 }
 
-/// Whether any writable disk of the guest is on a full file system.
+/// Whether any writable disk of the guest is on a full file system or volume.
 fn has_full_disk(domain: &Domain) -> Result<bool, DriverError> {
     /// A guest would fill less than this almost at once.
     const FREE_MIB_MIN: u64 = 16;
-    let writable = live::disks(domain)?.into_iter().filter(|disk| disk.is_writable);
-    let mut spaces = writable.filter_map(|disk| file_system_space(&disk.file).ok());
-    Ok(spaces.any(|space| space.free_mib < FREE_MIB_MIN))
+    let mut writable = live::disks(domain)?.into_iter().filter(|disk| disk.is_writable);
+    Ok(writable.any(|disk| match lvm::is_lvm(&disk.file) {
+        true => lvm::is_nearly_full(&disk.file),
+        false => file_system_space(&disk.file).is_ok_and(|space| space.free_mib < FREE_MIB_MIN),
+    }))
 }
 
 #[cfg(test)]

@@ -21,6 +21,7 @@ use super::{layer::Disk, qcow2};
 use crate::{
     host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
+    store::lvm,
 };
 
 const LAYER: &str = "a layer of the disk";
@@ -115,7 +116,8 @@ pub(super) fn qemu_name_without_backing(file: &Path) -> Result<PathBuf, DriverEr
 }
 
 fn file_options(file: &Path) -> Value {
-    json!({ "driver": "file", "filename": file.to_string_lossy() })
+    let driver = if lvm::is_lvm(file) { "host_device" } else { "file" };
+    json!({ "driver": driver, "filename": file.to_string_lossy() })
 }
 
 /// QEMU's name for encrypted qcow2 content in `storage`, with this many encrypted layers below it.

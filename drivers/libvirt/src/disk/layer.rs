@@ -14,7 +14,11 @@ use domain::disk::Layer;
 use drivers::{DriverError, ErrorKind};
 use serde::{Deserialize, Serialize};
 
-use crate::{disk::qcow2, libvirt::error::io, store::rbd};
+use crate::{
+    disk::qcow2,
+    libvirt::error::io,
+    store::{lvm, rbd},
+};
 
 /// A disk of a VM.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -180,7 +184,11 @@ impl Disk {
 
 /// The error for a missing disk that has been written to.
 pub(crate) fn missing_disk_error(disk: &Path) -> DriverError {
-    let remedy = if rbd::is_rbd(disk) { "restore its image" } else { "mount its file system" };
+    let remedy = match disk {
+        _ if rbd::is_rbd(disk) => "restore its image",
+        _ if lvm::is_lvm(disk) => "restore its logical volume",
+        _ => "mount its file system",
+    };
     let message = format!(
         "the VM's disk {} is missing: {remedy} and start the VM again; if the disk is lost for good, delete the VM",
         disk.display()

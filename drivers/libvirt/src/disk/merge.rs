@@ -23,7 +23,7 @@ use crate::{
         freeze::thaw,
         in_use::{in_use_error, is_shared_with_clone, lock_if_unused},
         layer::{Disk, LayerCleanup, LayerStack},
-        reconcile::{remove_synced, sync},
+        reconcile::sync,
         snapshot::top_and_target,
     },
     guest::process::Process,
@@ -35,6 +35,7 @@ use crate::{
         observe,
     },
     record::{HoldReason, MergeWork, Record},
+    store::has_files,
 };
 
 /// Time that QEMU gets to close a file after a pivot.
@@ -156,6 +157,7 @@ impl CallContext {
         }
         if let (Recheck::Never, Some((merged, base))) = (next, merge) {
             let (upper, lower) = (disk.file(merged), disk.file(base));
+            self.layers(&lower)?.prepare_merge(&upper, &lower)?;
             block_job::start_merge(domain, &attached.target, (&upper, &lower), merged == top)?;
             return Ok(Recheck::Soon);
         }
@@ -244,12 +246,16 @@ impl CallContext {
         if record.process.is_some_and(|process| process.has_open(file)) {
             return Err(in_use_error(file));
         }
-        let Some(_lock) = lock_if_unused(file)? else { return Ok(()) };
+        // LVM refuses to remove a volume that is open.
+        let lock = has_files(file).then(|| lock_if_unused(file)).transpose()?;
+        if matches!(lock, Some(None)) {
+            return Ok(());
+        }
         // In a pool, another host may start the VM as soon as the local guest has ended, but not before.
         if self.is_pooled(file) && !record.process.is_some_and(Process::is_alive) {
             return Err(in_use_error(file));
         }
-        remove_synced(file)
+        self.layers(file)?.remove_layer(file)
     }
 }
 

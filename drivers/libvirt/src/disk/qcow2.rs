@@ -3,10 +3,14 @@
 use std::{
     ffi::OsString,
     fs::File,
-    io,
+    io::{self, Seek},
     os::unix::{ffi::OsStringExt, fs::FileExt},
-    path::PathBuf,
+    path::{Path, PathBuf},
 };
+
+use drivers::DriverError;
+
+use crate::libvirt::error::io;
 
 /// The backing file of a qcow2 file, if any.
 ///
@@ -34,6 +38,18 @@ pub(crate) fn backing_file(file: &File) -> io::Result<Option<PathBuf>> {
 pub(crate) fn size_bytes(file: &File) -> io::Result<u64> {
     const SIZE_OFFSET: u64 = 24;
     read_u64(file, SIZE_OFFSET)
+}
+
+/// Like `size_bytes`, for the layer at a path.
+pub(crate) fn size_of(layer: &Path) -> Result<u64, DriverError> {
+    File::open(layer).and_then(|file| size_bytes(&file)).map_err(io("the VM's disk"))
+}
+
+/// The length of a layer's file or volume.
+pub(crate) fn stored_bytes(layer: &Path) -> Result<u64, DriverError> {
+    File::open(layer)
+        .and_then(|mut file| file.seek(io::SeekFrom::End(0)))
+        .map_err(io("the VM's disk"))
 }
 
 /// The offset of the LUKS header in a qcow2 file. `None` if it is not encrypted.

@@ -1,39 +1,41 @@
 //! Creates the layer of a rebuild: a copy of an image that hides all layers below it.
 
-use std::{fs::File, path::Path};
+use std::path::Path;
 
 use domain::image::FileKind;
 use drivers::{DriverError, LaunchSpec};
 
-use super::{encryption::qemu_name, finalize, partial_path, qcow2, qemu_img, size_mib};
-use crate::{libvirt::error::io, store::ImageFile};
+use super::{encryption::qemu_name, qcow2, qemu_img, size_mib};
+use crate::store::{
+    ImageFile,
+    medium::{Medium, Room},
+};
 
 /// Creates a layer at `path` that reads as the new image, followed by zeros. It is backed by `backing`, like every
 /// layer, and does not refer to the image's file.
 pub(crate) fn create_layer(
+    medium: &dyn Medium,
     launch: &LaunchSpec,
     (image, kind): ImageFile,
     backing: &Path,
     path: &Path,
 ) -> Result<(), DriverError> {
-    let below = File::open(backing).and_then(|file| qcow2::size_bytes(&file));
-    let wanted_mib = size_mib(image, kind)?.max(launch.spec.root_disk_mib);
-    let size = below.map_err(io("the VM's disk"))?.max(u64::from(wanted_mib) << 20);
-    let partial = partial_path(launch.fence, path);
-    // An overlay of the full size makes `convert` write the zeros behind the image too.
-    let padded = partial.with_extension("padded.partial");
-    let fill = || {
-        qemu_img::create(&padded, Some((image, kind)), Some(size), None)?;
-        let backing = Path::new(backing.file_name().unwrap_or_default());
-        qemu_img::create(&partial, Some((backing, FileKind::Qcow2)), Some(size), None)?;
-        qemu_img::fill(&qemu_name(&partial)?, (&padded, FileKind::Qcow2), false)?;
-        finalize(&partial, path)
-    };
-    let filled = fill();
-    for temporary in [&padded, &partial] {
-        let _ = std::fs::remove_file(temporary);
-    }
-    filled
+    let image_bytes = u64::from(size_mib(image, kind)?) << 20;
+    let size =
+        qcow2::size_of(backing)?.max(image_bytes).max(u64::from(launch.spec.root_disk_mib) << 20);
+    medium.add(path, Room { data_bytes: image_bytes, disk_bytes: size }, launch.fence, &|partial| {
+        // An overlay of the full size makes `convert` write the zeros behind the image too.
+        let padded = partial.with_extension("padded.partial");
+        let fill = || {
+            qemu_img::create(&padded, Some((image, kind)), Some(size), None)?;
+            let backing = Path::new(backing.file_name().unwrap_or_default());
+            qemu_img::create(partial, Some((backing, FileKind::Qcow2)), Some(size), None)?;
+            qemu_img::fill(&qemu_name(partial)?, (&padded, FileKind::Qcow2), false)
+        };
+        let filled = fill();
+        let _ = std::fs::remove_file(&padded);
+        filled
+    })
 }
 
 #[cfg(test)]
@@ -43,7 +45,7 @@ mod tests {
     use domain::Fence;
 
     use super::*;
-    use crate::disk::run_command;
+    use crate::{disk::run_command, store::medium::Files};
 
     #[test]
     fn layer_reads_as_the_image_and_hides_the_old_data() {
@@ -65,8 +67,14 @@ mod tests {
 
         let (launch, image) =
             (drivers::conformance::launch_spec(1, Fence::new(1, 1)), file("image"));
-        create_layer(&launch, (&image, FileKind::Raw), &file("root.qcow2"), &file("root.5.qcow2"))
-            .unwrap();
+        create_layer(
+            &Files::default(),
+            &launch,
+            (&image, FileKind::Raw),
+            &file("root.qcow2"),
+            &file("root.5.qcow2"),
+        )
+        .unwrap();
         std::fs::remove_file(file("image")).unwrap();
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 3);
         qemu_img("convert -f qcow2 -O raw root.5.qcow2 new");

@@ -22,7 +22,7 @@ use crate::{
     host::CallContext,
     libvirt::error::io,
     record::{MergeWork, Record},
-    store::{ImageFile, Origin, rbd},
+    store::{ImageFile, Origin, has_files},
 };
 
 /// Longest backing chain. Every layer adds a lookup to reads. It has room for all snapshots and the layers of clones.
@@ -150,7 +150,7 @@ impl CallContext {
                 imports.map(|((original, disk), mib)| (original.as_str(), disk, mib)).collect();
             return self.rbd(&directory)?.import_disks(&imports);
         }
-        if !rbd::is_rbd(&directory) {
+        if has_files(&directory) {
             std::fs::create_dir_all(&directory).map_err(io("the VM's directory"))?;
         }
         let bytes = |mib: u32| u64::from(mib) << 20;

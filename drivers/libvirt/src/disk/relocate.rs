@@ -10,7 +10,7 @@
 //!  7. resume the guest, report to the log
 //! ```
 //!
-//! With Ceph or encryption, step 1 replays the snapshots block by block. For a stopped guest, step 1 copies all layers,
+//! With Ceph, a SAN or encryption, step 1 replays the snapshots block by block. For a stopped guest, step 1 copies all layers,
 //! and steps 4 to 7 only remove the marker. Each disk pivots separately.
 
 use std::{
@@ -41,7 +41,7 @@ use crate::{
     host::{CallContext, LibvirtHost, lock},
     libvirt::error::io,
     record::Record,
-    store::rbd,
+    store::has_files,
 };
 
 /// How long a call waits for file copies before it returns their progress. Most files are small.
@@ -287,8 +287,8 @@ impl CallContext {
             return Ok(());
         }
         let Some(from) = self.firmware_as_file(launch.vm, nvram)? else { return Ok(()) };
-        if rbd::is_rbd(&to) {
-            return self.rbd(&to)?.write_file(&from, &to);
+        if !has_files(&to) {
+            return self.write_blob(&from, &to);
         }
         std::fs::copy(&from, &to).map_err(io("the VM's UEFI variables"))?;
         self.chown_if_pooled(&to)?;

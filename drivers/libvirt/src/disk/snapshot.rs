@@ -48,6 +48,8 @@ struct SnapshotDisk {
     name: String,
     #[serde(rename = "@snapshot")]
     kind: &'static str,
+    #[serde(rename = "@type", skip_serializing_if = "Option::is_none")]
+    source_kind: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     driver: Option<Format>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -177,11 +179,13 @@ impl CallContext {
     ) -> Result<String, DriverError> {
         let snapshot_disk = |disk: &AttachedDisk| -> Result<SnapshotDisk, DriverError> {
             let new_file = files.iter().find(|(target, _)| *target == disk.target);
+            let source = new_file.map(|(_, file)| self.source(file.clone())).transpose()?;
             Ok(SnapshotDisk {
                 name: disk.target.clone(),
                 kind: if new_file.is_some() { "external" } else { "no" },
                 driver: new_file.map(|_| Format::QCOW2),
-                source: new_file.map(|(_, file)| self.source(file.clone())).transpose()?,
+                source_kind: source.as_ref().map(Source::kind),
+                source,
             })
         };
         let disk = attached.iter().map(snapshot_disk).collect::<Result<_, _>>()?;

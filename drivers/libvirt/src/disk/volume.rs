@@ -17,7 +17,7 @@ use crate::{
     },
     host::CallContext,
     libvirt::error::io,
-    store::{Origin, rbd},
+    store::{Origin, has_files, rbd},
 };
 
 /// A volume's disk in the directory of one of its copies.
@@ -105,7 +105,7 @@ impl CallContext {
 
     /// Makes QEMU's user the permanent owner of a file if it is in a pool.
     pub(crate) fn chown_if_pooled(&self, file: &Path) -> Result<(), DriverError> {
-        if self.is_pooled(file) && !rbd::is_rbd(file) { self.chown_to_qemu(file) } else { Ok(()) }
+        if self.is_pooled(file) && has_files(file) { self.chown_to_qemu(file) } else { Ok(()) }
     }
 
     /// Makes QEMU's user the owner of a file.

@@ -16,7 +16,7 @@ use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::{disk::layer, host::CallContext, store::rbd};
+use crate::{disk::layer, host::CallContext, store::has_files};
 
 /// Directories of firmware descriptors, from packages and from admins.
 const DESCRIPTOR_DIRS: [&str; 2] = ["/usr/share/qemu/firmware", "/etc/qemu/firmware"];
@@ -130,7 +130,7 @@ impl CallContext {
         let Some(name) = nvram_name(launch.spec.firmware) else { return Ok(None) };
         let pool = self.pools.directory(launch)?;
         let path = layer::join(pool.as_deref().unwrap_or(directory), name);
-        if !rbd::is_rbd(&path)
+        if has_files(&path)
             && path.exists()
             && let Some(user) = self.qemu_user()?
         {

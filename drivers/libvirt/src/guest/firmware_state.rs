@@ -17,11 +17,11 @@ use virt::{domain::Domain, sys};
 
 use super::firmware::{nvram_name, nvram_template};
 use crate::{
-    disk::{layer, reconcile::sync},
+    disk::{device::Source, layer, reconcile::sync},
     host::CallContext,
     libvirt::{error::io, live::LiveSource},
     record::Record,
-    store::rbd,
+    store::{has_files, lvm},
 };
 
 /// The file in which swtpm keeps all that a TPM 2.0 remembers across a power loss.
@@ -102,10 +102,10 @@ impl CallContext {
     }
 
     fn has_firmware(&self, path: &Path) -> Result<bool, DriverError> {
-        if rbd::is_rbd(path) { self.rbd(path)?.has_file(path) } else { exists(path) }
+        if has_files(path) { exists(path) } else { self.has_blob(path) }
     }
 
-    /// A file with the state at `path`, if there is any. An RBD image is exported into the instance's directory.
+    /// A file with the state at `path`, if there is any. An image or a volume is exported into the instance's directory.
     pub(crate) fn firmware_as_file(
         &self,
         vm: VmId,
@@ -114,28 +114,35 @@ impl CallContext {
         if !self.has_firmware(&path)? {
             return Ok(None);
         }
-        if !rbd::is_rbd(&path) {
+        if has_files(&path) {
             return Ok(Some(path));
         }
         let file = self.directory(vm).join("exported.nvram");
-        self.rbd(&path)?.read_file(&path, &file)?;
+        self.read_blob(&path, &file)?;
         Ok(Some(file))
     }
 
-    /// Puts restored variables into their RBD image, or else creates a missing one.
-    fn install_nvram_image(&self, restored: &Path, image: &Path) -> Result<(), DriverError> {
-        let (store, name) = (self.rbd(image)?, layer::entry_name(image));
-        if exists(&restored.join(name))? {
-            return store.write_file(&restored.join(name), image);
+    /// The file that an image or a volume of variables must get: a restored one, or the template if it is missing.
+    fn next_nvram(&self, vm: VmId, blob: &Path) -> Result<Option<PathBuf>, DriverError> {
+        let name = layer::entry_name(blob);
+        let restored = self.restored_directory(vm).join(name);
+        if exists(&restored)? {
+            return Ok(Some(restored));
         }
-        if store.has_file(image)? {
-            return Ok(());
+        if self.has_blob(blob)? {
+            return Ok(None);
         }
         let message = "the host has no template for UEFI variables; run `apt install ovmf` there";
-        store.write_file(
-            &nvram_template(name).ok_or(DriverError::new(ErrorKind::Permanent, message))?,
-            image,
-        )
+        nvram_template(name).map(Some).ok_or(DriverError::new(ErrorKind::Permanent, message))
+    }
+
+    /// Builds the `<source>` element for UEFI variables.
+    pub(crate) fn nvram_source(&self, vm: VmId, path: PathBuf) -> Result<Source, DriverError> {
+        if !lvm::is_lvm(&path) {
+            return self.source(path);
+        }
+        let bytes = lvm::nvram_bytes(self.next_nvram(vm, &path)?.as_ref().unwrap_or(&path));
+        Ok(self.source(path)?.with_size(bytes.map_err(io("the VM's UEFI variables"))?))
     }
 
     /// The files with the firmware's present state, by file name.
@@ -200,13 +207,15 @@ impl CallContext {
     ) -> Result<(), DriverError> {
         let (directory, definition) =
             (self.restored_directory(vm), self.firmware_definition(domain)?);
-        if let Some(image) = definition.nvram().filter(|path| rbd::is_rbd(path)) {
-            self.install_nvram_image(&directory, &image)?;
+        if let Some(blob) = definition.nvram().filter(|path| !has_files(path))
+            && let Some(file) = self.next_nvram(vm, &blob)?
+        {
+            self.write_blob(&file, &blob)?;
         }
         if !exists(&directory)? {
             return Ok(());
         }
-        if let Some(nvram) = definition.nvram().filter(|path| !rbd::is_rbd(path))
+        if let Some(nvram) = definition.nvram().filter(|path| has_files(path))
             && install(&directory, &nvram).map_err(io(FIRMWARE_STATE))?
         {
             self.chown_to_qemu(&nvram)?;

@@ -71,7 +71,11 @@ impl Process {
         let files = std::fs::read_dir(format!("/proc/{}/fd", self.pid));
         let is_wanted = |open: std::io::Result<DirEntry>| {
             let metadata = open.and_then(|open| std::fs::metadata(open.path()));
-            metadata.is_ok_and(|it| (it.dev(), it.ino()) == (wanted.dev(), wanted.ino()))
+            metadata.is_ok_and(|it| match wanted.file_type().is_block_device() {
+                // libvirt gives QEMU its own nodes for devices.
+                true => it.file_type().is_block_device() && it.rdev() == wanted.rdev(),
+                false => (it.dev(), it.ino()) == (wanted.dev(), wanted.ino()),
+            })
         };
         match files {
             Ok(mut files) => files.any(is_wanted),

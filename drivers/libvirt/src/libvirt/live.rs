@@ -8,7 +8,7 @@ use virt::domain::Domain;
 
 use crate::{
     network::interface::{Interface, Nic},
-    store::rbd,
+    store::{lvm, rbd},
 };
 
 #[derive(Deserialize)]
@@ -56,6 +56,8 @@ struct LiveMirror {
 pub(crate) struct LiveSource {
     #[serde(rename = "@file")]
     file: Option<PathBuf>,
+    #[serde(rename = "@dev")]
+    device: Option<PathBuf>,
     #[serde(rename = "@protocol")]
     protocol: Option<String>,
     #[serde(rename = "@name")]
@@ -63,10 +65,11 @@ pub(crate) struct LiveSource {
 }
 
 impl LiveSource {
-    /// The file, or the RBD image.
+    /// The file, the logical volume, or the RBD image.
     pub(crate) fn path(&self) -> Option<PathBuf> {
         let image = self.name.as_deref().filter(|_| self.protocol.as_deref() == Some("rbd"));
-        image.map(rbd::path).or_else(|| self.file.clone())
+        let volume = self.device.clone().filter(|path| lvm::is_lvm(path));
+        image.map(rbd::path).or_else(|| self.file.clone()).or(volume)
     }
 }
 

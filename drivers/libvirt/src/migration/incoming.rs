@@ -39,6 +39,7 @@ use crate::{
     libvirt::error::io,
     network::{interface::Attachment, vlan},
     record::Record,
+    store::lvm::Access,
 };
 
 const EXPECTED_FILE: &str = "expected.json";
@@ -101,6 +102,10 @@ impl CallContext {
         // Volumes on the host come only from the source. An empty file in their place could be taken for their data.
         let mut launch = launch.clone();
         launch.disks.volumes.retain(|attachment| attachment.pool.is_some());
+        let volumes = launch.disks.volumes.iter().map(|it| self.files_directory(&it.files()));
+        for directory in volumes.chain([self.disk_directory(&launch)]) {
+            self.volumes(&directory?, Access::Incoming)?;
+        }
         let files = self.instance_files(&launch, false)?;
         self.record_merge_work(&launch, &mut record)?;
         self.records.write(launch.vm, &record)?;

@@ -23,7 +23,7 @@ use crate::{
         xml::{self, InstanceFiles},
     },
     network::interface::{Attachment, Nic},
-    store::rbd,
+    store::has_files,
 };
 
 /// An instance's paths on one host, and the fence under which it was created there.
@@ -187,8 +187,8 @@ impl TargetPaths {
             let target = target.ok_or_else(|| {
                 protocol_error(&"the guest has more disks than the target host expects")
             })?;
-            // An image has the same name on every host.
-            if rbd::is_rbd(&target) {
+            // Images and logical volumes have the same names on every host.
+            if !has_files(&target) {
                 return Ok(element);
             }
             ("file", path_to_str(&target)?.to_owned())

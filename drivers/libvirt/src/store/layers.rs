@@ -1,5 +1,4 @@
-//! Disks in a directory, on the host or in a pool. Each boundary is a qcow2 file that is backed by the content which it
-//! preserves.
+//! Disks in a directory or on a SAN. Each boundary is a qcow2 layer that is backed by the content which it preserves.
 
 use std::{
     collections::BTreeSet,
@@ -14,70 +13,83 @@ use super::{
     Changes, DiskStore, ImageFile, Origin, Since, Source, State,
     allocation::{self, Allocation},
     marker,
+    medium::{Files, Medium, Room},
 };
 use crate::{
     disk::{
-        self, clone,
+        self,
         encryption::{key_of, qemu_name},
         in_use::lock_if_unused,
         layer::{self, Disk, LayerStack, missing_layer},
         qcow2, qemu_img, rebuild,
-        reconcile::{check_layer_limit, remove_synced},
-        user::QemuUser,
-        volume,
+        reconcile::check_layer_limit,
     },
     libvirt::error::io,
 };
 
 const DISK: &str = "the VM's disk";
 
-#[derive(Clone, Copy, Default)]
 pub(crate) struct Layers {
     /// Whether other hosts see the directory.
     pub(crate) is_pooled: bool,
-    /// The permanent owner of new files.
-    pub(crate) owner: Option<QemuUser>,
+    pub(crate) medium: Box<dyn Medium>,
+}
+
+impl Default for Layers {
+    fn default() -> Layers {
+        Layers { is_pooled: false, medium: Box::new(Files::default()) }
+    }
 }
 
 /// The files with a state's content, from the top down.
 type Chain = Vec<Source>;
 
 impl Layers {
-    fn hand_to_qemu(self, file: &Path) -> Result<(), DriverError> {
-        self.owner.map_or(Ok(()), |user| user.chown(&[file.to_owned()]))
-    }
-
     /// Creates `layer` on top of `backing`.
     pub(crate) fn create_layer(
-        self,
+        &self,
         disk: &Disk,
         layer: Layer,
         backing: Layer,
         fence: Fence,
     ) -> Result<(), DriverError> {
-        disk::create_layer(fence, &disk.file(backing), &disk.file(layer))?;
-        self.hand_to_qemu(&disk.file(layer))
+        let (name, disk_bytes) = (disk.name(backing), qcow2::size_of(&disk.file(backing))?);
+        self.medium.add(&disk.file(layer), Room { data_bytes: 0, disk_bytes }, fence, &|partial| {
+            qemu_img::create(partial, Some((name.as_ref(), FileKind::Qcow2)), None, None)
+        })
+    }
+
+    /// Removes a layer, if it exists.
+    pub(crate) fn remove_layer(&self, file: &Path) -> Result<(), DriverError> {
+        match self.medium.remove(file) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
+            removed => removed.map_err(io("an unused layer")),
+        }
+    }
+
+    /// Makes room in `base` for all that the layer `top` has.
+    pub(crate) fn prepare_merge(&self, top: &Path, base: &Path) -> Result<(), DriverError> {
+        let (data_bytes, disk_bytes) = (qcow2::stored_bytes(top)?, qcow2::size_of(top)?);
+        self.medium.make_room(base, Room { data_bytes, disk_bytes })
     }
 
     /// A disk in a pool is a full copy of its image, because other hosts cannot read this host's image file.
     fn create_from_image(
-        self,
-        path: &Path,
-        (image, kind): ImageFile,
-        bytes: u64,
+        &self,
+        file: &Path,
+        ((image, kind), bytes): (ImageFile, u64),
         key: Option<DiskKeyId>,
+        fence: Fence,
     ) -> Result<(), DriverError> {
         let image_bytes = u64::from(disk::size_mib(image, kind)?) << 20;
-        if !self.is_pooled {
-            return qemu_img::create(
-                path,
-                Some((image, kind)),
-                (bytes > image_bytes).then_some(bytes),
-                key,
-            );
-        }
-        qemu_img::create(path, None, Some(bytes.max(image_bytes)), key)?;
-        qemu_img::fill(&qemu_name(path)?, (image, kind), true)
+        self.medium.add(file, Room::full(bytes.max(image_bytes)), fence, &|partial| {
+            if !self.is_pooled {
+                let bytes = (bytes > image_bytes).then_some(bytes);
+                return qemu_img::create(partial, Some((image, kind)), bytes, key);
+            }
+            qemu_img::create(partial, None, Some(bytes.max(image_bytes)), key)?;
+            qemu_img::fill(&qemu_name(partial)?, (image, kind), true)
+        })
     }
 }
 
@@ -140,7 +152,7 @@ impl DiskStore for Layers {
     }
 
     fn size(&self, disk: &Disk) -> Result<u64, DriverError> {
-        File::open(disk.top_file()?).and_then(|file| qcow2::size_bytes(&file)).map_err(io(DISK))
+        qcow2::size_of(&disk.top_file()?)
     }
 
     fn key(&self, disk: &Disk) -> Result<Option<DiskKeyId>, DriverError> {
@@ -163,28 +175,21 @@ impl DiskStore for Layers {
         key: Option<DiskKeyId>,
         fence: Fence,
     ) -> Result<(), DriverError> {
-        let directory = disk.first.parent().unwrap_or(&disk.first);
-        std::fs::create_dir_all(directory).map_err(io("the directory of the disk"))?;
-        let partial = disk::partial_path(fence, &disk.first);
         match origin {
             Origin::Empty(bytes) => {
-                qemu_img::create(&partial, None, Some(bytes), key)?;
-                disk::finalize(&partial, &disk.first)?;
+                self.medium.add(&disk.first, Room::full(bytes), fence, &|partial| {
+                    qemu_img::create(partial, None, Some(bytes), key)
+                })
             }
             Origin::Image(image, bytes) => {
-                self.create_from_image(&partial, image, bytes, key)?;
-                disk::finalize(&partial, &disk.first)?;
+                self.create_from_image(&disk.first, (image, bytes), key, fence)
             }
-            Origin::Clone { of, to, layer } => {
-                let shared = clone::create_top(of, to, &disk.file(layer), fence)?;
-                self.hand_to_qemu(&disk.file(layer))?;
-                clone::link_layers(of, disk, &shared)?;
-            }
-        }
-        if let Err(error) = disk::link_base_image(directory) {
+            Origin::Clone { of, to, layer } => self.medium.add_clone(of, to, (disk, layer), fence),
+        }?;
+        if let Err(error) = disk::link_base_image(disk.first.parent().unwrap_or(&disk.first)) {
             tracing::debug!(disk = %disk.first.display(), %error, "cannot hard-link the backing image");
         }
-        self.hand_to_qemu(&disk.first)
+        Ok(())
     }
 
     fn check_can_cut(&self, disk: &Disk, kept: &[Layer]) -> Result<(), DriverError> {
@@ -201,7 +206,7 @@ impl DiskStore for Layers {
         let top = self.top(disk)?;
         let backing = disk.lowest_equal(top, kept)?;
         self.create_layer(disk, layer, backing, fence)?;
-        if backing == top { Ok(()) } else { remove_synced(&disk.file(top)) }
+        if backing == top { Ok(()) } else { self.remove_layer(&disk.file(top)) }
     }
 
     fn branch(
@@ -215,12 +220,15 @@ impl DiskStore for Layers {
         let Some(image) = image else {
             return self.create_layer(disk, layer, backing, launch.fence);
         };
-        rebuild::create_layer(launch, image, &disk.file(backing), &disk.file(layer))?;
-        self.hand_to_qemu(&disk.file(layer))
+        rebuild::create_layer(&*self.medium, launch, image, &disk.file(backing), &disk.file(layer))
     }
 
     fn resize(&self, disk: &Disk, bytes: u64) -> Result<(), DriverError> {
         qemu_img::resize(&qemu_name(&disk.top_file()?)?, bytes, self.size(disk)? > bytes)
+    }
+
+    fn reserve(&self, disk: &Disk, data_bytes: u64) -> Result<(), DriverError> {
+        self.medium.make_room(&disk.top_file()?, Room { data_bytes, disk_bytes: 0 })
     }
 
     fn locate(&self, disk: &Disk, state: State) -> Result<Source, DriverError> {
@@ -281,28 +289,28 @@ impl DiskStore for Layers {
 
     fn begin_copy(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError> {
         const EARLIER: &str = "the files of an earlier copy";
-        marker::mark_behind(copy, fence)?;
+        marker::mark_behind(&*self.medium, copy, fence)?;
         for file in
             std::fs::read_dir(copy.first.parent().unwrap_or(&copy.first)).map_err(io(EARLIER))?
         {
             let path = file.map_err(io(EARLIER))?.path();
             if layer::split_path(&path).0 == copy.first {
-                std::fs::remove_file(path).map_err(io(EARLIER))?;
+                self.remove_layer(&path)?;
             }
         }
         Ok(())
     }
 
     fn is_current(&self, copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
-        marker::is_current(copy, fence)
+        marker::is_current(&*self.medium, copy, fence)
     }
 
     fn make_current(&self, copy: &Disk, fence: Fence) -> Result<(), DriverError> {
-        marker::make_current(copy, fence)
+        marker::make_current(&*self.medium, copy, fence)
     }
 
     fn remove(&self, directory: &Path) -> Result<(), DriverError> {
-        volume::remove_directory(directory)
+        self.medium.remove_directory(directory)
     }
 }
 

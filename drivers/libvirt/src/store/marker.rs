@@ -1,4 +1,4 @@
-//! Decides which copy of a disk that moves to a directory is current. A marker file is next to the new copy for as long as that copy is
+//! Decides which copy of a disk that moves to layers is current. A marker file is next to the new copy for as long as that copy is
 //! behind.
 //!
 //! ```text
@@ -10,17 +10,15 @@
 //! The marker's name contains the fence of the disk's owner. A new owner first renames it to its own fence, so that an
 //! earlier owner can no longer remove it.
 
-use std::{fs::File, io::ErrorKind as Io, path::PathBuf};
+use std::{io::ErrorKind as Io, path::PathBuf};
 
 use domain::Fence;
 use drivers::{DriverError, ErrorKind};
 
-use crate::{
-    disk::{layer::Disk, reconcile::sync},
-    libvirt::error::io,
-};
+use super::medium::Medium;
+use crate::{disk::layer::Disk, libvirt::error::io};
 
-const BEHIND: &str = "behind";
+pub(super) const BEHIND: &str = "behind";
 
 fn marker_path(copy: &Disk, fence: Fence) -> PathBuf {
     copy.first.with_extension(format!("{}.{BEHIND}", fence.as_u64()))
@@ -47,16 +45,20 @@ fn marker_fences(copy: &Disk) -> Result<Vec<Fence>, DriverError> {
 }
 
 /// Marks a copy as behind. Must be called before any file of the copy is created.
-pub(crate) fn mark_behind(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
-    let directory = copy.first.parent().unwrap_or(&copy.first);
-    std::fs::create_dir_all(directory).map_err(io("the directory of a disk's copy"))?;
-    File::create(marker_path(copy, fence)).map_err(io("the marker of a disk's copy"))?;
-    sync(directory)?;
-    directory.parent().map_or(Ok(()), sync)
+pub(crate) fn mark_behind(
+    medium: &dyn Medium,
+    copy: &Disk,
+    fence: Fence,
+) -> Result<(), DriverError> {
+    medium.add_marker(&marker_path(copy, fence))
 }
 
 /// Whether `copy` is the current copy. Takes over its marker, so the caller must own the disk.
-pub(crate) fn is_current(copy: &Disk, fence: Fence) -> Result<bool, DriverError> {
+pub(crate) fn is_current(
+    medium: &dyn Medium,
+    copy: &Disk,
+    fence: Fence,
+) -> Result<bool, DriverError> {
     let marker_fences = marker_fences(copy)?;
     if let Some(newer) = marker_fences.iter().find(|seen| **seen > fence) {
         let message =
@@ -64,9 +66,9 @@ pub(crate) fn is_current(copy: &Disk, fence: Fence) -> Result<bool, DriverError>
         return Err(DriverError::new(ErrorKind::Fenced, message));
     }
     for older in marker_fences.iter().filter(|seen| **seen < fence) {
-        match std::fs::rename(marker_path(copy, *older), marker_path(copy, fence)) {
+        match medium.rename(&marker_path(copy, *older), &marker_path(copy, fence)) {
             // The previous owner has just removed the marker.
-            Err(error) if error.kind() == Io::NotFound => return is_current(copy, fence),
+            Err(error) if error.kind() == Io::NotFound => return is_current(medium, copy, fence),
             renamed => renamed.map_err(io("the marker of a disk's copy"))?,
         }
     }
@@ -74,14 +76,17 @@ pub(crate) fn is_current(copy: &Disk, fence: Fence) -> Result<bool, DriverError>
 }
 
 /// Makes `copy` the current copy. It must contain all writes, and nothing may still write to another copy.
-pub(crate) fn make_current(copy: &Disk, fence: Fence) -> Result<(), DriverError> {
-    match std::fs::remove_file(marker_path(copy, fence)) {
+pub(crate) fn make_current(
+    medium: &dyn Medium,
+    copy: &Disk,
+    fence: Fence,
+) -> Result<(), DriverError> {
+    match medium.remove(&marker_path(copy, fence)) {
         Err(error) if error.kind() == Io::NotFound => {
             let message = "another owner has cancelled the disk copy";
             Err(DriverError::new(ErrorKind::Fenced, message))
         }
-        Err(error) => Err(io("the marker of a disk's copy")(error)),
-        Ok(()) => sync(copy.first.parent().unwrap_or(&copy.first)),
+        removed => removed.map_err(io("the marker of a disk's copy")),
     }
 }
 
@@ -95,21 +100,22 @@ mod tests {
 
     #[test]
     fn copy_becomes_current_when_its_owner_clears_the_marker() {
+        let files = &crate::store::medium::Files::default();
         let directory = tempfile::tempdir().unwrap();
         let copy = Disk::from_first_file(directory.path().join("7/root.qcow2"));
         let other = Disk::from_first_file(directory.path().join("7/root-2.qcow2"));
-        assert!(!is_current(&copy, fence(1)).unwrap(), "there is none");
-        mark_behind(&copy, fence(1)).unwrap();
+        assert!(!is_current(files, &copy, fence(1)).unwrap(), "there is none");
+        mark_behind(files, &copy, fence(1)).unwrap();
         std::fs::write(&copy.first, "").unwrap();
-        assert!(!is_current(&copy, fence(1)).unwrap());
+        assert!(!is_current(files, &copy, fence(1)).unwrap());
         // Another host starts the guest from the old copy. The first host can no longer switch to the new one.
-        assert!(!is_current(&copy, fence(2)).unwrap());
-        assert_eq!(make_current(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
-        assert_eq!(is_current(&copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
-        assert!(!is_current(&copy, fence(2)).unwrap());
-        mark_behind(&other, fence(2)).unwrap();
-        make_current(&copy, fence(2)).unwrap();
-        assert!(is_current(&copy, fence(3)).unwrap());
+        assert!(!is_current(files, &copy, fence(2)).unwrap());
+        assert_eq!(make_current(files, &copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
+        assert_eq!(is_current(files, &copy, fence(1)).unwrap_err().kind, ErrorKind::Fenced);
+        assert!(!is_current(files, &copy, fence(2)).unwrap());
+        mark_behind(files, &other, fence(2)).unwrap();
+        make_current(files, &copy, fence(2)).unwrap();
+        assert!(is_current(files, &copy, fence(3)).unwrap());
         assert_eq!(marker_fences(&other).unwrap(), [fence(2)]);
     }
 }

@@ -22,6 +22,7 @@ use drivers::{
 };
 
 use super::{
+    lvm::{self, San},
     probe::Probe,
     rbd::{self, SharedPool},
 };
@@ -41,14 +42,23 @@ pub(crate) struct Pools {
 struct Pool {
     location: Location,
     ceph: Option<Arc<SharedPool>>,
+    san: Option<Arc<San>>,
     id: Probe<PoolId>,
     usage: Probe<FileSystemUsage>,
 }
 
 impl Pool {
-    /// A directory is asked each time, because it may have been unmounted. Asking Ceph takes a process.
-    fn max_age(&self, for_ceph_s: u64) -> Duration {
-        Duration::from_secs(if self.ceph.is_some() { for_ceph_s } else { 0 })
+    const fn kind(&self) -> PoolKind {
+        match self.location {
+            Location::Directory(_) => PoolKind::Directory,
+            Location::Rbd(_) => PoolKind::Ceph,
+            Location::Lvm(_) => PoolKind::Lvm,
+        }
+    }
+
+    /// A directory is asked each time, because it may have been unmounted. Asking the others takes a process.
+    fn max_age(&self, for_others_s: u64) -> Duration {
+        Duration::from_secs(if self.kind() == PoolKind::Directory { 0 } else { for_others_s })
     }
 
     fn ask_id(&self) {
@@ -63,6 +73,7 @@ impl Pool {
                 disk_space::file_system_space(&directory).map_err(std::io::Error::other)
             }
             Location::Rbd(ceph) => ceph.usage(),
+            Location::Lvm(group) => Ok(group.read()?.usage),
         });
     }
 
@@ -71,6 +82,7 @@ impl Pool {
         match &self.location {
             Location::Directory(directory) => path.starts_with(directory),
             Location::Rbd(ceph) => rbd::split(path).is_some_and(|(pool, _)| pool == ceph.name),
+            Location::Lvm(group) => path.starts_with(lvm::root(group)),
         }
     }
 }
@@ -80,11 +92,11 @@ fn unavailable(message: String) -> DriverError {
 }
 
 impl Pools {
-    pub(crate) fn new(locations: &[(Name, Location)]) -> anyhow::Result<Pools> {
+    pub(crate) fn new(locations: &[(Name, Location)], state: &Path) -> anyhow::Result<Pools> {
         let mut all: BTreeMap<Name, Pool> = BTreeMap::new();
         for (name, location) in locations.iter().cloned() {
             let ceph = match &location {
-                Location::Directory(_) => None,
+                Location::Directory(_) | Location::Lvm(_) => None,
                 Location::Rbd(ceph) => {
                     // libvirt names an image only by its pool.
                     let mut others = all.values().filter_map(|pool| pool.ceph.as_ref());
@@ -96,7 +108,15 @@ impl Pools {
                     Some(Arc::new(SharedPool::new(ceph.clone())))
                 }
             };
-            all.insert(name, Pool { location, ceph, id: Probe::new(), usage: Probe::new() });
+            let san = match &location {
+                Location::Directory(_) | Location::Rbd(_) => None,
+                // Two names for one group share its state.
+                Location::Lvm(group) => match all.values().find(|pool| pool.location == location) {
+                    Some(pool) => pool.san.clone(),
+                    None => Some(San::start(group.clone(), state)?),
+                },
+            };
+            all.insert(name, Pool { location, ceph, san, id: Probe::new(), usage: Probe::new() });
         }
         Ok(Pools { all, started_at: Instant::now() })
     }
@@ -114,10 +134,9 @@ impl Pools {
     /// The kind of each pool whose id is known, and whether it responds.
     pub(crate) fn states(&self) -> BTreeMap<PoolId, PoolState> {
         let state = |pool: &Pool| {
-            let kind = if pool.ceph.is_some() { PoolKind::Ceph } else { PoolKind::Directory };
             Some((
                 pool.id.known()?,
-                PoolState { kind, is_silent: pool.id.is_silent(CALL_TIMEOUT / 2) },
+                PoolState { kind: pool.kind(), is_silent: pool.id.is_silent(CALL_TIMEOUT / 2) },
             ))
         };
         self.all.values().filter_map(state).collect()
@@ -160,6 +179,20 @@ impl Pools {
         ceph.ok_or_else(|| unavailable(format!("the host has no pool with {}", path.display())))
     }
 
+    /// The SAN that has a path. `None` if the path is of another kind.
+    pub(crate) fn san_of(&self, path: &Path) -> Result<Option<Arc<San>>, DriverError> {
+        if !lvm::is_lvm(path) {
+            return Ok(None);
+        }
+        let san = self.all.values().find(|pool| pool.has(path)).and_then(|pool| pool.san.clone());
+        san.map(Some)
+            .ok_or_else(|| unavailable(format!("the host has no pool with {}", path.display())))
+    }
+
+    pub(crate) fn has_san(&self) -> bool {
+        self.all.values().any(|pool| pool.san.is_some())
+    }
+
     /// Returns a pool's id. Fails if it is not mounted or does not respond.
     pub(crate) fn id(&self, name: &Name) -> Result<PoolId, DriverError> {
         let pool = self.pool(name)?;
@@ -191,12 +224,14 @@ impl Pools {
         owner: DiskOwner,
         copy: u64,
     ) -> Result<PathBuf, DriverError> {
-        Ok(match (self.verified(name, id)?, owner) {
-            (Location::Directory(root), DiskOwner::Vm(vm)) => pool::vm_directory(root, vm, copy),
-            (Location::Directory(root), DiskOwner::Volume(id)) => {
-                pool::volume_directory(root, id, copy)
-            }
-            (Location::Rbd(ceph), _) => rbd::directory(ceph, owner, copy),
+        let root = match self.verified(name, id)? {
+            Location::Directory(root) => root.clone(),
+            Location::Lvm(group) => lvm::root(group),
+            Location::Rbd(ceph) => return Ok(rbd::directory(ceph, owner, copy)),
+        };
+        Ok(match owner {
+            DiskOwner::Vm(vm) => pool::vm_directory(&root, vm, copy),
+            DiskOwner::Volume(id) => pool::volume_directory(&root, id, copy),
         })
     }
 
@@ -233,7 +268,8 @@ impl Pools {
 
 /// Parses `NAME=LOCATION`.
 pub(crate) fn parse(text: &str) -> Result<(Name, Location), String> {
-    let (name, location) = text.split_once('=').ok_or("use NAME=DIRECTORY or NAME=rbd:POOL")?;
+    let (name, location) =
+        text.split_once('=').ok_or("use NAME=DIRECTORY, NAME=rbd:POOL or NAME=lvm:GROUP")?;
     let name = Name::new(name).map_err(|error| error.to_string())?;
     Ok((name, location.parse().map_err(|problem| format!("{location} is {problem}"))?))
 }
@@ -248,7 +284,9 @@ mod tests {
         let names = ["hangs", "works"].map(|name| Name::new(name).unwrap());
         let locations = directories.each_ref().map(|it| Location::Directory(it.path().into()));
         let ids = locations.each_ref().map(|location| location.create().unwrap());
-        let pools = Pools::new(&names.iter().cloned().zip(locations).collect::<Vec<_>>()).unwrap();
+        let pools =
+            Pools::new(&names.iter().cloned().zip(locations).collect::<Vec<_>>(), Path::new(""))
+                .unwrap();
         assert_eq!(names.each_ref().map(|name| pools.id(name).unwrap()), ids);
 
         // Opening a pipe blocks, like a file on a server that is gone.

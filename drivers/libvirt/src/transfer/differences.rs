@@ -16,7 +16,7 @@ use crate::{
     libvirt::error::io,
     store::{
         Changes, DiskStore, ImageFile, Since, Source, State,
-        allocation::{Content, UNIT},
+        allocation::{self, Content, UNIT},
     },
 };
 
@@ -77,6 +77,12 @@ impl Differences {
     /// The size of the newer state, bytes.
     pub(super) const fn size(&self) -> u64 {
         self.new.connection.size
+    }
+
+    /// The most data in which the states can differ.
+    pub(super) fn bytes_max(&self) -> Result<u64, DriverError> {
+        let ranges = allocation::ranges(&self.changes.unshared, self.size());
+        Ok(ranges.map_err(io("the VM's frozen layers"))?.iter().map(|it| it.end - it.start).sum())
     }
 
     /// Returns the range that begins at `offset`. Its data is less than `data_bytes` plus 512 KiB.

@@ -356,7 +356,7 @@ fn replace_with_empty(disk: &Disk, layer: Layer, backing: Layer) -> Result<(), D
     rename_synced(&file, &disk.file(layer))
 }
 
-pub(super) fn write_durably(path: &Path, data: &[u8]) -> Result<(), DriverError> {
+pub(crate) fn write_durably(path: &Path, data: &[u8]) -> Result<(), DriverError> {
     let temporary = path.with_extension("tmp");
     let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&temporary);
     file.and_then(|mut file| file.write_all(data)).map_err(io(REPLICA))?;

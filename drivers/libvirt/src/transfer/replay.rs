@@ -11,7 +11,10 @@ use super::{
     send::CHUNK_BYTES,
 };
 use crate::{
-    disk::copy::{CopyJob, DiskCopy},
+    disk::{
+        copy::{CopyJob, DiskCopy},
+        qcow2,
+    },
     host::CallContext,
     libvirt::error::io,
     store::{Origin, Since, State},
@@ -64,7 +67,7 @@ impl CallContext {
         job: &CopyJob,
     ) -> Result<(), DriverError> {
         let (size, mut offset) = (differences.size(), 0);
-        let mut export = self.open_with_size(disk_copy, size, fence)?;
+        let mut export = self.open_with_size(disk_copy, (size, differences.bytes_max()?), fence)?;
         while offset < size {
             job.check_cancelled()?;
             let range = differences.read(offset, CHUNK_BYTES)?;
@@ -84,11 +87,11 @@ impl CallContext {
         export.connection.flush().map_err(io(COPY))
     }
 
-    /// Creates or resizes a copy, and opens it for writing.
+    /// Creates or resizes a copy, and opens it for writing this much data.
     fn open_with_size(
         &self,
         disk_copy: &DiskCopy,
-        bytes: u64,
+        (bytes, data_bytes): (u64, u64),
         fence: Fence,
     ) -> Result<Export, DriverError> {
         let DiskCopy { to: copy, key, .. } = disk_copy;
@@ -98,6 +101,7 @@ impl CallContext {
         } else if store.size(copy)? != bytes {
             store.resize(copy, bytes)?;
         }
+        store.reserve(copy, data_bytes)?;
         let (file, kind) = store.locate(copy, State::Written)?;
         Export::open((&file, kind), Access::Write, &self.socket_directory()).map_err(io(COPY))
     }
@@ -111,7 +115,9 @@ impl CallContext {
         const STEP: usize = 1 << 30;
         let DiskCopy { from, to, .. } = disk_copy;
         let size = self.store(from)?.size(from)?;
-        let mut export = self.open_with_size(disk_copy, size, fence)?;
+        let data_bytes =
+            if from.is_layered() { qcow2::stored_bytes(&self.written(from)?)? } else { size };
+        let mut export = self.open_with_size(disk_copy, (size, data_bytes), fence)?;
         // QEMU will not know the file's backing file, and may skip zeros. Old data must not show through there later.
         if !from.is_layered() && to.is_layered() && self.store(to)?.top(to)? > Layer::FIRST {
             for offset in (0..size).step_by(STEP) {

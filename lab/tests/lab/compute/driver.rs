@@ -47,8 +47,8 @@ use crate::{
 };
 
 /// A host with a driver, and the image for its guests.
-pub struct LibvirtFixture {
-    pub host: DriverHost,
+pub struct LibvirtFixture<H = DriverHost> {
+    pub host: H,
     pub driver: RemoteDriver,
     image: Arc<Image>,
     files: BTreeMap<Digest, std::path::PathBuf>,
@@ -72,6 +72,12 @@ pub fn file(kind: FileKind, path: &Path) -> File {
 impl LibvirtFixture {
     /// Connects to a host's driver, and waits until it responds.
     pub async fn connect(host: DriverHost) -> LibvirtFixture {
+        LibvirtFixture::connect_at(&host.socket(), host).await
+    }
+}
+
+impl<H> LibvirtFixture<H> {
+    pub async fn connect_at(socket: &Path, host: H) -> LibvirtFixture<H> {
         let Guest { kernel, initrd, .. } = guest().clone();
         let files = vec![file(FileKind::Kernel, &kernel), file(FileKind::Initrd, &initrd)];
         let paths = [files[0].sha256, files[1].sha256].into_iter().zip([kernel, initrd]).collect();
@@ -85,22 +91,15 @@ impl LibvirtFixture {
             holders: Default::default(),
             revision: Revision::ZERO,
         };
-        let driver = RemoteDriver::new(&host.socket());
+        let driver = RemoteDriver::new(socket);
         while driver.inventory().await.is_err() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         let next_vm = AtomicU64::new(1);
         LibvirtFixture { driver, host, image: Arc::new(image), files: paths, next_vm }
     }
-}
 
-#[async_trait]
-impl Fixture for LibvirtFixture {
-    fn driver(&self) -> &dyn Driver {
-        &self.driver
-    }
-
-    fn launch_spec(&self, fence: Fence) -> LaunchSpec {
+    pub fn new_vm(&self, fence: Fence) -> LaunchSpec {
         let n = self.next_vm.fetch_add(1, Ordering::Relaxed);
         LaunchSpec {
             vm: id(n),
@@ -119,6 +118,17 @@ impl Fixture for LibvirtFixture {
             image_paths: self.files.clone(),
             ..conformance::launch_spec(n, fence)
         }
+    }
+}
+
+#[async_trait]
+impl Fixture for LibvirtFixture {
+    fn driver(&self) -> &dyn Driver {
+        &self.driver
+    }
+
+    fn launch_spec(&self, fence: Fence) -> LaunchSpec {
+        self.new_vm(fence)
     }
 
     async fn crash(&self, vm: VmId) {

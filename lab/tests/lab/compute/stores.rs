@@ -2,24 +2,25 @@
 
 mod bench;
 mod faults;
+mod san;
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use domain::{
     disk::{CloneSource, DesiredDisks, DiskId, Layer, Rollback},
-    id::DiskKeyId,
     image::{FileKind, Image},
 };
-use drivers::{Blocks, Extent, LaunchSpec, Part, conformance::Fixture};
+use drivers::{Blocks, Extent, LaunchSpec, Part};
 use fastrand::Rng;
 
 use crate::{
     compute::{ceph::can_run, driver::file},
     protection::replicas::until,
 };
-use bench::{Bench, Place};
+use bench::{Bench, Host, Place};
 
 const MIB: usize = 1 << 20;
+const KEY: &str = "01990000-0000-7000-8000-000000000007";
 
 /// A stopped VM, and what its root disk must contain.
 #[derive(Clone)]
@@ -38,11 +39,11 @@ fn assert_same(found: &[u8], expected: &[u8], what: &str) {
     }
 }
 
-impl Bench {
+impl<H: Host> Bench<H> {
     /// Creates a VM of 14 MiB from an image of 6 MiB.
     async fn create(&mut self, place: Place) -> Model {
         let (mut launch, mut written) = (self.launch(place).await, vec![0xee; 6 * MIB]);
-        let path = self.libvirt.host.state().join("image");
+        let path = self.libvirt.host.directory().join("image");
         std::fs::write(&path, &written).unwrap();
         let image = file(FileKind::Raw, &path);
         launch.image_paths = [(image.sha256, path.with_file_name(image.sha256.to_string()))].into();
@@ -99,7 +100,7 @@ impl Bench {
     }
 
     async fn create_clone(&mut self, of: &Model, to: Layer) -> Model {
-        let (vm, key) = (self.libvirt.launch_spec(self.entry).vm, of.launch.disks.key);
+        let (vm, key) = (self.libvirt.new_vm(self.entry).vm, of.launch.disks.key);
         let disks = DesiredDisks { key, ..Default::default() };
         let mut launch = LaunchSpec { vm, disks, disks_created: false, ..of.launch.clone() };
         let layer = self.next(&mut launch);
@@ -201,26 +202,32 @@ enum Encrypted {
     ByMoves,
 }
 
-/// Begins in the first place, and moves among all. `SEED` chooses other steps.
+impl<H: Host> Bench<H> {
+    /// Begins in the first place, and moves among all. `SEED` chooses other steps.
+    async fn check_model(&mut self, places: &[Place], steps: usize, encrypted: Encrypted) {
+        let mut rng = Rng::with_seed(std::env::var("SEED").map_or(1, |seed| seed.parse().unwrap()));
+        let key = KEY.parse().unwrap();
+        self.key = (encrypted == Encrypted::Always).then_some(key);
+        let mut vms = vec![self.create(places[0]).await];
+        self.key = (encrypted != Encrypted::Never).then_some(key);
+        for _ in 0..steps {
+            let at = rng.usize(..vms.len());
+            println!("{}", self.step(&mut vms, at, places, &mut rng).await);
+            self.check(&vms[rng.usize(..vms.len())], &mut rng).await;
+        }
+        for vm in &vms {
+            self.check(vm, &mut rng).await;
+            self.delete(&vm.launch).await;
+        }
+    }
+}
+
 async fn check(places: &[Place], steps: usize, encrypted: Encrypted) {
     if !can_run("the disk stores") {
         return;
     }
-    let mut rng = Rng::with_seed(std::env::var("SEED").map_or(1, |seed| seed.parse().unwrap()));
     let mut bench = Bench::start().await;
-    let key: DiskKeyId = "01990000-0000-7000-8000-000000000007".parse().unwrap();
-    bench.key = (encrypted == Encrypted::Always).then_some(key);
-    let mut vms = vec![bench.create(places[0]).await];
-    bench.key = (encrypted != Encrypted::Never).then_some(key);
-    for _ in 0..steps {
-        let at = rng.usize(..vms.len());
-        println!("{}", bench.step(&mut vms, at, places, &mut rng).await);
-        bench.check(&vms[rng.usize(..vms.len())], &mut rng).await;
-    }
-    for vm in &vms {
-        bench.check(vm, &mut rng).await;
-        bench.delete(&vm.launch).await;
-    }
+    bench.check_model(places, steps, encrypted).await;
     until(|| {
         let left = bench.ceph().images().unwrap();
         if left.is_empty() { Ok(()) } else { Err(format!("{left:?} are left")) }

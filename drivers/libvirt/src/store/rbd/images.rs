@@ -131,7 +131,7 @@ impl Rbd {
         bytes: u64,
     ) -> Result<(), DriverError> {
         self.create_empty(image, bytes)?;
-        let mut convert = ceph::with_deadline("qemu-img", LONG_TIMEOUT);
+        let mut convert = drivers::pool::with_deadline("qemu-img", LONG_TIMEOUT);
         convert.args(["convert", "-q", "-n", "-W", "--target-is-zero", "-O", "raw"]);
         convert.args(["-f", disk::qemu_format(kind)]).arg(file).arg(self.for_qemu(image, None));
         disk::run_command(convert).map_err(|error| match error.message.contains("Unknown driver") {

@@ -1,7 +1,11 @@
 //! A driver with every kind of store, called as a node would call it. Each change stands for an entry of the log, whose
 //! number is the fence and names the change's layer.
 
-use std::{path::Path, sync::Arc};
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use domain::{
     Fence,
@@ -9,8 +13,8 @@ use domain::{
     id::{DiskKeyId, PoolId},
     name::Name,
 };
-use drivers::{DiskKey, Driver, Extent, LaunchSpec, Part, conformance::Fixture};
-use novacron_lab::{Ceph, DriverHost};
+use drivers::{DiskKey, Driver, Extent, LaunchSpec, Part};
+use novacron_lab::{Ceph, DriverHost, SanHost};
 
 use crate::{
     compute::driver::{LibvirtFixture, name},
@@ -22,11 +26,41 @@ pub enum Place {
     Host,
     Directory,
     Ceph,
+    San,
+}
+
+/// A host with a driver.
+pub trait Host {
+    const TIMEOUT: Duration;
+
+    /// A directory that the test and the host share.
+    fn directory(&self) -> PathBuf;
+
+    fn socket(&self) -> PathBuf;
+
+    fn qemu_img(&self, arguments: &[String]);
+}
+
+impl Host for DriverHost {
+    const TIMEOUT: Duration = Duration::from_secs(120);
+
+    fn directory(&self) -> PathBuf {
+        self.state()
+    }
+
+    fn socket(&self) -> PathBuf {
+        self.socket()
+    }
+
+    fn qemu_img(&self, arguments: &[String]) {
+        let output = self.command("qemu-img").args(arguments).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
 }
 
 /// A host with all kinds of stores, and the last entry of the log.
-pub struct Bench {
-    pub libvirt: LibvirtFixture,
+pub struct Bench<H = DriverHost> {
+    pub libvirt: LibvirtFixture<H>,
     pub entry: Fence,
     /// The key of new VMs, and of the copies that moves write.
     pub key: Option<DiskKeyId>,
@@ -46,8 +80,17 @@ fn set_files(launch: &mut LaunchSpec, files: &DiskFiles) {
 
 impl Bench {
     pub async fn start() -> Bench {
-        let host = DriverHost::start_with_ceph(1, &programs()).unwrap().remove(0);
-        let libvirt = LibvirtFixture::connect(host).await;
+        Bench::on(DriverHost::start_with_ceph(1, &programs()).unwrap().remove(0)).await
+    }
+
+    pub fn ceph(&self) -> &Ceph {
+        self.libvirt.host.ceph().unwrap()
+    }
+}
+
+impl<H: Host> Bench<H> {
+    pub async fn on(host: H) -> Bench<H> {
+        let libvirt = LibvirtFixture::connect_at(&host.socket(), host).await;
         libvirt.driver.set_key_source(Arc::new(|_| Ok(DiskKey::new(PASSPHRASE.to_owned()))));
         Bench { libvirt, entry: Fence::new(1, 1), key: None }
     }
@@ -56,8 +99,12 @@ impl Bench {
         &self.libvirt.driver
     }
 
-    pub fn ceph(&self) -> &Ceph {
-        self.libvirt.host.ceph().unwrap()
+    pub async fn eventually(&self, condition: impl AsyncFn() -> bool) {
+        let begun = Instant::now();
+        while !condition().await {
+            assert!(begun.elapsed() < H::TIMEOUT, "it does not happen");
+            tokio::time::sleep(H::TIMEOUT / 200).await;
+        }
     }
 
     pub async fn pool(&self, place: Place) -> Option<(Name, PoolId)> {
@@ -65,12 +112,14 @@ impl Bench {
             Place::Host => return None,
             Place::Directory => "shared",
             Place::Ceph => Ceph::POOL,
+            Place::San => SanHost::POOL,
         });
-        loop {
-            if let Ok(pools) = self.driver().pools().await {
-                return Some((pool.clone(), pools[&pool]));
-            }
-        }
+        self.eventually(async || {
+            self.driver().pools().await.is_ok_and(|it| it.contains_key(&pool))
+        })
+        .await;
+        let id = self.driver().pools().await.unwrap()[&pool];
+        Some((pool, id))
     }
 
     /// Begins the next entry, which changes a VM. Returns its layer.
@@ -82,7 +131,7 @@ impl Bench {
 
     /// Describes a new VM in a place.
     pub async fn launch(&mut self, place: Place) -> LaunchSpec {
-        let mut launch = self.libvirt.launch_spec(self.entry);
+        let mut launch = self.libvirt.new_vm(self.entry);
         let files = DiskFiles { pool: self.pool(place).await, ..files(&launch) };
         set_files(&mut launch, &files);
         launch.disks.key = self.key;
@@ -101,16 +150,16 @@ impl Bench {
 
     /// Repeats a call that has to wait while the driver's background work has the disk open.
     pub async fn retry<T>(&self, call: impl AsyncFn() -> Result<T, drivers::DriverError>) -> T {
-        let begun = std::time::Instant::now();
+        let begun = Instant::now();
         loop {
             match call().await {
                 Ok(value) => return value,
                 Err(error) => assert!(
-                    error.message.contains("in use") && begun.elapsed() < self.libvirt.timeout(),
+                    error.message.contains("in use") && begun.elapsed() < H::TIMEOUT,
                     "{error}"
                 ),
             }
-            tokio::time::sleep(std::time::Duration::from_millis(300)).await;
+            tokio::time::sleep(Duration::from_millis(300)).await;
         }
     }
 
@@ -132,9 +181,9 @@ impl Bench {
 
     /// Copies until nothing remains, and then allows the pivot.
     pub async fn copy_fully(&self, launch: &mut LaunchSpec, task: &mut CopyTask) {
-        let (driver, begun) = (self.driver().reconfiguring().unwrap(), std::time::Instant::now());
+        let (driver, begun) = (self.driver().reconfiguring().unwrap(), Instant::now());
         while driver.copy_volume(task, Some(launch)).await.unwrap().unwrap().remaining_bytes > 0 {
-            assert!(begun.elapsed() < self.libvirt.timeout(), "the copy does not end");
+            assert!(begun.elapsed() < H::TIMEOUT, "the copy does not end");
         }
         (task.may_pivot, launch.disks.pivot_target) = (true, Some(task.to.clone()));
         launch.disks.key = task.key;
@@ -161,12 +210,11 @@ impl Bench {
 
     /// Reads a disk as the backup program would.
     pub fn read(&self, disk: &Path) -> Vec<u8> {
-        let raw = self.libvirt.host.state().join("raw");
-        let mut convert = self.libvirt.host.command("qemu-img");
-        convert.args(["convert", "-U", "-O", "raw"]);
-        convert.args(self.key.map(|id| format!("--object=secret,id=key-{id},data={PASSPHRASE}")));
-        let output = convert.args([disk, &raw]).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
+        let raw = self.libvirt.host.directory().join("raw");
+        let key = self.key.map(|id| format!("--object=secret,id=key-{id},data={PASSPHRASE}"));
+        let options = ["convert", "-U", "-O", "raw"].map(str::to_owned).into_iter().chain(key);
+        let files = [disk, &raw].map(|path| path.display().to_string());
+        self.libvirt.host.qemu_img(&options.chain(files).collect::<Vec<_>>());
         std::fs::read(raw).unwrap()
     }
 

@@ -29,6 +29,8 @@ fn find_host<'a>(view: &'a CallerView, text: &str) -> Result<&'a Host, Refused> 
     host(view.full_state()?, text).ok_or_else(|| not_found("host", text).into())
 }
 
+type MakeCommand<'a> = &'a (dyn Fn(&CallerView) -> Result<Command, Rejected> + Sync);
+
 impl Api {
     pub(super) async fn adoptable_vm(
         &self,
@@ -104,7 +106,7 @@ impl Api {
     pub(super) async fn add_placeholder(
         &self,
         name: &Name,
-        dry_run: Option<&(dyn Fn(&CallerView) -> Result<Command, Rejected> + Sync)>,
+        dry_run: Option<MakeCommand<'_>>,
     ) -> Result<Option<Response<v1::Outcome>>, Status> {
         let mut view = self.view(None).await?;
         if view.full_state()?.image_named(name).is_some() {

@@ -1,0 +1,252 @@
+//! The `<source>` element of a disk, with its keys and its encrypted layers.
+
+use std::{
+    ffi::OsString,
+    path::{Path, PathBuf},
+};
+
+use base64::{Engine, prelude::BASE64_STANDARD};
+use domain::id::PoolId;
+use drivers::{DriverError, ErrorKind, pool::ceph::CephPool};
+use serde::Serialize;
+
+use crate::{
+    disk::encryption,
+    host::CallContext,
+    store::{lvm, rbd},
+};
+
+/// An encrypted layer below the top one, which libvirt would open without its key. Without fields: the chain's end.
+#[derive(Clone, Debug, Default, Serialize)]
+#[serde(rename = "backingStore")]
+pub(super) struct Backing {
+    #[serde(rename = "@type", skip_serializing_if = "Option::is_none")]
+    kind: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    format: Option<Format>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source: Option<Source>,
+    #[serde(rename = "backingStore", skip_serializing_if = "Option::is_none")]
+    backing: Option<Box<Backing>>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Format {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+}
+
+impl Format {
+    pub(crate) const QCOW2: Format = Format { kind: "qcow2" };
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Encryption {
+    #[serde(rename = "@format")]
+    format: &'static str,
+    secret: Secret,
+}
+
+/// A file, a logical volume or an RBD image.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Source {
+    #[serde(skip)]
+    path: PathBuf,
+    #[serde(skip)]
+    pub(super) is_pooled: bool,
+    /// The names of the encrypted layers below it.
+    #[serde(skip)]
+    below: Vec<OsString>,
+    #[serde(rename = "@file", skip_serializing_if = "Option::is_none")]
+    file: Option<PathBuf>,
+    #[serde(rename = "@dev", skip_serializing_if = "Option::is_none")]
+    device: Option<PathBuf>,
+    #[serde(rename = "@protocol", skip_serializing_if = "Option::is_none")]
+    protocol: Option<&'static str>,
+    #[serde(rename = "@name", skip_serializing_if = "Option::is_none")]
+    image: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    config: Option<Config>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    auth: Option<Auth>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seclabel: Option<Label>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    encryption: Option<Encryption>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    slices: Option<Slices>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Slices {
+    slice: Slice,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Slice {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    #[serde(rename = "@offset")]
+    offset: u64,
+    #[serde(rename = "@size")]
+    size: u64,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Config {
+    #[serde(rename = "@file")]
+    file: PathBuf,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Auth {
+    #[serde(rename = "@username")]
+    user: String,
+    secret: Secret,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Secret {
+    #[serde(rename = "@type")]
+    kind: &'static str,
+    #[serde(rename = "@uuid")]
+    id: String,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Label {
+    #[serde(rename = "@model")]
+    model: &'static str,
+    #[serde(rename = "@relabel")]
+    relabel: &'static str,
+}
+
+impl Source {
+    /// A file on the host.
+    pub(crate) fn local(file: PathBuf) -> Source {
+        Source { path: file.clone(), file: Some(file), ..Source::default() }
+    }
+
+    /// A file in a pool. With `keeps_owner`, libvirt leaves its owner unchanged.
+    pub(crate) fn pooled(file: PathBuf, keeps_owner: bool) -> Source {
+        let seclabel = keeps_owner.then_some(Label { model: "dac", relabel: "no" });
+        Source { is_pooled: true, seclabel, ..Source::local(file) }
+    }
+
+    /// A logical volume. libvirt gives QEMU's user a node of its own for it.
+    pub(super) fn volume(link: PathBuf) -> Source {
+        Source { path: link.clone(), device: Some(link), is_pooled: true, ..Source::default() }
+    }
+
+    /// Limits it to its first bytes.
+    pub(crate) fn with_size(self, size: u64) -> Source {
+        Source {
+            slices: Some(Slices { slice: Slice { kind: "storage", offset: 0, size } }),
+            ..self
+        }
+    }
+
+    /// `secret` is the id under which libvirt has the user's key, if Ceph needs one.
+    pub(super) fn rbd(path: PathBuf, ceph: &CephPool, secret: Option<PoolId>) -> Source {
+        let auth = |id: PoolId| Auth {
+            user: ceph.user.clone(),
+            secret: Secret { kind: "ceph", id: id.to_string() },
+        };
+        Source {
+            protocol: Some("rbd"),
+            image: rbd::split(&path).map(|(_, image)| ceph.spec(image)),
+            config: Some(Config { file: ceph.conf.clone() }),
+            auth: secret.map(auth),
+            is_pooled: true,
+            path,
+            ..Source::default()
+        }
+    }
+
+    /// The encrypted layers below it, if they are in the directory of `top`.
+    pub(super) fn backing(&self, top: &Path) -> Option<Backing> {
+        self.below.iter().rev().fold(None, |backing, name| {
+            let below = |path: &Option<PathBuf>| path.as_ref().map(|_| top.with_file_name(name));
+            let source =
+                Source { file: below(&self.file), device: below(&self.device), ..self.clone() };
+            let (kind, format) = (Some(source.kind()), Some(Format::QCOW2));
+            Some(Backing { kind, format, source: Some(source), backing: backing.map(Box::new) })
+        })
+    }
+
+    /// The `<backingStore>` element for a disk that has the same layers at `top`. Empty if libvirt needs none.
+    pub(crate) fn backing_xml(&self, top: &Path) -> Result<String, DriverError> {
+        let xml = self.backing(top).map(|backing| quick_xml::se::to_string(&backing)).transpose();
+        Ok(xml
+            .map_err(|error| DriverError::new(ErrorKind::Permanent, error.to_string()))?
+            .unwrap_or_default())
+    }
+
+    pub(crate) const fn path(&self) -> &PathBuf {
+        &self.path
+    }
+
+    /// Only a plain RBD image is raw.
+    pub(super) const fn format(&self) -> &'static str {
+        if self.image.is_none() || self.encryption.is_some() { "qcow2" } else { "raw" }
+    }
+
+    /// The `type` of the element that has this source.
+    pub(crate) const fn kind(&self) -> &'static str {
+        match (&self.file, &self.device) {
+            (Some(_), _) => "file",
+            (None, Some(_)) => "block",
+            (None, None) => "network",
+        }
+    }
+}
+
+impl CallContext {
+    /// Builds the `<source>` element for a file or an image, and gives libvirt the keys that it needs.
+    pub(crate) fn source(&self, path: PathBuf) -> Result<Source, DriverError> {
+        let (mut source, key) = if rbd::is_rbd(&path) {
+            let (store, secret) = (self.rbd(&path)?, self.define_secret(&path)?);
+            (Source::rbd(path.clone(), store.ceph(), secret), store.key_at(&path)?)
+        } else {
+            let key = if encryption::is_layer(&path) { encryption::key_of(&path)? } else { None };
+            match self.is_pooled(&path) {
+                true if lvm::is_lvm(&path) => (Source::volume(path), key),
+                true => (Source::pooled(path, self.qemu_user()?.is_some()), key),
+                false => (Source::local(path), key),
+            }
+        };
+        let Some(key) = key else { return Ok(source) };
+        self.define_key(key)?;
+        let secret = Secret { kind: "passphrase", id: key.to_string() };
+        source.encryption = Some(Encryption { format: "luks", secret });
+        if source.image.is_none() {
+            let below = encryption::layers_below(&source.path)?;
+            source.below = below.iter().filter_map(|it| it.file_name()).map(Into::into).collect();
+        }
+        Ok(source)
+    }
+
+    /// Stores the Ceph user's key in libvirt under the pool's id, which is the same on a migration's target. libvirt
+    /// keeps it only in memory, and never returns it. Returns `None` if the host has no key.
+    fn define_secret(&self, image: &Path) -> Result<Option<PoolId>, DriverError> {
+        let Some((name, key)) = self.pools.name_of(image).zip(self.rbd(image)?.user_key()?) else {
+            return Ok(None);
+        };
+        let failed = |error: &dyn std::fmt::Display| {
+            DriverError::new(
+                ErrorKind::Transient,
+                format!("cannot give libvirt the key of pool {name}: {error}"),
+            )
+        };
+        let key = BASE64_STANDARD.decode(key).map_err(|error| failed(&error))?;
+        let id = self.pools.id(name)?;
+        let xml = format!(
+            "<secret ephemeral='yes' private='yes'><uuid>{id}</uuid>\
+             <usage type='ceph'><name>novacron-{id}</name></usage></secret>"
+        );
+        let stored =
+            self.connect()?.define_secret_xml(&xml, 0).and_then(|secret| secret.set_value(&key, 0));
+        stored.map_err(|error| failed(&self.failed(&error).message))?;
+        Ok(Some(id))
+    }
+}
