@@ -157,7 +157,7 @@ impl SanHost {
                  socat TCP-LISTEN:7002,fork,reuseaddr UNIX-CONNECT:/run/driver.sock </dev/null &>/dev/null &",
                 pool.display()
             ))?;
-            host.start_driver()
+            host.start_driver("")
         })?;
         Ok(hosts)
     }
@@ -196,27 +196,29 @@ impl SanHost {
         })
     }
 
+    fn machine_logs(&self) -> String {
+        let read = |name| std::fs::read_to_string(self.directory().join(name)).unwrap_or_default();
+        ["qemu.log", "console.log"].map(read).concat()
+    }
+
     fn await_shell(&self) -> Result<()> {
         let begun = Instant::now();
         while self.run_within("true", Duration::from_secs(5)).is_err() {
-            let log =
-                |name| std::fs::read_to_string(self.directory().join(name)).unwrap_or_default();
             ensure!(
                 begun.elapsed() < TIMEOUT,
-                "the machine does not boot:\n{}{}",
-                log("qemu.log"),
-                log("console.log")
+                "the machine does not boot:\n{}",
+                self.machine_logs()
             );
             std::thread::sleep(Duration::from_secs(1));
         }
         Ok(())
     }
 
-    /// Starts the driver, after killing one that runs. Its pid is in `/run/driver.pid` on the host.
+    /// Starts the driver with further options, after killing one that runs. Its pid is in `/run/driver.pid` on the host.
     ///
     /// # Errors
     /// If it is not ready in time.
-    pub fn start_driver(&self) -> Result<()> {
+    pub fn start_driver(&self, options: &str) -> Result<()> {
         let (address, log) = (Network::address(self.number), self.directory().join("driver.log"));
         let ceph = self
             .ceph()
@@ -225,7 +227,7 @@ impl SanHost {
         self.run(&format!(
             "[ ! -f /run/driver.pid ] || kill -KILL $(cat /run/driver.pid)
              flock /var/lib/novacron/d/lock true || true; rm -f /run/driver.sock
-             {LIBVIRT_DRIVER} --socket /run/driver.sock --state /var/lib/novacron/d {ceph} --pool {}=lvm:san \
+             {LIBVIRT_DRIVER} --socket /run/driver.sock --state /var/lib/novacron/d {options} {ceph} --pool {}=lvm:san \
                  --pool shared=/var/lib/novacron/pool --migration-uri qemu+tcp://{address}/system </dev/null &>>{} &
              echo $! >/run/driver.pid
              until [ -S /run/driver.sock ]; do kill -0 $!; sleep 0.5; done",
@@ -296,7 +298,7 @@ impl Drop for SanHost {
                 self.directory().display()
             );
             let output = self.run_within(&script, Duration::from_secs(30));
-            println!("{}", output.unwrap_or_else(|error| error.to_string()));
+            println!("{}", output.unwrap_or_else(|_| self.machine_logs()));
         }
     }
 }

@@ -94,10 +94,7 @@ impl CallContext {
             initrd: initrd.map(|(path, _)| path.to_owned()),
             disks,
             volumes,
-            nvram: self
-                .nvram(launch, &directory)?
-                .map(|path| self.nvram_source(launch.vm, path))
-                .transpose()?,
+            nvram: self.nvram(launch, &directory)?.map(|path| self.source(path)).transpose()?,
             seed: seed::ensure(launch, &directory, boots_disk, offline)?,
             directory,
         })

@@ -94,6 +94,8 @@ impl CallContext {
         stacks: &MergeWork,
     ) -> Result<Recheck, DriverError> {
         let domain = self.require_domain(id)?;
+        // On a SAN, a driver that died may have left links to volumes that are gone.
+        self.refresh_volumes(&domain)?;
         self.repair_layers(id, record, &domain)?;
         let attached = live::disks(&domain)?;
         let mut next = Recheck::Never;

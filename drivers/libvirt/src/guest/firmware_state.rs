@@ -17,11 +17,11 @@ use virt::{domain::Domain, sys};
 
 use super::firmware::{nvram_name, nvram_template};
 use crate::{
-    disk::{device::Source, layer, reconcile::sync},
+    disk::{layer, reconcile::sync},
     host::CallContext,
     libvirt::{error::io, live::LiveSource},
     record::Record,
-    store::{has_files, lvm},
+    store::has_files,
 };
 
 /// The file in which swtpm keeps all that a TPM 2.0 remembers across a power loss.
@@ -134,15 +134,6 @@ impl CallContext {
         }
         let message = "the host has no template for UEFI variables; run `apt install ovmf` there";
         nvram_template(name).map(Some).ok_or(DriverError::new(ErrorKind::Permanent, message))
-    }
-
-    /// Builds the `<source>` element for UEFI variables.
-    pub(crate) fn nvram_source(&self, vm: VmId, path: PathBuf) -> Result<Source, DriverError> {
-        if !lvm::is_lvm(&path) {
-            return self.source(path);
-        }
-        let bytes = lvm::nvram_bytes(self.next_nvram(vm, &path)?.as_ref().unwrap_or(&path));
-        Ok(self.source(path)?.with_size(bytes.map_err(io("the VM's UEFI variables"))?))
     }
 
     /// The files with the firmware's present state, by file name.

@@ -11,15 +11,14 @@ mod devices;
 mod growth;
 mod holders;
 mod lun;
+mod nvram;
 mod session;
 mod watch;
 
 use std::{
     cell::RefCell,
     collections::BTreeMap,
-    fs::File,
     io::{self, ErrorKind as Io},
-    os::unix::fs::FileExt,
     path::{Path, PathBuf},
     sync::{Arc, Mutex},
     time::Instant,
@@ -38,7 +37,7 @@ use crate::{
         reconcile::sync,
     },
     host::{CallContext, lock},
-    libvirt::{error::io, live},
+    libvirt::live,
     transfer::write_durably,
 };
 pub(crate) use growth::is_nearly_full;
@@ -189,20 +188,6 @@ fn entry(path: &Path) -> &str {
     path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
 }
 
-/// The size of a store of UEFI variables, which its header has. A volume is larger, and QEMU needs the exact size.
-pub(crate) fn nvram_bytes(file: &Path) -> io::Result<u64> {
-    const LENGTH_OFFSET: u64 = 32;
-    const BYTES_MAX: u64 = 4 << 20;
-    let mut header = [0; 12];
-    File::open(file)?.read_exact_at(&mut header, LENGTH_OFFSET)?;
-    match header.split_first_chunk() {
-        Some((length, b"_FVH")) if u64::from_le_bytes(*length) <= BYTES_MAX => {
-            Ok(u64::from_le_bytes(*length))
-        }
-        Some(_) | None => Err(io::Error::other("they have no valid header")),
-    }
-}
-
 impl Volumes {
     /// Changes the directory's volumes under the lock of the LUN.
     fn change(&self, change: &dyn Fn(&session::Session) -> io::Result<()>) -> io::Result<()> {
@@ -237,30 +222,6 @@ impl Volumes {
             session.rename(folder, entry(&partial), entry(file))
         })
         .map_err(failed)
-    }
-
-    /// Replaces a store of UEFI variables with the content of a file.
-    pub(crate) fn write_file(&self, from: &Path, to: &Path) -> Result<(), DriverError> {
-        const NVRAM: &str = "the VM's UEFI variables";
-        let content = nvram_bytes(from).and_then(|_| std::fs::read(from)).map_err(io(NVRAM))?;
-        let write = |partial: &Path| {
-            File::options()
-                .write(true)
-                .open(partial)
-                .and_then(|it| it.write_all_at(&content, 0))
-                .map_err(io(NVRAM))
-        };
-        self.add_volume(to, content.len() as u64, &write, true)
-    }
-
-    /// Replaces a file with a store of UEFI variables.
-    pub(crate) fn read_file(from: &Path, to: &Path) -> Result<(), DriverError> {
-        let read = || {
-            let mut content =
-                vec![0; usize::try_from(nvram_bytes(from)?).map_err(io::Error::other)?];
-            File::open(from)?.read_exact_at(&mut content, 0).map(|()| content)
-        };
-        write_durably(to, &read().map_err(io("the VM's UEFI variables"))?)
     }
 }
 

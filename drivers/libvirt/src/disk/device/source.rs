@@ -73,23 +73,6 @@ pub(crate) struct Source {
     seclabel: Option<Label>,
     #[serde(skip_serializing_if = "Option::is_none")]
     encryption: Option<Encryption>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    slices: Option<Slices>,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Slices {
-    slice: Slice,
-}
-
-#[derive(Clone, Debug, Serialize)]
-struct Slice {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    #[serde(rename = "@offset")]
-    offset: u64,
-    #[serde(rename = "@size")]
-    size: u64,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -136,14 +119,6 @@ impl Source {
     /// A logical volume. libvirt gives QEMU's user a node of its own for it.
     pub(super) fn volume(link: PathBuf) -> Source {
         Source { path: link.clone(), device: Some(link), is_pooled: true, ..Source::default() }
-    }
-
-    /// Limits it to its first bytes.
-    pub(crate) fn with_size(self, size: u64) -> Source {
-        Source {
-            slices: Some(Slices { slice: Slice { kind: "storage", offset: 0, size } }),
-            ..self
-        }
     }
 
     /// `secret` is the id under which libvirt has the user's key, if Ceph needs one.

@@ -11,7 +11,7 @@ use std::{
 use drivers::pool::lvm::{Metadata, Volume};
 use rustix::fs::{Advice, fadvise, major, minor};
 
-use super::{Folder, San, session::Session};
+use super::{Folder, San, nvram::is_nvram, session::Session};
 
 /// The directories that have folders.
 const KINDS: [&str; 2] = ["vms", "volumes"];
@@ -123,8 +123,12 @@ impl Session<'_> {
     }
 
     pub(super) fn link(&self, folder: &Folder, entry: &str) -> Result<()> {
-        let link = self.san.directory(folder).join(entry);
-        if link.is_symlink() { Ok(()) } else { symlink(self.san.device(folder, entry), link) }
+        let (link, device) =
+            (self.san.directory(folder).join(entry), self.san.device(folder, entry));
+        if !link.is_symlink() {
+            symlink(&device, link)?;
+        }
+        if is_nvram(entry) { self.shorten(&device) } else { Ok(()) }
     }
 
     /// Makes a folder's devices and links match the metadata. `was_disconnected`: no device matches it.
@@ -138,8 +142,9 @@ impl Session<'_> {
         std::fs::create_dir_all(&directory)?;
         for entry in self.san.links(folder)? {
             let (name, device) = (folder.volume(&entry), mapped(&directory.join(&entry)).ok());
-            if metadata.volumes.get(&name).map(|it| &it.uuid) != device.as_ref().map(|it| &it.uuid)
-            {
+            // A driver that died after it had removed or renamed a volume has left its link.
+            let both = metadata.volumes.get(&name).zip(device.as_ref());
+            if both.is_none_or(|(volume, device)| volume.uuid != device.uuid) {
                 let stale = device.map(|_| self.san.mapper_name(&name));
                 self.dmsetup(&["remove", "--retry"], stale.as_deref().into_iter())?;
                 std::fs::remove_file(directory.join(entry))?;
@@ -152,7 +157,7 @@ impl Session<'_> {
         for (entry, volume) in volumes() {
             match mapped(&self.san.device(folder, entry)) {
                 Err(_) => inactive.push(self.path_of(folder, entry)),
-                Ok(device) if device != *volume || was_disconnected => {
+                Ok(device) if was_disconnected || device != *volume && !is_nvram(entry) => {
                     outdated.push(self.path_of(folder, entry))
                 }
                 Ok(_) => {}

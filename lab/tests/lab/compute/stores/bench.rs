@@ -13,7 +13,7 @@ use domain::{
     id::{DiskKeyId, PoolId},
     name::Name,
 };
-use drivers::{DiskKey, Driver, Extent, LaunchSpec, Part};
+use drivers::{DiskKey, Driver, DriverError, Extent, LaunchSpec, Part};
 use novacron_lab::{Ceph, DriverHost, SanHost};
 
 use crate::{
@@ -67,6 +67,7 @@ pub struct Bench<H = DriverHost> {
 }
 
 const PASSPHRASE: &str = "random";
+const SLOW: &str = "it does not respond";
 
 fn files(launch: &LaunchSpec) -> DiskFiles {
     let pool = launch.spec.pool.clone().zip(launch.pool);
@@ -140,22 +141,36 @@ impl<H: Host> Bench<H> {
     }
 
     pub async fn prepare(&self, launch: &mut LaunchSpec) {
-        self.driver().prepare(launch).await.unwrap();
+        self.patiently(async || self.driver().prepare(launch).await).await;
         launch.disks_created = true;
     }
 
     pub async fn reconfigure(&self, launch: &LaunchSpec) {
-        self.driver().reconfiguring().unwrap().reconfigure(launch).await.unwrap();
+        self.patiently(async || self.driver().reconfiguring()?.reconfigure(launch).await).await;
     }
 
     /// Repeats a call that has to wait while the driver's background work has the disk open.
-    pub async fn retry<T>(&self, call: impl AsyncFn() -> Result<T, drivers::DriverError>) -> T {
+    pub async fn retry<T>(&self, call: impl AsyncFn() -> Result<T, DriverError>) -> T {
+        self.repeat_while(&["in use", SLOW], call).await
+    }
+
+    /// Repeats a call for which an emulated host was too slow to check its pool.
+    async fn patiently<T>(&self, call: impl AsyncFn() -> Result<T, DriverError>) -> T {
+        self.repeat_while(&[SLOW], call).await
+    }
+
+    async fn repeat_while<T>(
+        &self,
+        reasons: &[&str],
+        call: impl AsyncFn() -> Result<T, DriverError>,
+    ) -> T {
         let begun = Instant::now();
         loop {
             match call().await {
                 Ok(value) => return value,
                 Err(error) => assert!(
-                    error.message.contains("in use") && begun.elapsed() < H::TIMEOUT,
+                    reasons.iter().any(|it| error.message.contains(it))
+                        && begun.elapsed() < H::TIMEOUT,
                     "{error}"
                 ),
             }
@@ -182,7 +197,8 @@ impl<H: Host> Bench<H> {
     /// Copies until nothing remains, and then allows the pivot.
     pub async fn copy_fully(&self, launch: &mut LaunchSpec, task: &mut CopyTask) {
         let (driver, begun) = (self.driver().reconfiguring().unwrap(), Instant::now());
-        while driver.copy_volume(task, Some(launch)).await.unwrap().unwrap().remaining_bytes > 0 {
+        let copy = async || driver.copy_volume(task, Some(launch)).await;
+        while self.patiently(copy).await.unwrap().remaining_bytes > 0 {
             assert!(begun.elapsed() < H::TIMEOUT, "the copy does not end");
         }
         (task.may_pivot, launch.disks.pivot_target) = (true, Some(task.to.clone()));
@@ -191,7 +207,10 @@ impl<H: Host> Bench<H> {
 
     pub async fn pivot(&self, launch: &LaunchSpec, task: &CopyTask) {
         let driver = self.driver().reconfiguring().unwrap();
-        assert_eq!(driver.copy_volume(task, Some(launch)).await, Ok(None));
+        assert_eq!(
+            self.patiently(async || driver.copy_volume(task, Some(launch)).await).await,
+            None
+        );
     }
 
     /// Does what a node does once a move is complete.

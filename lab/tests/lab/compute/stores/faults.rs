@@ -12,8 +12,25 @@ use domain::{
 };
 use drivers::{HaltReason, LaunchSpec, conformance::Fixture};
 
-use super::{Bench, MIB, Place};
+use super::{Bench, Host, MIB, Place};
 use crate::{compute::ceph::can_run, harness::programs, protection::replicas::last_number};
+
+impl<H: Host> Bench<H> {
+    /// Both disks of a counting guest must have one moment in the newest snapshot, and at least the `flushed` number.
+    pub(super) async fn check_one_moment(&self, launch: &LaunchSpec, flushed: u64) {
+        let (layer, mut counts) = (*launch.disks.kept_layers.last().unwrap(), [0; 2]);
+        for (disk, count) in (0..).zip(&mut counts) {
+            let mut content = vec![0; MIB];
+            self.apply_changes(launch, DiskId::Data(disk), (layer, layer), &mut content).await;
+            *count = String::from_utf8_lossy(&content[..512]).trim().parse().unwrap();
+        }
+        let [first, second] = counts;
+        assert!(
+            second >= flushed && (second..=second + 1).contains(&first),
+            "{first} and {second} of {flushed}"
+        );
+    }
+}
 
 impl Bench {
     /// Starts a guest that counts on two disks in turn.
@@ -36,19 +53,7 @@ impl Bench {
         count
     }
 
-    /// The numbers on both disks in the newest snapshot.
-    async fn counts_in_snapshot(&self, launch: &LaunchSpec) -> [u64; 2] {
-        let (layer, mut counts) = (*launch.disks.kept_layers.last().unwrap(), [0; 2]);
-        for (disk, count) in (0..).zip(&mut counts) {
-            let mut content = vec![0; MIB];
-            self.apply_changes(launch, DiskId::Data(disk), (layer, layer), &mut content).await;
-            *count = String::from_utf8_lossy(&content[..512]).trim().parse().unwrap();
-        }
-        counts
-    }
-
-    /// Takes a snapshot during which the driver is killed after this time. Both disks must have one moment, and at
-    /// least the `flushed` number.
+    /// Takes a snapshot during which the driver is killed after this time, and checks it.
     async fn check_snapshot(
         &mut self,
         launch: &mut LaunchSpec,
@@ -63,11 +68,7 @@ impl Bench {
             self.await_counts(launch).await;
         }
         self.reconfigure(launch).await;
-        let [first, second] = self.counts_in_snapshot(launch).await;
-        assert!(
-            second >= flushed && (second..=second + 1).contains(&first),
-            "{first} and {second} of {flushed}"
-        );
+        self.check_one_moment(launch, flushed).await;
     }
 }
 

@@ -1,5 +1,7 @@
 //! Disks on a SAN. The hosts are emulated machines, so each test does much after one boot.
 
+mod crashes;
+
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use domain::{
@@ -173,7 +175,7 @@ async fn guest_on_a_san_migrates_and_fails_over() {
     b.next(&mut launch);
     launch.disks.kept_layers.clear();
     b.reconfigure(&launch).await;
-    b.libvirt.host.start_driver().unwrap();
+    b.libvirt.host.start_driver("").unwrap();
     b.until("[ $(lvs --readonly --noheadings san | wc -l) = 1 ]");
     b.qemu_io(&launch, "read -P 7 20M 24M");
 
@@ -314,17 +316,22 @@ async fn guest_moves_over_ceph_and_a_san_with_its_snapshots() {
             .count();
         assert!(numbers.contains(&(found as u64)), "{found} is not in {numbers:?}");
     }
+}
 
-    println!("an encrypted guest with UEFI, whose variables move with its disks");
+#[tokio::test(flavor = "multi_thread")]
+async fn encrypted_guest_keeps_its_uefi_variables() {
+    let Some([mut bench]) = start("UEFI on a SAN", false).await else { return };
+    // Under KVM, this firmware crashes the QEMU that emulates the host.
+    bench.libvirt.host.start_driver("--virt-type qemu").unwrap();
     bench.key = Some(super::KEY.parse().unwrap());
     let mut launch = bench.counter(Place::San).await;
     Arc::make_mut(&mut launch.spec).firmware = Firmware::Uefi;
     bench.prepare(&mut launch).await;
     bench.driver().start(&launch).await.unwrap();
     let (vm, template) = (launch.vm, "/usr/share/OVMF/OVMF_VARS_4M.fd");
-    let variables =
-        format!("head -c $(stat -c %s {template}) /run/novacron/lvm/san/vms/{vm}/uefi.nvram");
-    bench.until(&format!("! {variables} | cmp -s - {template}"));
+    let variables = format!("/run/novacron/lvm/san/vms/{vm}/uefi.nvram");
+    bench.run(&format!("[ $(blockdev --getsize64 {variables}) = $(stat -c %s {template}) ]"));
+    bench.until(&format!("! cmp -s {variables} {template}"));
     let layer = bench.next(&mut launch);
     launch.disks.kept_layers.push(layer);
     bench.reconfigure(&launch).await;
@@ -334,7 +341,7 @@ async fn guest_moves_over_ceph_and_a_san_with_its_snapshots() {
         "! cat /run/novacron/lvm/san/vms/{vm}/*.qcow2 | grep -qa {}",
         "Z".repeat(64)
     ));
-    bench.run(&format!("{variables} >/run/written"));
+    bench.run(&format!("cat {variables} >/run/written"));
     let mut task = bench.move_task(&mut launch, Place::Host).await;
     bench.copy_fully(&mut launch, &mut task).await;
     bench.pivot(&launch, &task).await;

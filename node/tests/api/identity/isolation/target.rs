@@ -19,7 +19,7 @@ const PLAIN_TEXTS: &str = "\
     unset until update_mask upload url user_data when_silent \
     description group_by order_by parts receiver \
     first from_prefixes ip ipv6 last port ports prefix publish routed \
-    health_check only schedule target when";
+    health_check import_disks only schedule target when";
 
 /// The project and objects that a request names.
 #[derive(Clone, Debug)]
