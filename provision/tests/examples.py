@@ -166,7 +166,12 @@ def others(issuer, peer_access, stores):
             "description": ("one", "two"),
             "advice": ({"mode": "off"}, {"mode": "apply", "window": "sat 02:00-05:00"}),
         },
-        "project.blue": {"name": "blue", "isolated": (True, False), "requires_encryption": False, "offers": {"providers": [OFFER]}},
+        "project.blue": {
+            "name": "blue",
+            "isolated": (True, False),
+            "requires_encryption": False,
+            "offers": {"providers": [OFFER]},
+        },
         "project.green": {
             "name": "green",
             "offers": {"providers": [{**OFFER, "provider": ref(f"provider.{it}")} for it in ("muc", "ham")]},
