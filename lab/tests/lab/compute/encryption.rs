@@ -71,7 +71,13 @@ async fn no_layer_replica_or_copy_on_a_host_has_plain_text() {
 
     lab.run("backup create db; backup-policy set mirror --replica");
     lab.await_output("replica list -o csv --columns state", "ok");
-    lab.run_encrypted("backup create db; backup-policy delete mirror");
+    // A backup is refused while the replica's next checkpoint begins.
+    until(|| match lab.try_run("backup create db") {
+        Err(error) if error.contains("VM_BUSY") => Err(error),
+        result => Ok(result),
+    })
+    .unwrap();
+    lab.run_encrypted("backup-policy delete mirror");
     assert!(first.contains(&lab.found_after("vm create copy --from db/first", "copy")));
     lab.run("vm delete copy --now; vm delete db --now; backup restore db --stopped");
     assert!(lab.found_after("vm start db", "db") >= flushed);

@@ -16,6 +16,25 @@ pub struct Lab {
     pub cluster: Cluster,
     /// The node on whose machine commands are typed.
     pub terminal: usize,
+    nodes: usize,
+}
+
+impl Drop for Lab {
+    /// After a failure, prints what tells a fault of Ceph from one of a node.
+    fn drop(&mut self) {
+        if !std::thread::panicking() {
+            return;
+        }
+        for line in ["vm get db", "pool list", "operation list"] {
+            println!("{}", self.try_run(line).unwrap_or_else(|error| error));
+        }
+        let osd = self.cluster.access_file().with_file_name("ceph/osd.0.log");
+        let of_node = |node| [self.cluster.log(node), self.cluster.driver_log(node)];
+        for log in (0..self.nodes).flat_map(of_node).chain(std::fs::read_to_string(osd)) {
+            let lines: Vec<&str> = log.lines().collect();
+            println!("{}\n", lines[lines.len().saturating_sub(25)..].join("\n"));
+        }
+    }
 }
 
 impl Lab {
@@ -26,7 +45,7 @@ impl Lab {
         })
         .await;
         cluster.await_voters(nodes).await.unwrap();
-        let lab = Lab { cluster, terminal: 0 };
+        let lab = Lab { cluster, terminal: 0, nodes };
         until(|| {
             let hosts = lab.json("pool get ceph")?["hosts"].as_array().map(Vec::len);
             if hosts == Some(nodes) {
