@@ -163,15 +163,11 @@ def others(issuer, peer_access, stores):
             "offers": ({"pools": ["shared"], "ports": "443, 80"}, {"bridges": ["br1", "br0"], "ports": "none"}),
             "budget": ({"budget_micros": 0}, {"budget_micros": 5000000}),
             "cost_label": ("team", "app"),
+            "requires_encryption": (False, True),
             "description": ("one", "two"),
             "advice": ({"mode": "off"}, {"mode": "apply", "window": "sat 02:00-05:00"}),
         },
-        "project.blue": {
-            "name": "blue",
-            "isolated": (True, False),
-            "requires_encryption": False,
-            "offers": {"providers": [OFFER]},
-        },
+        "project.blue": {"name": "blue", "isolated": (True, False), "offers": {"providers": [OFFER]}},
         "project.green": {
             "name": "green",
             "offers": {"providers": [{**OFFER, "provider": ref(f"provider.{it}")} for it in ("muc", "ham")]},
