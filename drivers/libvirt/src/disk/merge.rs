@@ -94,7 +94,7 @@ impl CallContext {
         stacks: &MergeWork,
     ) -> Result<Recheck, DriverError> {
         let domain = self.require_domain(id)?;
-        // On a SAN, a driver that died may have left links to volumes that are gone.
+        // A crash of the driver can leave links to removed SAN volumes. Drop them first.
         self.refresh_volumes(&domain)?;
         self.repair_layers(id, record, &domain)?;
         let attached = live::disks(&domain)?;

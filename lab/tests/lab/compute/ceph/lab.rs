@@ -20,7 +20,7 @@ pub struct Lab {
 }
 
 impl Drop for Lab {
-    /// After a failure, prints what tells a fault of Ceph from one of a node.
+    /// After a failure, prints the cluster's state and the logs of the nodes, the drivers and the OSD.
     fn drop(&mut self) {
         if !std::thread::panicking() {
             return;
