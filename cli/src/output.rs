@@ -150,6 +150,13 @@ pub(crate) fn labels(row: &Value) -> String {
     }
 }
 
+/// Formats a map of counts as `kind=N,…`, with what `prefix` returns for a kind before its count; `-` for none.
+pub(crate) fn counts(map: &Value, prefix: impl Fn(&str) -> String) -> String {
+    let all = map.as_object().into_iter().flatten();
+    let all: Vec<_> = all.map(|(kind, count)| format!("{kind}={}{count}", prefix(kind))).collect();
+    if all.is_empty() { "-".to_owned() } else { all.join(",") }
+}
+
 /// Joins a list of strings; `-` for none.
 pub(crate) fn list(row: &Value, path: &str) -> String {
     let texts = row[path].as_array().into_iter().flatten().filter_map(Value::as_str);

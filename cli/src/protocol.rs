@@ -14,6 +14,8 @@ pub(crate) const BACKUPS: u32 = domain::Feature::Backups.protocol();
 pub(crate) const STORE_RECORDS: u32 = domain::Feature::StoreRecords.protocol();
 /// The protocol that brought encrypted disks.
 pub(crate) const ENCRYPTION: u32 = domain::Feature::Encryption.protocol();
+/// The protocol that brought hardware version 2, CDs, Windows and devices.
+pub(crate) const ANY_GUEST: u32 = domain::Feature::AnyGuest.protocol();
 
 impl Session {
     /// Fails if the cluster's protocol is older than `since`. `option` names what needs it.
@@ -38,11 +40,29 @@ impl Session {
     /// places, and run the VM anywhere and for ever.
     pub(crate) async fn ensure_spec_options(&self, specs: &[&v1::VmSpec]) -> Result<()> {
         self.ensure_encrypt_option(specs.iter().any(|spec| spec.encrypt)).await?;
+        if let Some(option) = specs.iter().copied().find_map(hardware_option) {
+            return self.ensure_protocol(option, ANY_GUEST).await;
+        }
         match specs.iter().copied().find_map(new_option) {
             Some(option) => self.ensure_protocol(option, COSTS).await,
             None => Ok(()),
         }
     }
+}
+
+/// Returns an option of the spec that needs protocol [`ANY_GUEST`].
+fn hardware_option(spec: &v1::VmSpec) -> Option<&'static str> {
+    let options = [
+        ("--os windows", spec.os == "windows"),
+        ("--cdrom", !spec.cdroms.is_empty()),
+        ("--device", !spec.devices.is_empty()),
+        ("--machine-type", !spec.machine_type.is_empty()),
+        ("--hardware-version", spec.hardware_version > 1),
+        ("--cpu baseline", spec.cpu == domain::vm::CPU_BASELINE),
+        ("--clock-zone", !spec.time_zone.is_empty()),
+        ("--unattend", !spec.unattend.is_empty()),
+    ];
+    options.into_iter().find_map(|(option, is_used)| is_used.then_some(option))
 }
 
 /// Returns an option of the spec that needs protocol [`COSTS`].

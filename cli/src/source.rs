@@ -34,6 +34,8 @@ pub(crate) struct Source {
     pub(crate) member: Option<String>,
     /// Whether to convert a raw disk to qcow2 if possible, so that its zeros are not uploaded.
     pub(crate) shrink: bool,
+    /// Whether it is a disk that need not boot, so that any bytes are a raw disk.
+    pub(crate) is_data: bool,
 }
 
 /// A checked local file, ready for upload.
@@ -51,7 +53,15 @@ pub(crate) fn is_url(from: &str) -> bool {
 impl Source {
     /// Returns a source that is converted only if nodes do not accept its format.
     pub(crate) const fn new(part: Option<FileKind>, from: String) -> Source {
-        Source { part, from, member: None, shrink: false }
+        Source { part, from, member: None, shrink: false, is_data: false }
+    }
+
+    fn format_of(&self, head: &[u8]) -> Result<FileKind, String> {
+        let content = Content::of(head);
+        if self.is_data && matches!(content, Content::Unknown) {
+            return Ok(FileKind::Raw);
+        }
+        content.disk_format()
     }
 
     /// Downloads the file if necessary, verifies its checksum, unpacks it, and checks its format.
@@ -120,7 +130,7 @@ impl Source {
             Some(hashers) => hashers,
             None => hash(&mut file, false, alive).with_context(unreadable)?,
         };
-        let part = self.part.map_or_else(|| Content::of(&head).disk_format(), Ok);
+        let part = self.part.map_or_else(|| self.format_of(&head), Ok);
         let checked =
             part.and_then(|part| content::check(part, &head, hashers.size_bytes).map(|_| part));
         let part = match checked {

@@ -1,5 +1,6 @@
 //! A VM's spec from flags.
 
+pub(crate) mod hardware;
 mod labels;
 pub(crate) mod network_config;
 pub(crate) mod nic;
@@ -26,7 +27,7 @@ pub struct SpecFlags {
     /// The memory in MiB, or with a unit as in 2G.
     #[arg(long, value_name = "MIB", value_parser = parse_mib, help_heading = "Hardware")]
     memory: Option<u32>,
-    /// The image to boot from.
+    /// The image to boot from. Without one, --cdrom and --root-disk give the VM an empty disk.
     #[arg(long, value_name = "NAME", help_heading = "Disks")]
     image: Option<String>,
     /// The size of the first disk, which is made from the image: MiB, or with a unit as in 20G.
@@ -52,9 +53,9 @@ pub struct SpecFlags {
     /// Text to append to the kernel command line, for images with a kernel.
     #[arg(long, value_name = "TEXT", help_heading = "Guest")]
     cmdline: Option<String>,
-    /// The CPU model that the guest sees. `x86-64-v2` allows migration between hosts of any vendor; `x86-64-v3` has
-    /// more features; `host` has all features of the host; `host get -o json` shows further models. Takes effect at the
-    /// next start.
+    /// The CPU model that the guest sees. `baseline` has what all its hosts have; `x86-64-v2-aes` and `x86-64-v3-aes`
+    /// allow migration between hosts of any vendor; `host` has all features of the host; `host get -o json` shows
+    /// further models. Takes effect at the next start.
     #[arg(long, value_name = "MODEL", help_heading = "Hardware")]
     cpu: Option<String>,
     /// The firmware: `bios`, `uefi`, or `uefi-secure` for UEFI with Secure Boot. Takes effect at the next start.
@@ -124,6 +125,8 @@ pub struct SpecFlags {
     /// Which suitable host to prefer: `spread` takes the emptiest, `pack` the fullest.
     #[arg(long, value_name = "WAY", value_parser = ["spread", "pack"], help_heading = "Placement")]
     scoring: Option<String>,
+    #[command(flatten)]
+    hardware: hardware::HardwareFlags,
     #[command(flatten)]
     place: place::PlaceFlags,
     #[command(flatten)]
@@ -207,6 +210,18 @@ impl SpecFlags {
         self
     }
 
+    /// Applies only the CPU model and the options for new hardware.
+    pub(crate) fn apply_hardware_to(&self, spec: &mut v1::VmSpec) -> Result<()> {
+        set(&mut spec.cpu, self.cpu.clone());
+        self.hardware.clone().apply_to(spec)
+    }
+
+    /// Gives a new Windows VM what Windows 11 requires, unless an option says otherwise.
+    pub(crate) fn complete_for_windows(&self, spec: &mut v1::VmSpec) {
+        spec.firmware = self.firmware.clone().unwrap_or_else(|| "uefi-secure".to_owned());
+        spec.tpm = self.tpm.unwrap_or(true);
+    }
+
     pub(crate) const fn sets_failover(&self) -> bool {
         self.failover.is_some()
     }
@@ -246,6 +261,7 @@ impl SpecFlags {
             spec.network_config = network_config::read_and_check(&path)?;
         }
         self.rent.apply_to(&mut spec.rent)?;
+        self.hardware.apply_to(spec)?;
         change_labels(&self.labels, &mut spec.labels)?;
         let mut rules = spec.placement.clone().unwrap_or_default();
         change_selector(&self.host_labels, &mut rules.host_labels)?;

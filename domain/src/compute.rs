@@ -2,6 +2,7 @@
 
 pub(crate) mod admission;
 pub mod deleted_vm;
+pub mod device;
 pub mod disk;
 pub mod host;
 pub mod image;

@@ -36,8 +36,8 @@ pub trait Backup: Send + Sync {
 pub struct SnapshotFiles {
     /// Each disk that the snapshot includes.
     pub disks: BTreeMap<DiskId, SnapshotFile>,
-    /// Files with the present state of the guest's firmware, such as UEFI variables and the TPM, by a relative path of
-    /// the driver's choice.
+    /// Files with the state of the guest's firmware, such as UEFI variables and the TPM, by a relative path of the
+    /// driver's choice. It is the present state, unless the driver has kept that of the snapshot.
     pub firmware: BTreeMap<String, PathBuf>,
 }
 

@@ -13,7 +13,7 @@ use domain::{
     Fence,
     disk::{CopyTask, DiskFiles, DiskId, Layer},
     host::{Capability, DiskUsage},
-    id::{PoolId, VmId, VolumeId},
+    id::{DiskKeyId, PoolId, VmId, VolumeId},
     instance::MigrationEndpoint,
     name::Name,
     operation::Progress,
@@ -27,6 +27,7 @@ use crate::{
     Adoptable, Backup, Blocks, Console, Driver, DriverError, ForeignVm, HostObservation, Inventory,
     LaunchSpec, Market, Migration, Observation, Orphan, OutgoingMigration, Owner, Part, Pause,
     Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Transfers, Undelete, Usage,
+    device::Device,
     guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
     health::{CheckResult, HealthCheck},
     metrics,
@@ -140,6 +141,9 @@ instrument! {
     call foreign() -> Vec<ForeignVm>;
     call adoptable(domain: &str) -> Adoptable;
     call lacks() -> BTreeSet<Capability>;
+    call devices(all: bool) -> Vec<Device>;
+    traced_call mark_cleaned(address: &str) -> ();
+    call send_keys(ids: Vec<DiskKeyId>) -> ();
     {
         fn changes(&self) -> broadcast::Receiver<VmId> {
             self.driver.changes()

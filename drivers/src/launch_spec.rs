@@ -1,7 +1,7 @@
 //! The input for creating or starting an instance.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     net::Ipv4Addr,
     path::{Path, PathBuf},
     sync::Arc,
@@ -65,6 +65,27 @@ pub struct LaunchSpec {
     pub image_paths: BTreeMap<Digest, PathBuf>,
     /// The read-only disk file of the image that a pending rebuild copies to the root disk, with its format.
     pub rebuild_from: Option<(PathBuf, FileKind)>,
+    /// Only drivers with [`Capability::Hardware`](domain::host::Capability::Hardware) get another value than the default.
+    pub hardware: Hardware,
+}
+
+/// The hardware of a guest that its spec does not determine.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Hardware {
+    /// QEMU's machine type. Empty: the newest.
+    pub machine_type: String,
+    /// The features of the host's CPU that a guest with the baseline CPU must not have.
+    pub hidden_features: BTreeSet<String>,
+    /// A UUID that changes when the disks go back in time. Empty: the guest has none.
+    pub generation_id: String,
+    /// Whether this start boots from the first CD drive.
+    pub boots_from_cdrom: bool,
+    /// The read-only file in each CD drive. Only calls that create or change a guest have the paths.
+    pub cdroms: Vec<Option<PathBuf>>,
+    /// The read-only files that the further disks are copied from when they are created.
+    pub fill_from: Vec<(PathBuf, FileKind)>,
+    /// The VM gets only devices that are clean, or that this owner has used.
+    pub device_owner: String,
 }
 
 /// The connection of a NIC on its host.

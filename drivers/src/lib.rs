@@ -19,6 +19,7 @@ mod observation;
 mod transfer;
 
 pub mod conformance;
+pub mod device;
 pub mod guest_access;
 pub mod health;
 pub mod metrics;
@@ -38,7 +39,7 @@ pub use encryption::{DiskKey, Encryption, KeySource};
 pub use error::{DriverError, ErrorKind};
 pub use guard::{Guard, GuardProcess};
 pub use instrumented::InstrumentedDriver;
-pub use launch_spec::{Connection, LaunchSpec, RoutedNic};
+pub use launch_spec::{Connection, Hardware, LaunchSpec, RoutedNic};
 pub use migration::{Migration, OutgoingMigration};
 pub use observation::{
     FOREIGN_MAX, ForeignVm, HaltReason, HostObservation, Inventory, Observation, Usage,
@@ -53,10 +54,11 @@ use std::{
 
 use async_trait::async_trait;
 use capability::unsupported;
+use device::Device;
 use domain::{
     Fence,
     host::{Capability, DiskUsage},
-    id::{PoolId, VmId},
+    id::{DiskKeyId, PoolId, VmId},
     name::Name,
     vm::{BridgeName, Cpus},
 };
@@ -181,6 +183,16 @@ pub trait Driver: Send + Sync + 'static {
         Err(DriverError::new(ErrorKind::Permanent, message))
     }
 
+    /// Lists the devices that the host offers to guests; with `all`, also those that it could offer.
+    async fn devices(&self, _all: bool) -> Result<Vec<Device>, DriverError> {
+        Ok(Vec::new())
+    }
+
+    /// Lets every project have a device that no VM has now.
+    async fn mark_cleaned(&self, _address: &str) -> Result<(), DriverError> {
+        Err(unsupported(Capability::Hardware))
+    }
+
     /// Returns the interface for migration, or an error if the driver lacks it.
     fn migration(&self) -> Result<&dyn Migration, DriverError> {
         Err(unsupported(Capability::Migrate))
@@ -234,6 +246,16 @@ pub trait Driver: Send + Sync + 'static {
     /// Tells the client of a driver in another process where it gets the keys that it sends.
     fn set_key_source(&self, _: KeySource) {}
 
+    /// Sends keys to a driver in another process that needs them between calls. It loses them when it restarts.
+    async fn send_keys(&self, _: Vec<DiskKeyId>) -> Result<(), DriverError> {
+        Ok(())
+    }
+
+    /// Whether the driver has [`Capability::Hardware`]. Only [`Driver::lacks`] reads it.
+    fn has_new_hardware(&self) -> bool {
+        false
+    }
+
     /// Whether the driver provides [`Connection::Vlan`] and [`Connection::Routed`]. Only [`Driver::lacks`] reads it.
     fn has_networks(&self) -> bool {
         false
@@ -260,6 +282,7 @@ pub trait Driver: Send + Sync + 'static {
             Capability::GuestAccess => self.guest_access().is_err(),
             Capability::Encryption => self.encryption().is_err(),
             Capability::Networks => !self.has_networks(),
+            Capability::Hardware => !self.has_new_hardware(),
             // These depend on the host's software, not on the driver.
             Capability::Uefi | Capability::Tpm => false,
             // A driver that cannot adopt refuses in `adoptable`.

@@ -5,6 +5,7 @@ mod backup;
 mod client;
 mod foreign;
 mod guest_access;
+mod hardware;
 mod host;
 mod listener;
 mod machine;
@@ -21,12 +22,12 @@ use domain::{
     Fence, codec,
     disk::{AttachedVolume, DesiredDisks, Layer},
     id::{Digest, VmId},
-    image::{FileKind, Image},
+    image::Image,
     instance::{EndReason, MigrationEndpoint, ObservedState},
     label::Labels,
     name::Name,
     operation::CopyPolicy,
-    vm::{Nic, PlacementRules, VmSpec},
+    vm::{Nic, Os, PlacementRules, VmSpec},
 };
 use proto::driver as pb;
 use tonic::Status;
@@ -137,7 +138,7 @@ fn write_launch(launch: &LaunchSpec) -> pb::Order {
         publish: BTreeSet::new(),
         ..VmSpec::clone(&launch.spec)
     };
-    let image = Image { disk_mib: 0, project: None, ..Image::clone(&launch.image) };
+    let image = Image { disk_mib: 0, project: None, os: Os::Linux, ..Image::clone(&launch.image) };
     pb::Order {
         vm: launch.vm.to_string(),
         fence: launch.fence.as_u64(),
@@ -169,11 +170,8 @@ fn write_launch(launch: &LaunchSpec) -> pb::Order {
             .map(|(file, path)| (file.to_string(), path_text(path)))
             .collect(),
         machine: Some(machine::write_machine(launch)),
-        rebuild_from: launch.rebuild_from.as_ref().map(|(path, kind)| pb::Disk {
-            size_mib: 0,
-            image: path_text(path),
-            format: kind.as_str().to_owned(),
-        }),
+        rebuild_from: launch.rebuild_from.as_ref().map(hardware::write_image_file),
+        hardware: hardware::write_hardware(&launch.hardware),
     }
 }
 
@@ -251,10 +249,8 @@ fn read_launch(order: &pb::Order) -> Result<LaunchSpec, DriverError> {
         first_id: (!order.first_id.is_empty()).then(|| parse_vm(&order.first_id)).transpose()?,
         image: std::sync::Arc::new(codec::decode(&order.image).map_err(protocol_error)?),
         image_paths: order.files.iter().map(file).collect::<Result<_, DriverError>>()?,
-        rebuild_from: order.rebuild_from.as_ref().map(|disk| {
-            let is_raw = disk.format == FileKind::Raw.as_str();
-            (disk.image.clone().into(), if is_raw { FileKind::Raw } else { FileKind::Qcow2 })
-        }),
+        rebuild_from: order.rebuild_from.as_ref().map(hardware::read_image_file),
+        hardware: order.hardware.clone().map(hardware::read_hardware).unwrap_or_default(),
     })
 }
 
@@ -320,6 +316,7 @@ mod tests {
                 origin: String::new(),
                 holders: Default::default(),
                 revision: Revision::ZERO,
+                os: Default::default(),
             }),
             pool: None,
             rental: None,
@@ -331,6 +328,7 @@ mod tests {
             first_id: None,
             image_paths: Default::default(),
             rebuild_from: None,
+            hardware: Default::default(),
         };
         // Older drivers skip unknown protobuf fields.
         let write = |order: &LaunchSpec| pb::Order { machine: None, ..write_launch(order) };

@@ -4,6 +4,7 @@
 //! Its state is in memory, or in files. With files, instances survive the process, as guests survive a driver.
 
 mod backup;
+mod devices;
 mod driver;
 mod faults;
 mod foreign;
@@ -83,6 +84,8 @@ pub struct Options {
     pub has_foreign_guest: bool,
     /// Whether the driver has the capability `networks`.
     pub has_networks: bool,
+    /// The devices that it offers.
+    pub devices: crate::device::Offers,
     /// The workload of guests whose user data set no load. Without one they keep one CPU busy.
     pub default_workload: Option<Workload>,
 }
@@ -106,6 +109,7 @@ impl Default for Options {
             guard_socket: None,
             has_foreign_guest: false,
             has_networks: false,
+            devices: BTreeMap::new(),
             default_workload: None,
         }
     }

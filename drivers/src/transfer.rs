@@ -62,7 +62,7 @@ pub trait Transfers: Send + Sync {
 
     /// Returns the blocks from `offset` on in which the snapshot `until` differs from `since`, or from the image if that
     /// is [`Layer::FIRST`], or from an empty disk if the two are equal. They take at most 900 KiB.
-    /// The firmware's state is the present one, as a single extent.
+    /// The firmware's state is a single extent. It is the present one, unless the driver has kept that of `until`.
     async fn read_blocks(
         &self,
         launch: &LaunchSpec,

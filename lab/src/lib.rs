@@ -6,6 +6,7 @@
 mod ceph;
 mod cleanup;
 mod cluster;
+mod device_host;
 mod disk;
 mod driver;
 mod fault;
@@ -37,6 +38,7 @@ pub use cluster::{
     free_address,
     options::{ClusterOptions, Fencing, Hosts, Profile, Storage, Traces},
 };
+pub use device_host::DeviceHost;
 pub use disk::{BlockedWrite, is_possible as disks_are_possible};
 pub use driver::DriverHost;
 pub use drivers::simulator::Execution;

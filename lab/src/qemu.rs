@@ -27,8 +27,8 @@ const RECORDS: &str = "/var/log/libvirt/witness";
 /// A guest with `g.witness=1` on its kernel command line gets an extra disk, which is the same unlocked file on every
 /// host. Its PCI address is fixed, far above those that libvirt assigns.
 ///
-/// A guest with `g.unaligned=1` gets 8 KiB more memory. Without KVM, QEMU 7.2 misses some writes during a migration if
-/// the size is a multiple of 256 KiB: it then clears dirty bits by words, and does not reset the CPU's TLB.
+/// A guest with `g.unaligned=1` or a CD drive gets 8 KiB more memory. Without KVM, QEMU 7.2 misses some writes during a
+/// migration if the size is a multiple of 256 KiB: it then clears dirty bits by words, and does not reset the CPU's TLB.
 const SCRIPT: &str = r#"#!/bin/sh
 before= vm= ledger= unaligned= bytes=
 for word; do
@@ -37,6 +37,7 @@ for word; do
         -append)
             case " $word " in *" g.witness=1 "*) ledger=yes ;; esac
             case " $word " in *" g.unaligned=1 "*) unaligned=yes ;; esac ;;
+        -device) case $word in *ua-cdrom-0*) unaligned=yes ;; esac ;;
         -object) case $word in *'"pc.ram","size":'*) bytes=${word##*:} bytes=$((${bytes%\}} + 8192)) ;; esac ;;
     esac
     before=$word

@@ -160,6 +160,9 @@ pub struct HostSection {
     /// a pool use the same name for it. `novacron node make-pool` prepares it.
     #[serde(default)]
     pub pools: BTreeMap<Name, String>,
+    /// The [devices](../vms/devices.md) that guests may get, by kind, as in `devices = { l40s = { pci = "10de:26b9" } }`.
+    #[serde(default)]
+    pub devices: drivers::device::Offers,
     /// Path of the driver's program. Default for libvirt: next to `novacron`.
     #[serde(default)]
     pub program: Option<PathBuf>,

@@ -2,6 +2,7 @@
 
 mod backups;
 mod cluster;
+mod devices;
 mod disk;
 mod file_systems;
 mod hosts;

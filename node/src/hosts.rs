@@ -56,6 +56,7 @@ pub fn local_hosts(
                     capacity: section.capacity(defaults.capacity),
                     pools: section.pools.keys().map(simulated_pool).collect(),
                     failures_per_mille: section.failures_per_mille,
+                    devices: section.devices.clone(),
                     connector: Some(links.clone()),
                     ..defaults
                 };
@@ -94,6 +95,11 @@ fn with_driver_process(
         guard: section.guard.clone(),
         network_socket: section.network_socket.clone(),
         pools: section.pools.iter().map(|(name, at)| format!("{name}={at}")).collect(),
+        devices: section
+            .devices
+            .iter()
+            .map(|(kind, it)| format!("{kind}={}", serde_json::json!(it)))
+            .collect(),
         host: name.clone(),
     };
     let driver = Arc::new(RemoteDriver::new(&process.socket));
@@ -161,6 +167,8 @@ struct DriverProcess {
     network_socket: Option<PathBuf>,
     /// `NAME=DIRECTORY` each.
     pools: Vec<String>,
+    /// `KIND=JSON` each.
+    devices: Vec<String>,
     host: Name,
 }
 
@@ -225,6 +233,7 @@ impl DriverProcess {
         add("--virt-type", self.virt_type.as_ref());
         self.migration_uri.iter().for_each(|uri| add("--migration-uri", uri.as_ref()));
         self.pools.iter().for_each(|pool| add("--pool", pool.as_ref()));
+        self.devices.iter().for_each(|offer| add("--device", offer.as_ref()));
         self.guard.iter().for_each(|socket| add("--guard", socket.as_ref()));
         self.network_socket.iter().for_each(|socket| add("--network-socket", socket.as_ref()));
         arguments

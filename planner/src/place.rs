@@ -30,7 +30,10 @@ use domain::{
     instance::Instance,
     limit::PLAN_RELATED_VMS_MAX,
     name::Name,
-    vm::{Affinity, Crowding, Firmware, Nic, Vm, VmSpec, is_failing_over, unplaceable_message},
+    vm::{
+        Affinity, CPU_BASELINE, Crowding, Firmware, Nic, Vm, VmSpec, is_failing_over,
+        unplaceable_message,
+    },
 };
 
 /// A plan: a host for each VM that fits, and a reason for each that does not.
@@ -54,6 +57,8 @@ struct Candidate<'a> {
     is_away: bool,
     /// Whether its node has stopped renewing the lease.
     misses_renewals: bool,
+    /// Whether it has a free PCI device, which is of no use without memory.
+    has_free_devices: bool,
 }
 
 impl<'a> Candidate<'a> {
@@ -67,6 +72,7 @@ impl<'a> Candidate<'a> {
             failover_load: Capacity::default(),
             is_away: state.absence_left_ms(host.id).is_some(),
             misses_renewals: state.misses_renewals(host.id),
+            has_free_devices: state.has_free_devices(host),
         }
     }
 
@@ -107,6 +113,8 @@ struct PlacementRequest<'a> {
     source_host: Option<&'a Host>,
     affinity: Affinity,
     crowding: Crowding,
+    /// The plan's placements so far, if the VM asks for devices.
+    planned: Vec<(VmId, HostId)>,
     /// Whether it fails over when its host is lost.
     fails_over: bool,
     /// The failover reserve that the placement must keep, if any: spare capacity for the VMs of a lost host.
@@ -129,6 +137,7 @@ impl<'a> PlacementRequest<'a> {
             source_host: None,
             affinity: Affinity::of(state, vm, planned),
             crowding: Crowding::of(state, vm, planned),
+            planned: if vm.spec.devices.is_empty() { Vec::new() } else { planned.to_vec() },
             fails_over: vm.spec.failover.is_enabled(),
             reserve: None,
             is_new: false,
@@ -169,7 +178,7 @@ impl<'a> PlacementRequest<'a> {
             vm.spec.nics.as_slice(),
             &vm.project,
             vm.addresses.len(),
-            self.is_new,
+            [self.is_new, vm.spec.needs_new_hardware(), vm.spec.cpu.is_empty()],
         )
     }
 
@@ -182,7 +191,9 @@ impl<'a> PlacementRequest<'a> {
             && self.vm.origin.is_none()
             && self.vm.restore.is_none()
             && self.vm.changes == 0
-            && spec.cpu.is_empty()
+            && (spec.cpu.is_empty() || spec.cpu == CPU_BASELINE)
+            && spec.machine_type.is_empty()
+            && spec.devices.is_empty()
             && spec.firmware == Firmware::default()
             && !spec.tpm
             && !spec.encrypt
@@ -192,10 +203,10 @@ impl<'a> PlacementRequest<'a> {
     }
 }
 
-/// The size, pinned host and NICs of a VM without other constraints, and whether it is new. VMs with equal values fit on
+/// The size, pinned host and NICs of a VM without other constraints, and whether it is new, needs new hardware and has the default CPU. VMs with equal values fit on
 /// the same hosts. The project gives the names of networks their meaning, and the number of addresses says which `nat` is
 /// meant.
-type PlacementClass<'a> = (Capacity, Option<&'a Name>, &'a [Nic], &'a Name, usize, bool);
+type PlacementClass<'a> = (Capacity, Option<&'a Name>, &'a [Nic], &'a Name, usize, [bool; 3]);
 
 /// Plans hosts for the VMs that have no instance, until `limit` are placed or their affinity rules cover
 /// [`PLAN_RELATED_VMS_MAX`] VMs. Unplaceable VMs do not block others.

@@ -141,6 +141,7 @@ fn build_state(hosts: &[&str], vms: &[&str]) -> State {
         disk_mib: 0,
         origin: String::new(),
         holder: None,
+        os: Default::default(),
     };
     apply(&mut state, Principal::Credential(id(1)), Command::Image(image));
     for (n, vm) in (1..).zip(vms) {
@@ -213,6 +214,7 @@ fn open_zones(state: &mut State, zones: &[(u64, Offer)]) {
         description: None,
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     };
     apply(state, Principal::Credential(id(1)), Command::Project(update));
 }

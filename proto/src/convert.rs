@@ -32,7 +32,10 @@ pub mod vm;
 pub mod vm_group;
 pub mod volume;
 
+use std::collections::BTreeMap;
+
 use domain::{
+    device::Counts,
     envelope::Outcome,
     event::RowKey,
     label::{LabelKey, Labels},
@@ -171,4 +174,12 @@ fn label_map<M: FromIterator<(String, String)>>(labels: &Labels) -> M {
 /// Shortens a caller's input for an error message.
 fn clip(text: &str) -> String {
     text.chars().take(64).collect()
+}
+
+fn write_counts(counts: &Counts) -> BTreeMap<String, u32> {
+    counts.iter().map(|(kind, count)| (kind.to_string(), *count)).collect()
+}
+
+fn read_counts(field: &str, counts: &BTreeMap<String, u32>) -> Result<Counts, Rejected> {
+    counts.iter().map(|(kind, count)| Ok((name(field, kind)?, *count))).collect()
 }

@@ -25,10 +25,11 @@ static KINDS: LazyLock<Vec<Kind>> = LazyLock::new(|| {
 });
 
 /// The attributes from which this program makes an image's files.
-const IMAGE_SOURCES: [(&str, &str); 4] = [
+const IMAGE_SOURCES: [(&str, &str); 5] = [
     ("from", "A well-known image, such as debian:13."),
     ("disk", "A disk, as a file or URL."),
-    ("checksum", "The checksum of `disk`, or a file or URL with a list of them."),
+    ("iso", "A CD or DVD, as a file or URL."),
+    ("checksum", "The checksum of `disk` or `iso`, or a file or URL with a list of them."),
     ("from_vm", "A VM whose root disk becomes the image."),
 ];
 

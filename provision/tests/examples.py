@@ -26,6 +26,7 @@ def ref(address, attribute="name"):
 VMS = {
     "image.os": {"name": "os", "origin": "made up"},
     "image.disk": {"name": "disk", "project": ref("project.red"), "disk": "disk.qcow2", "checksum": "SHA256SUMS"},
+    "image.cd": {"name": "cd", "iso": "setup.iso", "os": "windows"},
     "image.copy": {"name": "copy", "from_vm": ref("vm.pinned")},
     "vm.web": {
         "name": stays("web", "front"),
@@ -56,6 +57,18 @@ VMS = {
         "description": ("The shop", 'Ünïcode "text"'),
         "publish": (["8443:443/tcp", "8080:8080"], ["53/udp"]),
         "schedule": ({"times": "mon-sun 00:00-24:00"}, {"times": "mon-fri 07:00-20:00", "time_zone": "Europe/Berlin"}),
+    },
+    "vm.desk": {
+        **SMALL,
+        "name": "desk",
+        "project": ref("project.red"),
+        "hardware_version": stays(1, 2),
+        "machine_type": stays(None, "pc-q35-7.2"),
+        "cdroms": (["none"], [ref("image.cd")]),
+        "os": ("linux", "windows"),
+        "time_zone": (None, "Europe/Berlin"),
+        "unattend_wo": (None, f"<unattend>{SECRET}</unattend>"),
+        "devices": (None, {"gpu": 1}),
     },
     "vm.kernel": {**SMALL, "name": "kernel", "image": "linux", "cmdline_wo": ("quiet", f"password={SECRET}")},
     "vm.pinned": {
@@ -159,6 +172,7 @@ def others(issuer, peer_access, stores):
     return {
         "project.red": {
             "name": "red",
+        "device_quota": stays({"kinds": {"gpu": 1}}, {"kinds": {"gpu": 2}}),
             "quota": ({"vms": 0}, {"vcpus": 8, "memory_mib": 4096}),
             "offers": ({"pools": ["shared"], "ports": "443, 80"}, {"bridges": ["br1", "br0"], "ports": "none"}),
             "budget": ({"budget_micros": 0}, {"budget_micros": 5000000}),

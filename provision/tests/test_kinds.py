@@ -45,6 +45,7 @@ def resources(tmp_path):
     novacron("image create linux --kernel vmlinuz")
     run("qemu-img", "create", "-f", "qcow2", "disk.qcow2", "1M")
     Path("SHA256SUMS").write_text(f"{hashlib.sha256(Path('disk.qcow2').read_bytes()).hexdigest()}  disk.qcow2\n")
+    Path("setup.iso").write_bytes(bytes(32_769) + b"CD001" + bytes(2042))
     for name in "one", "two":
         (tmp_path / "stores" / name).mkdir(parents=True)
     (tmp_path / "stores" / "link").symlink_to("one")
@@ -102,7 +103,7 @@ def test_every_kind_is_created_changed_imported_and_destroyed(tofu, resources):
     imports = [{"to": f"novacron_{it}", "id": "/".join(value or "" for value in keys[it].values())} for it in last]
     tofu.forget(*last)
     # An import cannot read secrets and the options of a creation. Their updates change nothing.
-    unreadable = {"from", "from_vm", "disk", "ttl_seconds", "secret_wo", "credentials_wo"}
+    unreadable = {"from", "from_vm", "disk", "iso", "ttl_seconds", "secret_wo", "credentials_wo"}
     data = keys | {"host.one": {"name": "host-0001"}, "pool.shared": {"name": "shared"}}
     data = {address: {k: v for k, v in key.items() if v} for address, key in data.items()}
     updates = {address: "update" for address in last if unreadable & set(last[address])}

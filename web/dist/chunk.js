@@ -1322,7 +1322,23 @@ var vmTexts = {
     firmwares: [["bios", "BIOS"], ["uefi", "UEFI"], ["uefi-secure", "UEFI with Secure Boot"]],
     diskBus: "Disk bus",
     buses: [["virtio", "virtio: the fastest"], ["sata", "SATA: needs no drivers"]],
-    tpm: "TPM 2.0"
+    tpm: "TPM 2.0",
+    os: "Operating system",
+    systems: [["linux", "Linux or other"], ["windows", "Windows"]],
+    version: "Hardware version",
+    versions: [["2", "2: faster"], ["1", "1"]],
+    model: "CPU model",
+    passed: "Devices",
+    passedHint: "Devices of the host, such as l40s=2. The project needs a quota for each kind.",
+    noCounts: "Write a kind and a number, such as l40s=2.",
+    cdrom: "CD",
+    noCd: "none",
+    emptyDisk: "none: install from the CD",
+    changeCd: "Change CD",
+    changeCdEffect: "The CD changes at once. A guest that has no drive yet gets one at its next start.",
+    rescue: "Boot from CD",
+    rescueEffect: "The guest boots from its CD until it is stopped again.",
+    hasNoCd: "it has no CD"
   }
 };
 

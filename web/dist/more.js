@@ -1344,7 +1344,7 @@ var own = {
     addEmpty: "Add without a disk",
     addHint: "Upload a disk from this machine, or run the command below: it also downloads cloud images such as debian:13, and converts disks of VMware and others.",
     disk: "Disk",
-    diskHint: "qcow2 or raw. Without a disk, the image serves simulated hosts only.",
+    diskHint: "qcow2, raw, or a CD whose name ends in .iso. Without a disk, the image serves simulated hosts only.",
     sent: "Uploaded",
     projectHint: "The only project that may use it; empty for all.",
     empty: "no files: for simulated hosts",
@@ -2097,12 +2097,12 @@ async function sendBatches(action, vms3, { force: force2, now: now3 }) {
 }
 function repeat(action, vms3, options2, parts, task) {
   const byName2 = new Map(parts.map((part) => [`${part.project}/${part.vm}`, part]));
-  const partOf = ({ project, name }) => byName2.get(`${project}/${name}`);
+  const partOf2 = ({ project, name }) => byName2.get(`${project}/${name}`);
   const act = async (vm) => {
-    const part = partOf(vm);
+    const part = partOf2(vm);
     await completion(await (part?.status === "stuck" ? retried(part) : request(action, vms.get(vm.id) ?? vm, options2)));
   };
-  forEach(task.label, vms3.filter(partOf), act, task);
+  forEach(task.label, vms3.filter(partOf2), act, task);
 }
 function actOnMany(action, chosen, selector2) {
   const vms3 = chosen.filter((vm) => isAvailable(action, vm));
@@ -2402,6 +2402,36 @@ var deviceFields = ({ firmware, tpm, diskBus } = {}) => [
 ];
 var toDevices = ({ firmware, diskBus, tpm }) => ({ firmware, diskBus, tpm: tpm === "true" });
 
+// src/pages/create/hardware.ts
+var t11 = text.devices;
+var EMPTY_IMAGE = "empty";
+var isIso = ({ files }) => files?.[0]?.part === "iso";
+function hardwareDefaults({ hardwareVersion, cpu: cpu2 = "" }, typed, images) {
+  const source = typed.image === EMPTY_IMAGE ? typed.cdrom : typed.image;
+  const os = images.find(({ name }) => name === source)?.os || "linux";
+  const isWindows = (typed.os ?? os) === "windows";
+  return { hardwareVersion: String(hardwareVersion), cpu: cpu2, os, firmware: isWindows ? "uefi-secure" : "bios", tpm: isWindows ? "true" : "" };
+}
+var hardwareFields = (initial) => [
+  { name: "os", label: t11.os, kind: "select", options: t11.systems, value: initial.os },
+  ...deviceFields().map((field) => ({ ...field, value: initial[field.name] ?? field.value })),
+  { name: "hardwareVersion", label: t11.version, kind: "select", options: t11.versions, value: initial.hardwareVersion },
+  { name: "cpu", label: t11.model, suggestions: ["baseline", "host", "x86-64-v2-aes", "x86-64-v3-aes"], value: initial.cpu, path: "spec.cpu" },
+  { name: "devices", label: t11.passed, hint: t11.passedHint, format: [NUMBER_PAIRS, t11.noCounts] }
+];
+var hardwareValues = ({ os, hardwareVersion, cpu: cpu2, devices }) => ({
+  os: os || "linux",
+  hardwareVersion: String(hardwareVersion || 1),
+  cpu: cpu2 ?? "",
+  devices: toLines(devices).replaceAll("\n", " ")
+});
+var toHardware = ({ os, hardwareVersion, cpu: cpu2, devices }) => ({
+  os: os === "windows" ? os : void 0,
+  hardwareVersion: hardwareVersion === "2" ? 2 : void 0,
+  cpu: cpu2?.trim(),
+  devices: devices?.trim() ? fromNumberPairs(devices) : void 0
+});
+
 // src/pages/create/nics.ts
 var NICS = [/^[^\s,=]+([\s,]+([^\s,=]+|(address|mac|allow)=[^\s,=]+|bandwidth=\d{1,6}[mg]bit))*[\s,]*$/, text.form.noNics];
 var nicText = ({ network, address: address2, mac, allowed: allowed3 = [], bandwidthMbit }) => [network, address2 && `address=${address2}`, mac && `mac=${mac}`, ...allowed3.map((prefix) => `allow=${prefix}`), bandwidthMbit && `bandwidth=${bandwidthMbit}mbit`].filter(Boolean).join();
@@ -2420,18 +2450,29 @@ function toNics(typed) {
 // src/pages/create/fields.ts
 var f = text2.create.fields;
 var HINTED_NETWORKS_MAX = 8;
-var defaultValues = ({ vcpus, memoryMib, nics, failoverInPool }, { pool, host, tpm }) => ({
-  vcpus: String(vcpus),
-  memory: sizeInput(memoryMib),
-  network: nics?.map(({ network }) => network).join(" ") ?? "",
-  failover: pool && !host && !tpm ? failoverInPool : "stay"
-});
+var EMPTY_DISK_SIZE = "64G";
+function defaultValues(defaults, typed, images) {
+  const hardware = hardwareDefaults(defaults, typed, images);
+  const { pool, host, tpm, hardwareVersion } = { ...hardware, ...typed };
+  return {
+    ...hardware,
+    vcpus: String(defaults.vcpus),
+    memory: sizeInput(defaults.memoryMib),
+    rootDisk: typed.image === EMPTY_IMAGE ? EMPTY_DISK_SIZE : "",
+    network: defaults.nics?.map(({ network }) => network).join(" ") ?? "",
+    failover: pool && !host && (!tpm || hardwareVersion !== "1") ? defaults.failoverInPool : "stay"
+  };
+}
 var named = (rows) => rows.map(({ name = "" }) => [name, name]);
 var any = ["", text2.create.any];
 function groups({ projects = [], images = [], hosts: hosts3 = [], providers = [], networks = [], bridges = [], initial = {} }) {
   const pools = [...new Set(hosts3.flatMap((host) => host.pools ?? []))].sort();
   const names = [.../* @__PURE__ */ new Set(["nat", ...networks.map(({ name }) => name)])];
   const suggestions = [...names, ...[.../* @__PURE__ */ new Set([...bridges, ...hosts3.flatMap((host) => host.bridges ?? [])])].sort().map((bridge) => `bridge:${bridge}`)];
+  const isos = named(images.filter(isIso));
+  const disks2 = named(images.filter((image) => !isIso(image)));
+  if (isos.length) disks2.push([EMPTY_IMAGE, text2.devices.emptyDisk]);
+  const cdrom = { name: "cdrom", label: text2.devices.cdrom, kind: "select", options: [["", text2.devices.noCd], ...isos], path: "cdroms" };
   return [
     {
       id: "what",
@@ -2439,10 +2480,11 @@ function groups({ projects = [], images = [], hosts: hosts3 = [], providers = []
       fields: [
         { name: "name", label: text2.columns.name, required: true, placeholder: "web" },
         { name: "project", label: text2.columns.project, kind: "select", options: named(projects), value: initial.project },
-        { name: "image", label: f.image, kind: "select", options: [["", text2.create.choose], ...named(images)], required: true, value: initial.image },
+        { name: "image", label: f.image, kind: "select", options: [["", text2.create.choose], ...disks2], required: true, value: initial.image },
+        ...isos.length ? [cdrom] : [],
         { name: "vcpus", label: f.vcpus, kind: "number", required: true, value: initial.vcpus },
         { name: "memory", label: f.memory, kind: "size", required: true, value: initial.memory, path: "memoryMib" },
-        { name: "rootDisk", label: f.rootDisk, kind: "size", placeholder: f.rootDiskHint, path: "rootDiskMib" },
+        { name: "rootDisk", label: f.rootDisk, kind: "size", placeholder: f.rootDiskHint, value: initial.rootDisk, path: "rootDiskMib" },
         { name: "sshKeys", label: f.sshKeys, kind: "keys", hint: f.sshKeysHint, value: initial.sshKeys, path: "userData" },
         { name: "until", label: f.until, hint: f.untilHint, format: [/^(\d{1,6}(\.\d+)?[smhd]|\d{4}-.+)$/, text2.form.noEnd] }
       ]
@@ -2455,7 +2497,7 @@ function groups({ projects = [], images = [], hosts: hosts3 = [], providers = []
         { name: "publish", label: f.publish, hint: f.publishHint },
         { name: "disks", label: f.disks, hint: f.disksHint, placeholder: "100G" },
         { name: "encrypt", label: f.encrypt, kind: "check", path: "spec.encrypt" },
-        ...deviceFields(),
+        ...hardwareFields(initial),
         { name: "labels", label: f.labels, kind: "area", hint: f.labelsHint, path: "spec.labels" },
         { name: "description", label: text2.notes.title, kind: "prose" },
         { name: "userData", label: f.userData, kind: "area", hint: f.userDataHint },
@@ -2523,6 +2565,8 @@ function toSpec(v2) {
     nics: ifFilled(toNics(v2.network), v2.network),
     publish: ifFilled(words(v2.publish), v2.publish),
     ...toDevices(v2),
+    ...toHardware(v2),
+    cdroms: ifFilled([v2.cdrom], v2.cdrom),
     labels: fromLines(v2.labels),
     userData: userData(v2),
     description: v2.description?.trim() || void 0,
@@ -2566,7 +2610,7 @@ var ruleText = ({ to, ports = [], from, fromPrefixes = [] }) => text2.firewalls.
 var connectedNames = (vms3, project) => [...new Set(vms3.filter((vm) => vm.nicAddresses && (!project || vm.project === project)).map(({ name }) => name))].sort();
 
 // src/pages/vm/change.tsx
-var FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool", "encrypt", "description"];
+var FIXED = ["name", "project", "image", "cdrom", "sshKeys", "disks", "userData", "stopped", "pool", "encrypt", "description"];
 var valuesOf = (spec) => ({
   vcpus: String(spec.vcpus ?? 1),
   memory: sizeInput(spec.memoryMib),
@@ -2576,6 +2620,7 @@ var valuesOf = (spec) => ({
   firmware: spec.firmware || "bios",
   diskBus: spec.diskBus || "virtio",
   tpm: spec.tpm ? "true" : "",
+  ...hardwareValues(spec),
   labels: toLines(spec.labels),
   protected: spec.deletionProtection ? "true" : "",
   failover: spec.failover || "stay",
@@ -2608,8 +2653,9 @@ function groupsOf(options2, spec = {}) {
 }
 var fieldsOf = (spec) => groupsOf({}, spec).flatMap(({ fields: fields9 }) => fields9);
 function changed(spec, values) {
-  const { image: _2, pool: __, disks: ___, userData: ____, description: _____, encrypt: ______, nics, rent, ...own2 } = toSpec(values);
-  return { ...spec, ...own2, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
+  const { image: _2, pool: __, disks: ___, userData: ____, description: _____, encrypt: ______, cdroms: _______, nics, rent, ...own2 } = toSpec(values);
+  const hardwareVersion = own2.hardwareVersion ?? (spec.hardwareVersion && 1);
+  return { ...spec, ...own2, hardwareVersion, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
 }
 function needsExact({ until: until2, placement, publish, nics } = {}) {
   const hasNicOptions = nics?.some((nic) => nicText(nic) !== nic.network);
@@ -2633,6 +2679,10 @@ function updateOptions(spec, v2) {
     firmware: option("firmware"),
     "disk-bus": option("diskBus"),
     tpm: option("tpm", "false"),
+    os: option("os"),
+    "hardware-version": option("hardwareVersion"),
+    cpu: option("cpu"),
+    device: labels(fromLines(words(before.devices).join()), words(v2.devices).join()).map((change2) => change2.replace(/-$/, "=0")),
     label: labels(spec.labels, v2.labels),
     "deletion-protection": option("protected", "false"),
     failover: option("failover"),
@@ -2676,7 +2726,7 @@ function Change({ vm, preset }) {
 var changeVm = (vm, preset) => openDialog(a(Change, { vm, preset }));
 
 // src/act/disk.tsx
-var t11 = text2.volumes;
+var t12 = text2.volumes;
 var s2 = text2.snapshots;
 var label = (kind, name = "") => `${text2.kinds[kind] ?? kind} ${name}`;
 var path3 = ({ project, name }) => urlPath`/v1/projects/${project}/volumes/${name}`;
@@ -2686,19 +2736,19 @@ function createVolume(projects, pools) {
     a(
       ActionDialog,
       {
-        title: t11.add,
-        verb: t11.add,
+        title: t12.add,
+        verb: t12.add,
         fields: [
           { name: "name", label: text2.columns.name, required: true },
           { name: "project", label: text2.columns.project, kind: "select", options: projects.map((name) => [name, name]), value: projects.includes("default") ? "default" : projects[0] },
-          { name: "pool", label: t11.pool, kind: "select", options: [["", t11.noPool], ...pools.map((name) => [name, name])] },
-          { name: "size", label: t11.size, kind: "size", required: true, value: "10G", path: "sizeMib" },
-          { name: "encrypt", label: t11.encrypt, kind: "check" },
-          { name: "deleteWithVm", label: t11.deleteWithVm, kind: "check" }
+          { name: "pool", label: t12.pool, kind: "select", options: [["", t12.noPool], ...pools.map((name) => [name, name])] },
+          { name: "size", label: t12.size, kind: "size", required: true, value: "10G", path: "sizeMib" },
+          { name: "encrypt", label: t12.encrypt, kind: "check" },
+          { name: "deleteWithVm", label: t12.deleteWithVm, kind: "check" }
         ],
         command: (v2) => novacron("volume create", [v2.name], { project: inProject(v2.project), size: v2.size, pool: v2.pool, encrypt: v2.encrypt === "true", "delete-with-vm": v2.deleteWithVm === "true" }),
         run: (v2) => change("POST", urlPath`/v1/projects/${v2.project}/volumes`, { name: v2.name, sizeMib: toMib(v2.size ?? ""), pool: v2.pool, encrypt: v2.encrypt === "true" || void 0, deleteWithVm: v2.deleteWithVm === "true" }),
-        children: a("p", { children: t11.what })
+        children: a("p", { children: t12.what })
       }
     )
   );
@@ -2710,15 +2760,15 @@ function attach(volumes, vms3) {
     a(
       ActionDialog,
       {
-        title: volumes.length === 1 ? t11.attachTitle(volume) : t11.attachTo(vm),
-        verb: t11.attach,
+        title: volumes.length === 1 ? t12.attachTitle(volume) : t12.attachTo(vm),
+        verb: t12.attach,
         fields: [
-          { name: "volume", label: t11.volume, kind: "select", options: volumes.map(({ name = "" }) => [name, name]), value: volume },
+          { name: "volume", label: t12.volume, kind: "select", options: volumes.map(({ name = "" }) => [name, name]), value: volume },
           { name: "vm", label: "VM", kind: "select", options: vms3.map(({ name = "" }) => [name, name]), value: vm }
         ],
         command: ({ vm: vm2, volume: volume2 }) => novacron("vm attach", [vm2, volume2], { project: inProject(project) }),
         run: async ({ vm: vm2, volume: volume2 }) => follow(label("attach", volume2), await change("POST", urlPath`/v1/projects/${project}/volumes/${volume2}` + ":attach", { vm: vm2 })),
-        children: a("p", { children: t11.attachEffect })
+        children: a("p", { children: t12.attachEffect })
       }
     )
   );
@@ -2729,29 +2779,29 @@ function detach(volume) {
     a(
       ActionDialog,
       {
-        title: t11.detachTitle(name),
-        verb: t11.detach,
+        title: t12.detachTitle(name),
+        verb: t12.detach,
         command: () => novacron("vm detach", [vm, name], { project: inProject(project) }),
         run: async () => follow(label("detach", name), await change("POST", `${path3(volume)}:detach`)),
-        children: a("p", { children: t11.detachEffect })
+        children: a("p", { children: t12.detachEffect })
       }
     )
   );
 }
 function grow(volume) {
   const { name = "", project } = volume;
-  const fields9 = ({ sizeMib }) => [{ name: "size", label: t11.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
+  const fields9 = ({ sizeMib }) => [{ name: "size", label: t12.size, kind: "size", required: true, value: sizeInput(sizeMib), path: "sizeMib" }];
   const read2 = () => get(path3(volume));
   openDialog(
     a(
       ActionDialog,
       {
-        title: t11.growTitle(name),
-        verb: t11.grow,
+        title: t12.growTitle(name),
+        verb: t12.grow,
         fields: fields9(volume),
         command: ({ size: size5 }) => novacron("volume resize", [name, size5], { project: inProject(project) }),
         run: saveWithMerge({ shown: volume, read: read2, fields: fields9, send: ({ etag }, { size: size5 = "" }) => change("PATCH", path3(volume), { sizeMib: toMib(size5), etag }) }),
-        children: a("p", { children: t11.growHint })
+        children: a("p", { children: t12.growHint })
       }
     )
   );
@@ -2759,7 +2809,7 @@ function grow(volume) {
 function deleteVolume(volume) {
   const { name = "", project, sizeMib } = volume;
   openDialog(
-    a(ActionDialog, { title: t11.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("volume delete", [name], { project: inProject(project) }), run: () => change("DELETE", path3(volume)), children: a("p", { children: t11.deleteEffect(mib(sizeMib)) }) })
+    a(ActionDialog, { title: t12.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("volume delete", [name], { project: inProject(project) }), run: () => change("DELETE", path3(volume)), children: a("p", { children: t12.deleteEffect(mib(sizeMib)) }) })
   );
 }
 var defaultName = () => (/* @__PURE__ */ new Date()).toISOString().slice(0, 16).replace(/[T:]/g, "-");
@@ -2814,120 +2864,6 @@ function deleteSnapshot({ vm = "", name = "", project = "" }) {
         children: a("p", { children: s2.deleteEffect })
       }
     )
-  );
-}
-
-// src/act/vm-copy.tsx
-var t12 = text2.copies;
-var v = text2.verbs;
-var title = text2.vmActions.title;
-var METRICS_ADDRESS = "metrics-address";
-var create = (project, body) => change("POST", urlPath`/v1/projects/${project}/vms`, body);
-var plan = async (wanted) => (await post("/v1/vms:plan", { vms: [wanted] })).vms?.[0];
-var stopped = { name: "stopped", label: text2.create.fields.stopped, kind: "check" };
-function nextName({ project, name }) {
-  const [, stem = `${name}-`, digits = "1"] = /^(.*\D)(\d{1,9})$/.exec(name) ?? [];
-  for (let number2 = Number(digits) + 1; ; number2++) {
-    const next = stem + String(number2).padStart(digits.length, "0");
-    if (!vmNamed(project, next)) return next;
-  }
-}
-function rename(vm) {
-  const run = async ({ newName = "" }) => follow(`${v.rename} ${text2.history.arrow(vm.name, newName)}`, await change("POST", `${vmPath(vm)}:rename`, { newName }));
-  openDialog(
-    a(
-      ActionDialog,
-      {
-        title: `${v.rename} ${vm.name}`,
-        verb: v.rename,
-        fields: [{ name: "newName", label: t12.newName, required: true, value: vm.name }],
-        command: ({ newName }) => novacron("vm rename", [vm.name, newName], { project: inProject(vm.project) }),
-        run,
-        children: a("p", { children: t12.renameEffect })
-      }
-    )
-  );
-}
-var mayHaveAddresses = ({ networkConfig = "" }) => networkConfig.includes("address");
-function cloneSpec(spec) {
-  const { [METRICS_ADDRESS]: _2, ...labels2 } = spec.labels ?? {};
-  const nics = spec.nics?.map(({ network, bandwidthMbit }) => ({ network, bandwidthMbit }));
-  return { ...spec, labels: labels2, nics, publish: void 0, deletionProtection: false, until: void 0, networkConfig: mayHaveAddresses(spec) ? void 0 : spec.networkConfig };
-}
-async function finishClone(vm, name, snapshot, taken2, isStopped) {
-  const task = new Task(t12.cloning(vm.name, name));
-  const errors = [];
-  try {
-    task.progress(t12.takingSnapshot);
-    await completion(taken2);
-    task.progress(t12.creating);
-    const wanted = { name, spec: cloneSpec(vm.spec), from: { vm: vm.id, snapshot } };
-    const planned = await plan({ ...wanted, project: vm.project });
-    if (planned?.action === "create" && planned.message) errors.push(planned.message, vm.spec.pool ? t12.needsPool : t12.needsHost);
-    else await completion(await create(vm.project, { ...wanted, stopped: isStopped }));
-  } catch (error) {
-    errors.push(errorMessage(error));
-  }
-  try {
-    await completion(await change("DELETE", `${vmPath(vm)}/snapshots/${snapshot}`));
-  } catch (error) {
-    if (!(error instanceof ApiError && error.status === 404)) errors.push(t12.leftover(snapshot, errorMessage(error)));
-  }
-  if (errors.length) task.fail(errors.join(". "), { address: urlPath`/vms/${vm.project}/${vm.name}/disks` });
-  else task.succeed(void 0, { address: urlPath`/vms/${vm.project}/${name}` });
-}
-function clone(vm) {
-  const run = async ({ name = "", stopped: stopped2 = "" }) => {
-    await checkPlan(vm.project, name, cloneSpec(vm.spec));
-    const snapshot = `clone-${Date.now()}`;
-    const taken2 = await change("POST", `${vmPath(vm)}/snapshots`, { name: snapshot });
-    void keepTabOpen(() => finishClone(vm, name, snapshot, taken2, stopped2 === "true"));
-  };
-  openDialog(
-    a(
-      ActionDialog,
-      {
-        title: `${v.clone} ${vm.name}`,
-        verb: v.clone,
-        fields: [{ name: "name", label: t12.newName, required: true, value: nextName(vm) }, stopped],
-        command: ({ name, stopped: stopped2 }) => novacron("vm clone", [vm.name, name], { project: inProject(vm.project), stopped: stopped2 === "true" }),
-        run,
-        children: a("p", { children: [t12.cloneEffect, mayHaveAddresses(vm.spec) && t12.cloneNetwork, vm.spec.userData && t12.cloneUserData].filter(Boolean).join(" ") })
-      }
-    )
-  );
-}
-async function checkPlan(project, name, spec) {
-  if (vmNamed(project, name)) throw ApiError.invalid("name", t12.taken);
-  const planned = await plan({ name, project, spec });
-  if (planned?.action === "refused") throw new ApiError(400, planned.message ?? "");
-}
-function Rebuild({ vm }) {
-  const images = useFetch("/v1/images?page.pageSize=1000").value?.images ?? [];
-  const names = new Set(images.filter(({ project }) => !project || project === vm.project).map(({ name }) => name));
-  return a(
-    ActionDialog,
-    {
-      title: title(v.rebuild, vm.name),
-      verb: v.rebuild,
-      danger: true,
-      confirm: vm.name,
-      fields: [{ name: "image", label: text2.create.fields.image, kind: "select", options: [...names].map((name) => [name, name]), value: vm.spec.image }],
-      command: ({ image }) => novacron("vm rebuild", [vm.name], { project: inProject(vm.project), image }),
-      run: async ({ image }) => follow(`${v.rebuild} ${vm.name}`, await change("POST", `${vmPath(vm)}:rebuild`, { image })),
-      children: a("p", { children: t12.rebuildEffect })
-    }
-  );
-}
-var rebuild = (vm) => openDialog(a(Rebuild, { vm }));
-function createAgain(last) {
-  const run = async ({ name: name2 = "", stopped: stopped2 = "" }) => {
-    follow(`${text2.create.verb} ${name2}`, await create(last.project, { name: name2, spec: { ...last.spec, until: void 0 }, stopped: stopped2 === "true" }));
-    navigate(urlPath`/vms/${last.project}/${name2}`);
-  };
-  const name = vmNamed(last.project, last.name) ? nextName(last) : last.name;
-  openDialog(
-    a(ActionDialog, { title: t12.again(last.name), verb: text2.create.verb, fields: [{ name: "name", label: text2.columns.name, required: true, value: name }, stopped], run, children: a("p", { children: t12.againEffect }) })
   );
 }
 
@@ -2992,8 +2928,157 @@ var takeSnapshots = (vms3) => openEdit(vms3, {
   apply: async (vm, { name, mustFreeze }) => completion(await change("POST", `${vmPath(vm)}/snapshots`, { name, mustFreeze: mustFreeze === "true" }))
 });
 
+// src/act/cdrom.tsx
+var t14 = text2.devices;
+var EMPTY_DRIVE = "none";
+var hasCd = ({ spec }) => (spec.cdroms?.[0] ?? EMPTY_DRIVE) !== EMPTY_DRIVE;
+function ChangeCd({ vm }) {
+  const images = useFetch("/v1/images?page.pageSize=1000").value?.images ?? [];
+  const names = new Set(images.filter((image) => isIso(image) && (!image.project || image.project === vm.project)).map(({ name }) => name));
+  const [first = EMPTY_DRIVE, ...others] = vm.spec.cdroms ?? [];
+  const cdroms = ({ cdrom = first }) => [cdrom, ...others];
+  return a(
+    ActionDialog,
+    {
+      title: text2.vmActions.title(t14.changeCd, `of ${vm.name}`),
+      verb: t14.changeCd,
+      fields: [{ name: "cdrom", label: t14.cdrom, kind: "select", options: [EMPTY_DRIVE, ...names].map((name) => [name, name]), value: first, path: "cdroms" }],
+      command: (values) => novacron("vm update", [vm.name], { project: inProject(vm.project), cdrom: cdroms(values) }),
+      run: (values) => editSpec(vm, () => ({ cdroms: cdroms(values) })),
+      children: a("p", { children: t14.changeCdEffect })
+    }
+  );
+}
+var changeCd = (vm) => openDialog(a(ChangeCd, { vm }));
+var rescue = (vm) => openDialog(
+  a(
+    ActionDialog,
+    {
+      title: text2.vmActions.title(text2.vmActions.verbs.start, vm.name),
+      verb: t14.rescue,
+      command: () => novacron("vm start", [vm.name], { project: inProject(vm.project), boot: "cdrom" }),
+      run: async () => follow(`${text2.vmActions.verbs.start} ${vm.name}`, await change("POST", `${vmPath(vm)}:rescue`, {})),
+      children: a("p", { children: t14.rescueEffect })
+    }
+  )
+);
+
+// src/act/vm-copy.tsx
+var t15 = text2.copies;
+var v = text2.verbs;
+var title = text2.vmActions.title;
+var METRICS_ADDRESS = "metrics-address";
+var create = (project, body) => change("POST", urlPath`/v1/projects/${project}/vms`, body);
+var plan = async (wanted) => (await post("/v1/vms:plan", { vms: [wanted] })).vms?.[0];
+var stopped = { name: "stopped", label: text2.create.fields.stopped, kind: "check" };
+function nextName({ project, name }) {
+  const [, stem = `${name}-`, digits = "1"] = /^(.*\D)(\d{1,9})$/.exec(name) ?? [];
+  for (let number2 = Number(digits) + 1; ; number2++) {
+    const next = stem + String(number2).padStart(digits.length, "0");
+    if (!vmNamed(project, next)) return next;
+  }
+}
+function rename(vm) {
+  const run = async ({ newName = "" }) => follow(`${v.rename} ${text2.history.arrow(vm.name, newName)}`, await change("POST", `${vmPath(vm)}:rename`, { newName }));
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: `${v.rename} ${vm.name}`,
+        verb: v.rename,
+        fields: [{ name: "newName", label: t15.newName, required: true, value: vm.name }],
+        command: ({ newName }) => novacron("vm rename", [vm.name, newName], { project: inProject(vm.project) }),
+        run,
+        children: a("p", { children: t15.renameEffect })
+      }
+    )
+  );
+}
+var mayHaveAddresses = ({ networkConfig = "" }) => networkConfig.includes("address");
+function cloneSpec(spec) {
+  const { [METRICS_ADDRESS]: _2, ...labels2 } = spec.labels ?? {};
+  const nics = spec.nics?.map(({ network, bandwidthMbit }) => ({ network, bandwidthMbit }));
+  return { ...spec, labels: labels2, nics, publish: void 0, deletionProtection: false, until: void 0, networkConfig: mayHaveAddresses(spec) ? void 0 : spec.networkConfig };
+}
+async function finishClone(vm, name, snapshot, taken2, isStopped) {
+  const task = new Task(t15.cloning(vm.name, name));
+  const errors = [];
+  try {
+    task.progress(t15.takingSnapshot);
+    await completion(taken2);
+    task.progress(t15.creating);
+    const wanted = { name, spec: cloneSpec(vm.spec), from: { vm: vm.id, snapshot } };
+    const planned = await plan({ ...wanted, project: vm.project });
+    if (planned?.action === "create" && planned.message) errors.push(planned.message, vm.spec.pool ? t15.needsPool : t15.needsHost);
+    else await completion(await create(vm.project, { ...wanted, stopped: isStopped }));
+  } catch (error) {
+    errors.push(errorMessage(error));
+  }
+  try {
+    await completion(await change("DELETE", `${vmPath(vm)}/snapshots/${snapshot}`));
+  } catch (error) {
+    if (!(error instanceof ApiError && error.status === 404)) errors.push(t15.leftover(snapshot, errorMessage(error)));
+  }
+  if (errors.length) task.fail(errors.join(". "), { address: urlPath`/vms/${vm.project}/${vm.name}/disks` });
+  else task.succeed(void 0, { address: urlPath`/vms/${vm.project}/${name}` });
+}
+function clone(vm) {
+  const run = async ({ name = "", stopped: stopped2 = "" }) => {
+    await checkPlan(vm.project, name, cloneSpec(vm.spec));
+    const snapshot = `clone-${Date.now()}`;
+    const taken2 = await change("POST", `${vmPath(vm)}/snapshots`, { name: snapshot });
+    void keepTabOpen(() => finishClone(vm, name, snapshot, taken2, stopped2 === "true"));
+  };
+  openDialog(
+    a(
+      ActionDialog,
+      {
+        title: `${v.clone} ${vm.name}`,
+        verb: v.clone,
+        fields: [{ name: "name", label: t15.newName, required: true, value: nextName(vm) }, stopped],
+        command: ({ name, stopped: stopped2 }) => novacron("vm clone", [vm.name, name], { project: inProject(vm.project), stopped: stopped2 === "true" }),
+        run,
+        children: a("p", { children: [t15.cloneEffect, mayHaveAddresses(vm.spec) && t15.cloneNetwork, vm.spec.userData && t15.cloneUserData].filter(Boolean).join(" ") })
+      }
+    )
+  );
+}
+async function checkPlan(project, name, spec) {
+  if (vmNamed(project, name)) throw ApiError.invalid("name", t15.taken);
+  const planned = await plan({ name, project, spec });
+  if (planned?.action === "refused") throw new ApiError(400, planned.message ?? "");
+}
+function Rebuild({ vm }) {
+  const images = useFetch("/v1/images?page.pageSize=1000").value?.images ?? [];
+  const names = new Set(images.filter((image) => !isIso(image) && (!image.project || image.project === vm.project)).map(({ name }) => name));
+  return a(
+    ActionDialog,
+    {
+      title: title(v.rebuild, vm.name),
+      verb: v.rebuild,
+      danger: true,
+      confirm: vm.name,
+      fields: [{ name: "image", label: text2.create.fields.image, kind: "select", options: [...names].map((name) => [name, name]), value: vm.spec.image }],
+      command: ({ image }) => novacron("vm rebuild", [vm.name], { project: inProject(vm.project), image }),
+      run: async ({ image }) => follow(`${v.rebuild} ${vm.name}`, await change("POST", `${vmPath(vm)}:rebuild`, { image })),
+      children: a("p", { children: t15.rebuildEffect })
+    }
+  );
+}
+var rebuild = (vm) => openDialog(a(Rebuild, { vm }));
+function createAgain(last) {
+  const run = async ({ name: name2 = "", stopped: stopped2 = "" }) => {
+    follow(`${text2.create.verb} ${name2}`, await create(last.project, { name: name2, spec: { ...last.spec, until: void 0 }, stopped: stopped2 === "true" }));
+    navigate(urlPath`/vms/${last.project}/${name2}`);
+  };
+  const name = vmNamed(last.project, last.name) ? nextName(last) : last.name;
+  openDialog(
+    a(ActionDialog, { title: t15.again(last.name), verb: text2.create.verb, fields: [{ name: "name", label: text2.columns.name, required: true, value: name }, stopped], run, children: a("p", { children: t15.againEffect }) })
+  );
+}
+
 // src/act/vm-verbs.ts
-var t14 = text2.verbs;
+var t16 = text2.verbs;
 var why2 = text2.obstacles;
 var allowed2 = () => hasRole("operator");
 var power = (id2) => ({
@@ -3013,18 +3098,20 @@ var VM_VERBS = [
   ...VM_ACTIONS.filter((id2) => id2 !== "delete").map(power),
   { id: "console", label: text2.vm.console, allowed: allowed2, obstacle: ({ host }) => !host && why2.noHost, run: one((vm) => navigate(urlPath`/vms/${vm.project}/${vm.name}/console`)) },
   { id: "change", label: text2.vm.change, allowed: allowed2, run: one((vm) => changeVm(vm)) },
+  { id: "cd", label: text2.devices.changeCd, allowed: allowed2, obstacle: (vm) => inGroup(vm) || needs("hardware")(vm), run: one(changeCd) },
+  { id: "rescue", label: text2.devices.rescue, allowed: allowed2, obstacle: (vm) => obstacle("start", vm) || !hasCd(vm) && text2.devices.hasNoCd, run: one(rescue) },
   { id: "label", label: text2.columns.labels, allowed: allowed2, many: true, run: editLabels },
   { id: "notes", label: text2.notes.title, allowed: allowed2, run: one(editVmNotes) },
-  { id: "protect", label: t14.protect, allowed: allowed2, many: true, obstacle: inGroup, run: editProtection },
+  { id: "protect", label: t16.protect, allowed: allowed2, many: true, obstacle: inGroup, run: editProtection },
   { id: "failover", label: text2.vm.failover, allowed: allowed2, many: true, obstacle: inGroup, run: editFailover },
   { id: "schedule", label: text2.vmSchedule.label, allowed: allowed2, many: true, obstacle: inGroup, run: editSchedule },
-  { id: "snapshot", label: t14.snapshot, allowed: allowed2, many: true, obstacle: noSnapshot, run: (vms3) => vms3.length === 1 && vms3[0] ? takeSnapshot(vms3[0]) : takeSnapshots(vms3) },
+  { id: "snapshot", label: t16.snapshot, allowed: allowed2, many: true, obstacle: noSnapshot, run: (vms3) => vms3.length === 1 && vms3[0] ? takeSnapshot(vms3[0]) : takeSnapshots(vms3) },
   { id: "silence", label: text2.alerts.silence, allowed: () => hasRole("operator", "cluster"), run: one(({ name, project }) => silence({ name, project })) },
-  { id: "rename", label: t14.rename, allowed: allowed2, obstacle: busy, run: one(rename) },
-  { id: "clone", label: t14.clone, allowed: allowed2, obstacle: noSnapshot, run: one(clone) },
+  { id: "rename", label: t16.rename, allowed: allowed2, obstacle: busy, run: one(rename) },
+  { id: "clone", label: t16.clone, allowed: allowed2, obstacle: noSnapshot, run: one(clone) },
   {
     id: "rebuild",
-    label: t14.rebuild,
+    label: t16.rebuild,
     allowed: allowed2,
     danger: true,
     obstacle: (vm) => vm.spec.deletionProtection && why2.protected || vm.adopted && why2.adopted || inGroup(vm) || needs("rebuild")(vm) || busy(vm),
@@ -3321,7 +3408,7 @@ function moveFocus2(event) {
 }
 
 // src/pages/access/credentials.tsx
-var t15 = text2.access;
+var t17 = text2.access;
 var DAY = 86400;
 async function accessFile(bearer = "", project = "") {
   const { authority, clusterId } = await get("/v1/version");
@@ -3341,20 +3428,20 @@ function NewCredential({ project: first }) {
   return a(
     ActionDialog,
     {
-      title: t15.add,
-      verb: t15.add,
+      title: t17.add,
+      verb: t17.add,
       fields: [
         { name: "name", label: text2.columns.name, required: true },
-        { name: "role", label: t15.role, kind: "select", options: t15.roles, value: "viewer" },
-        { name: "project", label: text2.columns.project, kind: "select", options: own2 ? [[own2, own2]] : [["", t15.whole], ...projects], value: first || own2 || "" },
-        { name: "days", label: t15.days, kind: "number", value: "90", path: "ttlSeconds" },
+        { name: "role", label: t17.role, kind: "select", options: t17.roles, value: "viewer" },
+        { name: "project", label: text2.columns.project, kind: "select", options: own2 ? [[own2, own2]] : [["", t17.whole], ...projects], value: first || own2 || "" },
+        { name: "days", label: t17.days, kind: "number", value: "90", path: "ttlSeconds" },
         { name: "only", label: text2.groupActions.only, hint: text2.groupActions.onlyHint }
       ],
       command: ({ name, role, project, days, only: only3 }) => novacron("credential create", [name], { ...rights(role, only3), project, ttl: `${days || 90}d`, "access-out": `${name || "NAME"}.json` }),
       run: async ({ name, role, project, days, only: only3 }) => {
         const created = await change("POST", "/v1/credentials", { name, ...rights(role, only3), project, ttlSeconds: Number(days || 90) * DAY });
         const content = await accessFile(created.bearer, project).catch(() => "");
-        return a(Secret, { title: t15.created(name ?? ""), hint: only3 ? text2.groupActions.onlyCreated : t15.createdHint(address()), secret: created.bearer ?? "", file: content ? { name: `${name}.json`, content } : void 0 });
+        return a(Secret, { title: t17.created(name ?? ""), hint: only3 ? text2.groupActions.onlyCreated : t17.createdHint(address()), secret: created.bearer ?? "", file: content ? { name: `${name}.json`, content } : void 0 });
       }
     }
   );
@@ -3365,13 +3452,13 @@ function revoke({ name = "", id: id2, project }) {
     a(
       ActionDialog,
       {
-        title: t15.revokeTitle(name),
-        verb: t15.revoke,
+        title: t17.revokeTitle(name),
+        verb: t17.revoke,
         danger: true,
         confirm: name,
         command: () => novacron("credential revoke", [name], { project }),
         run: () => change("POST", urlPath`/v1/credentials/${id2}` + ":revoke"),
-        children: a("p", { children: t15.revokeEffect })
+        children: a("p", { children: t17.revokeEffect })
       }
     )
   );
@@ -3380,19 +3467,19 @@ var state = ({ revoked, expiresAt }) => revoked ? "revoked" : expiresAt && Date.
 var COLUMNS = [
   { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text2.columns.state, sortKey: state, cell: (row) => a(State, { state: state(row) }) },
-  { id: "role", name: t15.role, sortKey: ({ role = "" }) => role, cell: ({ role, only: only3 }) => only3 ? text2.groupActions.onlyLoad(only3) : role },
-  { id: "project", name: text2.columns.project, share: 1.2, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t15.whole },
-  { id: "expires", name: t15.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => expiresAt ? a(Time, { at: expiresAt }) : t15.never },
+  { id: "role", name: t17.role, sortKey: ({ role = "" }) => role, cell: ({ role, only: only3 }) => only3 ? text2.groupActions.onlyLoad(only3) : role },
+  { id: "project", name: text2.columns.project, share: 1.2, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t17.whole },
+  { id: "expires", name: t17.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => expiresAt ? a(Time, { at: expiresAt }) : t17.never },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => state(row) === "valid" && a("button", { type: "button", class: "small danger-text", onClick: () => revoke(row), children: t15.revoke })
+    cell: (row) => state(row) === "valid" && a("button", { type: "button", class: "small danger-text", onClick: () => revoke(row), children: t17.revoke })
   }
 ];
-var CredentialTable = ({ rows }) => a(Table, { secondary: true, name: t15.credentials, columns: COLUMNS, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t15.none }) });
+var CredentialTable = ({ rows }) => a(Table, { secondary: true, name: t17.credentials, columns: COLUMNS, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t17.none }) });
 
 // src/pages/access/page.tsx
-var t16 = text2.access;
+var t18 = text2.access;
 function Access() {
   const { value, error } = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"], showsError: true });
   if (!hasRole("admin")) return a(Heading, { title: text2.pages.access ?? "", children: a(OwnCredential, {}) });
@@ -3401,12 +3488,12 @@ function Access() {
       Heading,
       {
         title: text2.pages.access ?? "",
-        actions: a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createCredential(), children: t16.add })
+        actions: a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createCredential(), children: t18.add })
       }
     ),
     error !== void 0 && a("p", { class: "wrong", children: errorMessage(error) }),
     a("section", { children: [
-      a("h2", { children: t16.credentials }),
+      a("h2", { children: t18.credentials }),
       a(CredentialTable, { rows: value?.credentials ?? [] }),
       a(Command, { line: novacron("credential list") })
     ] }),
@@ -3419,22 +3506,22 @@ function OwnCredential() {
     Facts,
     {
       of: [
-        [t16.own, own2?.credential],
-        [t16.role, own2?.role],
-        [text2.columns.project, own2?.project || t16.whole],
-        [t16.expires, own2?.expiresAt ? a(Time, { at: own2.expiresAt }) : t16.never]
+        [t18.own, own2?.credential],
+        [t18.role, own2?.role],
+        [text2.columns.project, own2?.project || t18.whole],
+        [t18.expires, own2?.expiresAt ? a(Time, { at: own2.expiresAt }) : t18.never]
       ]
     }
   );
 }
 var TOKENS = [
-  { id: "node", name: t16.node, sortKey: ({ node = "" }) => node, cell: ({ node }) => node || text2.create.any },
+  { id: "node", name: t18.node, sortKey: ({ node = "" }) => node, cell: ({ node }) => node || text2.create.any },
   { id: "state", name: text2.columns.state, sortKey: ({ status: status2 = "" }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "expires", name: t16.expires, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => a(Time, { at: expiresAt }) },
+  { id: "expires", name: t18.expires, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => a(Time, { at: expiresAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: ({ id: id2, status: status2 }) => status2 === "open" && a("button", { type: "button", class: "small", onClick: () => void change("DELETE", urlPath`/v1/tokens/${id2}`).then(void 0, (error) => showNotice(error.message)), children: t16.revoke })
+    cell: ({ id: id2, status: status2 }) => status2 === "open" && a("button", { type: "button", class: "small", onClick: () => void change("DELETE", urlPath`/v1/tokens/${id2}`).then(void 0, (error) => showNotice(error.message)), children: t18.revoke })
   }
 ];
 function createToken() {
@@ -3442,16 +3529,16 @@ function createToken() {
     a(
       ActionDialog,
       {
-        title: t16.addToken,
-        verb: t16.addToken,
+        title: t18.addToken,
+        verb: t18.addToken,
         fields: [
-          { name: "node", label: t16.node, hint: t16.nodeHint },
-          { name: "minutes", label: t16.minutes, kind: "number", value: "15", path: "ttlSeconds" }
+          { name: "node", label: t18.node, hint: t18.nodeHint },
+          { name: "minutes", label: t18.minutes, kind: "number", value: "15", path: "ttlSeconds" }
         ],
         command: ({ node, minutes }) => novacron("token create", [], { node, ttl: `${minutes || 15}m` }),
         run: async ({ node, minutes }) => {
           const created = await change("POST", "/v1/tokens", { node, ttlSeconds: Number(minutes || 15) * 60 });
-          return a(Secret, { title: t16.tokenCreated, hint: t16.tokenHint, secret: novacron("join", [created.token]), command: true });
+          return a(Secret, { title: t18.tokenCreated, hint: t18.tokenHint, secret: novacron("join", [created.token]), command: true });
         }
       }
     )
@@ -3461,18 +3548,18 @@ function Tokens() {
   const tokens = useFetch("/v1/tokens?page.pageSize=1000", { kinds: ["token"] }).value?.tokens ?? [];
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t16.tokens }),
-      a("button", { type: "button", class: "small", onClick: createToken, children: t16.addToken })
+      a("h2", { children: t18.tokens }),
+      a("button", { type: "button", class: "small", onClick: createToken, children: t18.addToken })
     ] }),
-    a(Table, { secondary: true, name: t16.tokens, columns: TOKENS, rows: tokens, id: ({ id: id2 = "" }) => id2, order: "-expires", empty: a("p", { children: t16.noTokens }) })
+    a(Table, { secondary: true, name: t18.tokens, columns: TOKENS, rows: tokens, id: ({ id: id2 = "" }) => id2, order: "-expires", empty: a("p", { children: t18.noTokens }) })
   ] });
 }
 
 // src/pages/advice/data.ts
-var t17 = text2.advice;
+var t19 = text2.advice;
 var usePlan = () => useFetch("/v1/advice?page.pageSize=1", { kinds: ["advice", "advice plan"], pollMs: 6e4 }).value;
-var planTitle = ({ changes: changes2 = 0, savesMicrosPerMonth }) => t17.title(changes2, Number(savesMicrosPerMonth) > 0 ? roundMoney(savesMicrosPerMonth) : "");
-var planBound = ({ boundMicrosPerMonth }) => boundMicrosPerMonth === void 0 ? "" : t17.bound(roundMoney(boundMicrosPerMonth));
+var planTitle = ({ changes: changes2 = 0, savesMicrosPerMonth }) => t19.title(changes2, Number(savesMicrosPerMonth) > 0 ? roundMoney(savesMicrosPerMonth) : "");
+var planBound = ({ boundMicrosPerMonth }) => boundMicrosPerMonth === void 0 ? "" : t19.bound(roundMoney(boundMicrosPerMonth));
 var subjectOf = ({ vm, host }) => vm || host || "";
 var total = (rows, field) => rows.reduce((sum2, row) => sum2 + Number(row[field] ?? 0), 0);
 var isRunning = ({ status: status2 }) => status2 === "applying" || status2 === "undoing";
@@ -3480,7 +3567,7 @@ var canDismiss = ({ status: status2 }) => status2 === "proposed" || status2 === 
 var canApply = (row) => !row.outOfDate && row.kind !== "migrate" && (canDismiss(row) || row.status === "dismissed");
 
 // src/pages/advice/cells.tsx
-var t18 = text2.advice;
+var t20 = text2.advice;
 var ICONS = {
   proposed: "info",
   scheduled: "queued",
@@ -3491,8 +3578,8 @@ var ICONS = {
   dismissed: "silenced",
   failed: "failed"
 };
-var Status = ({ of: of2 }) => of2.outOfDate && of2.status === "proposed" ? a(State, { state: "stale", word: t18.outOfDate }) : a(State, { state: ICONS[of2.status], word: of2.status });
-var Disruption = ({ of: { disruption } }) => disruption === "new-disks" ? a(State, { state: "warning", word: t18.disruptions[disruption] }) : a($, { children: t18.disruptions[disruption] });
+var Status = ({ of: of2 }) => of2.outOfDate && of2.status === "proposed" ? a(State, { state: "stale", word: t20.outOfDate }) : a(State, { state: ICONS[of2.status], word: of2.status });
+var Disruption = ({ of: { disruption } }) => disruption === "new-disks" ? a(State, { state: "warning", word: t20.disruptions[disruption] }) : a($, { children: t20.disruptions[disruption] });
 function Change2({ of: of2, details: details2 }) {
   const below2 = [of2.project, ...details2].filter(Boolean).join(" · ");
   return a("div", { class: "two-lines", children: [
@@ -3509,13 +3596,13 @@ function Change2({ of: of2, details: details2 }) {
 var AdminButton = ({ label: label3, act, danger }) => hasRole("admin", "cluster") ? a("button", { type: "button", class: `small ${danger ? "danger-text" : ""}`, onClick: act, children: label3 }) : null;
 
 // src/pages/advice/policy.tsx
-var t19 = text2.advicePolicy;
+var t21 = text2.advicePolicy;
 var fields = ({ mode = "advise", window, timeZone = "UTC", dailyPercent = 5, metered } = {}) => [
-  { name: "mode", label: t19.mode, kind: "select", options: t19.modes, value: mode },
-  { name: "dailyPercent", label: t19.shareField, required: true, format: [/^([1-9]\d?|100)$/, t19.shareFormat], value: String(dailyPercent) },
-  { name: "window", label: t19.window, hint: t19.windowHint, placeholder: t19.quietHour, value: window },
+  { name: "mode", label: t21.mode, kind: "select", options: t21.modes, value: mode },
+  { name: "dailyPercent", label: t21.shareField, required: true, format: [/^([1-9]\d?|100)$/, t21.shareFormat], value: String(dailyPercent) },
+  { name: "window", label: t21.window, hint: t21.windowHint, placeholder: t21.quietHour, value: window },
   { name: "timeZone", label: text2.backupPolicies.timeZone, value: window ? timeZone : Intl.DateTimeFormat().resolvedOptions().timeZone },
-  { name: "metered", label: t19.metered, hint: t19.meteredHint, kind: "check", value: metered ? "true" : "" }
+  { name: "metered", label: t21.metered, hint: t21.meteredHint, kind: "check", value: metered ? "true" : "" }
 ];
 var toPolicy = (v2) => ({ mode: v2.mode, window: v2.window?.trim(), timeZone: v2.window?.trim() && (v2.timeZone?.trim() || "UTC"), dailyPercent: Number(v2.dailyPercent), metered: v2.metered === "true" });
 function atItsField(error) {
@@ -3533,28 +3620,28 @@ function changePolicy({ name, advice }) {
     await change("PATCH", path14, { etag, advice: toPolicy(filled(fields(advice2), typed)) }).catch(atItsField);
   };
   openDialog(
-    a(ActionDialog, { title: t19.title(name), verb: text2.form.save, fields: fields(advice), preview: ({ mode }) => mode === "apply" && a("p", { class: "message", children: t19.effect }), command: command6, run, children: advice?.paused && a("p", { children: t19.pausedEffect }) })
+    a(ActionDialog, { title: t21.title(name), verb: text2.form.save, fields: fields(advice), preview: ({ mode }) => mode === "apply" && a("p", { class: "message", children: t21.effect }), command: command6, run, children: advice?.paused && a("p", { children: t21.pausedEffect }) })
   );
 }
 var FACTS = [
-  { id: "mode", name: t19.mode, cell: ({ advice }) => advice?.paused ? a(State, { state: "on_hold", word: t19.paused }) : t19.modes.find(([mode]) => mode === (advice?.mode ?? "advise"))?.[1] },
-  { id: "window", name: t19.window, share: 2, wide: true, cell: ({ advice }) => advice?.window ? `${advice.window} (${advice.timeZone ?? "UTC"})` : advice?.mode === "apply" && t19.quietHour },
-  { id: "share", name: t19.share, number: true, wide: true, cell: ({ advice }) => advice?.mode === "apply" && percent(advice.dailyPercent ?? 0, 100) }
+  { id: "mode", name: t21.mode, cell: ({ advice }) => advice?.paused ? a(State, { state: "on_hold", word: t21.paused }) : t21.modes.find(([mode]) => mode === (advice?.mode ?? "advise"))?.[1] },
+  { id: "window", name: t21.window, share: 2, wide: true, cell: ({ advice }) => advice?.window ? `${advice.window} (${advice.timeZone ?? "UTC"})` : advice?.mode === "apply" && t21.quietHour },
+  { id: "share", name: t21.share, number: true, wide: true, cell: ({ advice }) => advice?.mode === "apply" && percent(advice.dailyPercent ?? 0, 100) }
 ];
 var COLUMNS2 = [
   { id: "name", name: text2.columns.project, sortKey: ({ name }) => name, cell: ({ name }) => a("a", { href: urlPath`/projects/${name}`, children: name }) },
   ...FACTS,
-  { id: "actions", name: text2.operations.actions, share: 0.8, cell: (row) => a(AdminButton, { label: t19.change, act: () => changePolicy(row) }) }
+  { id: "actions", name: text2.operations.actions, share: 0.8, cell: (row) => a(AdminButton, { label: t21.change, act: () => changePolicy(row) }) }
 ];
 var Policies = ({ projects }) => a("section", { children: [
-  a("h2", { children: t19.section }),
-  a("p", { class: "hint", children: t19.what }),
-  a(Table, { secondary: true, name: t19.section, columns: COLUMNS2, rows: projects, id: ({ name }) => name, order: "name" })
+  a("h2", { children: t21.section }),
+  a("p", { class: "hint", children: t21.what }),
+  a(Table, { secondary: true, name: t21.section, columns: COLUMNS2, rows: projects, id: ({ name }) => name, order: "name" })
 ] });
 var PolicySection = ({ project }) => a("section", { children: [
   a("header", { children: [
-    a("h2", { children: a("a", { href: urlPath`/cost/advice?q=project:${project.name}`, children: t19.section }) }),
-    a(ActionGroup, { children: a(AdminButton, { label: t19.change, act: () => changePolicy(project) }) })
+    a("h2", { children: a("a", { href: urlPath`/cost/advice?q=project:${project.name}`, children: t21.section }) }),
+    a(ActionGroup, { children: a(AdminButton, { label: t21.change, act: () => changePolicy(project) }) })
   ] }),
   a(Facts, { of: FACTS.map(({ name, cell }) => [name, cell(project)]) })
 ] });
@@ -3570,37 +3657,37 @@ var daysIn = (month) => new Date(Date.UTC(Number(month.slice(0, 4)), Number(mont
 var lastDay = (month = "") => dayName(month, daysIn(month));
 
 // src/pages/cost/budget.tsx
-var t20 = text2.budgets;
+var t22 = text2.budgets;
 var ownerOf = ({ project, provider }) => project || provider || "";
 var ownerPath = (budget) => budget.project ? urlPath`/projects/${budget.project}` : urlPath`/providers/${budget.provider}`;
-var budgetField = (budget) => ({ name: "budget", label: t20.field, hint: t20.hint, value: moneyInput(budget?.budgetMicros), ...moneyField(t20.format) });
+var budgetField = (budget) => ({ name: "budget", label: t22.field, hint: t22.hint, value: moneyInput(budget?.budgetMicros), ...moneyField(t22.format) });
 function changeBudget(budget) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t20.title(ownerOf(budget)),
+        title: t22.title(ownerOf(budget)),
         verb: text2.form.save,
         fields: [budgetField(budget)],
         command: (v2) => novacron(budget.project ? "project update" : "provider update", [ownerOf(budget)], { budget: v2.budget?.trim() || "none" }),
         run: (v2) => change("PATCH", `/v1${ownerPath(budget)}`, { budget: { budgetMicros: toMicros(v2.budget) } }),
         children: a("p", { children: [
-          t20.taken,
+          t22.taken,
           ": ",
-          t20.until(money(budget.takenMicros), lastDay(budget.month)),
+          t22.until(money(budget.takenMicros), lastDay(budget.month)),
           ". ",
-          t20.effect
+          t22.effect
         ] })
       }
     )
   );
 }
-var ChangeBudget = ({ budget }) => hasRole("admin", "cluster") ? a("button", { type: "button", onClick: () => changeBudget(budget), children: t20.change }) : null;
+var ChangeBudget = ({ budget }) => hasRole("admin", "cluster") ? a("button", { type: "button", onClick: () => changeBudget(budget), children: t22.change }) : null;
 function BudgetBar({ budget }) {
-  if (budget?.budgetMicros === void 0) return a("small", { children: t20.none });
+  if (budget?.budgetMicros === void 0) return a("small", { children: t22.none });
   const [limit, spent2, taken2] = [Number(budget.budgetMicros), Number(budget.spentMicros ?? 0), Number(budget.takenMicros ?? 0)];
   const parts = { spent: Math.min(spent2, limit), taken: Math.min(taken2, limit) - Math.min(spent2, limit), over: taken2 - limit };
-  const label3 = t20.bar(money(spent2), money(taken2), money(limit));
+  const label3 = t22.bar(money(spent2), money(taken2), money(limit));
   return a("span", { class: "budget", role: "img", "aria-label": label3, title: label3, children: Object.entries(parts).map(([style, amount4]) => amount4 > 0 && a("span", { class: style, style: { width: `${100 * amount4 / Math.max(limit, taken2)}%` } }, style)) });
 }
 function BudgetSection({ budget, costLabel }) {
@@ -3608,19 +3695,19 @@ function BudgetSection({ budget, costLabel }) {
   const limited = budget.budgetMicros !== void 0;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t20.section }),
-      a(ActionGroup, { children: a(AdminButton, { label: t20.change, act: () => changeBudget(budget) }) })
+      a("h2", { children: t22.section }),
+      a(ActionGroup, { children: a(AdminButton, { label: t22.change, act: () => changeBudget(budget) }) })
     ] }),
     a(
       Facts,
       {
         of: [
-          [t20.field, limited ? money(budget.budgetMicros) : t20.none],
-          [t20.share, limited && a(BudgetBar, { budget })],
-          [t20.spent, money(budget.spentMicros)],
-          [t20.taken, t20.until(money(budget.takenMicros), lastDay(budget.month))],
-          [t20.next, money(budget.takenNextMonthMicros)],
-          [t20.label, costLabel]
+          [t22.field, limited ? money(budget.budgetMicros) : t22.none],
+          [t22.share, limited && a(BudgetBar, { budget })],
+          [t22.spent, money(budget.spentMicros)],
+          [t22.taken, t22.until(money(budget.takenMicros), lastDay(budget.month))],
+          [t22.next, money(budget.takenNextMonthMicros)],
+          [t22.label, costLabel]
         ]
       }
     )
@@ -3628,7 +3715,7 @@ function BudgetSection({ budget, costLabel }) {
 }
 
 // src/pages/cost/budgets.tsx
-var t21 = text2.budgets;
+var t23 = text2.budgets;
 var useProjects2 = () => useFetch("/v1/projects?page.pageSize=1000", REFRESH).value?.projects ?? [];
 var useProviders = () => useFetch(session.get()?.project ? void 0 : "/v1/providers?page.pageSize=1000", REFRESH).value?.providers ?? [];
 var budgetsOf = (owners) => owners.flatMap(({ budget }) => budget ?? []);
@@ -3642,18 +3729,18 @@ var amount = (id2, name) => ({
 });
 var COLUMNS3 = [
   { id: "name", name: text2.columns.name, share: 1.2, sortKey: ownerOf, cell: (row) => a("a", { href: ownerPath(row), children: ownerOf(row) }) },
-  amount("spentMicros", t21.spent),
-  amount("takenMicros", t21.taken),
-  amount("takenNextMonthMicros", t21.next),
-  { id: "share", name: t21.share, share: 1.6, wide: true, cell: (row) => a(BudgetBar, { budget: row }) },
-  { id: "budget", name: t21.budget, number: true, sortKey: ({ budgetMicros }) => Number(budgetMicros ?? -1), cell: ({ budgetMicros }) => budgetMicros && money(budgetMicros) },
+  amount("spentMicros", t23.spent),
+  amount("takenMicros", t23.taken),
+  amount("takenNextMonthMicros", t23.next),
+  { id: "share", name: t23.share, share: 1.6, wide: true, cell: (row) => a(BudgetBar, { budget: row }) },
+  { id: "budget", name: t23.budget, number: true, sortKey: ({ budgetMicros }) => Number(budgetMicros ?? -1), cell: ({ budgetMicros }) => budgetMicros && money(budgetMicros) },
   { id: "actions", name: text2.operations.actions, share: 0.7, cell: (row) => a(AdminButton, { label: text2.vm.change, act: () => changeBudget(row) }) }
 ];
 function Budgets() {
   const projects = useProjects2();
   const owners = { projects: budgetsOf(projects), providers: budgetsOf(useProviders()) };
   return a($, { children: [
-    a("p", { class: "hint lead", children: t21.what }),
+    a("p", { class: "hint lead", children: t23.what }),
     Object.entries(owners).map(
       ([id2, rows]) => rows.length > 0 && a("section", { children: [
         a("h2", { children: text2.pages[id2] }),
@@ -3665,12 +3752,12 @@ function Budgets() {
 }
 
 // src/act/advice.tsx
-var t22 = text2.advice;
+var t24 = text2.advice;
 var IDS_MAX = 50;
 var path4 = ({ id: id2 }) => urlPath`/v1/advice/${id2}`;
 var losesDisks = ({ disruption }) => disruption === "new-disks";
 var only = (rows) => rows.length === 1 ? rows[0] : void 0;
-var label2 = (verb2, rows) => `${verb2} ${rows.length === 1 ? t22.subject(rows.map(subjectOf).join()) : t22.changes(rows.length)}`;
+var label2 = (verb2, rows) => `${verb2} ${rows.length === 1 ? t24.subject(rows.map(subjectOf).join()) : t24.changes(rows.length)}`;
 var ids = (rows) => rows.map(({ id: id2 }) => id2);
 async function send4(verb2, rows, request2) {
   const row = only(rows);
@@ -3682,14 +3769,14 @@ var follow3 = (verb2, row, goal) => followObject(label2(verb2, [row]), path4(row
 function diskLoss(rows) {
   const names = rows.filter(losesDisks).map(subjectOf);
   const danger = names.length > 0;
-  return { danger, confirm: names.length > 1 ? t22.loseDisks : names[0], children: danger && a("p", { class: "message", children: t22.losesDisks(names) }) };
+  return { danger, confirm: names.length > 1 ? t24.loseDisks : names[0], children: danger && a("p", { class: "message", children: t24.losesDisks(names) }) };
 }
 function timeOf({ vm, quietHour = 0 }, when) {
-  if (!vm || when === "now") return t22.now;
-  return when === "window" ? t22.inWindow : t22.at(new Date((/* @__PURE__ */ new Date()).setUTCHours(quietHour, 0)).toLocaleTimeString(void 0, { timeStyle: "short" }));
+  if (!vm || when === "now") return t24.now;
+  return when === "window" ? t24.inWindow : t24.at(new Date((/* @__PURE__ */ new Date()).setUTCHours(quietHour, 0)).toLocaleTimeString(void 0, { timeStyle: "short" }));
 }
-var Timetable = ({ rows, when }) => a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t22.changes(rows.length), children: a("table", { class: "plain", children: [
-  a("thead", { children: a("tr", { children: [text2.columns.name, t22.change, t22.notice, t22.when].map((name) => a("th", { children: name }, name)) }) }),
+var Timetable = ({ rows, when }) => a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t24.changes(rows.length), children: a("table", { class: "plain", children: [
+  a("thead", { children: a("tr", { children: [text2.columns.name, t24.change, t24.notice, t24.when].map((name) => a("th", { children: name }, name)) }) }),
   a("tbody", { children: rows.map((row) => a("tr", { children: [
     a("td", { children: subjectOf(row) }),
     a("td", { children: row.change }),
@@ -3702,31 +3789,31 @@ function Apply({ selected }) {
   const rows = selected.filter(canApply);
   const ofVms = rows.filter(({ vm }) => vm);
   const withWindow = new Set(useProjects2().flatMap(({ name, advice }) => advice?.window ? name : []));
-  const options2 = Object.entries(t22.times).filter(([when]) => when !== "window" || ofVms.every(({ project = "" }) => withWindow.has(project)));
+  const options2 = Object.entries(t24.times).filter(([when]) => when !== "window" || ofVms.every(({ project = "" }) => withWindow.has(project)));
   const [loss, once] = [diskLoss(rows), total(rows, "oneTimeMicros")];
   const run = async ({ when = "now" }) => {
     const request2 = (row2) => change("POST", `${path4(row2)}:apply`, { when, loseDisks: losesDisks(row2) });
     const row = only(rows);
-    if (!row || when !== "now") return send4(when === "now" ? t22.begin : t22.schedule, rows, request2);
+    if (!row || when !== "now") return send4(when === "now" ? t24.begin : t24.schedule, rows, request2);
     await request2(row);
-    follow3(t22.apply, row, "applied");
+    follow3(t24.apply, row, "applied");
   };
   return a(
     ActionDialog,
     {
       ...loss,
       large: true,
-      title: `${label2(t22.apply, rows)}?`,
-      verb: t22.apply,
-      fields: ofVms.length ? [{ name: "when", label: t22.when, kind: "select", options: options2, value: "quiet-hour" }] : [],
+      title: `${label2(t24.apply, rows)}?`,
+      verb: t24.apply,
+      fields: ofVms.length ? [{ name: "when", label: t24.when, kind: "select", options: options2, value: "quiet-hour" }] : [],
       preview: ({ when = "now" }) => a(Timetable, { rows, when }),
       command: rows.length > IDS_MAX ? void 0 : ({ when }) => novacron("advice apply", ids(rows), { when, "lose-disks": loss.danger }),
       run,
       children: [
         a("p", { children: [
-          t22.applyEffect(money(total(rows, "savesMicrosPerMonth")), once ? money(once) : ""),
+          t24.applyEffect(money(total(rows, "savesMicrosPerMonth")), once ? money(once) : ""),
           " ",
-          selected.length > rows.length && t22.skipped(selected.length - rows.length)
+          selected.length > rows.length && t24.skipped(selected.length - rows.length)
         ] }),
         loss.children
       ]
@@ -3734,23 +3821,23 @@ function Apply({ selected }) {
   );
 }
 function dismissAdvice(rows) {
-  const run = () => send4(t22.dismiss, rows, (row) => change("POST", `${path4(row)}:dismiss`));
+  const run = () => send4(t24.dismiss, rows, (row) => change("POST", `${path4(row)}:dismiss`));
   openDialog(
-    a(ActionDialog, { title: `${label2(t22.dismiss, rows)}?`, verb: t22.dismiss, command: rows.length > IDS_MAX ? void 0 : () => novacron("advice dismiss", ids(rows)), run, children: a("p", { children: t22.dismissEffect }) })
+    a(ActionDialog, { title: `${label2(t24.dismiss, rows)}?`, verb: t24.dismiss, command: rows.length > IDS_MAX ? void 0 : () => novacron("advice dismiss", ids(rows)), run, children: a("p", { children: t24.dismissEffect }) })
   );
 }
 function undoAdvice(row) {
   const loss = diskLoss([row]);
   const run = async () => {
     await change("POST", `${path4(row)}:undo`, { loseDisks: loss.danger });
-    follow3(t22.undo, row, "undone");
+    follow3(t24.undo, row, "undone");
   };
   openDialog(
-    a(ActionDialog, { ...loss, title: `${label2(t22.undo, [row])}?`, verb: t22.undo, command: () => novacron("advice undo", [row.id], { "lose-disks": loss.danger }), run, children: [
+    a(ActionDialog, { ...loss, title: `${label2(t24.undo, [row])}?`, verb: t24.undo, command: () => novacron("advice undo", [row.id], { "lose-disks": loss.danger }), run, children: [
       a("p", { children: [
-        t22.undoEffect(row.change),
+        t24.undoEffect(row.change),
         " ",
-        t22.undoNow(t22.disruptions[row.disruption])
+        t24.undoNow(t24.disruptions[row.disruption])
       ] }),
       loss.children
     ] })
@@ -3860,7 +3947,7 @@ function toggle(filter, field, value) {
 }
 
 // src/ui/candidates.tsx
-var t23 = text.candidates;
+var t25 = text.candidates;
 var zonesOf = (hosts3) => new Set(hosts3.filter(isZone).map(({ name }) => name));
 function useCandidates(all, rents2) {
   const zones = zonesOf(useRows(hosts));
@@ -3870,13 +3957,13 @@ function explainReason(reason2, host) {
   const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
   const free = /^without enough cpu \(([^;)]+)/.exec(reason2)?.[1];
   if (free) return free;
-  if (reason2 === "without enough cpu" && cpus) return t23.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
-  if (reason2 === "without enough memory" && all) return t23.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
+  if (reason2 === "without enough cpu" && cpus) return t25.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
+  if (reason2 === "without enough memory" && all) return t25.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
   return reason2;
 }
 var DETAILS = [
-  [t23.country, ({ country }) => country],
-  [t23.latency, ({ latencyMs }) => roundTrips(latencyMs)],
+  [t25.country, ({ country }) => country],
+  [t25.latency, ({ latencyMs }) => roundTrips(latencyMs)],
   [text.columns.month, ({ costMicrosPerHour }) => costMicrosPerHour && monthly(costMicrosPerHour)]
 ];
 function Candidates({ hosts: hosts3, chosen }) {
@@ -3886,9 +3973,9 @@ function Candidates({ hosts: hosts3, chosen }) {
   return a("table", { class: "plain verdicts", children: [
     a("thead", { children: a("tr", { children: [
       a("th", { children: text.columns.host }),
-      a("th", { children: t23.free }),
+      a("th", { children: t25.free }),
       details2.map(([name]) => a("th", { class: "wide", children: name }, name)),
-      a("th", { children: t23.verdict })
+      a("th", { children: t25.verdict })
     ] }) }),
     a("tbody", { children: hosts3.map((row) => a("tr", { class: row.here || row.host === chosen ? "chosen" : "", children: [
       a("td", { children: a("a", { href: urlPath`/hosts/${row.host}`, children: row.host }) }),
@@ -3900,10 +3987,10 @@ function Candidates({ hosts: hosts3, chosen }) {
       a("td", { children: [
         a(StateIcon, { state: row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked" }),
         " ",
-        row.here ? t23.here : row.host === chosen ? t23.chosen : row.fits ? t23.fits : formatMessage(row.reasons?.map((reason2) => explainReason(reason2, hostNamed(row.host))).join("; ")),
+        row.here ? t25.here : row.host === chosen ? t25.chosen : row.fits ? t25.fits : formatMessage(row.reasons?.map((reason2) => explainReason(reason2, hostNamed(row.host))).join("; ")),
         row.rental && a("small", { children: [
           " ",
-          t23.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))
+          t25.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))
         ] })
       ] })
     ] }, row.host)) })
@@ -3911,38 +3998,38 @@ function Candidates({ hosts: hosts3, chosen }) {
 }
 
 // src/pages/advice/why.tsx
-var t24 = text2.advice;
-var size = (of2) => of2 && t24.size(of2.vcpus ?? 0, mib(of2.memoryMib), of2.machine);
+var t26 = text2.advice;
+var size = (of2) => of2 && t26.size(of2.vcpus ?? 0, mib(of2.memoryMib), of2.machine);
 function Places({ vm }) {
   const { value } = useFetch(urlPath`/v1/projects/${vm.project}/vms/${vm.name}:explain`);
   return a($, { children: [
-    a("h3", { children: t24.places }),
-    a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t24.places, children: a(Candidates, { hosts: useCandidates(value?.hosts ?? [], Boolean(vm.spec.rent)) }) })
+    a("h3", { children: t26.places }),
+    a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t26.places, children: a(Candidates, { hosts: useCandidates(value?.hosts ?? [], Boolean(vm.spec.rent)) }) })
   ] });
 }
 function explainAdvice(row) {
   const vm = vmNamed(row.project, row.vm);
   openDialog(
-    a(ActionDialog, { large: true, title: t24.whyTitle(subjectOf(row)), verb: t24.why, command: () => row.command || novacron("advice get", [row.id]), children: [
+    a(ActionDialog, { large: true, title: t26.whyTitle(subjectOf(row)), verb: t26.why, command: () => row.command || novacron("advice get", [row.id]), children: [
       a(
         Facts,
         {
           of: [
-            [t24.change, row.change],
-            [t24.reason, formatMessage(row.reason)],
-            [t24.before, size(row.before)],
-            [t24.after, size(row.after)],
-            [t24.moves, row.moves?.map(({ project, vm: vm2, to }) => text2.history.arrow(`${project}/${vm2}`, to)).join(", ")],
-            [t24.saves, money(row.savesMicrosPerMonth)],
-            [t24.once, row.oneTimeMicros && money(row.oneTimeMicros)],
-            [t24.notice, a(Disruption, { of: row })],
-            [t24.runnerUp, row.runnerUp],
+            [t26.change, row.change],
+            [t26.reason, formatMessage(row.reason)],
+            [t26.before, size(row.before)],
+            [t26.after, size(row.after)],
+            [t26.moves, row.moves?.map(({ project, vm: vm2, to }) => text2.history.arrow(`${project}/${vm2}`, to)).join(", ")],
+            [t26.saves, money(row.savesMicrosPerMonth)],
+            [t26.once, row.oneTimeMicros && money(row.oneTimeMicros)],
+            [t26.notice, a(Disruption, { of: row })],
+            [t26.runnerUp, row.runnerUp],
             [text2.columns.state, a($, { children: [
               a(Status, { of: row }),
               " ",
               formatMessage(row.message)
             ] })],
-            [t24.automatic, row.automatic && text2.vm.yes]
+            [t26.automatic, row.automatic && text2.vm.yes]
           ]
         }
       ),
@@ -3952,27 +4039,27 @@ function explainAdvice(row) {
 }
 
 // src/pages/advice/page.tsx
-var t25 = text2.advice;
+var t27 = text2.advice;
 var TITLE = text2.cost.parts.advice;
 var mayAct = ({ kind }) => hasRole(kind === "empty-host" ? "admin" : "operator");
 var isOpen2 = (row) => canDismiss(row) || isRunning(row);
 var button = (label3, style, act) => a("button", { type: "button", class: style, onClick: act, children: label3 }, label3);
 var amount2 = (id2, name) => ({ id: id2, name, number: true, descending: true, sortKey: (row) => Number(row[id2] ?? 0) });
 var COLUMNS4 = [
-  { id: "change", name: t25.change, share: 5, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.message || row.reason, row.runnerUp && `${t25.runnerUp}: ${row.runnerUp}`] }) },
-  { ...amount2("savesMicrosPerMonth", t25.saves), share: 1.3, cell: (row) => a("b", { children: row.savesMicrosPerMonth ? money(row.savesMicrosPerMonth) : "–" }) },
-  { ...amount2("oneTimeMicros", t25.once), share: 0.9, wide: true, cell: ({ oneTimeMicros }) => oneTimeMicros ? money(oneTimeMicros) : "–" },
-  { id: "notice", name: t25.notice, share: 1.6, wide: true, sortKey: ({ disruption }) => disruption, cell: (row) => a(Disruption, { of: row }) },
+  { id: "change", name: t27.change, share: 5, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.message || row.reason, row.runnerUp && `${t27.runnerUp}: ${row.runnerUp}`] }) },
+  { ...amount2("savesMicrosPerMonth", t27.saves), share: 1.3, cell: (row) => a("b", { children: row.savesMicrosPerMonth ? money(row.savesMicrosPerMonth) : "–" }) },
+  { ...amount2("oneTimeMicros", t27.once), share: 0.9, wide: true, cell: ({ oneTimeMicros }) => oneTimeMicros ? money(oneTimeMicros) : "–" },
+  { id: "notice", name: t27.notice, share: 1.6, wide: true, sortKey: ({ disruption }) => disruption, cell: (row) => a(Disruption, { of: row }) },
   { id: "state", name: text2.columns.state, share: 1.15, wide: true, sortKey: ({ status: status2 }) => status2, cell: (row) => a(Status, { of: row }) },
-  { id: "since", name: t25.since, share: 0.8, wide: true, sortKey: ({ changedAt }) => changedAt, cell: ({ changedAt }) => a(Time, { at: changedAt }) },
+  { id: "since", name: t27.since, share: 0.8, wide: true, sortKey: ({ changedAt }) => changedAt, cell: ({ changedAt }) => a(Time, { at: changedAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.15,
     cell: (row) => [
-      mayAct(row) && canApply(row) && button(t25.apply, "small", () => applyAdvice([row])),
-      mayAct(row) && row.status === "applied" && button(t25.undo, "small", () => undoAdvice(row)),
-      button(t25.why, "small", () => explainAdvice(row))
+      mayAct(row) && canApply(row) && button(t27.apply, "small", () => applyAdvice([row])),
+      mayAct(row) && row.status === "applied" && button(t27.undo, "small", () => undoAdvice(row)),
+      button(t27.why, "small", () => explainAdvice(row))
     ]
   }
 ];
@@ -3989,7 +4076,7 @@ function AdvicePage() {
     a(PlanHeading, { plan: plan2 }),
     a(CostTabs, { current: "advice", plan: plan2 }),
     all.length > 0 && a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t25.filter }),
+      a(Filter, { label: t27.filter }),
       picked.length > 0 && a(Selected, { rows: picked, clear: () => choose(/* @__PURE__ */ new Set()) }),
       !terms3.length && a(Command, { line: novacron("advice list", [], { all: earlier.length > 0 }) })
     ] }),
@@ -3997,33 +4084,33 @@ function AdvicePage() {
     all.length > 0 && !rows.length && a("p", { class: "nothing", children: text2.vms.none }),
     a("p", { class: "hint lead below", children: [
       plan2?.notes?.map((note) => `${formatMessage(note)}. `),
-      t25.policyHint[0],
+      t27.policyHint[0],
       a("a", { href: "/cost/budgets", children: text2.pages.budgets }),
-      t25.policyHint[1]
+      t27.policyHint[1]
     ] }),
     earlier.length > 0 && a("section", { children: [
-      a("h2", { children: t25.earlier }),
-      a(Table, { secondary: true, name: t25.earlier, columns: COLUMNS4, rows: earlier, id: ({ id: id2 }) => id2, order: "-since" })
+      a("h2", { children: t27.earlier }),
+      a(Table, { secondary: true, name: t27.earlier, columns: COLUMNS4, rows: earlier, id: ({ id: id2 }) => id2, order: "-since" })
     ] })
   ] });
 }
 function PlanHeading({ plan: plan2 }) {
   useSources(now);
-  const calculate = hasRole("operator", "cluster") && a("button", { type: "button", disabled: plan2?.refreshing, onClick: () => void change("POST", "/v1/advice:refresh").catch((error) => showNotice(errorMessage(error))), children: plan2?.refreshing ? t25.calculating : t25.calculate });
+  const calculate = hasRole("operator", "cluster") && a("button", { type: "button", disabled: plan2?.refreshing, onClick: () => void change("POST", "/v1/advice:refresh").catch((error) => showNotice(errorMessage(error))), children: plan2?.refreshing ? t27.calculating : t27.calculate });
   return a("div", { class: "verdict", children: [
-    a(Heading, { title: plan2 ? planTitle(plan2) : TITLE, children: !plan2 ? text2.footer.connecting : plan2.calculatedAt ? `${planBound(plan2)} ${t25.calculated(ago(plan2.calculatedAt))}` : t25.notCalculated }),
+    a(Heading, { title: plan2 ? planTitle(plan2) : TITLE, children: !plan2 ? text2.footer.connecting : plan2.calculatedAt ? `${planBound(plan2)} ${t27.calculated(ago(plan2.calculatedAt))}` : t27.notCalculated }),
     a(ActionGroup, { children: calculate })
   ] });
 }
 var Selected = ({ rows, clear }) => a(ActionGroup, { class: "selected", label: text2.vms.selected(rows.length), children: [
-  a("b", { children: t25.selected(rows.length, money(total(rows, "savesMicrosPerMonth"))) }),
-  rows.some(canApply) && button(t25.applyMany, "main", () => applyAdvice(rows)),
-  rows.some(canDismiss) && button(t25.dismiss, "", () => dismissAdvice(rows.filter(canDismiss))),
+  a("b", { children: t27.selected(rows.length, money(total(rows, "savesMicrosPerMonth"))) }),
+  rows.some(canApply) && button(t27.applyMany, "main", () => applyAdvice(rows)),
+  rows.some(canDismiss) && button(t27.dismiss, "", () => dismissAdvice(rows.filter(canDismiss))),
   button(text2.vms.clear, "quiet", clear)
 ] });
 
 // src/pages/advice/savings.tsx
-var t26 = text2.savings;
+var t28 = text2.savings;
 var TITLE2 = text2.cost.parts.savings;
 var POLL_MS3 = 6e4;
 var HALF_CENT_MICROS = 5e3;
@@ -4032,59 +4119,59 @@ var COLUMNS5 = [
   { id: "change", name: text2.advice.change, share: 3.4, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.provider, row.region] }) },
   { id: "since", name: text2.advice.since, wide: true, sortKey: ({ startedAt }) => startedAt, cell: ({ startedAt }) => a(Time, { at: startedAt }) },
   // The last prices of an ended saving may be those of a stopped machine.
-  { id: "before", name: t26.before, number: true, wide: true, cell: ({ endedAt, beforeMicrosPerHour }) => !endedAt && perHour(beforeMicrosPerHour) },
-  { id: "after", name: t26.after, number: true, wide: true, cell: ({ endedAt, afterMicrosPerHour }) => !endedAt && perHour(afterMicrosPerHour) },
-  { id: "saved", name: t26.saved, number: true, descending: true, sortKey: saved, cell: (row) => a("b", { children: money(saved(row)) }) },
-  { id: "ended", name: t26.ended, share: 1.6, wide: true, sortKey: ({ endedAt = "" }) => endedAt, cell: ({ endedAt, endReason }) => a($, { children: [
+  { id: "before", name: t28.before, number: true, wide: true, cell: ({ endedAt, beforeMicrosPerHour }) => !endedAt && perHour(beforeMicrosPerHour) },
+  { id: "after", name: t28.after, number: true, wide: true, cell: ({ endedAt, afterMicrosPerHour }) => !endedAt && perHour(afterMicrosPerHour) },
+  { id: "saved", name: t28.saved, number: true, descending: true, sortKey: saved, cell: (row) => a("b", { children: money(saved(row)) }) },
+  { id: "ended", name: t28.ended, share: 1.6, wide: true, sortKey: ({ endedAt = "" }) => endedAt, cell: ({ endedAt, endReason }) => a($, { children: [
     endReason,
     " ",
     a(Time, { at: endedAt })
   ] }) }
 ];
 var MONTHS = [
-  { id: "month", name: t26.month, share: 1.5, cell: ({ month }) => monthAndYear(month) },
-  { id: "saved", name: t26.saved, number: true, cell: (row) => money(saved(row)) },
-  { id: "cost", name: t26.cost, number: true, cell: ({ costMicros }) => money(costMicros) },
-  { id: "hours", name: t26.cpuHours, number: true, wide: true, cell: ({ usedCpuHours }) => count(usedCpuHours) },
-  { id: "unit", name: t26.perCpuHour, number: true, wide: true, cell: ({ microsPerUsedCpuHour }) => microsPerUsedCpuHour ? unitPrice(microsPerUsedCpuHour) : "–" }
+  { id: "month", name: t28.month, share: 1.5, cell: ({ month }) => monthAndYear(month) },
+  { id: "saved", name: t28.saved, number: true, cell: (row) => money(saved(row)) },
+  { id: "cost", name: t28.cost, number: true, cell: ({ costMicros }) => money(costMicros) },
+  { id: "hours", name: t28.cpuHours, number: true, wide: true, cell: ({ usedCpuHours }) => count(usedCpuHours) },
+  { id: "unit", name: t28.perCpuHour, number: true, wide: true, cell: ({ microsPerUsedCpuHour }) => microsPerUsedCpuHour ? unitPrice(microsPerUsedCpuHour) : "–" }
 ];
-var headline = (micros3) => micros3 < 0 ? t26.loss(roundMoney(-micros3)) : t26.title(roundMoney(micros3));
+var headline = (micros3) => micros3 < 0 ? t28.loss(roundMoney(-micros3)) : t28.title(roundMoney(micros3));
 function SavingsPage() {
   const sums = useFetch("/v1/savings?page.pageSize=1", { kinds: ["advice"], minIntervalMs: 3e3, pollMs: POLL_MS3 }).value;
   const rows = useList("/v1/savings?page.pageSize=1000", "savings", ["advice"], POLL_MS3);
   return a("div", { class: "cost", children: [
-    a("div", { class: "verdict", children: a(Heading, { title: sums ? headline(saved(sums)) : TITLE2, children: t26.about }) }),
+    a("div", { class: "verdict", children: a(Heading, { title: sums ? headline(saved(sums)) : TITLE2, children: t28.about }) }),
     a(CostTabs, { current: "savings", plan: usePlan() }),
-    a(Table, { secondary: true, name: t26.months, columns: MONTHS, rows: sums?.months ?? [], id: ({ month }) => month }),
+    a(Table, { secondary: true, name: t28.months, columns: MONTHS, rows: sums?.months ?? [], id: ({ month }) => month }),
     a("section", { children: [
       a("h2", { children: TITLE2 }),
-      a(Table, { name: TITLE2, columns: COLUMNS5, rows: rows ?? [], id: ({ advice }) => advice, order: "-since", empty: a("p", { children: rows ? t26.none : text2.vms.loading }) }),
+      a(Table, { name: TITLE2, columns: COLUMNS5, rows: rows ?? [], id: ({ advice }) => advice, order: "-since", empty: a("p", { children: rows ? t28.none : text2.vms.loading }) }),
       a(Command, { line: novacron("advice savings") })
     ] })
   ] });
 }
 
 // src/act/alert-rule.tsx
-var t27 = text.alerts;
+var t29 = text.alerts;
 var SIGNALS = "vm-down vm-running host-up silent-voters losable-voters stuck-operations queue-age-s disk-used-percent sync-ms certificate-days credential-days clock-skew-ms canary-failures provider-refused provider-on-hold zone-unattended pool-used-percent pool-silent-hosts host-disk-used-percent emergency-access budget-used-percent prices-doubted vm-misplaced host-network-problem unreachable-peers vm-group-short vm-group-rolled-back".split(" ");
 var fields2 = (rule) => [
   { name: "name", label: text.columns.name, required: true, value: rule.name, path: "alertRule" },
-  { name: "signal", label: t27.signal, kind: "select", options: SIGNALS.map((signal) => [signal, signal]), value: rule.signal ?? "vm-down" },
-  { name: "test", label: t27.test, kind: "select", options: t27.testNames, value: rule.test ?? "above" },
-  { name: "value", label: t27.value, kind: "number", value: rule.value ?? "0" },
-  { name: "within", label: t27.within, kind: "number", hint: t27.withinHint, value: String(Number(rule.withinMs ?? 36e5) / 1e3), path: "withinMs" },
-  { name: "for", label: t27.forSeconds, kind: "number", value: String(Number(rule.forMs ?? 0) / 1e3), path: "forMs" },
-  { name: "labels", label: text.columns.labels, kind: "area", hint: t27.labelsHint, value: toLines(rule.labels) },
+  { name: "signal", label: t29.signal, kind: "select", options: SIGNALS.map((signal) => [signal, signal]), value: rule.signal ?? "vm-down" },
+  { name: "test", label: t29.test, kind: "select", options: t29.testNames, value: rule.test ?? "above" },
+  { name: "value", label: t29.value, kind: "number", value: rule.value ?? "0" },
+  { name: "within", label: t29.within, kind: "number", hint: t29.withinHint, value: String(Number(rule.withinMs ?? 36e5) / 1e3), path: "withinMs" },
+  { name: "for", label: t29.forSeconds, kind: "number", value: String(Number(rule.forMs ?? 0) / 1e3), path: "forMs" },
+  { name: "labels", label: text.columns.labels, kind: "area", hint: t29.labelsHint, value: toLines(rule.labels) },
   { name: "project", label: text.columns.project, value: rule.project },
-  { name: "severity", label: t27.severity, kind: "select", options: ["info", "warning", "critical"].map((name) => [name, text.states[name] ?? name]), value: rule.severity || "warning" },
-  { name: "summary", label: t27.summary, hint: t27.summaryHint, value: rule.summary }
+  { name: "severity", label: t29.severity, kind: "select", options: ["info", "warning", "critical"].map((name) => [name, text.states[name] ?? name]), value: rule.severity || "warning" },
+  { name: "summary", label: t29.summary, hint: t29.summaryHint, value: rule.summary }
 ];
 function setRule(rule = {}) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: rule.name ? t27.changeRule(rule.name) : t27.newRule,
+        title: rule.name ? t29.changeRule(rule.name) : t29.newRule,
         verb: text.form.save,
         fields: fields2(rule),
         command: (v2) => novacron("alert-rule set", [v2.name, v2.signal], {
@@ -4115,10 +4202,10 @@ function setRule(rule = {}) {
 }
 function deleteRule({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t27.deleteRule(name), verb: text.form.delete, danger: true, confirm: name, command: () => novacron("alert-rule delete", [name]), run: () => change("DELETE", urlPath`/v1/alert-rules/${name}`), children: a("p", { children: t27.deleteRuleEffect }) })
+    a(ActionDialog, { title: t29.deleteRule(name), verb: text.form.delete, danger: true, confirm: name, command: () => novacron("alert-rule delete", [name]), run: () => change("DELETE", urlPath`/v1/alert-rules/${name}`), children: a("p", { children: t29.deleteRuleEffect }) })
   );
 }
-var deleteSilence = ({ name }) => void change("DELETE", urlPath`/v1/silences/${name}`).then(() => showNotice(t27.silenceEnded(name ?? "")), (error) => showNotice(error.message));
+var deleteSilence = ({ name }) => void change("DELETE", urlPath`/v1/silences/${name}`).then(() => showNotice(t29.silenceEnded(name ?? "")), (error) => showNotice(error.message));
 
 // src/ui/selector.ts
 function term({ not, field, label: label3, values, compare: compare3 }, names) {
@@ -4152,7 +4239,7 @@ function selector(parts, names, all, shown2) {
 }
 
 // src/pages/alerts/page.tsx
-var t28 = text2.alerts;
+var t30 = text2.alerts;
 var c = text2.columns;
 function AlertSubject({ alert }) {
   const { of: of2, name, project, severity: severity2 } = alert;
@@ -4169,17 +4256,17 @@ function AlertSubject({ alert }) {
 var SEVERITY_ORDER = { critical: 0, warning: 1, info: 2 };
 var urgency = (alert) => `${alertState(alert)} ${SEVERITY_ORDER[alert.severity]}`;
 var ALERTS = [
-  { id: "about", name: t28.about, share: 1.2, sortKey: ({ name = "" }) => name, cell: (row) => a(AlertSubject, { alert: row }) },
-  { id: "summary", name: t28.summary, share: 4.5, cell: (row) => a("span", { class: "reason", title: row.summary, children: row.summary || row.rule }) },
+  { id: "about", name: t30.about, share: 1.2, sortKey: ({ name = "" }) => name, cell: (row) => a(AlertSubject, { alert: row }) },
+  { id: "summary", name: t30.summary, share: 4.5, cell: (row) => a("span", { class: "reason", title: row.summary, children: row.summary || row.rule }) },
   { id: "state", name: c.state, share: 1.2, wide: true, sortKey: urgency, cell: (row) => a(State, { state: alertState(row) }) },
-  { id: "since", name: t28.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) },
+  { id: "since", name: t30.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.5,
     cell: (row) => row.state !== "resolved" && hasRole("operator", "cluster") && a("span", { class: "actions", children: [
-      !row.acknowledgedBy && row.state === "firing" && a("button", { type: "button", class: "small", onClick: () => acknowledge(row), children: t28.acknowledge }),
-      !row.silence && a("button", { type: "button", class: "small wide", onClick: () => silence(row), children: t28.silence })
+      !row.acknowledgedBy && row.state === "firing" && a("button", { type: "button", class: "small", onClick: () => acknowledge(row), children: t30.acknowledge }),
+      !row.silence && a("button", { type: "button", class: "small wide", onClick: () => silence(row), children: t30.silence })
     ] })
   }
 ];
@@ -4198,51 +4285,51 @@ function Alerts() {
       {
         title: text2.pages.alerts ?? "",
         actions: hasRole("operator", "cluster") && a($, { children: [
-          a("button", { type: "button", onClick: testReceivers, children: t28.testReceivers }),
-          a("button", { type: "button", onClick: () => silence(), children: t28.silence })
+          a("button", { type: "button", onClick: testReceivers, children: t30.testReceivers }),
+          a("button", { type: "button", onClick: () => silence(), children: t30.silence })
         ] })
       }
     ),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t28.filter }),
+      a(Filter, { label: t30.filter }),
       selected !== void 0 && a(Command, { line: novacron("alert list", [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.alerts ?? "", columns: ALERTS, rows, id: alertId, order: "state", tall: true, empty: a("p", { children: all.length ? text2.vms.none : alerts.complete ? t28.none : text2.vms.loading }) }),
+    a(Table, { name: text2.pages.alerts ?? "", columns: ALERTS, rows, id: alertId, order: "state", tall: true, empty: a("p", { children: all.length ? text2.vms.none : alerts.complete ? t30.none : text2.vms.loading }) }),
     clusterWide && a(Silences, {}),
     clusterWide && a(Rules, {})
   ] });
 }
 var SILENCES = [
   { id: "name", name: c.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "of", name: t28.about, share: 1.5, cell: ({ rule, of: of2, project }) => [rule, of2, project].filter(Boolean).join(" · ") || t28.everything },
-  { id: "reason", name: t28.reason, share: 2, cell: ({ reason: reason2 }) => a("span", { class: "reason", children: reason2 }) },
-  { id: "author", name: t28.author, wide: true, cell: ({ author }) => author },
-  { id: "until", name: t28.until, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
+  { id: "of", name: t30.about, share: 1.5, cell: ({ rule, of: of2, project }) => [rule, of2, project].filter(Boolean).join(" · ") || t30.everything },
+  { id: "reason", name: t30.reason, share: 2, cell: ({ reason: reason2 }) => a("span", { class: "reason", children: reason2 }) },
+  { id: "author", name: t30.author, wide: true, cell: ({ author }) => author },
+  { id: "until", name: t30.until, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => hasRole("operator", "cluster") && a("button", { type: "button", class: "small", onClick: () => deleteSilence(row), children: t28.endSilence })
+    cell: (row) => hasRole("operator", "cluster") && a("button", { type: "button", class: "small", onClick: () => deleteSilence(row), children: t30.endSilence })
   }
 ];
 function Silences() {
   const rows = useFetch("/v1/silences?page.pageSize=1000", { kinds: ["silence"] }).value?.silences ?? [];
   if (!rows.length) return null;
   return a("section", { children: [
-    a("h2", { children: t28.silences }),
-    a(Table, { secondary: true, name: t28.silences, columns: SILENCES, rows, id: ({ name = "" }) => name })
+    a("h2", { children: t30.silences }),
+    a(Table, { secondary: true, name: t30.silences, columns: SILENCES, rows, id: ({ name = "" }) => name })
   ] });
 }
-var condition = ({ signal, test: test2, value, withinMs }) => `${signal} ${t28.tests[test2 ?? ""]?.(value ?? "0", formatDuration(Number(withinMs ?? 0))) ?? test2}`;
+var condition = ({ signal, test: test2, value, withinMs }) => `${signal} ${t30.tests[test2 ?? ""]?.(value ?? "0", formatDuration(Number(withinMs ?? 0))) ?? test2}`;
 var RULES = [
-  { id: "name", name: t28.rule, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "condition", name: t28.condition, share: 2.6, wide: true, cell: (row) => a("span", { class: "reason", children: condition(row) }) },
-  { id: "for", name: t28.lasts, share: 0.8, wide: true, cell: ({ forMs }) => Number(forMs ?? 0) ? formatDuration(Number(forMs)) : "" },
+  { id: "name", name: t30.rule, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "condition", name: t30.condition, share: 2.6, wide: true, cell: (row) => a("span", { class: "reason", children: condition(row) }) },
+  { id: "for", name: t30.lasts, share: 0.8, wide: true, cell: ({ forMs }) => Number(forMs ?? 0) ? formatDuration(Number(forMs)) : "" },
   { id: "labels", name: c.labels, wide: true, cell: ({ labels: labels2, project }) => a($, { children: [
     project,
     " ",
     a(Labels, { labels: labels2 })
   ] }) },
-  { id: "severity", name: t28.severity, share: 1, wide: true, sortKey: ({ severity: severity2 }) => SEVERITY_ORDER[severity2 || "warning"], cell: ({ severity: severity2 }) => a(State, { state: severity2 || "warning" }) },
+  { id: "severity", name: t30.severity, share: 1, wide: true, sortKey: ({ severity: severity2 }) => SEVERITY_ORDER[severity2 || "warning"], cell: ({ severity: severity2 }) => a(State, { state: severity2 || "warning" }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -4257,15 +4344,15 @@ function Rules() {
   const rows = useFetch("/v1/alert-rules?page.pageSize=1000", { kinds: ["alert rule"] }).value?.alertRules ?? [];
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t28.rules }),
-      hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setRule(), children: t28.newRule })
+      a("h2", { children: t30.rules }),
+      hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setRule(), children: t30.newRule })
     ] }),
-    a(Table, { secondary: true, name: t28.rules, columns: RULES, rows, id: ({ name = "" }) => name })
+    a(Table, { secondary: true, name: t30.rules, columns: RULES, rows, id: ({ name = "" }) => name })
   ] });
 }
 
 // src/act/backup.tsx
-var t29 = text2.backupActions;
+var t31 = text2.backupActions;
 var EXEMPT_LABEL = "no-backup";
 var backupPath = ({ project, id: id2 }) => urlPath`/v1/projects/${project}/backups/${id2}`;
 async function begin(verb2, name, path14, body) {
@@ -4273,18 +4360,18 @@ async function begin(verb2, name, path14, body) {
 }
 var reportFailure = (action) => void action.catch((error) => showNotice(errorMessage(error)));
 function backUp({ project, vm = "", policy }, stores2 = []) {
-  const options2 = [...policy ? [["", t29.policyStore]] : [], ...stores2.map(({ name }) => [name, name])];
-  const choice = stores2.length > 1 ? [{ name: "store", label: t29.store, kind: "select", options: options2, value: options2[0]?.[0] }] : [];
+  const options2 = [...policy ? [["", t31.policyStore]] : [], ...stores2.map(({ name }) => [name, name])];
+  const choice = stores2.length > 1 ? [{ name: "store", label: t31.store, kind: "select", options: options2, value: options2[0]?.[0] }] : [];
   openDialog(
     a(
       ActionDialog,
       {
-        title: t29.backUpTitle(vm),
-        verb: t29.backUp,
+        title: t31.backUpTitle(vm),
+        verb: t31.backUp,
         fields: [...choice, { name: "mustFreeze", label: text2.snapshots.mustFreeze, kind: "check" }],
         command: ({ store, mustFreeze }) => novacron("backup create", [vm], { project: inProject(project), store, "must-freeze": mustFreeze === "true" }),
-        run: ({ store, mustFreeze }) => begin(t29.backUp, vm, urlPath`/v1/projects/${project}/backups`, { vm, store, mustFreeze: mustFreeze === "true" }),
-        children: a("p", { children: t29.backUpEffect })
+        run: ({ store, mustFreeze }) => begin(t31.backUp, vm, urlPath`/v1/projects/${project}/backups`, { vm, store, mustFreeze: mustFreeze === "true" }),
+        children: a("p", { children: t31.backUpEffect })
       }
     )
   );
@@ -4307,12 +4394,12 @@ function adopt(status2, policies) {
     a(
       ActionDialog,
       {
-        title: t29.adoptTitle(status2.vm ?? ""),
+        title: t31.adoptTitle(status2.vm ?? ""),
         verb: text2.form.save,
         fields: [{ name: "policy", label: text2.backups.policy, kind: "select", options: options2, value: policies[0]?.name }],
         command: ({ policy }) => labelCommand(status2, labelsOf2(policy)),
         run: ({ policy }) => addLabels(status2, labelsOf2(policy)),
-        children: a("p", { children: t29.adoptEffect })
+        children: a("p", { children: t31.adoptEffect })
       }
     )
   );
@@ -4322,12 +4409,12 @@ function exempt(status2) {
     a(
       ActionDialog,
       {
-        title: t29.exemptTitle(status2.vm ?? ""),
+        title: t31.exemptTitle(status2.vm ?? ""),
         verb: text2.form.save,
-        fields: [{ name: "reason", label: t29.reason, required: true, path: EXEMPT_LABEL }],
+        fields: [{ name: "reason", label: t31.reason, required: true, path: EXEMPT_LABEL }],
         command: ({ reason: reason2 }) => labelCommand(status2, { [EXEMPT_LABEL]: reason2 || "REASON" }),
         run: ({ reason: reason2 = "" }) => addLabels(status2, { [EXEMPT_LABEL]: reason2 }),
-        children: a("p", { children: t29.exemptEffect })
+        children: a("p", { children: t31.exemptEffect })
       }
     )
   );
@@ -4339,12 +4426,12 @@ function testBackup(backup) {
     a(
       ActionDialog,
       {
-        title: titled(t29.testTitle, backup),
-        verb: t29.test,
-        fields: [{ name: "consoleText", label: t29.consoleText, hint: t29.consoleTextHint }],
+        title: titled(t31.testTitle, backup),
+        verb: t31.test,
+        fields: [{ name: "consoleText", label: t31.consoleText, hint: t31.consoleTextHint }],
         command: ({ consoleText }) => command2("test", backup, { "console-text": consoleText }),
-        run: ({ consoleText }) => begin(t29.test, backup.vm, `${backupPath(backup)}:test`, { consoleText }),
-        children: a("p", { children: t29.testEffect })
+        run: ({ consoleText }) => begin(t31.test, backup.vm, `${backupPath(backup)}:test`, { consoleText }),
+        children: a("p", { children: t31.testEffect })
       }
     )
   );
@@ -4353,17 +4440,17 @@ function toggleProtection(backup) {
   const send6 = () => change("POST", `${backupPath(backup)}:protect`, { protected: !backup.protected });
   if (!backup.protected) return reportFailure(send6());
   openDialog(
-    a(ActionDialog, { title: titled(t29.unprotectTitle, backup), verb: t29.unprotect, danger: true, command: () => command2("unprotect", backup), run: send6, children: a("p", { children: t29.unprotectEffect }) })
+    a(ActionDialog, { title: titled(t31.unprotectTitle, backup), verb: t31.unprotect, danger: true, command: () => command2("unprotect", backup), run: send6, children: a("p", { children: t31.unprotectEffect }) })
   );
 }
 function deleteBackup(backup) {
   openDialog(
-    a(ActionDialog, { title: titled(t29.deleteTitle, backup), verb: text2.form.delete, danger: true, confirm: backup.vm, command: () => command2("delete", backup), run: () => change("DELETE", backupPath(backup)), children: a("p", { children: t29.deleteEffect }) })
+    a(ActionDialog, { title: titled(t31.deleteTitle, backup), verb: text2.form.delete, danger: true, confirm: backup.vm, command: () => command2("delete", backup), run: () => change("DELETE", backupPath(backup)), children: a("p", { children: t31.deleteEffect }) })
   );
 }
 
 // src/act/restore.tsx
-var t30 = text2.restore;
+var t32 = text2.restore;
 var ORIGINAL = "*";
 function restore(which) {
   const open2 = async () => {
@@ -4388,14 +4475,14 @@ function freeName(project, name) {
 function fieldsOf2(target, { project, spec, disks: disks2 = [] }, vm, newName, networks = []) {
   if (target === "inPlace") return [];
   if (target === "newVm") {
-    const options2 = [["", t30.noNetwork], [ORIGINAL, t30.originalNetworks], ...asOptions(networks.map(({ name }) => name))];
-    const network = { name: "network", label: t30.network, hint: t30.networkHint, kind: "select", options: options2, path: "onNetwork" };
+    const options2 = [["", t32.noNetwork], [ORIGINAL, t32.originalNetworks], ...asOptions(networks.map(({ name }) => name))];
+    const network = { name: "network", label: t32.network, hint: t32.networkHint, kind: "select", options: options2, path: "onNetwork" };
     return [{ name: "name", label: text2.columns.name, required: true, value: newName, path: "newVm.name" }, ...spec?.nics ? [network] : []];
   }
   const names = namesIn(project);
   return [
-    { name: "vm", label: t30.attachTo, kind: "select", options: asOptions(names), value: names.includes(vm) ? vm : names[0] },
-    { name: "disk", label: t30.disks, kind: "select", options: [["", t30.allDisks], ...asOptions(disks2.map(({ name }) => name))], path: "disks" }
+    { name: "vm", label: t32.attachTo, kind: "select", options: asOptions(names), value: names.includes(vm) ? vm : names[0] },
+    { name: "disk", label: t32.disks, kind: "select", options: [["", t32.allDisks], ...asOptions(disks2.map(({ name }) => name))], path: "disks" }
   ];
 }
 function encode(target, { name, network, vm, disk: disk2 }) {
@@ -4418,18 +4505,18 @@ function Restore({ backups, first }) {
   return a(
     ActionDialog,
     {
-      title: t30.title(vm),
-      verb: t30.verb,
+      title: t32.title(vm),
+      verb: t32.verb,
       large: true,
       danger: target === "inPlace",
       confirm: target === "inPlace" ? vm : void 0,
       fields: fieldsOf2(target, backup, vm, newName, networks),
       command: (values) => novacron("backup restore", [backup.id], { project: inProject(backup.project), from: store, ...encode(target, values)[1] }),
-      run: (values) => begin(t30.verb, vm, `${backupPath(backup)}:restore`, { store, ...encode(target, values)[0] }),
+      run: (values) => begin(t32.verb, vm, `${backupPath(backup)}:restore`, { store, ...encode(target, values)[0] }),
       children: [
-        a(When, { backups, chosen: backup, choose, children: a(Field, { name: "store", label: t30.from, kind: "select", options: stores2.length > 1 ? [["", t30.anyStore], ...asOptions(stores2)] : [["", stores2[0] ?? ""]], current: store, onChange: setStore }) }),
+        a(When, { backups, chosen: backup, choose, children: a(Field, { name: "store", label: t32.from, kind: "select", options: stores2.length > 1 ? [["", t32.anyStore], ...asOptions(stores2)] : [["", stores2[0] ?? ""]], current: store, onChange: setStore }) }),
         a("fieldset", { class: "targets", children: [
-          a("legend", { children: t30.to }),
+          a("legend", { children: t32.to }),
           targets2.map((id2) => a(TargetOption, { target: id2, checked: id2 === target, choose: setTarget }, id2))
         ] })
       ]
@@ -4438,14 +4525,14 @@ function Restore({ backups, first }) {
 }
 function timeOption(backup) {
   const [time2, result] = [format(backup, { timeStyle: "medium" }), backup.test?.result];
-  return [backup.id ?? "", result === "passed" ? t30.booted(time2) : result === "failed" ? t30.notBooted(time2) : time2];
+  return [backup.id ?? "", result === "passed" ? t32.booted(time2) : result === "failed" ? t32.notBooted(time2) : time2];
 }
 function When({ backups, chosen, choose, children }) {
   const days = groupBy(backups, dayOf);
   const isThisYear = (backup) => new Date(takenMs(backup)).getFullYear() === (/* @__PURE__ */ new Date()).getFullYear();
   const newest = [...days].map(([day2, same]) => ({ day: day2, backup: same.at(-1) ?? chosen }));
   return a("fieldset", { class: "when", children: [
-    a("legend", { children: t30.when }),
+    a("legend", { children: t32.when }),
     a("div", { class: "calendar", children: newest.map(({ day: day2, backup }) => a("button", { type: "button", title: day2, "aria-pressed": day2 === dayOf(chosen), autofocus: day2 === dayOf(chosen), onClick: () => choose(backup), children: [
       a("b", { children: format(backup, { day: "numeric" }) }),
       " ",
@@ -4458,7 +4545,7 @@ function When({ backups, chosen, choose, children }) {
         Field,
         {
           name: "backup",
-          label: t30.at(dayOf(chosen)),
+          label: t32.at(dayOf(chosen)),
           kind: "select",
           options: (days.get(dayOf(chosen)) ?? []).map(timeOption).reverse(),
           current: chosen.id ?? "",
@@ -4471,7 +4558,7 @@ function When({ backups, chosen, choose, children }) {
 }
 function TargetOption({ target, checked, choose }) {
   const id2 = j();
-  const [label3, effect] = t30.targets[target];
+  const [label3, effect] = t32.targets[target];
   return a("div", { class: "field check", children: [
     a("input", { id: id2, type: "radio", name: "target", checked, "aria-describedby": `${id2}-hint`, onChange: () => choose(target) }),
     a("label", { for: id2, children: label3 }),
@@ -4480,12 +4567,12 @@ function TargetOption({ target, checked, choose }) {
 }
 
 // src/pages/backups/list.tsx
-var t31 = text2.backups;
+var t33 = text2.backups;
 var a2 = text2.backupActions;
 var STATE_SIGNS = { uploading: "underway", complete: "done", damaged: "critical", missing: "critical" };
 var TEST_SIGNS = { running: "underway", passed: "done", failed: "failed", inconclusive: "warning" };
 function BackupState({ backup: { state: state3 = "failed", protected: isProtected } }) {
-  return state3 === "complete" && isProtected ? a(State, { state: "cordoned", word: t31.protected }) : a(State, { state: STATE_SIGNS[state3] ?? state3, word: state3 });
+  return state3 === "complete" && isProtected ? a(State, { state: "cordoned", word: t33.protected }) : a(State, { state: STATE_SIGNS[state3] ?? state3, word: state3 });
 }
 function Copies({ backup: { copies = [], failure } }) {
   const stores2 = copies.map(({ store, state: state3 }) => state3 === "complete" || copies.length === 1 ? store : `${store} (${state3})`).join(", ");
@@ -4503,28 +4590,28 @@ function Actions({ backup }) {
     !backup.protected && backup.state !== "uploading" && backup.state !== "deleting" && button3(text2.form.delete, deleteBackup, "danger-text")
   ] });
 }
-var taken = { id: "taken", name: t31.taken, sortKey: ({ takenAt = "" }) => takenAt, cell: ({ takenAt }) => a(Time, { at: takenAt }) };
+var taken = { id: "taken", name: t33.taken, sortKey: ({ takenAt = "" }) => takenAt, cell: ({ takenAt }) => a(Time, { at: takenAt }) };
 var state2 = { id: "state", name: text2.columns.state, share: 1.6, cell: (row) => a(BackupState, { backup: row }) };
-var stores = { id: "stores", name: t31.parts.stores, wide: true, share: 1.2, cell: (row) => a(Copies, { backup: row }) };
-var test = { id: "test", name: t31.test, share: 1.2, wide: true, cell: (row) => a(Test, { backup: row }) };
+var stores = { id: "stores", name: t33.parts.stores, wide: true, share: 1.2, cell: (row) => a(Copies, { backup: row }) };
+var test = { id: "test", name: t33.test, share: 1.2, wide: true, cell: (row) => a(Test, { backup: row }) };
 var actions = { id: "actions", name: text2.operations.actions, share: 2.6, cell: (row) => hasRole("operator") && a(Actions, { backup: row }) };
 var OF_ONE_VM = [
   taken,
   state2,
-  { id: "policy", name: t31.policy, wide: true, share: 0.8, cell: ({ policy }) => policy || t31.byHand },
+  { id: "policy", name: t33.policy, wide: true, share: 0.8, cell: ({ policy }) => policy || t33.byHand },
   stores,
-  { id: "added", name: t31.added, number: true, wide: true, share: 0.8, sortKey: ({ addedBytes = 0 }) => Number(addedBytes), cell: ({ addedBytes }) => addedBytes && bytes(addedBytes) },
-  { id: "frozen", name: text2.snapshots.frozen, share: 1.2, wide: true, cell: ({ state: state3, frozen }) => state3 === "complete" && (frozen ? text2.snapshots.isFrozen : t31.notFrozen) },
+  { id: "added", name: t33.added, number: true, wide: true, share: 0.8, sortKey: ({ addedBytes = 0 }) => Number(addedBytes), cell: ({ addedBytes }) => addedBytes && bytes(addedBytes) },
+  { id: "frozen", name: text2.snapshots.frozen, share: 1.2, wide: true, cell: ({ state: state3, frozen }) => state3 === "complete" && (frozen ? text2.snapshots.isFrozen : t33.notFrozen) },
   test,
   actions
 ];
 var OF_MANY_VMS = [
-  { id: "vm", name: t31.vm, share: 1.3, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
+  { id: "vm", name: t33.vm, share: 1.3, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
   { id: "project", name: text2.columns.project, wide: true, share: 0.8, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
   taken,
   { ...state2, wide: true },
   stores,
-  { id: "size", name: t31.size, number: true, wide: true, share: 0.7, sortKey: ({ sizeMib = 0 }) => Number(sizeMib), cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t33.size, number: true, wide: true, share: 0.7, sortKey: ({ sizeMib = 0 }) => Number(sizeMib), cell: ({ sizeMib }) => mib(sizeMib) },
   test,
   actions
 ];
@@ -4543,7 +4630,7 @@ var BackupTable = ({ name, backups, manyVms, empty }) => a(
 );
 
 // src/pages/backups/deleted.tsx
-var t32 = text2.deletedVms;
+var t34 = text2.deletedVms;
 var c2 = text2.columns;
 var WITHOUT_VM = "vm_exists!=true";
 var POLL_MS4 = 6e4;
@@ -4556,15 +4643,15 @@ function undelete(vm) {
     a(
       ActionDialog,
       {
-        title: t32.undeleteTitle(old),
-        verb: t32.undelete,
+        title: t34.undeleteTitle(old),
+        verb: t34.undelete,
         fields: [
-          { name: "name", label: c2.name, required: true, value: free, hint: free === old ? void 0 : t32.nameTaken },
+          { name: "name", label: c2.name, required: true, value: free, hint: free === old ? void 0 : t34.nameTaken },
           { name: "stopped", label: text2.create.fields.stopped, kind: "check" }
         ],
         command: ({ name, stopped: stopped2 }) => novacron("vm undelete", [id2], { project: inProject(project), name: renamed(name), stopped: stopped2 === "true" }),
-        run: ({ name, stopped: stopped2 }) => begin(t32.undelete, name, `${path5(vm)}:undelete`, { name: renamed(name), stopped: stopped2 === "true" }),
-        children: a("p", { children: t32.undeleteEffect })
+        run: ({ name, stopped: stopped2 }) => begin(t34.undelete, name, `${path5(vm)}:undelete`, { name: renamed(name), stopped: stopped2 === "true" }),
+        children: a("p", { children: t34.undeleteEffect })
       }
     )
   );
@@ -4572,14 +4659,14 @@ function undelete(vm) {
 function purge(vm) {
   const { id: id2, project, name = "", sizeMib } = vm;
   openDialog(
-    a(ActionDialog, { title: t32.purgeTitle(name), verb: t32.purge, danger: true, confirm: name, command: () => novacron("vm purge", [id2], { project: inProject(project) }), run: () => change("DELETE", path5(vm)), children: a("p", { children: t32.purgeEffect(mib(sizeMib)) }) })
+    a(ActionDialog, { title: t34.purgeTitle(name), verb: t34.purge, danger: true, confirm: name, command: () => novacron("vm purge", [id2], { project: inProject(project) }), run: () => change("DELETE", path5(vm)), children: a("p", { children: t34.purgeEffect(mib(sizeMib)) }) })
   );
 }
 var COLUMNS6 = [
   { id: "name", name: c2.name, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "project", name: c2.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "deleted", name: t32.deleted, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
-  { id: "kept", name: t32.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t32.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
+  { id: "deleted", name: t34.deleted, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
+  { id: "kept", name: t34.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t34.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
   { id: "size", name: text2.backups.size, number: true, wide: true, share: 0.7, sortKey: ({ sizeMib = 0 }) => Number(sizeMib), cell: ({ sizeMib }) => mib(sizeMib) },
   { id: "snapshots", name: text2.snapshots.title, number: true, wide: true, share: 0.8, cell: ({ snapshots: snapshots2 = 0 }) => snapshots2 },
   {
@@ -4587,8 +4674,8 @@ var COLUMNS6 = [
     name: text2.operations.actions,
     share: 1.4,
     cell: (row) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => undelete(row), children: t32.undelete }),
-      a("button", { type: "button", class: "small danger-text", onClick: () => purge(row), children: t32.purge })
+      a("button", { type: "button", class: "small", onClick: () => undelete(row), children: t34.undelete }),
+      a("button", { type: "button", class: "small danger-text", onClick: () => purge(row), children: t34.purge })
     ] })
   }
 ];
@@ -4602,14 +4689,14 @@ function Deleted() {
   return a($, { children: [
     a("div", { class: "toolbar", children: a(Filter, { label: text2.vms.filter }) }),
     a("section", { children: [
-      a("h2", { children: t32.kept }),
-      a("p", { class: "hint", children: t32.keptHint }),
-      a(Table, { secondary: true, name: t32.kept, columns: COLUMNS6, rows: kept ?? [], id: ({ id: id2 = "" }) => id2, order: "-deleted", empty: a("p", { children: !kept ? text2.vms.loading : filter ? text2.vms.none : t32.none }) }),
+      a("h2", { children: t34.kept }),
+      a("p", { class: "hint", children: t34.keptHint }),
+      a(Table, { secondary: true, name: t34.kept, columns: COLUMNS6, rows: kept ?? [], id: ({ id: id2 = "" }) => id2, order: "-deleted", empty: a("p", { children: !kept ? text2.vms.loading : filter ? text2.vms.none : t34.none }) }),
       !filter && a(Command, { line: novacron(allProjects("vm list"), [], { deleted: true }) })
     ] }),
     a("section", { children: [
-      a("h2", { children: t32.backups }),
-      a(BackupTable, { manyVms: true, name: t32.backups, backups, empty: filter ? text2.vms.none : t32.noBackups }),
+      a("h2", { children: t34.backups }),
+      a(BackupTable, { manyVms: true, name: t34.backups, backups, empty: filter ? text2.vms.none : t34.noBackups }),
       !filter && a(Command, { line: novacron(allProjects("backup list"), [], { selector: WITHOUT_VM }) })
     ] })
   ] });
@@ -4620,20 +4707,20 @@ var DeletedVmsPage = () => a($, { children: [
 ] });
 
 // src/act/backup-policy.tsx
-var t33 = text2.backupPolicies;
+var t35 = text2.backupPolicies;
 var DAY_S = 86400;
 var path6 = (name) => urlPath`/v1/backup-policies/${name}`;
 var KEEP = { last: "keep-last", hours: "keep-hourly", days: "keep-daily", weeks: "keep-weekly", months: "keep-monthly", years: "keep-yearly" };
 var PERIODS = Object.keys(KEEP);
 var interval = (seconds4 = 0) => seconds4 ? durationInput(seconds4 * 1e3) : "";
 var toSeconds = (typed = "") => toMs(typed) / 1e3 || 0;
-var intervalField = (name, label3, seconds4, hint) => ({ name, label: label3, hint, value: interval(seconds4), format: [/^\d+[smhd]$/, t33.noInterval] });
+var intervalField = (name, label3, seconds4, hint) => ({ name, label: label3, hint, value: interval(seconds4), format: [/^\d+[smhd]$/, t35.noInterval] });
 var fields3 = (policy, stores2) => [
   ...policy.name ? [] : [{ name: "name", label: text2.columns.name, required: true, path: "backupPolicy" }],
-  { name: "store", label: t33.target, kind: "select", options: [...stores2, ["", t33.snapshots]], value: policy.store },
-  { ...intervalField("everySeconds", t33.every, policy.everySeconds), required: true },
+  { name: "store", label: t35.target, kind: "select", options: [...stores2, ["", t35.snapshots]], value: policy.store },
+  { ...intervalField("everySeconds", t35.every, policy.everySeconds), required: true },
   { name: "project", label: text2.columns.project, value: policy.project, hint: text2.policies.projectHint },
-  { name: "labels", label: text2.columns.labels, kind: "area", value: toLines(policy.labels), hint: t33.labelsHint }
+  { name: "labels", label: text2.columns.labels, kind: "area", value: toLines(policy.labels), hint: t35.labelsHint }
 ];
 var bandwidthField = (policy) => ({ name: "bandwidthMibPerSecond", label: text2.policies.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), placeholder: text2.policies.unlimited });
 var replicaFields = (policy) => [
@@ -4644,27 +4731,27 @@ var replicaFields = (policy) => [
 var groups2 = (policy, stores2) => [
   {
     id: "keep",
-    title: t33.keepGroup,
-    fields: PERIODS.map((period) => ({ name: KEEP[period], label: t33.keep[period], kind: "number", value: String(policy.keep?.[period] || ""), path: period === "last" ? "keep" : void 0 }))
+    title: t35.keepGroup,
+    fields: PERIODS.map((period) => ({ name: KEEP[period], label: t35.keep[period], kind: "number", value: String(policy.keep?.[period] || ""), path: period === "last" ? "keep" : void 0 }))
   },
   {
     id: "schedule",
-    title: t33.scheduleGroup,
+    title: t35.scheduleGroup,
     fields: [
-      { name: "hours", label: t33.hours, hint: t33.hoursHint, value: policy.hours },
-      { name: "timeZone", label: t33.timeZone, value: policy.timeZone },
-      intervalField("testEverySeconds", t33.testEvery, policy.testEverySeconds, t33.testEveryHint),
+      { name: "hours", label: t35.hours, hint: t35.hoursHint, value: policy.hours },
+      { name: "timeZone", label: t35.timeZone, value: policy.timeZone },
+      intervalField("testEverySeconds", t35.testEvery, policy.testEverySeconds, t35.testEveryHint),
       { name: "testConsoleText", label: text2.backupActions.consoleText, value: policy.testConsoleText, placeholder: "login:" },
-      intervalField("maxAgeSeconds", t33.maxAge, policy.maxAgeSeconds, t33.maxAgeHint)
+      intervalField("maxAgeSeconds", t35.maxAge, policy.maxAgeSeconds, t35.maxAgeHint)
     ]
   },
   {
     id: "more",
-    title: t33.more,
+    title: t35.more,
     fields: [
-      { name: "copyTo", label: t33.copyTo, kind: "select", options: [["", t33.noCopy], ...stores2], value: policy.copyTo },
+      { name: "copyTo", label: t35.copyTo, kind: "select", options: [["", t35.noCopy], ...stores2], value: policy.copyTo },
       bandwidthField(policy),
-      { name: "skipDisks", label: t33.skipDisks, hint: t33.skipDisksHint, value: policy.skipDisks?.join(" ") },
+      { name: "skipDisks", label: t35.skipDisks, hint: t35.skipDisksHint, value: policy.skipDisks?.join(" ") },
       { name: "mustFreeze", label: text2.snapshots.mustFreeze, kind: "check", value: policy.mustFreeze ? "true" : "" }
     ]
   }
@@ -4713,28 +4800,28 @@ function setPolicy({ stores: stores2 = [], policies = [] }, existing) {
     a(
       ActionDialog,
       {
-        title: policy.name ? t33.change(policy.name) : policy.replica ? text2.replicas.addPolicy : t33.add,
+        title: policy.name ? t35.change(policy.name) : policy.replica ? text2.replicas.addPolicy : t35.add,
         verb: text2.form.save,
         fields: policy.replica ? replicaFields(policy) : fields3(policy, options2),
         groups: policy.replica ? [] : groups2(policy, options2),
         command: (values) => command3(policy, values),
         run: async (values) => {
-          if (policies.some(({ name }) => name === values.name)) throw ApiError.invalid("backupPolicy", t33.exists);
+          if (policies.some(({ name }) => name === values.name)) throw ApiError.invalid("backupPolicy", t35.exists);
           await change("PUT", path6(policy.name ?? values.name), { policy: toPolicy2(policy, values) });
         },
-        children: a("p", { children: policy.replica ? text2.replicas.policyEffect : existing ? t33.changeEffect : t33.addEffect })
+        children: a("p", { children: policy.replica ? text2.replicas.policyEffect : existing ? t35.changeEffect : t35.addEffect })
       }
     )
   );
 }
 function deletePolicy({ name = "", replica }) {
   openDialog(
-    a(ActionDialog, { title: t33.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("backup-policy delete", [name]), run: () => change("DELETE", path6(name)), children: a("p", { children: replica ? text2.replicas.deleteEffect : t33.deleteEffect }) })
+    a(ActionDialog, { title: t35.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("backup-policy delete", [name]), run: () => change("DELETE", path6(name)), children: a("p", { children: replica ? text2.replicas.deleteEffect : t35.deleteEffect }) })
   );
 }
 
 // src/pages/backups/policies.tsx
-var t34 = text2.backupPolicies;
+var t36 = text2.backupPolicies;
 var TITLE3 = text2.backups.parts.policies;
 var titled2 = (parts) => {
   const joined2 = parts.filter(Boolean).join(", ");
@@ -4748,10 +4835,10 @@ var columns = (setup) => [
     a(Labels, { labels: labels2 })
   ] }) },
   { id: "vms", name: text2.backups.parts.vms, number: true, share: 0.5, wide: true, sortKey: ({ vms: vms3 = 0 }) => Number(vms3), cell: ({ vms: vms3 }) => count(vms3) },
-  { id: "target", name: t34.target, share: 1.2, cell: ({ store, copyTo, replica }) => titled2([store || (replica ? text2.replicas.one : text2.snapshots.title).toLowerCase(), copyTo]) },
-  { id: "schedule", name: t34.schedule, share: 1.6, wide: true, cell: ({ everySeconds, hours }) => titled2([t34.everyShort(interval(everySeconds)), hours]) },
-  { id: "keep", name: t34.keeps, share: 2, wide: true, cell: ({ keep = {}, replica }) => !replica && titled2(PERIODS.map((period) => keep[period] && `${keep[period]} ${t34.keep[period].toLowerCase()}`)) },
-  { id: "tested", name: t34.tested, share: 0.8, wide: true, cell: ({ store, testEverySeconds }) => testEverySeconds ? t34.everyShort(interval(testEverySeconds)) : store && text2.backups.never },
+  { id: "target", name: t36.target, share: 1.2, cell: ({ store, copyTo, replica }) => titled2([store || (replica ? text2.replicas.one : text2.snapshots.title).toLowerCase(), copyTo]) },
+  { id: "schedule", name: t36.schedule, share: 1.6, wide: true, cell: ({ everySeconds, hours }) => titled2([t36.everyShort(interval(everySeconds)), hours]) },
+  { id: "keep", name: t36.keeps, share: 2, wide: true, cell: ({ keep = {}, replica }) => !replica && titled2(PERIODS.map((period) => keep[period] && `${keep[period]} ${t36.keep[period].toLowerCase()}`)) },
+  { id: "tested", name: t36.tested, share: 0.8, wide: true, cell: ({ store, testEverySeconds }) => testEverySeconds ? t36.everyShort(interval(testEverySeconds)) : store && text2.backups.never },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -4766,16 +4853,16 @@ var Policies2 = ({ setup }) => a("section", { children: [
   a("header", { children: [
     a("h2", { children: TITLE3 }),
     setup.stores && setup.policies && a(ActionGroup, { children: [
-      a(AdminButton, { label: t34.add, act: () => setPolicy(setup) }),
+      a(AdminButton, { label: t36.add, act: () => setPolicy(setup) }),
       a(AdminButton, { label: text2.replicas.addPolicy, act: () => setPolicy(setup, { replica: true, everySeconds: 60 }) })
     ] })
   ] }),
-  a(Table, { name: TITLE3, columns: columns(setup), rows: setup.policies ?? [], id: ({ name = "" }) => name, order: "name", empty: a("p", { children: setup.policies ? t34.none : text2.vms.loading }) }),
+  a(Table, { name: TITLE3, columns: columns(setup), rows: setup.policies ?? [], id: ({ name = "" }) => name, order: "name", empty: a("p", { children: setup.policies ? t36.none : text2.vms.loading }) }),
   a(Command, { line: novacron("backup-policy list") })
 ] });
 
 // src/pages/backups/replicas.tsx
-var t35 = text2.replicas;
+var t37 = text2.replicas;
 var c3 = text2.columns;
 var POLL_MS5 = 1e4;
 var ICONS2 = { ok: "done", copying: "underway", overdue: "warning", blocked: "warning", unsupported: "failed", waiting: "critical" };
@@ -4786,25 +4873,25 @@ var age = ({ ageSeconds }) => ageSeconds !== void 0 && seconds(ageSeconds);
 var status = ({ state: state3 }) => a(State, { state: ICONS2[state3], word: state3 });
 var useReplicas = (project, filter) => useList(listPath(project, "replicas", filter), "replicas", ["replica", "backup policy", "host"], POLL_MS5);
 function update2(replica) {
-  const follow4 = ({ revision }) => followObject(t35.updating(replica.vm ?? ""), path7(replica), page2(replica), ({ updatedRevision, state: state3, message }) => {
+  const follow4 = ({ revision }) => followObject(t37.updating(replica.vm ?? ""), path7(replica), page2(replica), ({ updatedRevision, state: state3, message }) => {
     if (Number(updatedRevision) > Number(revision)) return {};
-    return state3 === "waiting" || state3 === "unsupported" ? { failure: message || state3 } : { progress: message || t35.copying };
+    return state3 === "waiting" || state3 === "unsupported" ? { failure: message || state3 } : { progress: message || t37.copying };
   });
   change("POST", `${path7(replica)}:update`).then(follow4, (error) => showNotice(errorMessage(error)));
 }
 function accept(replica) {
   const { project, vm = "", host = "", ageSeconds } = replica;
   openDialog(
-    a(ActionDialog, { title: t35.acceptTitle(vm), verb: t35.accept, danger: true, confirm: vm, command: () => novacron("replica accept", [vm], { project: inProject(project) }), run: () => change("POST", `${path7(replica)}:accept`), children: [
+    a(ActionDialog, { title: t37.acceptTitle(vm), verb: t37.accept, danger: true, confirm: vm, command: () => novacron("replica accept", [vm], { project: inProject(project) }), run: () => change("POST", `${path7(replica)}:accept`), children: [
       replica.message && a("p", { class: "message", children: reason(replica.message) }),
-      a("p", { children: t35.acceptEffect(host, seconds(ageSeconds)) })
+      a("p", { children: t37.acceptEffect(host, seconds(ageSeconds)) })
     ] })
   );
 }
 function Action({ of: of2 }) {
   const waits = of2.state === "waiting";
   if (!hasRole("operator") || of2.state === "unsupported" || !(waits ? of2.host : of2.policy)) return null;
-  return a("button", { type: "button", class: "small", onClick: () => waits ? accept(of2) : update2(of2), children: waits ? t35.accept : t35.update });
+  return a("button", { type: "button", class: "small", onClick: () => waits ? accept(of2) : update2(of2), children: waits ? t37.accept : t37.update });
 }
 function VmReplica({ vm }) {
   const replica = useReplicas(vm.project, `vm=${vm.name}`)?.[0];
@@ -4812,7 +4899,7 @@ function VmReplica({ vm }) {
   const { message, host, updatingHost, policy, maxAgeSeconds, sentBytes, failedOverAt, lostSeconds, rescueHost } = replica;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t35.one }),
+      a("h2", { children: t37.one }),
       a(ActionGroup, { children: a(Action, { of: replica }) })
     ] }),
     message && a("p", { class: replica.state === "copying" ? "hint" : "message", children: reason(message) }),
@@ -4821,18 +4908,18 @@ function VmReplica({ vm }) {
       {
         of: [
           [c3.state, status(replica)],
-          [t35.age, age(replica)],
-          [t35.maxAge, maxAgeSeconds && seconds(maxAgeSeconds)],
+          [t37.age, age(replica)],
+          [t37.maxAge, maxAgeSeconds && seconds(maxAgeSeconds)],
           [c3.host, host && a(HostName, { name: host })],
-          [t35.copiedTo, updatingHost && updatingHost !== host && a(HostName, { name: updatingHost })],
+          [t37.copiedTo, updatingHost && updatingHost !== host && a(HostName, { name: updatingHost })],
           [text2.backups.policy, policy],
-          [t35.sent, sentBytes && bytes(sentBytes)],
-          [t35.failover, failedOverAt && a($, { children: [
+          [t37.sent, sentBytes && bytes(sentBytes)],
+          [t37.failover, failedOverAt && a($, { children: [
             a(Time, { at: failedOverAt }),
             ", ",
-            t35.lost(seconds(lostSeconds))
+            t37.lost(seconds(lostSeconds))
           ] })],
-          [t35.newer, rescueHost && t35.rescue(rescueHost)]
+          [t37.newer, rescueHost && t37.rescue(rescueHost)]
         ]
       }
     )
@@ -4846,7 +4933,7 @@ var COLUMNS7 = [
     " ",
     a("span", { class: "reason wide", children: reason(row.message) })
   ] }) },
-  { id: "age", name: t35.age, number: true, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age },
+  { id: "age", name: t37.age, number: true, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age },
   { id: "host", name: c3.host, share: 1.3, wide: true, sortKey: ({ host = "" }) => host, cell: ({ host }) => host && a(HostName, { name: host }) },
   { id: "policy", name: text2.backups.policy, wide: true, sortKey: ({ policy = "" }) => policy, cell: ({ policy }) => policy },
   { id: "actions", name: text2.operations.actions, share: 1.4, wide: true, cell: (row) => a(Action, { of: row }) }
@@ -4854,69 +4941,69 @@ var COLUMNS7 = [
 function Replicas() {
   const rows = useReplicas("-");
   return a("section", { children: [
-    a("p", { class: "hint lead", children: t35.what }),
-    a(Table, { name: text2.backups.parts.replicas, columns: COLUMNS7, rows: rows ?? [], id: page2, order: "name", empty: a("p", { children: rows ? t35.none : text2.vms.loading }) }),
+    a("p", { class: "hint lead", children: t37.what }),
+    a(Table, { name: text2.backups.parts.replicas, columns: COLUMNS7, rows: rows ?? [], id: page2, order: "name", empty: a("p", { children: rows ? t37.none : text2.vms.loading }) }),
     a(Command, { line: novacron(allProjects("replica list")) })
   ] });
 }
 
 // src/act/operation.tsx
-var t36 = text.operations;
+var t38 = text.operations;
 var send5 = (action, operation) => change("POST", urlPath`/v1/operations/${operation.id}` + `:${action}`);
 async function retry(...operations2) {
   try {
     for (const operation of operations2) await send5("retry", operation);
-    showNotice(t36.retried);
+    showNotice(t38.retried);
   } catch (error) {
     showNotice(error.message);
   }
 }
-var resume = (operation) => void send5("resume", operation).then(() => showNotice(t36.retried), (error) => showNotice(error.message));
+var resume = (operation) => void send5("resume", operation).then(() => showNotice(t38.retried), (error) => showNotice(error.message));
 function cancel(operation) {
   openDialog(
-    a(ActionDialog, { title: t36.cancelTitle(operationName(operation)), verb: t36.cancelVerb, dismiss: t36.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send5("cancel", operation), children: a("p", { children: t36.cancelEffect }) })
+    a(ActionDialog, { title: t38.cancelTitle(operationName(operation)), verb: t38.cancelVerb, dismiss: t38.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send5("cancel", operation), children: a("p", { children: t38.cancelEffect }) })
   );
 }
 function abandon(operation) {
   openDialog(
-    a(ActionDialog, { title: t36.abandonTitle(operationName(operation)), verb: t36.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send5("abandon", operation), children: a("p", { children: t36.abandonEffect }) })
+    a(ActionDialog, { title: t38.abandonTitle(operationName(operation)), verb: t38.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send5("abandon", operation), children: a("p", { children: t38.abandonEffect }) })
   );
 }
 
 // src/pages/operations/actions.tsx
-var t37 = text.operations;
+var t39 = text.operations;
 function OperationActions({ operation, small }) {
   const stuck = operation.status === "stuck";
   if (!hasRole("operator") || operation.done && !stuck) return null;
   const style = small ? "small" : "";
   return a("span", { class: "actions", children: [
     canRetry(operation) && a($, { children: [
-      a("button", { type: "button", class: style, onClick: () => void retry(operation), children: t37.retry }),
-      !small && a("button", { type: "button", class: style, onClick: () => resume(operation), children: t37.resume })
+      a("button", { type: "button", class: style, onClick: () => void retry(operation), children: t39.retry }),
+      !small && a("button", { type: "button", class: style, onClick: () => resume(operation), children: t39.resume })
     ] }),
-    stuck && a("button", { type: "button", class: `danger-text ${style}`, onClick: () => abandon(operation), children: t37.abandon }),
-    !stuck && operation.status !== "unwinding" && a("button", { type: "button", class: style, onClick: () => cancel(operation), children: t37.cancel })
+    stuck && a("button", { type: "button", class: `danger-text ${style}`, onClick: () => abandon(operation), children: t39.abandon }),
+    !stuck && operation.status !== "unwinding" && a("button", { type: "button", class: style, onClick: () => cancel(operation), children: t39.cancel })
   ] });
 }
 
 // src/pages/operations/page.tsx
-var t38 = text.operations;
+var t40 = text.operations;
 var STATES = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back"];
 var took = ({ createdAt = "", endedAt }) => endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0;
 var COLUMNS8 = [
-  { id: "kind", name: t38.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a("a", { href: urlPath`/operations/${row.id}`, children: kindName(row) }) },
-  { id: "of", name: t38.of, share: 1.6, sortKey: ({ vm, host, store }) => vm || host || store || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "kind", name: t40.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a("a", { href: urlPath`/operations/${row.id}`, children: kindName(row) }) },
+  { id: "of", name: t40.of, share: 1.6, sortKey: ({ vm, host, store }) => vm || host || store || "", cell: (row) => a(Subject, { operation: row }) },
   { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
   {
     id: "message",
-    name: t38.message,
+    name: t40.message,
     share: 2.4,
     wide: true,
     cell: (row) => a("span", { class: "reason", title: row.message, children: row.message || a(Progress, { operation: row }) })
   },
-  { id: "created", name: t38.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
-  { id: "took", name: t38.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
-  { id: "actions", name: t38.actions, share: 1.4, wide: true, cell: (row) => a(OperationActions, { operation: row, small: true }) }
+  { id: "created", name: t40.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
+  { id: "took", name: t40.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
+  { id: "actions", name: t40.actions, share: 1.4, wide: true, cell: (row) => a(OperationActions, { operation: row, small: true }) }
 ];
 var NAMES2 = { state: (state3) => `status=${state3 === "underway" ? "running" : state3}`, vm: "vm", host: "host", kind: "kind", project: "project" };
 function Operations() {
@@ -4949,24 +5036,24 @@ function Operations() {
   return a($, { children: [
     a(Heading, { title: text.pages.operations ?? "" }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t38.filter }),
+      a(Filter, { label: t40.filter }),
       a(Choices, { name: text.columns.state, current: state3, choices, choose: (value) => setQuery({ q: toggle(filter, "state", value) }) }),
       selected !== void 0 && a(Command, { line: novacron("operation list", [], { selector: selected }) })
     ] }),
-    a(Table, { name: text.pages.operations ?? "", columns: COLUMNS8, rows, id: ({ id: id2 = "" }) => id2, order: "-created", empty: a("p", { children: operations.complete ? t38.none : text.vms.loading }), rowLabel: operationName }),
+    a(Table, { name: text.pages.operations ?? "", columns: COLUMNS8, rows, id: ({ id: id2 = "" }) => id2, order: "-created", empty: a("p", { children: operations.complete ? t40.none : text.vms.loading }), rowLabel: operationName }),
     !session.get()?.project && a(Queues, {})
   ] });
 }
 function Queues() {
   const queues = useFetch("/v1/queues", { pollMs: 5e3 }).value?.queues ?? [];
   return a("section", { children: [
-    a("h2", { children: t38.queues }),
+    a("h2", { children: t40.queues }),
     a("table", { class: "plain", children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { children: t38.class }),
-        a("th", { class: "number", children: t38.running }),
-        a("th", { class: "number", children: t38.waiting }),
-        a("th", { class: "number", children: t38.workers })
+        a("th", { children: t40.class }),
+        a("th", { class: "number", children: t40.running }),
+        a("th", { class: "number", children: t40.waiting }),
+        a("th", { class: "number", children: t40.workers })
       ] }) }),
       a("tbody", { children: queues.map((queue) => a("tr", { children: [
         a("td", { children: queue.class }),
@@ -4979,52 +5066,52 @@ function Queues() {
 }
 
 // src/pages/backups/restores.tsx
-var t39 = text2.backups;
+var t41 = text2.backups;
 var SELECTOR = "kind=restore_backup";
 function Restores() {
   const { value } = useFetch(`/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc&page.filter=${encodeURIComponent(SELECTOR)}`, { kinds: ["operation"] });
   return a($, { children: [
-    a(Table, { name: t39.parts.restores, columns: COLUMNS8, rows: value?.operations ?? [], id: ({ id: id2 = "" }) => id2, order: "-created", rowLabel: operationName, empty: a("p", { children: value ? t39.noRestores : text2.vms.loading }) }),
+    a(Table, { name: t41.parts.restores, columns: COLUMNS8, rows: value?.operations ?? [], id: ({ id: id2 = "" }) => id2, order: "-created", rowLabel: operationName, empty: a("p", { children: value ? t41.noRestores : text2.vms.loading }) }),
     a(Command, { line: novacron("operation list", [], { selector: SELECTOR }) })
   ] });
 }
 
 // src/act/store.tsx
-var t40 = text2.stores;
+var t42 = text2.stores;
 var path8 = (name) => urlPath`/v1/stores/${name}`;
 var FIELDS = [
   { name: "name", label: text2.columns.name, required: true },
-  { name: "url", label: t40.url, hint: t40.urlHint, required: true },
-  { name: "password", label: t40.password, hint: t40.passwordHint, kind: "secret", required: true },
-  { name: "again", label: t40.again, kind: "secret", required: true }
+  { name: "url", label: t42.url, hint: t42.urlHint, required: true },
+  { name: "password", label: t42.password, hint: t42.passwordHint, kind: "secret", required: true },
+  { name: "again", label: t42.again, kind: "secret", required: true }
 ];
 var GROUPS = [
   {
     id: "s3",
-    title: t40.s3,
+    title: t42.s3,
     fields: [
-      { name: "accessKeyId", label: t40.accessKeyId },
-      { name: "secretAccessKey", label: t40.secretAccessKey, kind: "secret" },
-      { name: "region", label: t40.region, placeholder: "us-east-1" },
-      { name: "caPem", label: t40.caPem, kind: "file" }
+      { name: "accessKeyId", label: t42.accessKeyId },
+      { name: "secretAccessKey", label: t42.secretAccessKey, kind: "secret" },
+      { name: "region", label: t42.region, placeholder: "us-east-1" },
+      { name: "caPem", label: t42.caPem, kind: "file" }
     ]
   },
   {
     id: "sftp",
-    title: t40.sftp,
+    title: t42.sftp,
     fields: [
-      { name: "sshKey", label: t40.sshKey, kind: "file" },
-      { name: "sshHostKeys", label: t40.sshHostKeys, hint: t40.sshHostKeysHint, kind: "file" }
+      { name: "sshKey", label: t42.sshKey, kind: "file" },
+      { name: "sshHostKeys", label: t42.sshHostKeys, hint: t42.sshHostKeysHint, kind: "file" }
     ]
   },
   {
     id: "more",
-    title: t40.more,
+    title: t42.more,
     fields: [
-      { name: "existing", label: t40.existing, kind: "check" },
-      { name: "appendOnly", label: t40.appendOnly, hint: t40.appendOnlyHint, kind: "check" },
-      { name: "clusterBackups", label: t40.clusterBackups, kind: "check", value: "true" },
-      { name: "labels", label: text2.columns.labels, hint: t40.labelsHint, kind: "area" }
+      { name: "existing", label: t42.existing, kind: "check" },
+      { name: "appendOnly", label: t42.appendOnly, hint: t42.appendOnlyHint, kind: "check" },
+      { name: "clusterBackups", label: t42.clusterBackups, kind: "check", value: "true" },
+      { name: "labels", label: text2.columns.labels, hint: t42.labelsHint, kind: "area" }
     ]
   }
 ];
@@ -5040,45 +5127,45 @@ var createCommand = (v2) => novacron("store create", [v2.name, v2.url || "URL"],
   label: (v2.labels ?? "").split("\n")
 });
 async function create2({ name, url, again, existing, appendOnly, clusterBackups, labels: labels2, ...secret }) {
-  if (again !== secret.password) throw ApiError.invalid("again", t40.differs);
+  if (again !== secret.password) throw ApiError.invalid("again", t42.differs);
   const flags = { existing: existing === "true", appendOnly: appendOnly === "true", noClusterBackups: !clusterBackups };
   await change("POST", "/v1/stores", { name, url: url?.trim(), secret, labels: fromLines(labels2), ...flags });
 }
 function addStore() {
   openDialog(
-    a(ActionDialog, { title: t40.add, verb: t40.add, fields: FIELDS, groups: GROUPS, command: createCommand, run: create2, children: a("p", { children: t40.addEffect }) })
+    a(ActionDialog, { title: t42.add, verb: t42.add, fields: FIELDS, groups: GROUPS, command: createCommand, run: create2, children: a("p", { children: t42.addEffect }) })
   );
 }
 var needsConfirmation = ({ onHold, appendOnly }) => Boolean(onHold && !appendOnly);
 function confirmStore({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t40.confirmTitle(name), verb: t40.confirm, danger: true, confirm: name, command: () => novacron("store confirm", [name]), run: () => change("POST", `${path8(name)}:confirm`), children: a("p", { children: t40.confirmEffect }) })
+    a(ActionDialog, { title: t42.confirmTitle(name), verb: t42.confirm, danger: true, confirm: name, command: () => novacron("store confirm", [name]), run: () => change("POST", `${path8(name)}:confirm`), children: a("p", { children: t42.confirmEffect }) })
   );
 }
-var scanStore = ({ name }) => reportFailure(begin(t40.scan, name, `${path8(name)}:run`, { job: "scan" }));
+var scanStore = ({ name }) => reportFailure(begin(t42.scan, name, `${path8(name)}:run`, { job: "scan" }));
 function checkStore({ name = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t40.checkTitle(name),
-        verb: t40.check,
-        fields: [{ name: "readPercent", label: t40.readPercent, kind: "number", required: true, value: "10" }],
+        title: t42.checkTitle(name),
+        verb: t42.check,
+        fields: [{ name: "readPercent", label: t42.readPercent, kind: "number", required: true, value: "10" }],
         command: ({ readPercent }) => novacron("store check", [name], { read: `${readPercent}%` }),
-        run: ({ readPercent }) => begin(t40.check, name, `${path8(name)}:run`, { job: "check", readPercent: Number(readPercent) }),
-        children: a("p", { children: t40.checkEffect })
+        run: ({ readPercent }) => begin(t42.check, name, `${path8(name)}:run`, { job: "check", readPercent: Number(readPercent) }),
+        children: a("p", { children: t42.checkEffect })
       }
     )
   );
 }
 function removeStore({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t40.removeTitle(name), verb: t40.remove, danger: true, confirm: name, command: () => novacron("store delete", [name]), run: () => change("DELETE", path8(name)), children: a("p", { children: t40.removeEffect }) })
+    a(ActionDialog, { title: t42.removeTitle(name), verb: t42.remove, danger: true, confirm: name, command: () => novacron("store delete", [name]), run: () => change("DELETE", path8(name)), children: a("p", { children: t42.removeEffect }) })
   );
 }
 
 // src/pages/backups/tasks.tsx
-var t41 = text2.backupTasks;
+var t43 = text2.backupTasks;
 var a3 = text2.backupActions;
 var SHOWN = 3;
 var button2 = (label3, act) => a("button", { type: "button", onClick: act, children: label3 });
@@ -5087,24 +5174,24 @@ var isAdmin = () => hasRole("admin", "cluster");
 var backupsOf = ({ project, vm }) => urlPath`/vms/${project}/${vm}/backups`;
 var canBackUp = ({ policy }, { stores: stores2 }) => hasRole("operator") && Boolean(policy || stores2?.length);
 var noStore = (hasKey) => ({
-  title: t41.noStore,
+  title: t43.noStore,
   level: "warning",
-  effect: hasKey ? t41.noStoreEffect : `${t41.noStoreEffect} ${t41.noKey}`,
-  actions: isAdmin() && (hasKey ? button2(text2.stores.add, addStore) : link(t41.openSecrets, "/settings/secrets"))
+  effect: hasKey ? t43.noStoreEffect : `${t43.noStoreEffect} ${t43.noKey}`,
+  actions: isAdmin() && (hasKey ? button2(text2.stores.add, addStore) : link(t43.openSecrets, "/settings/secrets"))
 });
 var noPolicy = (setup) => ({
-  title: t41.noPolicy,
+  title: t43.noPolicy,
   level: "warning",
-  effect: t41.noPolicyEffect,
+  effect: t43.noPolicyEffect,
   actions: isAdmin() && button2(text2.backupPolicies.add, () => setPolicy(setup))
 });
 var aboutStore = (store) => ({
-  title: t41.store(store.name ?? ""),
+  title: t43.store(store.name ?? ""),
   level: store.damagedBackups ? "critical" : "warning",
   effect: reason(store.problem),
   actions: a($, { children: [
     needsConfirmation(store) && isAdmin() && button2(text2.stores.confirm, () => confirmStore(store)),
-    link(t41.showStores, "/backups/stores")
+    link(t43.showStores, "/backups/stores")
   ] })
 });
 function aboutVm(status2, setup, inTab = false) {
@@ -5118,10 +5205,10 @@ function aboutVm(status2, setup, inTab = false) {
     button2(a3.exempt, () => exempt(status2))
   ] });
   return {
-    title: t41.states[state3]?.(name) ?? name,
+    title: t43.states[state3]?.(name) ?? name,
     level: state3 === "failed_test" || state3 === "missing" && policy ? "critical" : state3 === "missing" ? "warning" : "info",
     effect: reason(message),
-    actions: state3 === "missing" ? hasRole("operator") && remedies : !inTab && link(t41.showBackups, backupsOf(status2))
+    actions: state3 === "missing" ? hasRole("operator") && remedies : !inTab && link(t43.showBackups, backupsOf(status2))
   };
 }
 function useTasks(statuses, setup) {
@@ -5137,7 +5224,7 @@ function useTasks(statuses, setup) {
     ...unsafe.slice(0, SHOWN).map((status2) => aboutVm(status2, setup))
   ].slice(0, SHOWN);
 }
-var Tasks = ({ tasks, label: label3 = t41.label }) => tasks.length ? a("ul", { class: "problems", "aria-label": label3, children: tasks.map(({ title: title3, level, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
+var Tasks = ({ tasks, label: label3 = t43.label }) => tasks.length ? a("ul", { class: "problems", "aria-label": label3, children: tasks.map(({ title: title3, level, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
   a(StateIcon, { state: level }),
   a("div", { children: [
     a("h2", { children: title3 }),
@@ -5147,31 +5234,31 @@ var Tasks = ({ tasks, label: label3 = t41.label }) => tasks.length ? a("ul", { c
 ] }, title3)) }) : null;
 
 // src/pages/backups/statuses.tsx
-var t42 = text2.backups;
+var t44 = text2.backups;
 var SIGNS = { missing: "critical", failed_test: "failed", pending: "underway", exempt: "info" };
 function Newest({ status: { state: state3 = "missing", newestAt, message } }) {
   const sign = SIGNS[state3];
   if (!sign) return a(Time, { at: newestAt });
   return a("span", { class: `state ${appearance(sign)[0]}`, title: reason(message), children: [
     a(StateIcon, { state: sign }),
-    newestAt ? a(Time, { at: newestAt }) : t42.states[state3],
+    newestAt ? a(Time, { at: newestAt }) : t44.states[state3],
     newestAt && a("span", { class: "unseen", children: [
       ", ",
-      t42.filters[state3]
+      t44.filters[state3]
     ] })
   ] });
 }
 function Marks({ days = [] }) {
-  const label3 = [...groupBy(days, (mark) => mark)].map(([mark, same]) => t42.markCount(same.length, t42.marks[mark] ?? mark)).join(", ");
+  const label3 = [...groupBy(days, (mark) => mark)].map(([mark, same]) => t44.markCount(same.length, t44.marks[mark] ?? mark)).join(", ");
   return a("span", { class: "marks", role: "img", "aria-label": label3, title: label3, children: days.map((mark, day2) => a("i", { class: mark }, day2)) });
 }
 var columns2 = (setup) => [
-  { id: "vm", name: t42.vm, share: 1.4, sortKey: ({ vm = "" }) => vm, cell: (row) => a("a", { href: backupsOf(row), children: row.vm }) },
+  { id: "vm", name: t44.vm, share: 1.4, sortKey: ({ vm = "" }) => vm, cell: (row) => a("a", { href: backupsOf(row), children: row.vm }) },
   { id: "project", name: text2.columns.project, wide: true, share: 0.9, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "newest", name: t42.newest, share: 1.2, sortKey: ({ newestAt = "" }) => newestAt, cell: (row) => a(Newest, { status: row }) },
-  { id: "policy", name: t42.policy, wide: true, sortKey: ({ policy = "" }) => policy, cell: ({ policy }) => policy || "–" },
-  { id: "days", name: t42.days, wide: true, share: 1.4, cell: ({ days }) => a(Marks, { days }) },
-  { id: "tested", name: t42.lastTested, wide: true, sortKey: ({ testedAt = "" }) => testedAt, cell: (row) => row.testedAt ? a(Time, { at: row.testedAt }) : isUntested(row) ? t42.never : "–" },
+  { id: "newest", name: t44.newest, share: 1.2, sortKey: ({ newestAt = "" }) => newestAt, cell: (row) => a(Newest, { status: row }) },
+  { id: "policy", name: t44.policy, wide: true, sortKey: ({ policy = "" }) => policy, cell: ({ policy }) => policy || "–" },
+  { id: "days", name: t44.days, wide: true, share: 1.4, cell: ({ days }) => a(Marks, { days }) },
+  { id: "tested", name: t44.lastTested, wide: true, sortKey: ({ testedAt = "" }) => testedAt, cell: (row) => row.testedAt ? a(Time, { at: row.testedAt }) : isUntested(row) ? t44.never : "–" },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -5209,11 +5296,11 @@ function Statuses({ statuses, setup }) {
   return a($, { children: [
     a("div", { class: "toolbar", children: [
       a(Filter, { label: text2.vms.filter }),
-      a(FieldChoices, { statuses, name: text2.columns.state, field: "state", labels: t42.filters }),
-      a(FieldChoices, { statuses, name: t42.lastTested, field: "tested", labels: { never: t42.untested } })
+      a(FieldChoices, { statuses, name: text2.columns.state, field: "state", labels: t44.filters }),
+      a(FieldChoices, { statuses, name: t44.lastTested, field: "tested", labels: { never: t44.untested } })
     ] }),
-    a(Table, { name: t42.parts.vms, columns: columns2(setup), rows, id: ({ project, vm }) => `${project}/${vm}`, empty: a("p", { children: statuses.length ? text2.vms.none : t42.noVms }) }),
-    rows.length > 0 && a("ul", { class: "marks key wide", children: Object.entries(t42.marks).map(([mark, label3]) => a("li", { children: [
+    a(Table, { name: t44.parts.vms, columns: columns2(setup), rows, id: ({ project, vm }) => `${project}/${vm}`, empty: a("p", { children: statuses.length ? text2.vms.none : t44.noVms }) }),
+    rows.length > 0 && a("ul", { class: "marks key wide", children: Object.entries(t44.marks).map(([mark, label3]) => a("li", { children: [
       a("i", { class: mark }),
       " ",
       label3
@@ -5223,12 +5310,12 @@ function Statuses({ statuses, setup }) {
 }
 
 // src/pages/backups/stores.tsx
-var t43 = text2.stores;
+var t45 = text2.stores;
 var TITLE4 = text2.backups.parts.stores;
 function StoreState({ store }) {
   if (needsConfirmation(store)) return a(State, { state: "on_hold" });
-  if (store.problem) return a(State, { state: "warning", word: t43.problem });
-  return store.job ? a(State, { state: "underway", word: t43.jobs[store.job] }) : a(State, { state: "ready", word: store.appendOnly ? t43.isAppendOnly : void 0 });
+  if (store.problem) return a(State, { state: "warning", word: t45.problem });
+  return store.job ? a(State, { state: "underway", word: t45.jobs[store.job] }) : a(State, { state: "ready", word: store.appendOnly ? t45.isAppendOnly : void 0 });
 }
 function LastCheck({ store: { results = [] } }) {
   const result = results.find(({ job }) => job === "check");
@@ -5238,29 +5325,29 @@ var size2 = (value) => value === void 0 ? "–" : bytes(value);
 var COLUMNS9 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text2.columns.state, share: 1.2, cell: (row) => a(StoreState, { store: row }) },
-  { id: "url", name: t43.url, share: 2.4, wide: true, cell: ({ url }) => a("span", { title: url, children: url }) },
+  { id: "url", name: t45.url, share: 2.4, wide: true, cell: ({ url }) => a("span", { title: url, children: url }) },
   { id: "backups", name: text2.pages.backups ?? "", number: true, wide: true, share: 0.7, cell: ({ backups }) => count(backups) },
-  { id: "used", name: t43.used, number: true, wide: true, share: 0.9, cell: ({ usedBytes }) => size2(usedBytes) },
-  { id: "free", name: t43.free, number: true, wide: true, share: 0.9, cell: ({ freeBytes }) => size2(freeBytes) },
-  { id: "checked", name: t43.checked, wide: true, share: 1.1, cell: (row) => a(LastCheck, { store: row }) },
+  { id: "used", name: t45.used, number: true, wide: true, share: 0.9, cell: ({ usedBytes }) => size2(usedBytes) },
+  { id: "free", name: t45.free, number: true, wide: true, share: 0.9, cell: ({ freeBytes }) => size2(freeBytes) },
+  { id: "checked", name: t45.checked, wide: true, share: 1.1, cell: (row) => a(LastCheck, { store: row }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 2.6,
     cell: (row) => a("span", { class: "actions", children: [
-      needsConfirmation(row) && a(AdminButton, { label: t43.confirm, act: () => confirmStore(row) }),
-      a(AdminButton, { label: t43.check, act: () => checkStore(row) }),
-      a(AdminButton, { label: t43.scan, act: () => scanStore(row) }),
-      a(AdminButton, { label: t43.remove, danger: true, act: () => removeStore(row) })
+      needsConfirmation(row) && a(AdminButton, { label: t45.confirm, act: () => confirmStore(row) }),
+      a(AdminButton, { label: t45.check, act: () => checkStore(row) }),
+      a(AdminButton, { label: t45.scan, act: () => scanStore(row) }),
+      a(AdminButton, { label: t45.remove, danger: true, act: () => removeStore(row) })
     ] })
   }
 ];
 var Stores = ({ stores: stores2 }) => a("section", { children: [
   a("header", { children: [
     a("h2", { children: TITLE4 }),
-    a(ActionGroup, { children: a(AdminButton, { label: t43.add, act: addStore }) })
+    a(ActionGroup, { children: a(AdminButton, { label: t45.add, act: addStore }) })
   ] }),
-  a(Table, { name: TITLE4, columns: COLUMNS9, rows: stores2 ?? [], id: ({ name = "" }) => name, order: "name", empty: a("p", { children: stores2 ? t43.none : text2.vms.loading }) }),
+  a(Table, { name: TITLE4, columns: COLUMNS9, rows: stores2 ?? [], id: ({ name = "" }) => name, order: "name", empty: a("p", { children: stores2 ? t45.none : text2.vms.loading }) }),
   stores2?.filter(({ problem }) => problem).slice(SHOWN).map(({ name, problem }) => a("p", { class: "message below", children: [
     name,
     ": ",
@@ -5270,7 +5357,7 @@ var Stores = ({ stores: stores2 }) => a("section", { children: [
 ] });
 
 // src/pages/backups/page.tsx
-var t44 = text2.backups;
+var t46 = text2.backups;
 var TITLE5 = text2.pages.backups ?? "";
 function BackupsPage({ names: [part] }) {
   const tabs = session.get()?.project ? ["vms", "deleted", "replicas", "restores"] : ["vms", "deleted", "replicas", "policies", "stores", "restores"];
@@ -5284,7 +5371,7 @@ function BackupsPage({ names: [part] }) {
       a(Heading, { title: title3, children: statuses ? a("p", { children: summary(statuses, setup) }) : text2.footer.connecting })
     ] }),
     a(Tasks, { tasks: useTasks(statuses ?? [], setup) }),
-    a(Tabs, { label: TITLE5, base: "/backups", current: tab, tabs: tabs.map((id2) => [id2, t44.parts[id2]]) }),
+    a(Tabs, { label: TITLE5, base: "/backups", current: tab, tabs: tabs.map((id2) => [id2, t46.parts[id2]]) }),
     tab === "vms" && statuses && a(Statuses, { statuses, setup }),
     tab === "deleted" && a(Deleted, {}),
     tab === "replicas" && a(Replicas, {}),
@@ -5296,26 +5383,26 @@ function BackupsPage({ names: [part] }) {
 var countIn = (statuses, ...states) => statuses.filter(({ state: state3 = "" }) => states.includes(state3)).length;
 function headline2(statuses) {
   const [missing, failed, pending, recent2] = ["missing", "failed_test", "pending", "recent"].map((state3) => countIn(statuses, state3));
-  if (missing) return [t44.missing(missing), "critical"];
-  if (failed) return [t44.failedTests(failed), "critical"];
-  if (pending) return [t44.pending(pending), "underway"];
-  return recent2 ? [t44.safe, "done"] : [t44.nothing];
+  if (missing) return [t46.missing(missing), "critical"];
+  if (failed) return [t46.failedTests(failed), "critical"];
+  if (pending) return [t46.pending(pending), "underway"];
+  return recent2 ? [t46.safe, "done"] : [t46.nothing];
 }
 function summary(statuses, { stores: stores2 = [] }) {
   const exempt2 = countIn(statuses, "exempt");
   const needed = statuses.length - exempt2;
   const parts = [
-    needed && t44.recent(countIn(statuses, "recent", "failed_test"), needed),
-    needed && t44.tested(statuses.filter(({ state: state3, testedAt }) => testedAt && state3 !== "exempt").length),
-    exempt2 && t44.exempted(exempt2),
-    stores2.length && t44.stored(bytes(stores2.reduce((sum2, { usedBytes = 0 }) => sum2 + Number(usedBytes), 0)), stores2.length),
-    session.get()?.project && t44.managed
+    needed && t46.recent(countIn(statuses, "recent", "failed_test"), needed),
+    needed && t46.tested(statuses.filter(({ state: state3, testedAt }) => testedAt && state3 !== "exempt").length),
+    exempt2 && t46.exempted(exempt2),
+    stores2.length && t46.stored(bytes(stores2.reduce((sum2, { usedBytes = 0 }) => sum2 + Number(usedBytes), 0)), stores2.length),
+    session.get()?.project && t46.managed
   ];
   return parts.filter(Boolean).join(" · ");
 }
 
 // src/chart/chart.tsx
-var t45 = text2.charts;
+var t47 = text2.charts;
 var WIDTH = 600;
 var HEIGHT = 64;
 var shareOf = ({ from, until: until2 }, at) => (at - from) / Math.max(1, until2 - from);
@@ -5341,13 +5428,13 @@ function Caption({ chart, period, cursor }) {
   return a("figcaption", { children: [
     a("span", { class: "label", children: label3 }),
     a("b", { children: value(totals[index ?? 0]) }),
-    limit ? a("small", { children: t45.of(format2(limit)) }) : null,
+    limit ? a("small", { children: t47.of(format2(limit)) }) : null,
     lines4.map(({ name, style, values }) => name && a("small", { class: `line-name ${style}`, children: [
       name,
       " ",
       value(values[index ?? 0])
     ] }, name)),
-    a("small", { class: "most", children: most ? t45.highest(format2(most), clockTime(1e3 * (period.times[totals.indexOf(most)] ?? 0))) : "" })
+    a("small", { class: "most", children: most ? t47.highest(format2(most), clockTime(1e3 * (period.times[totals.indexOf(most)] ?? 0))) : "" })
   ] });
 }
 function Chart({ chart, period, cursor }) {
@@ -5377,7 +5464,7 @@ function Chart({ chart, period, cursor }) {
 }
 
 // src/chart/outlook.tsx
-var t46 = text2.forecast;
+var t48 = text2.forecast;
 var WIDTH2 = 1e3;
 var HEIGHT2 = 200;
 var HEADROOM = 1.15;
@@ -5434,23 +5521,23 @@ function Outlook({ label: label3, times: [from, now3, until2], curves: all, band
     ] }),
     a("div", { class: "time-axis", "aria-hidden": "true", children: [
       a("span", { children: formatTime(1e3 * from) }),
-      a("b", { style: { left: `${marked}%`, translate: `${-marked}%` }, children: pointed === void 0 ? t46.now : formatTime(1e3 * pointed) }),
+      a("b", { style: { left: `${marked}%`, translate: `${-marked}%` }, children: pointed === void 0 ? t48.now : formatTime(1e3 * pointed) }),
       share3(now3) < 0.85 && a("span", { class: share3(now3) > 0.6 ? "wide" : "", children: formatTime(1e3 * until2) })
     ] })
   ] });
 }
 
 // src/chart/forecast.tsx
-var t47 = text2.forecast;
+var t49 = text2.forecast;
 var DAY_S2 = 86400;
 var POLL_MS6 = 3e5;
 var SCARCE = 0.9;
 var FORMATS = {
-  cpus: (value) => t47.cpus(decimal(value)),
+  cpus: (value) => t49.cpus(decimal(value)),
   memory: bytes,
   network: (value) => `${bytes(Math.round(value))}/s`
 };
-var availableOn = (at) => t47.later(new Date(1e3 * Number(at)).toLocaleDateString(void 0, { weekday: "long" }));
+var availableOn = (at) => t49.later(new Date(1e3 * Number(at)).toLocaleDateString(void 0, { weekday: "long" }));
 var hour = (at) => new Date(1e3 * at).toLocaleTimeString(void 0, { timeStyle: "short" });
 function UsageForecast({ path: path14, command: command6, periods }) {
   const { value: forecast, error } = useFetch(`${path14}/forecast`, { pollMs: POLL_MS6, showsError: true });
@@ -5461,10 +5548,10 @@ function UsageForecast({ path: path14, command: command6, periods }) {
     a("header", { children: [
       a("h2", { children: text2.charts.title }),
       periods,
-      shown2 && a(Choices, { name: t47.resource, current: shown2.resource, choices, choose: (resource) => setQuery({ resource }) })
+      shown2 && a(Choices, { name: t49.resource, current: shown2.resource, choices, choose: (resource) => setQuery({ resource }) })
     ] }),
     !forecast && a("p", { class: "hint", children: error ? errorMessage(error) : text2.footer.connecting }),
-    forecast?.unavailable && a("p", { children: `${forecast.availableAt ? availableOn(forecast.availableAt) : t47.none} ${formatMessage(forecast.unavailable)}.` }),
+    forecast?.unavailable && a("p", { children: `${forecast.availableAt ? availableOn(forecast.availableAt) : t49.none} ${formatMessage(forecast.unavailable)}.` }),
     forecast && shown2?.points && a(Details, { forecast, shown: shown2 }),
     forecast?.silent && a("p", { class: "hint", children: text2.charts.silent(forecast.silent) }),
     a(Command, { line: command6 })
@@ -5474,41 +5561,41 @@ function Details({ forecast, shown: shown2 }) {
   const { resource, limit = 0, measured = [], points, yesterday, horizons = [], heldPercent, worstMiss } = shown2;
   const [format2, now3] = [FORMATS[resource], Number(forecast.from)];
   const columns5 = [
-    { id: "within", name: t47.within, cell: ({ hours }) => t47.hours(hours) },
-    { id: "expected", name: t47.expected, share: 1.4, number: true, cell: ({ expected: expected3 = 0 }) => format2(expected3) },
-    { id: "high", name: t47.high, number: true, cell: ({ high = 0 }) => format2(high) },
-    ...limit ? [{ id: "has", name: t47.has, number: true, wide: true, cell: () => format2(limit) }] : []
+    { id: "within", name: t49.within, cell: ({ hours }) => t49.hours(hours) },
+    { id: "expected", name: t49.expected, share: 1.4, number: true, cell: ({ expected: expected3 = 0 }) => format2(expected3) },
+    { id: "high", name: t49.high, number: true, cell: ({ high = 0 }) => format2(high) },
+    ...limit ? [{ id: "has", name: t49.has, number: true, wide: true, cell: () => format2(limit) }] : []
   ];
   return a($, { children: [
     a(
       Outlook,
       {
-        label: t47.chart(text2.charts[resource]),
+        label: t49.chart(text2.charts[resource]),
         times: [now3 - DAY_S2, now3, now3 + DAY_S2],
         curves: [
-          { name: t47.measured, style: "measured", points: measured, step: forecast.stepSeconds },
-          { name: t47.yesterday, style: "compared", points: expected(yesterday) },
-          { name: t47.ahead, style: "ahead", points: expected(points) }
+          { name: t49.measured, style: "measured", points: measured, step: forecast.stepSeconds },
+          { name: t49.yesterday, style: "compared", points: expected(yesterday) },
+          { name: t49.ahead, style: "ahead", points: expected(points) }
         ],
         band: points,
-        levels: levelsOf(limit, t47.limit(format2(limit)), [...measured, ...expected(points)], format2),
+        levels: levelsOf(limit, t49.limit(format2(limit)), [...measured, ...expected(points)], format2),
         format: format2
       }
     ),
     heldPercent !== void 0 && a("p", { children: [
-      t47.held(percent(heldPercent, 100)),
+      t49.held(percent(heldPercent, 100)),
       " ",
-      worstMiss && t47.missed(format2(worstMiss.value ?? 0), clockTime(1e3 * Number(worstMiss.at)))
+      worstMiss && t49.missed(format2(worstMiss.value ?? 0), clockTime(1e3 * Number(worstMiss.at)))
     ] }),
     a("div", { class: "two", children: [
       a("section", { children: [
-        a("h2", { children: t47.expect }),
-        a(Table, { secondary: true, name: t47.expect, columns: columns5, rows: horizons, id: ({ hours }) => String(hours) }),
-        a("p", { class: "hint older", children: t47.highHint })
+        a("h2", { children: t49.expect }),
+        a(Table, { secondary: true, name: t49.expect, columns: columns5, rows: horizons, id: ({ hours }) => String(hours) }),
+        a("p", { class: "hint older", children: t49.highHint })
       ] }),
       a("section", { children: [
-        a("h2", { children: t47.meaning }),
-        a(Tasks, { label: t47.meaning, tasks: conclusions(forecast, shown2) })
+        a("h2", { children: t49.meaning }),
+        a(Tasks, { label: t49.meaning, tasks: conclusions(forecast, shown2) })
       ] })
     ] })
   ] });
@@ -5517,10 +5604,10 @@ function conclusions({ quietHour }, { resource, limit, horizons }) {
   const all = [];
   if (limit) {
     const [size5, high] = [FORMATS[resource](limit), Math.min(limit, horizons?.at(-1)?.high ?? 0)];
-    const effect = t47.peak(percent(high, limit));
-    all.push(high > SCARCE * limit ? { title: t47.scarce(size5), level: "warning", effect } : { title: t47.enough(size5), level: "done", effect });
+    const effect = t49.peak(percent(high, limit));
+    all.push(high > SCARCE * limit ? { title: t49.scarce(size5), level: "warning", effect } : { title: t49.enough(size5), level: "done", effect });
   }
-  if (quietHour) all.push({ title: t47.quiet(hour(Number(quietHour)), hour(Number(quietHour) + 3600)), level: "info", effect: t47.quietEffect });
+  if (quietHour) all.push({ title: t49.quiet(hour(Number(quietHour)), hour(Number(quietHour) + 3600)), level: "info", effect: t49.quietEffect });
   return all;
 }
 
@@ -5609,7 +5696,7 @@ function matching2(all, parts, extras = {}) {
 }
 
 // src/pages/vms/columns.tsx
-var t48 = text2.columns;
+var t50 = text2.columns;
 var f2 = text2.filters.columns;
 var DEFAULT_COLUMNS = ["name", "state", "host", "project", "use", "cpus", "memory", "cost", "image", "address"];
 var LABEL = "label.";
@@ -5645,25 +5732,25 @@ function allColumns({ uses, backups } = {}) {
   const rate2 = (value) => `${bytes(value)}/s`;
   const link4 = (vm) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}`, title: firstLine(vm.spec.description), children: vm.name });
   return [
-    { id: "name", name: t48.name, share: 2.1, sortKey: ({ name }) => name, cell: link4 },
-    { id: "state", name: t48.state, share: 1.3, sortKey: ({ phase }) => phase, cell: (vm) => a(State, { state: vm.phase }) },
-    { id: "host", name: t48.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a(HostCell, { vm }) },
-    textColumn("project", t48.project, ({ project }) => project),
+    { id: "name", name: t50.name, share: 2.1, sortKey: ({ name }) => name, cell: link4 },
+    { id: "state", name: t50.state, share: 1.3, sortKey: ({ phase }) => phase, cell: (vm) => a(State, { state: vm.phase }) },
+    { id: "host", name: t50.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a(HostCell, { vm }) },
+    textColumn("project", t50.project, ({ project }) => project),
     textColumn("group", text2.groups.group, ({ group }) => group),
-    { id: "use", name: t48.use, share: 1.2, wide: true, descending: true, sortKey: (vm) => cpuShare(vm, uses) ?? -1, cell: (vm) => a(CpuUse, { share: cpuShare(vm, uses) }) },
+    { id: "use", name: t50.use, share: 1.2, wide: true, descending: true, sortKey: (vm) => cpuShare(vm, uses) ?? -1, cell: (vm) => a(CpuUse, { share: cpuShare(vm, uses) }) },
     numberColumn("memoryUse", f2.memoryUse, measured(({ memoryBytes = 0 }) => memoryBytes), bytes, 1.4),
     numberColumn("diskUse", f2.diskUse, measured(({ diskReadBytesPerSecond = 0, diskWrittenBytesPerSecond = 0 }) => diskReadBytesPerSecond + diskWrittenBytesPerSecond), rate2, 1.2),
     numberColumn("networkUse", f2.networkUse, measured(({ receivedBytesPerSecond = 0, sentBytesPerSecond = 0 }) => receivedBytesPerSecond + sentBytesPerSecond), rate2, 1.5),
-    numberColumn("cpus", t48.cpus, ({ spec }) => spec.vcpus, String, 0.7),
-    numberColumn("memory", t48.memory, ({ spec }) => spec.memoryMib, mib, 0.9),
+    numberColumn("cpus", t50.cpus, ({ spec }) => spec.vcpus, String, 0.7),
+    numberColumn("memory", t50.memory, ({ spec }) => spec.memoryMib, mib, 0.9),
     numberColumn("disk", f2.disks, (vm) => diskMib(vm) || void 0, mib),
-    numberColumn("cost", t48.month, ({ costMicrosPerHour }) => costMicrosPerHour ? Number(costMicrosPerHour) : void 0, monthly, 1.1),
-    textColumn("image", t48.image, ({ spec }) => spec.image, 1.7),
-    { ...textColumn("address", t48.address, ({ addresses }) => addresses?.join(", "), 1.4), cell: ({ addresses = [] }) => a("span", { title: addresses.join(", "), children: addresses[0] }) },
+    numberColumn("cost", t50.month, ({ costMicrosPerHour }) => costMicrosPerHour ? Number(costMicrosPerHour) : void 0, monthly, 1.1),
+    textColumn("image", t50.image, ({ spec }) => spec.image, 1.7),
+    { ...textColumn("address", t50.address, ({ addresses }) => addresses?.join(", "), 1.4), cell: ({ addresses = [] }) => a("span", { title: addresses.join(", "), children: addresses[0] }) },
     textColumn("network", text2.create.fields.network, ({ spec }) => spec.nics?.map(({ network }) => network).join(" "), 1.2),
-    timeColumn("created", t48.created, ({ createdAt }) => createdAt),
+    timeColumn("created", t50.created, ({ createdAt }) => createdAt),
     timeColumn("backup", f2.backup, (vm) => backups?.get(keyOf(vm))),
-    { id: "labels", name: t48.labels, share: 2, wide: true, cell: ({ spec }) => a(Labels, { labels: spec.labels }) },
+    { id: "labels", name: t50.labels, share: 2, wide: true, cell: ({ spec }) => a(Labels, { labels: spec.labels }) },
     textColumn("notes", text2.notes.title, ({ spec }) => firstLine(spec.description), 2.2)
   ];
 }
@@ -5674,8 +5761,8 @@ function columnsOf(ids2, extras) {
 }
 
 // src/pages/groups/fields.ts
-var t49 = text2.groupFields;
-var COUNT = { kind: "number", format: [/^\d{1,9}$/, t49.noCount] };
+var t51 = text2.groupFields;
+var COUNT = { kind: "number", format: [/^\d{1,9}$/, t51.noCount] };
 var DURATION = { format: [/^\d{1,4}[smhd]$/, text2.backupPolicies.noInterval] };
 var secondsInput = (seconds4) => seconds4 === void 0 ? "" : seconds4 ? durationInput(1e3 * seconds4) : "0s";
 var toSeconds2 = (typed = "") => typed.trim() ? toMs(typed) / 1e3 : void 0;
@@ -5685,23 +5772,23 @@ var flat = (all) => all.flatMap(({ fields: fields9 }) => fields9);
 function ruleGroups(spec) {
   const [follows2, target] = spec.target?.split("=") ?? [];
   const size5 = [
-    { name: "min", label: t49.min, ...COUNT, required: true, value: String(spec.min ?? 0) },
-    { name: "max", label: t49.max, ...COUNT, required: true, value: String(spec.max ?? 0) },
-    { name: "notSpot", label: t49.notSpot, ...COUNT, hint: t49.notSpotHint, placeholder: "0", value: String(spec.notSpot ?? "") },
-    { name: "follows", label: text2.groups.follows, kind: "select", options: t49.targets, value: follows2 },
-    { name: "target", label: t49.target, kind: "price", hint: t49.targetHint, value: target }
+    { name: "min", label: t51.min, ...COUNT, required: true, value: String(spec.min ?? 0) },
+    { name: "max", label: t51.max, ...COUNT, required: true, value: String(spec.max ?? 0) },
+    { name: "notSpot", label: t51.notSpot, ...COUNT, hint: t51.notSpotHint, placeholder: "0", value: String(spec.notSpot ?? "") },
+    { name: "follows", label: text2.groups.follows, kind: "select", options: t51.targets, value: follows2 },
+    { name: "target", label: t51.target, kind: "price", hint: t51.targetHint, value: target }
   ];
   const schedule = [
-    { name: "schedule", label: t49.counts, kind: "area", hint: t49.countsHint, value: spec.schedule?.join("\n") },
+    { name: "schedule", label: t51.counts, kind: "area", hint: t51.countsHint, value: spec.schedule?.join("\n") },
     { name: "timeZone", label: text2.backupPolicies.timeZone, placeholder: "UTC", value: spec.timeZone }
   ];
   const traffic = [
-    { name: "healthCheck", label: t49.healthCheck, hint: t49.healthCheckHint, value: spec.healthCheck },
-    { name: "graceSeconds", label: t49.grace, ...DURATION, value: secondsInput(spec.graceSeconds) },
-    { name: "publish", label: text2.create.fields.publish, hint: t49.publishHint, value: spec.template?.publish?.join(" ") },
-    { name: "drainSeconds", label: t49.drain, ...DURATION, hint: t49.drainHint, value: secondsInput(spec.drainSeconds) }
+    { name: "healthCheck", label: t51.healthCheck, hint: t51.healthCheckHint, value: spec.healthCheck },
+    { name: "graceSeconds", label: t51.grace, ...DURATION, value: secondsInput(spec.graceSeconds) },
+    { name: "publish", label: text2.create.fields.publish, hint: t51.publishHint, value: spec.template?.publish?.join(" ") },
+    { name: "drainSeconds", label: t51.drain, ...DURATION, hint: t51.drainHint, value: secondsInput(spec.drainSeconds) }
   ];
-  return [{ id: "size", title: "", fields: size5 }, { id: "schedule", title: t49.schedule, fields: schedule }, { id: "traffic", title: t49.traffic, fields: traffic }];
+  return [{ id: "size", title: "", fields: size5 }, { id: "schedule", title: t51.schedule, fields: schedule }, { id: "traffic", title: t51.traffic, fields: traffic }];
 }
 var toGroupSpec = (template2, v2) => ({
   template: { ...template2, publish: words(v2.publish) },
@@ -5733,7 +5820,7 @@ function ruleOptions(values, before = {}) {
 }
 var without = (all, names) => all.map((group) => ({ ...group, fields: group.fields.filter(({ name }) => !names.includes(name)) }));
 var mapFields = (all, map) => all.map((group) => ({ ...group, fields: group.fields.map((field) => ({ ...field, ...map(field) })) }));
-var forTemplate = (vmGroups) => mapFields(without(vmGroups, ["until", "stopped", "protected", "publish"]), ({ name, path: path14, hint }) => ({ path: path14?.replace("spec.", "template."), hint: name === "network" ? t49.networkHint : hint }));
+var forTemplate = (vmGroups) => mapFields(without(vmGroups, ["until", "stopped", "protected", "publish"]), ({ name, path: path14, hint }) => ({ path: path14?.replace("spec.", "template."), hint: name === "network" ? t51.networkHint : hint }));
 var templateValues = (spec) => ({
   ...valuesOf(spec),
   image: spec.image ?? "",
@@ -5745,8 +5832,8 @@ var templateValues = (spec) => ({
 });
 function templateGroups(spec, options2 = {}) {
   const values = templateValues(spec);
-  const fields9 = without(forTemplate(groups(options2)), ["name", "project", "sshKeys", "description"]);
-  const chosenByCluster = ({ name, options: options3 = [] }) => name === "failover" && !spec.failover ? { options: [["", t49.usualFailover], ...options3] } : {};
+  const fields9 = without(forTemplate(groups(options2)), ["name", "project", "cdrom", "sshKeys", "description"]);
+  const chosenByCluster = ({ name, options: options3 = [] }) => name === "failover" && !spec.failover ? { options: [["", t51.usualFailover], ...options3] } : {};
   return mapFields(fields9, (field) => ({ ...chosenByCluster(field), value: values[field.name] }));
 }
 function toTemplate(spec, values) {
@@ -5768,15 +5855,15 @@ function templateOptions(spec, values) {
 }
 
 // src/pages/capacity/trial.tsx
-var t50 = text2.capacity;
+var t52 = text2.capacity;
 var fields4 = () => [
-  { name: "addHosts", label: t50.addHosts, hint: t50.addHostsHint, placeholder: "0", format: [/^-?\d{1,9}$/, text2.groupFields.noCount] },
-  { name: "likeHost", label: t50.like, kind: "select", options: [["", t50.largest], ...hosts.list().filter((host) => !isZone(host)).map(({ name }) => [name, name]).sort()] },
-  { name: "reserveHosts", label: t50.reserve, ...COUNT },
-  { name: "addVms", label: t50.addVms, ...COUNT, kind: "text", placeholder: "0" },
-  { name: "vmVcpus", label: t50.vcpus, ...COUNT, placeholder: t50.average },
-  { name: "vmMemoryMib", label: t50.memory, kind: "size", placeholder: t50.average },
-  { name: "vmDiskMib", label: t50.disk, kind: "size", placeholder: t50.average }
+  { name: "addHosts", label: t52.addHosts, hint: t52.addHostsHint, placeholder: "0", format: [/^-?\d{1,9}$/, text2.groupFields.noCount] },
+  { name: "likeHost", label: t52.like, kind: "select", options: [["", t52.largest], ...hosts.list().filter((host) => !isZone(host)).map(({ name }) => [name, name]).sort()] },
+  { name: "reserveHosts", label: t52.reserve, ...COUNT },
+  { name: "addVms", label: t52.addVms, ...COUNT, kind: "text", placeholder: "0" },
+  { name: "vmVcpus", label: t52.vcpus, ...COUNT, placeholder: t52.average },
+  { name: "vmMemoryMib", label: t52.memory, kind: "size", placeholder: t52.average },
+  { name: "vmDiskMib", label: t52.disk, kind: "size", placeholder: t52.average }
 ];
 var filledIn = (values) => Object.entries(values).map(([name, value]) => [name, value.trim()]).filter(([, value]) => value);
 function useTrial() {
@@ -5796,25 +5883,25 @@ function openTrial(preset) {
     navigate(`/capacity?${new URLSearchParams(filledIn(values))}`);
   };
   openDialog(
-    a(ActionDialog, { title: t50.tryTitle, verb: t50.show, large: true, fields: fields4(), preset, command: capacityCommand, run, children: a("p", { children: t50.tryEffect }) })
+    a(ActionDialog, { title: t52.tryTitle, verb: t52.show, large: true, fields: fields4(), preset, command: capacityCommand, run, children: a("p", { children: t52.tryEffect }) })
   );
 }
 
 // src/pages/capacity/page.tsx
-var t51 = text2.capacity;
+var t53 = text2.capacity;
 var DAY_S3 = 86400;
 var ONE_MORE_HOST = { addHosts: "1" };
 var idOf = ({ resource, pool }) => pool ? `pool-${pool}` : resource;
-var nameOf = ({ resource, pool = "" }) => `${t51.resources[resource]} ${pool}`.trim();
+var nameOf = ({ resource, pool = "" }) => `${t53.resources[resource]} ${pool}`.trim();
 var amount3 = ({ resource }, value = 0) => resource === "cpus" ? decimal(value) : `${value < 0 ? "-" : ""}${bytes(Math.abs(value))}`;
 var severity = (days) => days === 0 ? "critical" : days <= SOON_DAYS ? "warning" : "done";
 var day = (ms) => new Date(ms).toLocaleDateString(void 0, { month: "short", day: "numeric" });
 var useCapacity = (trial) => useFetch(capacityPath(trial), { kinds: ["host", "setting"], minIntervalMs: 1e4, pollMs: 6e4, showsError: true });
 function headline3(forecast) {
   const first = firstFull(forecast);
-  if (!forecast.likeHost) return [t51.noHosts];
-  if (first) return [t51.lasts(nameOf(first), first.fullInDays ?? 0), severity(first.fullInDays ?? 0)];
-  return forecast.availableAt ? [availableOn(forecast.availableAt)] : [t51.ample, "done"];
+  if (!forecast.likeHost) return [t53.noHosts];
+  if (first) return [t53.lasts(nameOf(first), first.fullInDays ?? 0), severity(first.fullInDays ?? 0)];
+  return forecast.availableAt ? [availableOn(forecast.availableAt)] : [t53.ample, "done"];
 }
 function Allocated({ row }) {
   const { allocated = 0, capacity = 0 } = row;
@@ -5826,17 +5913,17 @@ function Allocated({ row }) {
   ] });
 }
 function fullIn({ fullInDays: days, points }) {
-  if (days === void 0) return points ? t51.days() : "–";
-  return days <= SOON_DAYS ? a(State, { state: severity(days), word: t51.days(days) }) : t51.days(days);
+  if (days === void 0) return points ? t53.days() : "–";
+  return days <= SOON_DAYS ? a(State, { state: severity(days), word: t53.days(days) }) : t53.days(days);
 }
 var COLUMNS10 = [
-  { id: "what", name: t51.what, cell: nameOf },
-  { id: "allocated", name: t51.allocated, share: 1.2, cell: (row) => a(Allocated, { row }) },
-  { id: "busy", name: t51.busy, share: 1.2, wide: true, cell: ({ busyPercent }) => a(CpuUse, { share: busyPercent && busyPercent / 100 }) },
-  { id: "growth", name: t51.growth, share: 1.1, number: true, wide: true, cell: (row) => row.growthPerMonth === void 0 ? "–" : amount3(row, row.growthPerMonth) },
-  { id: "full", name: t51.fullIn, share: 1.1, cell: fullIn },
-  { id: "range", name: t51.range, share: 1.6, wide: true, cell: ({ earliestDays, latestDays }) => earliestDays === void 0 ? "–" : t51.between(t51.days(earliestDays), t51.days(latestDays)) },
-  { id: "then", name: t51.then, share: 2, wide: true, cell: ({ pool }) => pool ? t51.poolFull : t51.hostsFull }
+  { id: "what", name: t53.what, cell: nameOf },
+  { id: "allocated", name: t53.allocated, share: 1.2, cell: (row) => a(Allocated, { row }) },
+  { id: "busy", name: t53.busy, share: 1.2, wide: true, cell: ({ busyPercent }) => a(CpuUse, { share: busyPercent && busyPercent / 100 }) },
+  { id: "growth", name: t53.growth, share: 1.1, number: true, wide: true, cell: (row) => row.growthPerMonth === void 0 ? "–" : amount3(row, row.growthPerMonth) },
+  { id: "full", name: t53.fullIn, share: 1.1, cell: fullIn },
+  { id: "range", name: t53.range, share: 1.6, wide: true, cell: ({ earliestDays, latestDays }) => earliestDays === void 0 ? "–" : t53.between(t53.days(earliestDays), t53.days(latestDays)) },
+  { id: "then", name: t53.then, share: 2, wide: true, cell: ({ pool }) => pool ? t53.poolFull : t53.hostsFull }
 ];
 function Capacity() {
   const trial = useTrial();
@@ -5847,13 +5934,13 @@ function Capacity() {
   return a($, { children: [
     a("div", { class: "verdict", children: [
       sign && a(StateIcon, { state: sign }),
-      a(Heading, { title: title3, children: likeHost && a("p", { children: [t51.hosts(hosts3, reserveHosts), !availableAt && t51.growing(historyDays)].filter(Boolean).join(" · ") }) })
+      a(Heading, { title: title3, children: likeHost && a("p", { children: [t53.hosts(hosts3, reserveHosts), !availableAt && t53.growing(historyDays)].filter(Boolean).join(" · ") }) })
     ] }),
     isTrial && a(TrialNotice, { trial, unplaceable: forecast.unplaceableVms }),
     a(Growth, { forecast }),
     a("section", { children: [
-      a("h2", { children: t51.table }),
-      a(Table, { secondary: true, name: t51.table, columns: COLUMNS10, rows: resources, id: idOf }),
+      a("h2", { children: t53.table }),
+      a(Table, { secondary: true, name: t53.table, columns: COLUMNS10, rows: resources, id: idOf }),
       silent && a("p", { class: "hint", children: text2.charts.silent(silent) })
     ] }),
     !isTrial && likeHost && a(OneMoreHost, { like: likeHost }),
@@ -5868,7 +5955,7 @@ function Growth({ forecast }) {
   const format2 = (value) => amount3(shown2, value);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t51.chart }),
+      a("h2", { children: t53.chart }),
       a(Choices, { name: text2.forecast.resource, current: idOf(shown2), choices: resources.map((row) => ({ value: idOf(row), label: nameOf(row) })), choose: (resource) => setQuery({ resource }) })
     ] }),
     a(
@@ -5881,7 +5968,7 @@ function Growth({ forecast }) {
           { name: text2.forecast.ahead, style: "ahead", points: expected(points) }
         ],
         band: points,
-        levels: levelsOf(capacity, t51.full(format2(capacity)), measured, format2),
+        levels: levelsOf(capacity, t53.full(format2(capacity)), measured, format2),
         format: format2,
         formatTime: day
       }
@@ -5889,28 +5976,28 @@ function Growth({ forecast }) {
   ] });
 }
 function TrialNotice({ trial, unplaceable }) {
-  const title3 = t51.trial(Number(trial.addHosts), Number(trial.addVms));
-  const effect = unplaceable ? `${t51.unplaceable(unplaceable)} ${t51.tryEffect}` : t51.tryEffect;
-  return a(Tasks, { label: t51.tryTitle, tasks: [{ title: title3, level: unplaceable ? "warning" : "info", effect, actions: [button2(t51.try, () => openTrial(trial)), link(t51.endTrial, "/capacity")] }] });
+  const title3 = t53.trial(Number(trial.addHosts), Number(trial.addVms));
+  const effect = unplaceable ? `${t53.unplaceable(unplaceable)} ${t53.tryEffect}` : t53.tryEffect;
+  return a(Tasks, { label: t53.tryTitle, tasks: [{ title: title3, level: unplaceable ? "warning" : "info", effect, actions: [button2(t53.try, () => openTrial(trial)), link(t53.endTrial, "/capacity")] }] });
 }
 function OneMoreHost({ like }) {
   const larger = useCapacity(ONE_MORE_HOST).value;
-  const effect = larger && !larger.availableAt ? `${t51.withIt(headline3(larger)[0])} ${t51.other}` : t51.other;
+  const effect = larger && !larger.availableAt ? `${t53.withIt(headline3(larger)[0])} ${t53.other}` : t53.other;
   return a("section", { children: [
-    a("h2", { children: t51.help }),
-    a(Tasks, { label: t51.help, tasks: [{ title: t51.addHost(like), level: "info", effect, actions: button2(t51.try, () => openTrial(ONE_MORE_HOST)) }] })
+    a("h2", { children: t53.help }),
+    a(Tasks, { label: t53.help, tasks: [{ title: t53.addHost(like), level: "info", effect, actions: button2(t53.try, () => openTrial(ONE_MORE_HOST)) }] })
   ] });
 }
 
 // src/act/price.tsx
-var t52 = text2.prices;
+var t54 = text2.prices;
 var number = (typed = "") => typed.trim() ? Number(typed) : void 0;
 var hostFields = (price2) => [
-  { name: "purchase", label: t52.purchase, ...moneyField(), value: moneyInput(price2.purchaseMicros), path: "purchaseMicros" },
-  { name: "monthly", label: t52.monthly, ...moneyField(), hint: t52.monthlyHint, value: moneyInput(price2.monthlyMicros), path: "monthlyMicros" },
-  { name: "years", label: t52.years, kind: "number", value: price2.years?.toString(), placeholder: "5" },
-  { name: "watts", label: t52.watts, kind: "number", value: price2.watts?.toString() },
-  { name: "bought", label: t52.bought, format: [/^\d{4}-\d\d-\d\d$/, t52.boughtFormat], value: price2.boughtAt?.slice(0, 10), path: "boughtAt" }
+  { name: "purchase", label: t54.purchase, ...moneyField(), value: moneyInput(price2.purchaseMicros), path: "purchaseMicros" },
+  { name: "monthly", label: t54.monthly, ...moneyField(), hint: t54.monthlyHint, value: moneyInput(price2.monthlyMicros), path: "monthlyMicros" },
+  { name: "years", label: t54.years, kind: "number", value: price2.years?.toString(), placeholder: "5" },
+  { name: "watts", label: t54.watts, kind: "number", value: price2.watts?.toString() },
+  { name: "bought", label: t54.bought, format: [/^\d{4}-\d\d-\d\d$/, t54.boughtFormat], value: price2.boughtAt?.slice(0, 10), path: "boughtAt" }
 ];
 function setHostPrices(prices) {
   const hosts3 = prices.map(({ host }) => host);
@@ -5918,7 +6005,7 @@ function setHostPrices(prices) {
     a(
       ActionDialog,
       {
-        title: t52.setTitle(hosts3),
+        title: t54.setTitle(hosts3),
         verb: text2.form.save,
         fields: hostFields(prices.length === 1 && prices[0] || {}),
         command: ({ purchase, years, bought, watts, monthly: monthly2 }) => novacron("price host", hosts3, { purchase, years, bought, watts, monthly: monthly2 }),
@@ -5931,14 +6018,14 @@ function setHostPrices(prices) {
           watts: number(v2.watts),
           monthlyMicros: toMicros(v2.monthly)
         }),
-        children: a("p", { children: t52.setEffect })
+        children: a("p", { children: t54.setEffect })
       }
     )
   );
 }
 function removeHostPrice({ host }) {
   openDialog(
-    a(ActionDialog, { title: t52.removeTitle(host), verb: t52.remove, danger: true, command: () => novacron("price host", [host], { remove: true }), run: () => change("POST", "/v1/prices/hosts", { hosts: [host], remove: true }), children: a("p", { children: t52.removeEffect }) })
+    a(ActionDialog, { title: t54.removeTitle(host), verb: t54.remove, danger: true, command: () => novacron("price host", [host], { remove: true }), run: () => change("POST", "/v1/prices/hosts", { hosts: [host], remove: true }), children: a("p", { children: t54.removeEffect }) })
   );
 }
 function setPowerPrice(microsPerKwh) {
@@ -5946,9 +6033,9 @@ function setPowerPrice(microsPerKwh) {
     a(
       ActionDialog,
       {
-        title: t52.powerTitle,
+        title: t54.powerTitle,
         verb: text2.form.save,
-        fields: [{ name: "price", label: t52.kwh, ...moneyField(), hint: t52.kwhHint, value: moneyInput(microsPerKwh), path: "microsPerKwh" }],
+        fields: [{ name: "price", label: t54.kwh, ...moneyField(), hint: t54.kwhHint, value: moneyInput(microsPerKwh), path: "microsPerKwh" }],
         command: ({ price: price2 }) => novacron("price power", [price2 || "none"]),
         run: ({ price: price2 }) => change("POST", "/v1/prices/power", { microsPerKwh: toMicros(price2) })
       }
@@ -5960,15 +6047,15 @@ function setExtraPrice(provider) {
     a(
       ActionDialog,
       {
-        title: t52.correctTitle(provider),
+        title: t54.correctTitle(provider),
         verb: text2.form.save,
         fields: [
-          { name: "extra", label: t52.extra, kind: "select", options: [["disk", t52.disk], ["address", t52.address], ["egress", t52.egress]], value: "disk" },
-          { name: "price", label: t52.amount, ...moneyField(), hint: text2.providers.priceHint, path: "micros" }
+          { name: "extra", label: t54.extra, kind: "select", options: [["disk", t54.disk], ["address", t54.address], ["egress", t54.egress]], value: "disk" },
+          { name: "price", label: t54.amount, ...moneyField(), hint: text2.providers.priceHint, path: "micros" }
         ],
         command: ({ extra: extra2, price: price2 }) => novacron(`price ${extra2}`, [provider, price2 ? `${price2}${extra2 === "address" ? "/h" : ""}` : "none"]),
         run: ({ extra: extra2, price: price2 }) => change("POST", urlPath`/v1/providers/${provider}:setExtraPrice`, { extra: extra2, micros: toMicros(price2) }),
-        children: a("p", { children: t52.correctEffect })
+        children: a("p", { children: t54.correctEffect })
       }
     )
   );
@@ -5977,24 +6064,24 @@ var doubtsOf = ({ tariffs = [] }) => tariffs.flatMap(({ region, doubt }) => doub
 function acceptPrices(provider) {
   const name = provider.name ?? "";
   openDialog(
-    a(ActionDialog, { title: t52.acceptTitle(name), verb: t52.accept, command: () => novacron("provider update", [name]), run: () => change("PATCH", urlPath`/v1/providers/${name}`), children: [
+    a(ActionDialog, { title: t54.acceptTitle(name), verb: t54.accept, command: () => novacron("provider update", [name]), run: () => change("PATCH", urlPath`/v1/providers/${name}`), children: [
       a("p", { children: [
         doubtsOf(provider).join("; "),
         "."
       ] }),
-      a("p", { children: t52.acceptEffect })
+      a("p", { children: t54.acceptEffect })
     ] })
   );
 }
 
 // src/pages/cost/commitments.tsx
-var t53 = text2.commitments;
+var t55 = text2.commitments;
 var nameOf2 = ({ provider, region, family: family2 }) => `${provider}/${region}/${family2}`;
 var path9 = (name) => `/v1/commitments/${name.split("/").map(encodeURIComponent).join("/")}`;
 var dayOf2 = (row) => row?.until.slice(0, 10);
 var terms2 = (row) => [
   { name: "vcpus", label: text2.columns.cpus, required: true, format: [/^\d{1,9}$/, text2.groupFields.noCount], value: String(row?.vcpus ?? "") },
-  { name: "until", label: t53.ends, hint: t53.endsHint, required: true, placeholder: "YYYY-MM-DD", format: [/^\d{4}-\d\d-\d\d$/, t53.dateFormat], value: dayOf2(row) }
+  { name: "until", label: t55.ends, hint: t55.endsHint, required: true, placeholder: "YYYY-MM-DD", format: [/^\d{4}-\d\d-\d\d$/, t55.dateFormat], value: dayOf2(row) }
 ];
 var endOf = ({ until: until2 }, row) => until2 === dayOf2(row) ? row?.until : until2 && `${until2.trim()}T00:00:00Z`;
 var command4 = (name, v2, row) => novacron("commitment add", [name], { vcpus: v2.vcpus, until: endOf(v2, row) });
@@ -6004,24 +6091,24 @@ function add(providers, existing) {
   const name = ({ region, family: family2 = "" }) => `${region}/${family2.trim()}`;
   const fields9 = [
     { name: "region", label: text2.providers.region, kind: "select", options: regions.map((region) => [region, region]), value: regions[0] },
-    { name: "family", label: t53.family, hint: t53.familyHint, required: true, format: [/^\w[\w.-]*$/, t53.familyHint] }
+    { name: "family", label: t55.family, hint: t55.familyHint, required: true, format: [/^\w[\w.-]*$/, t55.familyHint] }
   ];
   const run = async (values) => {
-    if (existing.some((row) => nameOf2(row) === name(values))) throw ApiError.invalid("family", t53.exists);
+    if (existing.some((row) => nameOf2(row) === name(values))) throw ApiError.invalid("family", t55.exists);
     await save(name(values), values);
   };
   openDialog(
-    a(ActionDialog, { title: t53.add, verb: text2.form.save, fields: [...fields9, ...terms2()], command: (values) => command4(name(values), values), run, children: a("p", { children: t53.addEffect }) })
+    a(ActionDialog, { title: t55.add, verb: text2.form.save, fields: [...fields9, ...terms2()], command: (values) => command4(name(values), values), run, children: a("p", { children: t55.addEffect }) })
   );
 }
-var edit = (row) => openDialog(a(ActionDialog, { title: t53.changeTitle(nameOf2(row)), verb: text2.form.save, fields: terms2(row), command: (v2) => command4(nameOf2(row), v2, row), run: (v2) => save(nameOf2(row), v2, row) }));
+var edit = (row) => openDialog(a(ActionDialog, { title: t55.changeTitle(nameOf2(row)), verb: text2.form.save, fields: terms2(row), command: (v2) => command4(nameOf2(row), v2, row), run: (v2) => save(nameOf2(row), v2, row) }));
 var remove = (name) => openDialog(
-  a(ActionDialog, { title: t53.removeTitle(name), verb: text2.prices.remove, danger: true, command: () => novacron("commitment remove", [name]), run: () => change("DELETE", path9(name)), children: a("p", { children: t53.removeEffect }) })
+  a(ActionDialog, { title: t55.removeTitle(name), verb: text2.prices.remove, danger: true, command: () => novacron("commitment remove", [name]), run: () => change("DELETE", path9(name)), children: a("p", { children: t55.removeEffect }) })
 );
 var COLUMNS11 = [
-  { id: "name", name: t53.family, share: 2, sortKey: nameOf2, cell: (row) => a("a", { href: urlPath`/providers/${row.provider}`, children: nameOf2(row) }) },
-  { id: "used", name: t53.used, number: true, cell: ({ usedVcpus, vcpus }) => text2.overview.of(count(usedVcpus), count(vcpus)) },
-  { id: "ends", name: t53.ends, wide: true, sortKey: ({ until: until2 }) => until2, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
+  { id: "name", name: t55.family, share: 2, sortKey: nameOf2, cell: (row) => a("a", { href: urlPath`/providers/${row.provider}`, children: nameOf2(row) }) },
+  { id: "used", name: t55.used, number: true, cell: ({ usedVcpus, vcpus }) => text2.overview.of(count(usedVcpus), count(vcpus)) },
+  { id: "ends", name: t55.ends, wide: true, sortKey: ({ until: until2 }) => until2, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -6037,19 +6124,19 @@ function Commitments({ providers }) {
   if (!providers.length || !rows) return null;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t53.title }),
-      a(ActionGroup, { children: a(AdminButton, { label: t53.add, act: () => add(providers, rows) }) })
+      a("h2", { children: t55.title }),
+      a(ActionGroup, { children: a(AdminButton, { label: t55.add, act: () => add(providers, rows) }) })
     ] }),
-    a("p", { class: "hint", children: t53.what }),
-    rows.length > 0 && a(Table, { secondary: true, name: t53.title, columns: COLUMNS11, rows, id: nameOf2, order: "name" })
+    a("p", { class: "hint", children: t55.what }),
+    rows.length > 0 && a(Table, { secondary: true, name: t55.title, columns: COLUMNS11, rows, id: nameOf2, order: "name" })
   ] });
 }
 
 // src/pages/cost/compare.tsx
-var t54 = text2.prices;
-var place = ({ provider, region, hosts: hosts3 = [] }) => provider ? `${provider}/${region}` : t54.ownHosts(hosts3);
+var t56 = text2.prices;
+var place = ({ provider, region, hosts: hosts3 = [] }) => provider ? `${provider}/${region}` : t56.ownHosts(hosts3);
 var COLUMNS12 = [
-  { id: "place", name: t54.place, share: 1.6, cell: (row) => a("span", { title: row.hosts?.join(", "), children: place(row) }) },
+  { id: "place", name: t56.place, share: 1.6, cell: (row) => a("span", { title: row.hosts?.join(", "), children: place(row) }) },
   { id: "country", name: text2.candidates.country, share: 0.6, wide: true, cell: ({ country }) => country },
   { id: "machine", name: text2.providers.machine, share: 1.2, cell: ({ machine }) => machine },
   { id: "cpus", name: text2.columns.cpus, share: 0.5, number: true, wide: true, cell: ({ vcpus }) => vcpus },
@@ -6069,15 +6156,15 @@ function Compare() {
   ] });
   return a("section", { class: "compare", children: [
     a("header", { children: [
-      a("h2", { children: t54.compare }),
+      a("h2", { children: t56.compare }),
       input("vcpus", text2.columns.cpus),
       input("gib", text2.providers.gib),
-      input("where", t54.countries, text2.create.any)
+      input("where", t56.countries, text2.create.any)
     ] }),
     error !== void 0 && !value && a("p", { class: "wrong", children: errorMessage(error) }),
-    value && a(Table, { secondary: true, name: t54.compare, columns: COLUMNS12, rows: value.quotes ?? [], id: (row) => `${place(row)} ${row.hosts?.[0]}`, empty: a("p", { children: t54.noQuotes }) }),
+    value && a(Table, { secondary: true, name: t56.compare, columns: COLUMNS12, rows: value.quotes ?? [], id: (row) => `${place(row)} ${row.hosts?.[0]}`, empty: a("p", { children: t56.noQuotes }) }),
     value?.omitted && a("p", { class: "hint below", children: [
-      t54.omitted,
+      t56.omitted,
       ": ",
       value.omitted.join("; ")
     ] }),
@@ -6086,7 +6173,7 @@ function Compare() {
 }
 
 // src/pages/cost/prices.tsx
-var t55 = text2.prices;
+var t57 = text2.prices;
 function Prices() {
   const providers = useProviders();
   return a($, { children: [
@@ -6098,18 +6185,18 @@ function Prices() {
 }
 var HOSTS = [
   { id: "host", name: text2.columns.host, sortKey: ({ host }) => host, cell: ({ host }) => a("a", { href: urlPath`/hosts/${host}`, children: host }) },
-  { id: "purchase", name: t55.purchase, share: 1.4, wide: true, cell: ({ purchaseMicros, years = 0 }) => purchaseMicros && t55.over(roundMoney(purchaseMicros), years) },
-  { id: "watts", name: t55.watts, share: 0.5, number: true, wide: true, cell: ({ watts }) => watts },
-  { id: "other", name: t55.monthly, share: 1.2, number: true, wide: true, cell: ({ monthlyMicros }) => monthlyMicros && money(monthlyMicros) },
-  { id: "month", name: text2.columns.month, share: 0.9, number: true, sortKey: ({ microsPerHour }) => Number(microsPerHour ?? 0), cell: (row) => row.priced ? monthly(row.microsPerHour) : a("small", { children: t55.unpriced }) },
-  { id: "example", name: t55.example, number: true, wide: true, cell: (row) => row.priced && perHour(row.exampleMicrosPerHour) },
+  { id: "purchase", name: t57.purchase, share: 1.4, wide: true, cell: ({ purchaseMicros, years = 0 }) => purchaseMicros && t57.over(roundMoney(purchaseMicros), years) },
+  { id: "watts", name: t57.watts, share: 0.5, number: true, wide: true, cell: ({ watts }) => watts },
+  { id: "other", name: t57.monthly, share: 1.2, number: true, wide: true, cell: ({ monthlyMicros }) => monthlyMicros && money(monthlyMicros) },
+  { id: "month", name: text2.columns.month, share: 0.9, number: true, sortKey: ({ microsPerHour }) => Number(microsPerHour ?? 0), cell: (row) => row.priced ? monthly(row.microsPerHour) : a("small", { children: t57.unpriced }) },
+  { id: "example", name: t57.example, number: true, wide: true, cell: (row) => row.priced && perHour(row.exampleMicrosPerHour) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.2,
     cell: (row) => a($, { children: [
-      row.priced && a(AdminButton, { danger: true, label: t55.remove, act: () => removeHostPrice(row) }),
-      a(AdminButton, { label: t55.set, act: () => setHostPrices([row]) })
+      row.priced && a(AdminButton, { danger: true, label: t57.remove, act: () => removeHostPrice(row) }),
+      a(AdminButton, { label: t57.set, act: () => setHostPrices([row]) })
     ] })
   }
 ];
@@ -6122,34 +6209,34 @@ function OwnHosts() {
   const admin = hasRole("admin", "cluster");
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t55.hosts }),
+      a("h2", { children: t57.hosts }),
       a(ActionGroup, { children: [
-        value && a(AdminButton, { label: t55.power(power2 ? unitPrice(power2) : ""), act: () => setPowerPrice(power2) }),
-        picked.length > 0 && a(AdminButton, { label: t55.setMany(picked.length), act: () => setHostPrices(picked) })
+        value && a(AdminButton, { label: t57.power(power2 ? unitPrice(power2) : ""), act: () => setPowerPrice(power2) }),
+        picked.length > 0 && a(AdminButton, { label: t57.setMany(picked.length), act: () => setHostPrices(picked) })
       ] }),
-      !admin && power2 && t55.power(unitPrice(power2))
+      !admin && power2 && t57.power(unitPrice(power2))
     ] }),
-    a("p", { class: "hint", children: t55.hostsHint }),
-    a(Table, { secondary: true, name: t55.hosts, columns: HOSTS, rows, id: ({ host }) => host, order: "host", selection: admin ? { chosen, choose } : void 0, empty: value && a("p", { children: text2.hosts.none }) })
+    a("p", { class: "hint", children: t57.hostsHint }),
+    a(Table, { secondary: true, name: t57.hosts, columns: HOSTS, rows, id: ({ host }) => host, order: "host", selection: admin ? { chosen, choose } : void 0, empty: value && a("p", { children: text2.hosts.none }) })
   ] });
 }
 var extra = (id2, field) => ({
   id: id2,
-  name: t55[id2],
+  name: t57[id2],
   number: true,
   wide: id2 !== "disk",
   share: 1.2,
-  cell: (row) => row.corrected?.includes(id2) ? a("b", { title: t55.corrected, children: unitPrice(row[field]) }) : unitPrice(row[field])
+  cell: (row) => row.corrected?.includes(id2) ? a("b", { title: t57.corrected, children: unitPrice(row[field]) }) : unitPrice(row[field])
 });
 var place2 = ({ provider, region }) => `${provider.name}/${region}`;
 var TARIFFS = [
   { id: "region", name: text2.providers.region, share: 1.4, sortKey: place2, cell: (row) => a("a", { href: urlPath`/providers/${row.provider.name}`, children: place2(row) }) },
-  { id: "percent", name: t55.adjusted, share: 0.7, number: true, wide: true, cell: ({ provider: { pricePercent = 0 } }) => pricePercent !== 0 && `${pricePercent > 0 ? "+" : ""}${pricePercent} %` },
+  { id: "percent", name: t57.adjusted, share: 0.7, number: true, wide: true, cell: ({ provider: { pricePercent = 0 } }) => pricePercent !== 0 && `${pricePercent > 0 ? "+" : ""}${pricePercent} %` },
   extra("disk", "diskMicrosPerGibMonth"),
   extra("address", "addressMicrosPerHour"),
   extra("egress", "egressMicrosPerGib"),
-  { id: "stopped", name: t55.stopped, share: 1.2, wide: true, cell: ({ stopped: stopped2 = "" }) => t55.stoppedWords[stopped2] },
-  { id: "actions", name: text2.operations.actions, share: 0.6, cell: ({ provider }) => a(AdminButton, { label: t55.correct, act: () => setExtraPrice(provider.name ?? "") }) }
+  { id: "stopped", name: t57.stopped, share: 1.2, wide: true, cell: ({ stopped: stopped2 = "" }) => t57.stoppedWords[stopped2] },
+  { id: "actions", name: text2.operations.actions, share: 0.6, cell: ({ provider }) => a(AdminButton, { label: t57.correct, act: () => setExtraPrice(provider.name ?? "") }) }
 ];
 function Tariffs({ providers }) {
   const rows = providers.flatMap((provider) => (provider.tariffs ?? []).map((tariff) => ({ ...tariff, provider })));
@@ -6164,22 +6251,22 @@ function Tariffs({ providers }) {
       " ",
       text2.decisions.doubts(doubtsOf(provider)),
       " ",
-      a(AdminButton, { label: t55.accept, act: () => acceptPrices(provider) })
+      a(AdminButton, { label: t57.accept, act: () => acceptPrices(provider) })
     ] }, provider.name)),
-    a("p", { class: "hint", children: t55.tariffsHint }),
+    a("p", { class: "hint", children: t57.tariffsHint }),
     a(Table, { secondary: true, name: text2.pages.providers ?? "", columns: TARIFFS, rows, id: place2, order: "region" })
   ] });
 }
 
 // src/pages/cost/rows.ts
-var t56 = text2.cost;
+var t58 = text2.cost;
 var GROUPINGS = ["provider", "project", "label"];
 var isCurrent = ({ month, months }) => month === (months?.at(-1) ?? month);
 function rowName(row, by) {
-  if (row.unused) return t56.unused;
-  if (by === "provider") return row.provider || t56.own;
-  if (by === "label") return row.labelKey ? `${row.labelKey}=${row.labelValue ?? ""}` : t56.unlabelled;
-  return row.deleted ? t56.deleted(row.project ?? "") : row.project ?? "";
+  if (row.unused) return t58.unused;
+  if (by === "provider") return row.provider || t58.own;
+  if (by === "label") return row.labelKey ? `${row.labelKey}=${row.labelValue ?? ""}` : t58.unlabelled;
+  return row.deleted ? t58.deleted(row.project ?? "") : row.project ?? "";
 }
 var spent = (row, day2 = 0) => Number((day2 ? row.dayMicros?.[day2 - 1] : row.totalMicros) ?? 0);
 var expected2 = (row, day2 = 0) => day2 ? spent(row, day2) + Number(row.expectedDayMicros?.[day2 - 1] ?? 0) : Number(row.expectedMicros ?? 0);
@@ -6204,7 +6291,7 @@ async function downloadCsv(month) {
 }
 
 // src/pages/cost/days.tsx
-var t57 = text2.cost;
+var t59 = text2.cost;
 var COLOURS = 5;
 var LABEL_DAYS = 4;
 function toSeries(rows, by) {
@@ -6216,7 +6303,7 @@ function toSeries(rows, by) {
   return [
     ...all.filter(grey).map((row) => one2(row, row.unused ? "series-unused" : "series-own")),
     ...coloured.map((row, index) => one2(row, `series-${index + 1}`)),
-    ...rest.length ? [{ name: t57.others(rest.length), colour: `series-${COLOURS}`, rows: rest }] : []
+    ...rest.length ? [{ name: t59.others(rest.length), colour: `series-${COLOURS}`, rows: rest }] : []
   ];
 }
 function moveFocus3(event) {
@@ -6233,28 +6320,28 @@ function Days({ costs, rows, by, day: chosen }) {
   const highest = Math.max(1, ...totals);
   const segment = (style, { colour }, amount4) => amount4 > 0 && a("span", { class: style, style: { "--colour": `var(--${colour})`, height: `${100 * amount4 / highest}%` } }, style + colour);
   const bar = (day2) => {
-    const label3 = t57.dayAmount(dayName(month, day2), money(totals[day2 - 1]), today > 0 && day2 >= today);
+    const label3 = t59.dayAmount(dayName(month, day2), money(totals[day2 - 1]), today > 0 && day2 >= today);
     return a("button", { type: "button", title: label3, "aria-label": label3, "aria-pressed": day2 === chosen, tabIndex: day2 === (chosen || today || 1) ? 0 : -1, onClick: () => setQuery({ day: day2 === chosen ? "" : String(day2) }), children: series.flatMap((one2) => [segment("spent", one2, sum(one2.rows, (row) => spent(row, day2))), segment("ahead", one2, sum(one2.rows, (row) => expected2(row, day2) - spent(row, day2)))]) }, day2);
   };
-  const onAxis = (day2) => day2 === today ? a("b", { children: t57.today }) : day2 % 7 === 1 && (!today || Math.abs(day2 - today) > LABEL_DAYS) && dayName(month, day2);
+  const onAxis = (day2) => day2 === today ? a("b", { children: t59.today }) : day2 % 7 === 1 && (!today || Math.abs(day2 - today) > LABEL_DAYS) && dayName(month, day2);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t57.days }),
-      a(Choices, { name: t57.stack, choices: GROUPINGS.map((value) => ({ value, label: t57.groupings[value] })), current: by, choose: (by2) => setQuery({ by: by2 }) }),
+      a("h2", { children: t59.days }),
+      a(Choices, { name: t59.stack, choices: GROUPINGS.map((value) => ({ value, label: t59.groupings[value] })), current: by, choose: (by2) => setQuery({ by: by2 }) }),
       a("ul", { class: "legend", children: series.map(({ name, colour, rows: rows2 }) => a("li", { style: { "--colour": `var(--${colour})` }, children: [
         name,
         " ",
         a("b", { children: roundMoney(sum(rows2, (row) => expected2(row, chosen))) })
       ] }, colour)) })
     ] }),
-    a("div", { class: "days", role: "group", "aria-label": t57.days, onKeyDown: moveFocus3, children: days.map(bar) }),
+    a("div", { class: "days", role: "group", "aria-label": t59.days, onKeyDown: moveFocus3, children: days.map(bar) }),
     a("div", { class: "dates", "aria-hidden": "true", children: days.map((day2) => a("span", { children: onAxis(day2) }, day2)) }),
-    by === "label" && rows?.every(({ labelKey }) => !labelKey) && a("p", { class: "hint", children: t57.labelHint })
+    by === "label" && rows?.every(({ labelKey }) => !labelKey) && a("p", { class: "hint", children: t59.labelHint })
   ] });
 }
 
 // src/pages/cost/decisions.tsx
-var t58 = text2.decisions;
+var t60 = text2.decisions;
 var SHOWN2 = 3;
 var NEARLY = 0.8;
 var link2 = (label3, address2) => a("a", { class: "button", href: address2, children: label3 });
@@ -6262,23 +6349,23 @@ var mostTaken = (budget) => Math.max(Number(budget.takenMicros ?? 0), Number(bud
 var share = (budget) => budget.budgetMicros === void 0 || !mostTaken(budget) ? 0 : mostTaken(budget) / Number(budget.budgetMicros);
 function aboutBudget(budget) {
   const [name, taken2, limit, over] = [ownerOf(budget), money(mostTaken(budget)), money(budget.budgetMicros), share(budget) > 1];
-  const use = mostTaken(budget) > Number(budget.takenMicros ?? 0) ? t58.useNext(taken2, limit) : t58.use(taken2, limit, lastDay(budget.month));
+  const use = mostTaken(budget) > Number(budget.takenMicros ?? 0) ? t60.useNext(taken2, limit) : t60.use(taken2, limit, lastDay(budget.month));
   return {
     id: ownerPath(budget),
     level: over ? "critical" : "warning",
-    title: over ? t58.exceeded(name) : t58.taken(name, percent(Math.floor(100 * share(budget)), 100)),
-    effect: `${use} ${over ? t58.over : t58.nearly}`,
+    title: over ? t60.exceeded(name) : t60.taken(name, percent(Math.floor(100 * share(budget)), 100)),
+    effect: `${use} ${over ? t60.over : t60.nearly}`,
     actions: a($, { children: [
       a(ChangeBudget, { budget }),
-      budget.project ? link2(t58.showVms, `/vms?q=project:${budget.project}&order=-cost`) : link2(text2.problems.open, ownerPath(budget))
+      budget.project ? link2(t60.showVms, `/vms?q=project:${budget.project}&order=-cost`) : link2(text2.problems.open, ownerPath(budget))
     ] })
   };
 }
 var aboutDoubts = (provider) => ({
   id: `prices ${provider.name}`,
   level: "warning",
-  title: t58.doubted(provider.name ?? ""),
-  effect: t58.doubts(doubtsOf(provider)),
+  title: t60.doubted(provider.name ?? ""),
+  effect: t60.doubts(doubtsOf(provider)),
   actions: hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => acceptPrices(provider), children: text2.prices.accept })
 });
 var aboutPause = ({ name }) => ({
@@ -6294,9 +6381,9 @@ function Decisions({ plan: plan2, unpriced }) {
   const all = [...budgets.sort((a5, b) => share(b) - share(a5)).map(aboutBudget), ...providers.filter((provider) => doubtsOf(provider).length).map(aboutDoubts)];
   all.push(...projects.filter(({ advice }) => advice?.paused).map(aboutPause));
   if (plan2?.changes) all.push({ id: "advice", level: "info", title: planTitle(plan2), effect: planBound(plan2), actions: link2(text2.advice.show, "/cost/advice") });
-  if (unpriced) all.push({ id: "hosts", level: "info", title: t58.unpriced(unpriced), effect: t58.unpricedEffect, actions: link2(t58.showPrices, "/cost/prices") });
+  if (unpriced) all.push({ id: "hosts", level: "info", title: t60.unpriced(unpriced), effect: t60.unpricedEffect, actions: link2(t60.showPrices, "/cost/prices") });
   if (!all.length) return null;
-  return a("ul", { class: "problems", "aria-label": t58.label, children: all.slice(0, SHOWN2).map(({ id: id2, level, title: title3, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
+  return a("ul", { class: "problems", "aria-label": t60.label, children: all.slice(0, SHOWN2).map(({ id: id2, level, title: title3, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
     a(StateIcon, { state: level }),
     a("div", { children: [
       a("h2", { children: title3 }),
@@ -6307,11 +6394,11 @@ function Decisions({ plan: plan2, unpriced }) {
 }
 
 // src/pages/cost/tables.tsx
-var t59 = text2.cost;
+var t61 = text2.cost;
 var DEAREST = 6;
 function CostTable({ costs, by, day: day2 }) {
   const rows = costs.costs ?? [];
-  const title3 = day2 ? t59.on(t59.groups[by], dayName(costs.month, day2)) : t59.groups[by];
+  const title3 = day2 ? t61.on(t61.groups[by], dayName(costs.month, day2)) : t61.groups[by];
   const current = isCurrent(costs);
   const showsBudgets = current && !day2 && by === "project";
   const name = (row) => by === "project" && !row.unused && !row.deleted ? a("a", { href: urlPath`/projects/${row.project}`, children: row.project }) : a("span", { title: rowName(row, by), children: rowName(row, by) });
@@ -6321,15 +6408,15 @@ function CostTable({ costs, by, day: day2 }) {
     { id: "budget", name: text2.budgets.budget, number: true, share: 0.8, wide: true, cell: ({ budget }) => budget?.budgetMicros && roundMoney(budget.budgetMicros) }
   ];
   const columns5 = [
-    { id: "name", name: t59.groupings[by], share: 1.7, cell: name, total: t59.columns.total },
-    amounts("spent", current ? t59.columns.soFar : t59.columns.cost, spent),
-    ...current ? [amounts("expected", t59.columns.expected, expected2)] : [],
+    { id: "name", name: t61.groupings[by], share: 1.7, cell: name, total: t61.columns.total },
+    amounts("spent", current ? t61.columns.soFar : t61.columns.cost, spent),
+    ...current ? [amounts("expected", t61.columns.expected, expected2)] : [],
     ...showsBudgets ? budgets : []
   ];
   return a("section", { children: [
     a("h2", { children: title3 }),
     a(Table, { secondary: true, name: title3, columns: columns5, rows, id: (row) => rowName(row, by) }),
-    showsBudgets && a("p", { class: "hint wide", children: t59.rentedOnly })
+    showsBudgets && a("p", { class: "hint wide", children: t61.rentedOnly })
   ] });
 }
 function DearestVms() {
@@ -6346,14 +6433,14 @@ function DearestVms() {
     { id: "use", name: text2.columns.use, share: 1.4, cell: use }
   ];
   return a("section", { children: [
-    a("h2", { children: t59.dearest }),
-    a(Table, { secondary: true, name: t59.dearest, columns: columns5, rows: rows?.costs ?? [], id: ({ project, vm }) => `${project}/${vm}`, empty: rows && a("p", { children: t59.noVms }) }),
-    a("p", { class: "below", children: a("a", { href: "/vms?order=-cost", children: t59.allVms }) })
+    a("h2", { children: t61.dearest }),
+    a(Table, { secondary: true, name: t61.dearest, columns: columns5, rows: rows?.costs ?? [], id: ({ project, vm }) => `${project}/${vm}`, empty: rows && a("p", { children: t61.noVms }) }),
+    a("p", { class: "below", children: a("a", { href: "/vms?order=-cost", children: t61.allVms }) })
   ] });
 }
 
 // src/pages/cost/summary.tsx
-var t60 = text2.cost;
+var t62 = text2.cost;
 function Summary({ costs, plan: plan2 }) {
   const { month } = costs;
   const [askedBy, askedDay] = [useQuery("by"), Number(useQuery("day"))];
@@ -6371,16 +6458,16 @@ function Summary({ costs, plan: plan2 }) {
         current && !day2 && by !== "label" ? a(DearestVms, {}) : groups3 && a(CostTable, { costs: groups3, by: other, day: day2 })
       ] }),
       a("div", { class: "actions", children: [
-        day2 > 0 && a("button", { type: "button", onClick: () => setQuery({ day: "" }), children: t60.wholeMonth }),
-        a("button", { type: "button", onClick: () => void downloadCsv(month).catch((error) => showNotice(errorMessage(error))), children: t60.download })
+        day2 > 0 && a("button", { type: "button", onClick: () => setQuery({ day: "" }), children: t62.wholeMonth }),
+        a("button", { type: "button", onClick: () => void downloadCsv(month).catch((error) => showNotice(errorMessage(error))), children: t62.download })
       ] })
-    ] }) : a("p", { class: "hint", children: !current ? t60.emptyMonth : session.get()?.project ? t60.emptyMember : t60.emptyAdmin }),
+    ] }) : a("p", { class: "hint", children: !current ? t62.emptyMonth : session.get()?.project ? t62.emptyMember : t62.emptyAdmin }),
     !day2 && a(Command, { line: novacron("cost list", [], { month }) })
   ] });
 }
 
 // src/pages/cost/page.tsx
-var t61 = text2.cost;
+var t63 = text2.cost;
 var TITLE6 = text2.pages.cost ?? "";
 function CostPage({ names: [part] }) {
   const tab = costTabs().find(([id2]) => id2 === part)?.[0] ?? "summary";
@@ -6394,7 +6481,7 @@ function CostPage({ names: [part] }) {
     a("div", { class: "verdict", children: [
       a(Heading, { title: costs ? headline4(costs) : TITLE6, children: [
         costs ? a(About, { costs, before }) : error === void 0 ? text2.footer.connecting : errorMessage(error),
-        error !== void 0 && !costs && month && a("a", { href: "/cost", children: t61.current })
+        error !== void 0 && !costs && month && a("a", { href: "/cost", children: t63.current })
       ] }),
       tab === "summary" && now3?.months?.includes(shown2) && a(MonthSwitch, { month: shown2, months: now3.months })
     ] }),
@@ -6404,16 +6491,16 @@ function CostPage({ names: [part] }) {
 }
 function headline4(costs) {
   const [amount4, month] = [isCurrent(costs) ? costs.expectedMicros : costs.totalMicros, monthName(costs.month)];
-  if (!Number(amount4 ?? 0)) return t61.free(month);
-  return isCurrent(costs) ? `${text2.overview.expected(roundMoney(amount4), month)}.` : t61.spent(roundMoney(amount4), month);
+  if (!Number(amount4 ?? 0)) return t63.free(month);
+  return isCurrent(costs) ? `${text2.overview.expected(roundMoney(amount4), month)}.` : t63.spent(roundMoney(amount4), month);
 }
 function About({ costs, before }) {
   const previous = useCosts(before ? { month: before, by: "provider" } : void 0).value;
   const project = session.get()?.project;
   const parts = [
-    isCurrent(costs) && Number(costs.expectedMicros) && t61.soFar(roundMoney(costs.totalMicros)),
-    previous && Number(previous.totalMicros) && t61.before(roundMoney(previous.totalMicros), monthName(previous.month)),
-    project ? t61.countedIn(project) : t61.counted
+    isCurrent(costs) && Number(costs.expectedMicros) && t63.soFar(roundMoney(costs.totalMicros)),
+    previous && Number(previous.totalMicros) && t63.before(roundMoney(previous.totalMicros), monthName(previous.month)),
+    project ? t63.countedIn(project) : t63.counted
   ];
   return a("p", { children: parts.filter(Boolean).join(" · ") });
 }
@@ -6421,9 +6508,9 @@ function MonthSwitch({ month, months }) {
   const step = (label3, sign, to) => a("button", { type: "button", class: "quiet", "aria-label": label3, disabled: !to, onClick: () => setQuery({ month: to === months.at(-1) ? "" : to ?? "", day: "" }), children: sign });
   const at = months.indexOf(month);
   return a("div", { class: "month", children: [
-    step(t61.earlier, "‹", months[at - 1]),
+    step(t63.earlier, "‹", months[at - 1]),
     a("b", { "aria-live": "polite", children: monthAndYear(month) }),
-    step(t61.later, "›", months[at + 1])
+    step(t63.later, "›", months[at + 1])
   ] });
 }
 
@@ -6433,15 +6520,20 @@ var unless3 = (defaultValue, value = "") => value === defaultValue ? "" : value;
 var createOptions = (v2, defaults) => ({
   project: inProject(v2.project),
   image: v2.image,
+  cdrom: v2.cdrom,
   vcpus: v2.vcpus,
   memory: v2.memory,
   "root-disk": v2.rootDisk,
   disk: words(v2.disks),
   nic: v2.network === defaults.network ? void 0 : v2.network?.trim() ? toNics(v2.network).map(nicText) : "none",
   publish: words(v2.publish),
-  firmware: unless3("bios", v2.firmware),
+  os: unless3(defaults.os ?? "", v2.os),
+  firmware: unless3(defaults.firmware ?? "", v2.firmware),
   "disk-bus": unless3("virtio", v2.diskBus),
-  tpm: v2.tpm === "true",
+  tpm: v2.tpm !== defaults.tpm && (v2.tpm === "true" || "false"),
+  "hardware-version": unless3(defaults.hardwareVersion ?? "", v2.hardwareVersion),
+  cpu: v2.cpu === defaults.cpu ? void 0 : v2.cpu || null,
+  device: words(v2.devices),
   label: lines2(v2.labels),
   "user-data": v2.userData && "user-data.yaml",
   "ssh-key": !v2.userData && v2.sshKeys && "keys.pub",
@@ -6480,7 +6572,7 @@ function useFormOptions(project) {
 }
 
 // src/pages/create/plan.tsx
-var t62 = text2.create;
+var t64 = text2.create;
 var DEBOUNCE_MS2 = 300;
 var SHOWN3 = 12;
 function toPlan(vm) {
@@ -6506,30 +6598,30 @@ function usePlan2(values) {
 }
 function PlanPanel({ plan: { vm, error }, image, rents: rents2, budget }) {
   const hosts3 = useCandidates(vm?.hosts ?? [], rents2);
-  return a("aside", { class: "plan", "aria-label": t62.plan, "aria-live": "polite", children: [
-    a("h2", { children: t62.plan }),
-    !image && a("p", { class: "hint", children: t62.planHint }),
-    error !== void 0 && a("p", { class: "wrong", children: error instanceof ApiError && Object.keys(error.fields).length ? t62.planFields : errorMessage(error) }),
+  return a("aside", { class: "plan", "aria-label": t64.plan, "aria-live": "polite", children: [
+    a("h2", { children: t64.plan }),
+    !image && a("p", { class: "hint", children: t64.planHint }),
+    error !== void 0 && a("p", { class: "wrong", children: error instanceof ApiError && Object.keys(error.fields).length ? t64.planFields : errorMessage(error) }),
     vm && a(PlanResult, { vm }),
     rents2 && budget?.budgetMicros && a("p", { class: "lead", children: text2.budgets.left(budget.project ?? "", money(Math.max(0, Number(budget.budgetMicros) - Number(budget.takenMicros ?? 0)))) }),
     a(LimitsLink, { message: [vm?.message ?? "", ...error instanceof ApiError ? Object.values(error.fields) : []].join(" ") }),
     a(Candidates, { hosts: hosts3.slice(0, SHOWN3), chosen: vm?.host }),
-    hosts3.length > SHOWN3 && a("p", { class: "hint", children: t62.moreHosts(hosts3.length - SHOWN3) })
+    hosts3.length > SHOWN3 && a("p", { class: "hint", children: t64.moreHosts(hosts3.length - SHOWN3) })
   ] });
 }
 function LimitsLink({ message }) {
   const project = /(?:not offered to|over the budget of) project ([a-z0-9-]+)/.exec(message)?.[1];
   if (!project || !hasRole("admin", "cluster")) return null;
-  return a("p", { children: a("a", { href: urlPath`/projects/${project}`, children: t62.openProject(project) }) });
+  return a("p", { children: a("a", { href: urlPath`/projects/${project}`, children: t64.openProject(project) }) });
 }
 function PlanResult({ vm }) {
   if (vm.action === "refused") return a("p", { class: "wrong", children: formatMessage(vm.message) });
-  if (vm.action !== "create") return a("p", { class: "wrong", children: t62.exists(vm.name ?? "") });
+  if (vm.action !== "create") return a("p", { class: "wrong", children: t64.exists(vm.name ?? "") });
   const rental = vm.rental;
   return a("p", { class: "answer", children: [
     a(StateIcon, { state: vm.host || !vm.message ? "done" : "warning" }),
     a("span", { children: [
-      vm.host ? t62.goesTo(vm.host) : formatMessage(vm.message) || t62.fine,
+      vm.host ? t64.goesTo(vm.host) : formatMessage(vm.message) || t64.fine,
       vm.costMicrosPerHour && ` ${text2.budgets.price(monthly(vm.costMicrosPerHour))}`,
       rental && a("small", { children: text2.candidates.rent(rental.machine ?? "", perHour(rental.priceMicrosPerHour)) })
     ] })
@@ -6537,19 +6629,19 @@ function PlanResult({ vm }) {
 }
 
 // src/pages/create/page.tsx
-var t63 = text.create;
+var t65 = text.create;
 var VM = {
   list: "vms",
-  title: t63.title,
-  verb: t63.verb,
+  title: t65.title,
+  verb: t65.verb,
   arrange: (groups3) => groups3,
   planned: (values) => values,
   send: (values) => change("POST", urlPath`/v1/projects/${values.project}/vms`, { name: values.name, spec: toSpec(values), stopped: values.stopped === "true" }),
   command: (values, defaults) => novacron("vm create", [values.name], createOptions(values, defaults))
 };
 var CreateVm = () => a(CreateForm, { of: VM, children: a("section", { class: "import", children: [
-  a("h2", { children: t63.import }),
-  a("p", { class: "hint", children: t63.importHint }),
+  a("h2", { children: t65.import }),
+  a("p", { class: "hint", children: t65.importHint }),
   a(Command, { line: "novacron vm import web.ova --dry-run" })
 ] }) });
 function useForm({ arrange }) {
@@ -6565,14 +6657,15 @@ function useForm({ arrange }) {
   const [defaultImage, setDefaultImage] = s("");
   const defaults = useFetch(urlPath`/v1/projects/${project}/vmDefaults`, { kinds: ["project", "setting"] }).value;
   const sshKeys = stored2("ssh-keys", "");
-  const initial = { project: first, image: defaultImage, sshKeys: sshKeys.get(), ...defaults && defaultValues(defaults, typed) };
+  const image = typed.cdrom ? EMPTY_IMAGE : defaultImage;
+  const initial = { project: first, image, sshKeys: sshKeys.get(), ...defaults && defaultValues(defaults, { image, ...typed }, own2) };
   const chosen = projects?.find(({ name }) => name === project);
   const all = arrange(groups({ ...options2, projects: projects ?? [{ name: first }], bridges: chosen?.offers?.bridges, initial }));
   const fields9 = all.flatMap((group) => group.fields);
   const values = filled(fields9, typed);
-  const mostUsed = own2.reduce((a5, b) => (a5?.vms ?? -1) >= (b.vms ?? 0) ? a5 : b, void 0)?.name;
+  const mostUsed = own2.filter((it) => !isIso(it)).reduce((a5, b) => (a5?.vms ?? -1) >= (b.vms ?? 0) ? a5 : b, void 0)?.name;
   y(() => {
-    if (!options2.images || own2.some(({ name }) => name === values.image)) return;
+    if (!options2.images || values.image === EMPTY_IMAGE || own2.some(({ name }) => name === values.image)) return;
     setDefaultImage(mostUsed ?? "");
     set3({ name: "image" }, "");
   }, [mostUsed, project]);
@@ -6618,7 +6711,7 @@ function CreateForm({ of: of2, children }) {
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: all, values, input }),
-        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields9.map(({ name, path: path14 }) => path14 ?? name)) || t63.fixFields }),
+        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields9.map(({ name, path: path14 }) => path14 ?? name)) || t65.fixFields }),
         a("div", { class: "buttons", children: a("button", { class: "main", disabled: busy2 || !defaults || blocker !== void 0, title: blocker, children: busy2 ? text.form.busy : of2.verb }) }),
         a(Command, { line: of2.command(values, initial) })
       ] }),
@@ -6631,11 +6724,11 @@ function CreateForm({ of: of2, children }) {
 }
 
 // src/pages/events/entries.ts
-var t64 = text2.history;
+var t66 = text2.history;
 var SHOWN4 = 4;
 var shown = (field) => field.kind === "size" && field.value ? mib(toMib(field.value)) : displayValue(field).replaceAll("\n", ", ");
-var differing = (rows) => rows.filter(([, before = "", after = ""]) => before !== after).map(([label3, before, after]) => `${label3} ${t64.arrow(before || text2.merge.nothing, after || text2.merge.nothing)}`);
-var edited = (rows) => rows.filter(([, before, after]) => before !== after).map(([label3]) => t64.edited(label3));
+var differing = (rows) => rows.filter(([, before = "", after = ""]) => before !== after).map(([label3, before, after]) => `${label3} ${t66.arrow(before || text2.merge.nothing, after || text2.merge.nothing)}`);
+var edited = (rows) => rows.filter(([, before, after]) => before !== after).map(([label3]) => t66.edited(label3));
 function vmDifferences(before, after) {
   const [a5, b] = [before.spec, after.spec];
   const now3 = JSON.stringify(a5) === JSON.stringify(b) ? [] : fieldsOf(b);
@@ -6654,7 +6747,7 @@ function compare2({ vm, vmBefore, host, hostBefore, kind, verb: verb2 }, inOpera
   if (verb2 !== "changed" || kind !== "vm" && kind !== "host") return inOperation && verb2 === "created" ? void 0 : { differences: [] };
   const found = vm && vmBefore ? vmDifferences(vmBefore, vm) : { differences: host && hostBefore ? hostDifferences(hostBefore, host) : [] };
   if (found.differences.length) return found;
-  if (host && hostBefore) return { ...found, detail: [[hostBefore.status, host.status], [hostBefore.schedule, host.schedule]].flatMap(([a5, b]) => a5 === b ? [] : t64.arrow(a5, b)).join(", ") };
+  if (host && hostBefore) return { ...found, detail: [[hostBefore.status, host.status], [hostBefore.schedule, host.schedule]].flatMap(([a5, b]) => a5 === b ? [] : t66.arrow(a5, b)).join(", ") };
   if (inOperation) return void 0;
   if (!vm || !vmBefore) return found;
   return vm.phase === vmBefore.phase && vm.message === vmBefore.message ? void 0 : { ...found, detail: [vm.phase, vm.message].filter(Boolean).join(": ") };
@@ -6679,7 +6772,7 @@ function entries(events = []) {
     for (const change2 of changes2.filter(({ kind }) => kind !== "operation")) {
       const { vm, vmBefore, kind, project, name } = change2;
       const operation = kind === "vm" ? byVm.get(`${project}/${name}`) ?? operations2.get(vm?.operation) : void 0;
-      if (operation && vm?.host && vmBefore && vm.host !== vmBefore.host) operation.detail = vmBefore.host ? t64.arrow(vmBefore.host, vm.host) : t64.on(vm.host);
+      if (operation && vm?.host && vmBefore && vm.host !== vmBefore.host) operation.detail = vmBefore.host ? t66.arrow(vmBefore.host, vm.host) : t66.on(vm.host);
       const [only3] = byVm.values();
       if (kind === "snapshot" && byVm.size === 1 && only3?.change.operation?.kind === "snapshot") {
         only3.detail = change2.key;
@@ -6695,7 +6788,7 @@ function entries(events = []) {
 var isEdit = ({ differences }) => differences.length > 0;
 function describe({ change: { operation, alert, verb: verb2 }, differences, detail }) {
   if (operation) return [kindName(operation), detail].filter(Boolean).join(" ");
-  if (alert) return t64.alert(alert.rule, alert.state);
+  if (alert) return t66.alert(alert.rule, alert.state);
   return differences.join("; ") || detail || verb2;
 }
 
@@ -6730,14 +6823,14 @@ function StepList({ operation }) {
 }
 
 // src/pages/events/list.tsx
-var t65 = text2.history;
+var t67 = text2.history;
 function HistoryList({ entries: entries2, ofOne }) {
-  if (!entries2.length) return a("p", { class: "hint", children: t65.none });
+  if (!entries2.length) return a("p", { class: "hint", children: t67.none });
   return a("ol", { class: "events", children: [...entries2].reverse().map((entry) => a("li", { children: [
     a(Time, { at: entry.at }),
     a("div", { children: [
       a(What, { entry, ofOne }),
-      Boolean(entry.more) && t65.more(entry.more ?? 0),
+      Boolean(entry.more) && t67.more(entry.more ?? 0),
       " ",
       hasRole("operator") && a(Undo, { entry })
     ] }),
@@ -6768,8 +6861,8 @@ function What({ entry, ofOne }) {
 function Undo({ entry: { change: change2, undo } }) {
   const [vm, last] = [vms.get(change2.object), change2.deleted && change2.vmBefore];
   const button3 = (label3, act) => a(ActionGroup, { class: "of-row", label: change2.name, children: a("button", { type: "button", class: "small", onClick: act, children: label3 }) });
-  if (vm) return undo ? button3(t65.changeBack, () => changeVm(vm, undo)) : null;
-  return last ? button3(t65.createAgain, () => createAgain(last)) : null;
+  if (vm) return undo ? button3(t67.changeBack, () => changeVm(vm, undo)) : null;
+  return last ? button3(t67.createAgain, () => createAgain(last)) : null;
 }
 var PAGES = {
   vm: ({ project, name, object }) => urlPath`/vms/${project}/${vms.get(object)?.name ?? name}`,
@@ -6797,13 +6890,13 @@ function ObjectLink({ change: change2 }) {
 }
 
 // src/pages/events/page.tsx
-var t66 = text2.history;
+var t68 = text2.history;
 var KINDS = ["vm", "vm group", "host", "node", "image", "project", "credential", "session", "setting", "alert", "backup", "store", "network", "firewall", "address", "provider", "territory", "location"];
 var HIDDEN = ["session", "alert"];
 var LIMIT = 300;
 function EventsPage() {
   const [kind, name, by, requested, untilRevision] = [useQuery("kind"), useQuery("name"), useQuery("by"), useQuery("period"), useQuery("until")];
-  const period = t66.periods.find(([value2]) => value2 === requested)?.[0] ?? "";
+  const period = t68.periods.find(([value2]) => value2 === requested)?.[0] ?? "";
   const since = A(() => period && new Date(Date.now() - toMs(period)).toISOString(), [period]);
   const query = new URLSearchParams(Object.entries({ limit: String(LIMIT), before: "true", kinds: kind, name, by, since, untilRevision }).filter(([, value2]) => value2));
   const { value } = useFetch(`/v1/events?${query}`, { kinds: untilRevision ? [] : kind ? [kind, "operation"] : ["vm", "vm group", "operation", "host", "network", "firewall", "address", "address pool"] });
@@ -6813,16 +6906,16 @@ function EventsPage() {
   const set3 = (values) => setQuery({ ...values, until: "" });
   const field = (id2, label3, value2) => a("input", { type: "search", "aria-label": label3, placeholder: label3, value: value2, onChange: (event) => set3({ [id2]: event.currentTarget.value.trim() }) });
   return a($, { children: [
-    a(Heading, { title: text2.pages.events ?? "", children: value?.keptSince && t66.keptSince(exactTime(value.keptSince)) }),
+    a(Heading, { title: text2.pages.events ?? "", children: value?.keptSince && t68.keptSince(exactTime(value.keptSince)) }),
     a("div", { class: "toolbar", children: [
-      field("name", t66.name, name),
-      field("by", t66.by, by),
-      a(Choices, { name: text2.charts.period, current: period, choices: t66.periods.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (period2) => set3({ period: period2 }) }),
-      a(Choices, { name: t66.kind, current: kind, choices: KINDS.map((value2) => ({ value: value2, label: value2 })), choose: (value2) => set3({ kind: value2 === kind ? "" : value2 }) }),
+      field("name", t68.name, name),
+      field("by", t68.by, by),
+      a(Choices, { name: text2.charts.period, current: period, choices: t68.periods.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (period2) => set3({ period: period2 }) }),
+      a(Choices, { name: t68.kind, current: kind, choices: KINDS.map((value2) => ({ value: value2, label: value2 })), choose: (value2) => set3({ kind: value2 === kind ? "" : value2 }) }),
       kind && !untilRevision && a(Command, { line: novacron("event list", [], { selector: name && `${kind}=${name}`, kind: name ? "" : kind, by, since: period, limit: LIMIT }) })
     ] }),
     value && a(HistoryList, { entries: rows }),
-    oldest2 && a("p", { class: "older", children: a("a", { href: `/events?${new URLSearchParams({ kind, name, by, period, until: String(BigInt(oldest2) - 1n) })}`, children: t66.older }) })
+    oldest2 && a("p", { class: "older", children: a("a", { href: `/events?${new URLSearchParams({ kind, name, by, period, until: String(BigInt(oldest2) - 1n) })}`, children: t68.older }) })
   ] });
 }
 
@@ -6885,7 +6978,7 @@ function useParts(list) {
 }
 
 // src/pages/hosts/page.tsx
-var t67 = text2.hosts;
+var t69 = text2.hosts;
 var c4 = text2.columns;
 var share2 = (used2 = "0", all = "0") => Number(all) ? Number(used2) / Number(all) : 0;
 var AllocationBar = ({ host, share: share3, of: of2 }) => isZone(host) ? a("span", { class: "reason", children: "–" }) : a("span", { class: "full-of", title: of2, children: [
@@ -6898,19 +6991,19 @@ var disk = (host) => share2(host.usedDiskMib, host.diskMib);
 var HOST_COLUMNS = [
   { id: "name", name: c4.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => a(HostName, { name }) },
   { id: "state", name: c4.state, share: 1.2, sortKey: hostState, cell: (row) => a(State, { state: hostState(row) }) },
-  { id: "cpu", name: c4.cpus, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t67.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
+  { id: "cpu", name: c4.cpus, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t69.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
   { id: "memory", name: c4.memory, share: 1.2, wide: true, sortKey: memory, cell: (row) => a(AllocationBar, { host: row, share: memory(row), of: text2.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib)) }) },
   { id: "disk", name: text2.overview.disk, share: 1.2, wide: true, sortKey: disk, cell: (row) => a(AllocationBar, { host: row, share: disk(row), of: text2.overview.of(mib(row.usedDiskMib), mib(row.diskMib)) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`host:${name}`)}`, children: vms3 }) },
-  { id: "node", name: t67.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
-  { id: "fencing", name: t67.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t67.fencings[fencing ?? ""] ?? fencing },
+  { id: "node", name: t69.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
+  { id: "fencing", name: t69.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t69.fencings[fencing ?? ""] ?? fencing },
   { id: "labels", name: c4.labels, share: 2.4, wide: true, cell: ({ labels: labels2 }) => a(Labels, { labels: labels2 }) }
 ];
 var ZONE_COLUMNS = HOST_COLUMNS.filter(({ id: id2 }) => !["cpu", "memory", "disk", "fencing"].includes(id2));
 var STATES2 = (state3) => ["lost", "unattended", "asleep"].includes(state3) ? `status=${state3}` : `status=ready AND schedule=${state3 === "ready" ? "open" : state3}`;
 var NAMES4 = { state: STATES2, node: "node", driver: "driver" };
 var hostSearchData = (host) => ({
-  words: [host.name, hostState(host), host.node, host.driver, host.description, t67.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
+  words: [host.name, hostState(host), host.node, host.driver, host.description, t69.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
   labels: host.labels,
   fields: { state: hostState(host), node: host.node, driver: host.driver }
 });
@@ -6923,9 +7016,9 @@ function Hosts() {
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = rows.filter(({ id: id2 }) => chosen.has(id2));
   return a($, { children: [
-    a(Heading, { title: text2.pages.hosts ?? "", children: hosts.complete && t67.count(rows.length, all.length) }),
+    a(Heading, { title: text2.pages.hosts ?? "", children: hosts.complete && t69.count(rows.length, all.length) }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t67.filter }),
+      a(Filter, { label: t69.filter }),
       picked.length > 0 && a(Selected2, { hosts: picked, clear: () => choose(/* @__PURE__ */ new Set()) }),
       selected !== void 0 && a(Command, { line: novacron("host list", [], { selector: selected }) })
     ] }),
@@ -6939,12 +7032,12 @@ function Hosts() {
         order: "name",
         selection: hasRole("admin", "cluster") ? { chosen, choose } : void 0,
         menu: hasHostMenu() ? openHostMenu : void 0,
-        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t67.none : text2.vms.loading })
+        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t69.none : text2.vms.loading })
       }
     ),
     zones.length > 0 && a("section", { children: [
-      a("h2", { children: t67.zones }),
-      a(Table, { name: t67.zones, columns: ZONE_COLUMNS, rows: zones, id: ({ id: id2 = "" }) => id2, order: "name", secondary: true, menu: hasHostMenu() ? openHostMenu : void 0 })
+      a("h2", { children: t69.zones }),
+      a(Table, { name: t69.zones, columns: ZONE_COLUMNS, rows: zones, id: ({ id: id2 = "" }) => id2, order: "name", secondary: true, menu: hasHostMenu() ? openHostMenu : void 0 })
     ] })
   ] });
 }
@@ -7007,14 +7100,14 @@ var ALERTS2 = {
 };
 
 // src/pages/everywhere/page.tsx
-var t68 = text2.everywhere;
+var t70 = text2.everywhere;
 function Everywhere() {
   const { path: path14 } = useCell(route);
-  if (useCell(signedOut)) return a(Ended, { title: t68.signedOut });
+  if (useCell(signedOut)) return a(Ended, { title: t70.signedOut });
   return path14 === "/hosts" ? a(View, { list: HOSTS2 }, path14) : path14 === "/alerts" ? a(View, { list: ALERTS2 }, path14) : a(View, { list: VMS });
 }
 var Ended = ({ title: title3 }) => a("main", { children: [
-  a(Heading, { title: title3, children: t68.again }),
+  a(Heading, { title: title3, children: t70.again }),
   a(Command, { line: novacron("dashboard", [], { everywhere: true }) })
 ] });
 function View({ list }) {
@@ -7028,40 +7121,40 @@ function View({ list }) {
       return matchesFilter(terms3, { ...data, words: `${data.words} ${row.cluster.toLowerCase()}`, fields: { ...data.fields, cluster: row.cluster } });
     });
   }, [all, filter]);
-  if (disconnected) return a(Ended, { title: t68.disconnected });
+  if (disconnected) return a(Ended, { title: t70.disconnected });
   const name = text2.pages[list.id] ?? "";
   const waiting = parts.filter(({ state: state3 }) => state3 === "waiting").map(({ name: name2 }) => name2);
   const read2 = parts.filter(({ rows: rows2 }) => rows2).length;
   return a("div", { class: "frame", children: [
     a(Navigation, { parts, current: list.id }),
     a("main", { children: [
-      a(Heading, { title: read2 ? t68.title(t68.counts[list.id](all.length), read2, parts.length) : name, children: waiting.length ? t68.waiting(waiting) : t68.about }),
+      a(Heading, { title: read2 ? t70.title(t70.counts[list.id](all.length), read2, parts.length) : name, children: waiting.length ? t70.waiting(waiting) : t70.about }),
       a(Problems, { parts: parts.filter(({ state: state3, truncated }) => truncated || state3 !== "ready" && state3 !== "waiting") }),
       a("div", { class: "toolbar", children: [
-        a(Filter, { label: t68.filter }),
+        a(Filter, { label: t70.filter }),
         !filter && a(Command, { line: novacron(list.command, [], { everywhere: true }) })
       ] }),
       a(Table, { name, columns: list.columns, rows, id: ({ cluster: cluster2, id: id2 }) => `${cluster2}/${id2}`, order: "name", empty: a("p", { children: all.length > 0 && text2.vms.none }) })
     ] })
   ] });
 }
-var Problems = ({ parts }) => parts.length ? a("ul", { class: "problems", "aria-label": t68.incomplete, children: parts.map(({ name, state: state3, message, rows, truncated, readAt }) => a("li", { class: "problem", children: [
+var Problems = ({ parts }) => parts.length ? a("ul", { class: "problems", "aria-label": t70.incomplete, children: parts.map(({ name, state: state3, message, rows, truncated, readAt }) => a("li", { class: "problem", children: [
   a(StateIcon, { state: rows ? "warning" : state3 }),
   a("div", { children: [
-    a("h2", { children: `${name} ${t68.problems[state3]}` }),
-    state3 === "stale" && a("p", { children: t68.stale }),
-    truncated && a("p", { children: t68.truncated(rows?.length ?? 0) }),
-    !rows && a("p", { children: t68.missing(readAt ? clockTime(readAt) : "") }),
+    a("h2", { children: `${name} ${t70.problems[state3]}` }),
+    state3 === "stale" && a("p", { children: t70.stale }),
+    truncated && a("p", { children: t70.truncated(rows?.length ?? 0) }),
+    !rows && a("p", { children: t70.missing(readAt ? clockTime(readAt) : "") }),
     message && a("p", { children: message })
   ] })
 ] }, name)) }) : null;
 function Navigation({ parts, current }) {
   const [open2, setOpen] = s(false);
   return a("nav", { class: open2 ? "open" : "", "aria-label": text2.nav.label, children: [
-    a(NavHeader, { open: open2, setOpen, children: a("span", { children: t68.name }) }),
+    a(NavHeader, { open: open2, setOpen, children: a("span", { children: t70.name }) }),
     a("div", { class: "spots", children: [
       a("ul", { children: [VMS, HOSTS2, ALERTS2].map(({ id: id2 }) => a("li", { children: a("a", { href: `/${id2}`, "aria-current": id2 === current ? "page" : void 0, children: text2.pages[id2] }) }, id2)) }),
-      a("ul", { "aria-label": t68.clusters, children: parts.map(({ name, state: state3, rows }) => a("li", { children: a(ClusterLink, { cluster: name, children: [
+      a("ul", { "aria-label": t70.clusters, children: parts.map(({ name, state: state3, rows }) => a("li", { children: a(ClusterLink, { cluster: name, children: [
         a(State, { state: state3, word: name }),
         " ",
         a("small", { children: rows ? count(rows.length) : text2.states[state3] ?? state3 })
@@ -7089,7 +7182,7 @@ var GROUP = {
 var CreateGroup = () => a(CreateForm, { of: GROUP, children: a("p", { class: "hint older", children: text2.groupActions.planHint }) });
 
 // src/act/group.tsx
-var t69 = text2.groupActions;
+var t71 = text2.groupActions;
 var { title: title2, verbs } = text2.vmActions;
 var update3 = (group, spec, more = {}) => change("PATCH", groupPath(group), { spec, etag: group.etag, ...more });
 var saver = (group, groups3, edit2) => saveWithMerge({ shown: group, read: () => get(groupPath(group)), fields: ({ spec }) => flat(groups3(spec)), send: (now3, values) => update3(now3, edit2(now3.spec, values)) });
@@ -7097,11 +7190,11 @@ function changeGroup(group) {
   const groups3 = ruleGroups(group.spec);
   const command6 = (values) => groupCommand("update", group, ruleOptions(values, filled(flat(groups3), {})));
   const save2 = saver(group, ruleGroups, ({ template: template2 }, values) => toGroupSpec(template2, values));
-  openDialog(a(ActionDialog, { title: t69.change(group.name), verb: text2.form.save, fields: groups3[0]?.fields, groups: groups3.slice(1), command: command6, run: save2 }));
+  openDialog(a(ActionDialog, { title: t71.change(group.name), verb: text2.form.save, fields: groups3[0]?.fields, groups: groups3.slice(1), command: command6, run: save2 }));
 }
 function Differences({ template: template2, values }) {
   const differing2 = flat(templateGroups(template2)).filter(({ name, value = "" }) => value !== values[name]);
-  return a("ul", { class: "differences", "aria-label": t69.changes, children: differing2.map((field) => a("li", { children: field.name === "userData" ? text2.history.edited(field.label) : `${field.label} ${text2.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}` }, field.name)) });
+  return a("ul", { class: "differences", "aria-label": t71.changes, children: differing2.map((field) => a("li", { children: field.name === "userData" ? text2.history.edited(field.label) : `${field.label} ${text2.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}` }, field.name)) });
 }
 function NewTemplate({ group }) {
   const { template: template2 } = group.spec;
@@ -7110,32 +7203,32 @@ function NewTemplate({ group }) {
   return a(
     ActionDialog,
     {
-      title: t69.templateTitle(group.name),
-      verb: t69.replace,
+      title: t71.templateTitle(group.name),
+      verb: t71.replace,
       fields: first?.fields,
       groups: more,
       preview: (values) => a(Differences, { template: template2, values }),
       command: (values) => groupCommand("update", group, templateOptions(template2, values)),
       run: async (values, typed) => {
-        if (!Object.keys(typed).length) throw new Error(t69.unchanged);
+        if (!Object.keys(typed).length) throw new Error(t71.unchanged);
         await save2(values, typed);
       },
-      children: a("p", { children: t69.rollout })
+      children: a("p", { children: t71.rollout })
     }
   );
 }
 var newTemplate = (group) => openDialog(a(NewTemplate, { group }));
 function retryTemplate(group, { template: template2, healthCheck }) {
   openDialog(
-    a(ActionDialog, { title: t69.retryTitle(group.name), verb: t69.replace, command: () => groupCommand("retry", group), run: () => update3(group, { ...group.spec, template: template2, healthCheck }), children: [
-      a("p", { children: t69.rollout }),
+    a(ActionDialog, { title: t71.retryTitle(group.name), verb: t71.replace, command: () => groupCommand("retry", group), run: () => update3(group, { ...group.spec, template: template2, healthCheck }), children: [
+      a("p", { children: t71.rollout }),
       a(Differences, { template: group.spec.template, values: filled(flat(templateGroups(template2)), {}) })
     ] })
   );
 }
 function dismissRollback(group) {
   openDialog(
-    a(ActionDialog, { title: t69.dismissTitle(group.name), verb: t69.dismiss, command: () => groupCommand("dismiss", group), run: () => update3(group, group.spec, { dismissRollback: true }), children: a("p", { children: t69.dismissEffect(group.rollback?.keptVm) }) })
+    a(ActionDialog, { title: t71.dismissTitle(group.name), verb: t71.dismiss, command: () => groupCommand("dismiss", group), run: () => update3(group, group.spec, { dismissRollback: true }), children: a("p", { children: t71.dismissEffect(group.rollback?.keptVm) }) })
   );
 }
 function setCount(group) {
@@ -7145,11 +7238,11 @@ function setCount(group) {
     a(
       ActionDialog,
       {
-        title: t69.scaleTitle(name),
-        verb: t69.scale,
+        title: t71.scaleTitle(name),
+        verb: t71.scale,
         fields: [
-          { name: "count", label: t69.count, format: COUNT.format, hint: t69.countHint(spec.min ?? 0, spec.max ?? 0), value: String(group.manualCount ?? desired) },
-          { name: "until", label: t69.duration, ...DURATION, required: true, value: "1h" }
+          { name: "count", label: t71.count, format: COUNT.format, hint: t71.countHint(spec.min ?? 0, spec.max ?? 0), value: String(group.manualCount ?? desired) },
+          { name: "until", label: t71.duration, ...DURATION, required: true, value: "1h" }
         ],
         command: ({ count: count2, until: until2 }) => novacron("vm-group scale", [name, count2 || "auto"], { project: inProject(project), until: count2 && until2 }),
         run: (values) => change("POST", `${groupPath(group)}:scale`, request2(values))
@@ -7160,13 +7253,13 @@ function setCount(group) {
 function togglePause(group) {
   const verb2 = group.paused ? "resume" : "pause";
   openDialog(
-    a(ActionDialog, { title: title2(verbs[verb2], group.name), verb: verbs[verb2], command: () => groupCommand(verb2, group), run: () => change("POST", `${groupPath(group)}:${verb2}`), children: a("p", { children: group.paused ? t69.resumeEffect : t69.pauseEffect(group.counts.vms ?? 0) }) })
+    a(ActionDialog, { title: title2(verbs[verb2], group.name), verb: verbs[verb2], command: () => groupCommand(verb2, group), run: () => change("POST", `${groupPath(group)}:${verb2}`), children: a("p", { children: group.paused ? t71.resumeEffect : t71.pauseEffect(group.counts.vms ?? 0) }) })
   );
 }
 function toggleProtection2(vm) {
   const verb2 = vm.membership?.protected ? "unprotect" : "protect";
   openDialog(
-    a(ActionDialog, { title: title2(t69[verb2], vm.name), verb: t69[verb2], command: () => groupCommand(verb2, vm), run: () => change("POST", `${vmPath(vm)}:protect`, { protected: verb2 === "protect" }), children: a("p", { children: t69[`${verb2}Effect`] }) })
+    a(ActionDialog, { title: title2(t71[verb2], vm.name), verb: t71[verb2], command: () => groupCommand(verb2, vm), run: () => change("POST", `${vmPath(vm)}:protect`, { protected: verb2 === "protect" }), children: a("p", { children: t71[`${verb2}Effect`] }) })
   );
 }
 function deleteGroup(group) {
@@ -7178,24 +7271,24 @@ function deleteGroup(group) {
         verb: verbs.delete,
         danger: true,
         confirm: group.name,
-        fields: [{ name: "keepVms", label: t69.keepVms, kind: "check" }],
+        fields: [{ name: "keepVms", label: t71.keepVms, kind: "check" }],
         command: ({ keepVms }) => groupCommand("delete", group, { "keep-vms": keepVms === "true" }),
         run: async ({ keepVms }) => {
           await change("DELETE", `${groupPath(group)}?etag=${group.etag}&keepVms=${keepVms === "true"}`);
           navigate("/groups");
         },
-        children: a("p", { children: t69.deleteEffect })
+        children: a("p", { children: t71.deleteEffect })
       }
     )
   );
 }
 
 // src/pages/groups/members.tsx
-var t70 = text2.groups;
+var t72 = text2.groups;
 var VM_COLUMNS = ["state", "host", "use", "address"];
 var ICONS4 = { starting: "starting", healthy: "done", unhealthy: "failed", blocked: "warning", draining: "draining", kept: "rolled_back" };
 var versionOf = ({ membership }) => membership?.templateVersion ?? 0;
-var Health = ({ of: of2 }) => of2 ? a(State, { state: ICONS4[of2.state], word: of2.protected ? `${of2.state}, ${t70.protected}` : of2.state }) : null;
+var Health = ({ of: of2 }) => of2 ? a(State, { state: ICONS4[of2.state], word: of2.protected ? `${of2.state}, ${t72.protected}` : of2.state }) : null;
 var PROTECT = {
   id: "actions",
   name: text2.operations.actions,
@@ -7206,42 +7299,42 @@ function Members({ group: { project, name, templateVersion = 0 } }) {
   const rows = useList(listPath(project, "vms", `group=${name}`), "vms", LIVE.kinds);
   const columns5 = [
     ...columnsOf(VM_COLUMNS, useExtras([], VM_COLUMNS)).map((column) => ({ ...column, wide: column.id !== "name" })),
-    { id: "health", name: t70.health, share: 2, sortKey: ({ membership }) => membership?.state ?? "", cell: ({ membership }) => a("span", { title: membership?.message, children: a(Health, { of: membership }) }) },
-    { id: "template", name: t70.parts.template, share: 1.9, wide: true, sortKey: versionOf, cell: (vm) => t70.version(versionOf(vm), versionOf(vm) !== templateVersion) },
+    { id: "health", name: t72.health, share: 2, sortKey: ({ membership }) => membership?.state ?? "", cell: ({ membership }) => a("span", { title: membership?.message, children: a(Health, { of: membership }) }) },
+    { id: "template", name: t72.parts.template, share: 1.9, wide: true, sortKey: versionOf, cell: (vm) => t72.version(versionOf(vm), versionOf(vm) !== templateVersion) },
     ...hasRole("operator") ? [PROTECT] : []
   ];
   return a($, { children: [
-    a(Table, { name: t70.parts.vms, columns: columns5, rows: rows ?? [], id: ({ id: id2 }) => id2, order: "name", menu: hasVmMenu() ? openVmMenu : void 0, empty: a("p", { children: rows ? t70.noVms : text2.vms.loading }) }),
+    a(Table, { name: t72.parts.vms, columns: columns5, rows: rows ?? [], id: ({ id: id2 }) => id2, order: "name", menu: hasVmMenu() ? openVmMenu : void 0, empty: a("p", { children: rows ? t72.noVms : text2.vms.loading }) }),
     a(Command, { line: novacron("vm list", [], { project: inProject(project), group: name }) })
   ] });
 }
 
 // src/pages/groups/problems.tsx
-var t71 = text2.groups;
+var t73 = text2.groups;
 function problemsOf(group) {
   const { project, name, rollback, message } = group;
   const all = [];
-  if (message) all.push({ title: t71.short(name), level: "warning", effect: reason(message), actions: link(t71.showVms, `${groupPage(project, name)}/vms`) });
+  if (message) all.push({ title: t73.short(name), level: "warning", effect: reason(message), actions: link(t73.showVms, `${groupPage(project, name)}/vms`) });
   if (rollback) {
-    const kept = rollback.keptVm && link(t71.showKept, urlPath`/vms/${project}/${rollback.keptVm}`);
-    const buttons = hasRole("operator") && [button2(t71.retry, () => retryTemplate(group, rollback)), button2(text2.groupActions.dismiss, () => dismissRollback(group))];
-    all.push({ title: t71.rolledBack(name), level: "warning", effect: reason(rollback.message), actions: [kept, buttons] });
+    const kept = rollback.keptVm && link(t73.showKept, urlPath`/vms/${project}/${rollback.keptVm}`);
+    const buttons = hasRole("operator") && [button2(t73.retry, () => retryTemplate(group, rollback)), button2(text2.groupActions.dismiss, () => dismissRollback(group))];
+    all.push({ title: t73.rolledBack(name), level: "warning", effect: reason(rollback.message), actions: [kept, buttons] });
   }
   return all;
 }
 var Problems2 = ({ groups: groups3 }) => a(Tasks, { tasks: groups3.filter(({ message, rollback }) => message || rollback).slice(0, SHOWN).flatMap(problemsOf).slice(0, SHOWN) });
 
 // src/pages/groups/summary.tsx
-var t72 = text2.groups;
+var t74 = text2.groups;
 var [HOUR, DAY2] = ["3600", "86400"];
-var PERIODS2 = [{ value: HOUR, label: text2.charts.hour }, { value: DAY2, label: text2.charts.day }, { value: "604800", label: t72.week }, { value: "2592000", label: text2.charts.month }];
+var PERIODS2 = [{ value: HOUR, label: text2.charts.hour }, { value: DAY2, label: text2.charts.day }, { value: "604800", label: t74.week }, { value: "2592000", label: text2.charts.month }];
 var RECENT_MAX2 = 6;
 var Summary2 = ({ group }) => a($, { children: [
   a(Counts, { group }),
   a("div", { class: "two", children: [
     a(Why, { group }),
     a("section", { children: [
-      a("h2", { children: a("a", { href: `${groupPage(group.project, group.name)}/history`, children: t72.recent }) }),
+      a("h2", { children: a("a", { href: `${groupPage(group.project, group.name)}/history`, children: t74.recent }) }),
       a(Activities, { group, most: RECENT_MAX2 })
     ] })
   ] }),
@@ -7254,7 +7347,7 @@ function Counts({ group }) {
   const history2 = useFetch(`${groupPath(group)}/history?sinceSeconds=${period}`, { pollMs: 6e4 }).value;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t72.parts.vms }),
+      a("h2", { children: t74.parts.vms }),
       a(Choices, { name: text2.charts.period, current: period, choices: PERIODS2, choose: (period2) => setQuery({ period: period2 }) })
     ] }),
     history2?.samples ? a(CountChart, { group, history: history2, seconds: Number(period) }) : a("p", { class: "hint", children: history2 ? text2.charts.nothing : text2.footer.connecting })
@@ -7265,74 +7358,74 @@ function CountChart({ group: { spec }, history: history2, seconds: seconds4 }) {
   const ahead = forecast.filter(({ at }) => Number(at) <= now3 + seconds4 / 2);
   const peak = [...ahead].sort((a5, b) => (b.vms ?? 0) - (a5.vms ?? 0))[0];
   const counts = (all) => all.map(({ at, vms: vms3 }) => ({ at, value: vms3 }));
-  const lower = min > 0 && min < 0.85 * max ? [{ value: min, label: t72.atLeast(min) }] : [];
+  const lower = min > 0 && min < 0.85 * max ? [{ value: min, label: t74.atLeast(min) }] : [];
   return a($, { children: [
     a(
       Outlook,
       {
-        label: t72.chart,
+        label: t74.chart,
         times: [now3 - seconds4, now3, Math.max(now3, Number(ahead.at(-1)?.at ?? 0))],
         curves: [
-          { name: t72.healthy, style: "measured", points: counts(samples), step, stairs: true },
-          { name: t72.needed, style: "compared", points: samples.flatMap(({ at, needed }) => needed === void 0 ? [] : { at, value: needed }), step },
-          { name: t72.expected, style: "ahead", points: counts(ahead), stairs: true }
+          { name: t74.healthy, style: "measured", points: counts(samples), step, stairs: true },
+          { name: t74.needed, style: "compared", points: samples.flatMap(({ at, needed }) => needed === void 0 ? [] : { at, value: needed }), step },
+          { name: t74.expected, style: "ahead", points: counts(ahead), stairs: true }
         ],
-        levels: [{ value: max, label: t72.atMost(max) }, ...lower],
+        levels: [{ value: max, label: t74.atMost(max) }, ...lower],
         format: decimal
       }
     ),
-    peak && a("p", { children: t72.peak(Math.ceil(peak.vms ?? 0), clockTime(1e3 * Math.max(now3, Number(peak.at)))) })
+    peak && a("p", { children: t74.peak(Math.ceil(peak.vms ?? 0), clockTime(1e3 * Math.max(now3, Number(peak.at)))) })
   ] });
 }
 function Why({ group }) {
   const why3 = useFetch(`${groupPath(group)}:explain`, { kinds: ["vm group"], pollMs: LIVE.pollMs }).value;
-  const title3 = t72.why((why3 ?? group).desired ?? 0);
+  const title3 = t74.why((why3 ?? group).desired ?? 0);
   return a("section", { children: [
     a("h2", { children: title3 }),
     a("table", { class: "plain reasons", "aria-label": title3, children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { class: "number", children: t72.parts.vms }),
-        a("th", { children: t72.source }),
-        a("th", { children: t72.because })
+        a("th", { class: "number", children: t74.parts.vms }),
+        a("th", { children: t74.source }),
+        a("th", { children: t74.because })
       ] }) }),
       a("tbody", { children: why3?.reasons?.map(({ source, count: vms3, message, decisive }) => a("tr", { class: decisive ? "chosen" : "", children: [
         a("td", { class: "number", children: vms3 === void 0 ? "–" : count(vms3) }),
-        a("td", { children: decisive ? a("b", { children: `${t72.sources[source]} ${t72.decides}` }) : t72.sources[source] }),
+        a("td", { children: decisive ? a("b", { children: `${t74.sources[source]} ${t74.decides}` }) : t74.sources[source] }),
         a("td", { children: message })
       ] }, source)) })
     ] }),
     why3?.notes?.map((note) => a("p", { class: "older", children: `${formatMessage(note)}.` }, note)),
-    a("p", { class: "hint older", children: t72.whyHint })
+    a("p", { class: "hint older", children: t74.whyHint })
   ] });
 }
 function Activities({ group: { activities }, most }) {
-  if (!activities) return a("p", { class: "hint", children: t72.noChanges });
+  if (!activities) return a("p", { class: "hint", children: t74.noChanges });
   return a("ol", { class: "events", children: activities.slice(0, most).map(({ at, message, failure }, index) => a("li", { children: [
     a(Time, { at }),
     a("div", { children: [
       message,
       " ",
-      failure && a(State, { state: "rolled_back", word: t72.failure })
+      failure && a(State, { state: "rolled_back", word: t74.failure })
     ] })
   ] }, index)) });
 }
 
 // src/pages/groups/detail.tsx
-var t73 = text2.groups;
+var t75 = text2.groups;
 var a4 = text2.groupActions;
 var TABS = { summary: Summary2, vms: Members, template: Template, history: Activities };
 var TAB_IDS = Object.keys(TABS);
 function GroupPage({ names: [project = "", name = "", part] }) {
   const { value: group, error } = useFetch(groupPath({ project, name }), { ...LIVE, showsError: true });
   const within = [text2.pages.groups ?? "", "/groups"];
-  if (!group) return a(Heading, { title: name, within, children: placeholderText(error, t73.missing(project)) });
+  if (!group) return a(Heading, { title: name, within, children: placeholderText(error, t75.missing(project)) });
   const { state: state3, summary: summary3, counts, spec, manualCount, manualUntil = "", costMicrosPerHour } = group;
   const current = TAB_IDS.find((id2) => id2 === part) ?? "summary";
   const View2 = TABS[current];
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions2, { group }), children: [
-      a(State, { state: ICONS3[state3], word: t73.status(counts.vms ?? 0, summary3) }),
-      a("span", { children: manualCount === void 0 ? t73.between(spec.min ?? 0, spec.max ?? 0) : a4.manual(manualCount, clockTime(Date.parse(manualUntil))) }),
+      a(State, { state: ICONS3[state3], word: t75.status(counts.vms ?? 0, summary3) }),
+      a("span", { children: manualCount === void 0 ? t75.between(spec.min ?? 0, spec.max ?? 0) : a4.manual(manualCount, clockTime(Date.parse(manualUntil))) }),
       a("span", { children: [
         text2.columns.project,
         " ",
@@ -7341,7 +7434,7 @@ function GroupPage({ names: [project = "", name = "", part] }) {
       costMicrosPerHour && a("span", { children: text2.overview.month(perMonth(costMicrosPerHour)) })
     ] }),
     a(Problems2, { groups: [group] }),
-    a(Tabs, { label: name, base: groupPage(project, name), tabs: TAB_IDS.map((id2) => [id2, t73.parts[id2]]), current }),
+    a(Tabs, { label: name, base: groupPage(project, name), tabs: TAB_IDS.map((id2) => [id2, t75.parts[id2]]), current }),
     a(View2, { group })
   ] });
 }
@@ -7356,27 +7449,27 @@ var factsOf = (groups3) => flat(groups3).filter(({ value }) => value).map((field
 function Template({ group }) {
   return a("div", { class: "two", children: [
     a("section", { children: [
-      a("h2", { children: `${t73.parts.template}, ${t73.version(group.templateVersion ?? 0)}` }),
+      a("h2", { children: `${t75.parts.template}, ${t75.version(group.templateVersion ?? 0)}` }),
       a(Facts, { of: factsOf(templateGroups(group.spec.template)) }),
       a(Command, { line: groupCommand("get", group) })
     ] }),
     a("section", { children: [
-      a("h2", { children: t73.rules }),
+      a("h2", { children: t75.rules }),
       a(Facts, { of: [...factsOf(ruleGroups(group.spec)), [text2.vm.dnsName, group.dnsName]] })
     ] })
   ] });
 }
 
 // src/pages/groups/page.tsx
-var t74 = text2.groups;
+var t76 = text2.groups;
 var c6 = text2.columns;
 var TITLE7 = text2.pages.groups ?? "";
 var NAMES5 = { project: "project", state: "state" };
-var VIEWS = [["", t74.views.all], ["state:growing,shrinking,replacing", t74.views.changing], ["state:short", t74.views.short]];
+var VIEWS = [["", t76.views.all], ["state:growing,shrinking,replacing", t76.views.changing], ["state:short", t76.views.short]];
 function follows({ spec: { target = "", schedule = [], min = 0 } }) {
   const [kind, value = ""] = target.split("=");
-  const load = kind && (kind === "cpu" ? t74.cpuAt(percent(Number(value), 100)) : t74.loadOf(value));
-  return [load, ...schedule].filter(Boolean).join(", ") || t74.always(min);
+  const load = kind && (kind === "cpu" ? t76.cpuAt(percent(Number(value), 100)) : t76.loadOf(value));
+  return [load, ...schedule].filter(Boolean).join(", ") || t76.always(min);
 }
 var template = ({ spec: { template: template2 } }) => [template2.image, text2.forecast.cpus(count(template2.vcpus)), mib(template2.memoryMib)].join(", ");
 var titled3 = (words2) => a("span", { title: words2, children: words2 });
@@ -7386,15 +7479,15 @@ var size3 = ({ counts: { healthy: vms3 = 0 }, desired = 0, spec: { min = 0, max 
     a(Bar, { neutral: true, share: vms3 / (max || 1) }),
     a("i", { style: { left: `${100 * min / (max || 1)}%` } })
   ] }),
-  a("small", { children: t74.bounds(min, max) + (desired === vms3 ? "" : t74.desired(desired)) })
+  a("small", { children: t76.bounds(min, max) + (desired === vms3 ? "" : t76.desired(desired)) })
 ] });
 var COLUMNS13 = [
   { id: "name", name: c6.name, share: 1.1, sortKey: ({ name }) => name, cell: ({ project, name }) => a("a", { href: groupPage(project, name), children: name }) },
   { id: "project", name: c6.project, share: 0.8, wide: true, sortKey: ({ project }) => project, cell: ({ project }) => project },
-  { id: "vms", name: t74.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size3 },
-  { id: "follows", name: t74.follows, share: 1.4, wide: true, cell: (row) => titled3(follows(row)) },
-  { id: "now", name: t74.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
-  { id: "template", name: t74.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
+  { id: "vms", name: t76.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size3 },
+  { id: "follows", name: t76.follows, share: 1.4, wide: true, cell: (row) => titled3(follows(row)) },
+  { id: "now", name: t76.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
+  { id: "template", name: t76.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
   { id: "cost", name: c6.month, share: 0.9, wide: true, number: true, descending: true, sortKey: (row) => Number(row.costMicrosPerHour ?? -1), cell: (row) => row.costMicrosPerHour && perMonth(row.costMicrosPerHour) },
   { id: "state", name: c6.state, share: 1.6, sortKey: ({ state: state3 }) => state3, cell: ({ state: state3, summary: summary3 }) => a(State, { state: ICONS3[state3], word: summary3 }) }
 ];
@@ -7414,19 +7507,19 @@ function VmGroups() {
   ] }) }));
   const create6 = hasRole("operator") && a("a", { class: "button main", "data-key": "c", href: "/groups/new", children: text2.groupActions.create });
   return a($, { children: [
-    a(Heading, { title: TITLE7, actions: create6, children: fetched && t74.count(all.length, all.reduce((sum2, { counts }) => sum2 + (counts.vms ?? 0), 0)) }),
+    a(Heading, { title: TITLE7, actions: create6, children: fetched && t76.count(all.length, all.reduce((sum2, { counts }) => sum2 + (counts.vms ?? 0), 0)) }),
     a(Problems2, { groups: all }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t74.filter }),
+      a(Filter, { label: t76.filter }),
       a(Choices, { name: c6.state, current: filter, choices, choose: (q) => setQuery({ q }) }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm-group list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: TITLE7, columns: COLUMNS13, rows, id: ({ id: id2 }) => id2, order: "name", empty: a("p", { children: !fetched ? text2.vms.loading : all.length ? text2.vms.none : t74.none }) })
+    a(Table, { name: TITLE7, columns: COLUMNS13, rows, id: ({ id: id2 }) => id2, order: "name", empty: a("p", { children: !fetched ? text2.vms.loading : all.length ? text2.vms.none : t76.none }) })
   ] });
 }
 
 // src/chart/charts.tsx
-var t75 = text2.charts;
+var t77 = text2.charts;
 var SPAN_MIN = 120;
 var DRAG_MIN_PX = 8;
 var TABLE_ROWS = 10;
@@ -7479,7 +7572,7 @@ function Charts({ charts, period, marks = [], zoom: zoom2 }) {
         class: "charts",
         tabIndex: 0,
         role: "slider",
-        "aria-label": t75.cursor,
+        "aria-label": t77.cursor,
         "aria-valuemin": 0,
         "aria-valuemax": times.length - 1,
         "aria-valuenow": shown2,
@@ -7509,7 +7602,7 @@ var Axis = ({ period, pointed }) => a("div", { class: "time-axis", "aria-hidden"
 function Marks2({ period, marks }) {
   const shown2 = marks.filter(({ at }) => at >= period.from && at <= period.until);
   if (!shown2.length) return null;
-  return a("ul", { class: "time-marks", "aria-label": t75.marks, children: shown2.map(({ at, label: label3, state: state3, address: address2 }, index) => a("li", { style: { left: percent2(shareOf(period, at)) }, children: a("a", { href: address2, "aria-label": t75.mark(label3, clockTime(at * 1e3)), title: t75.mark(label3, clockTime(at * 1e3)), children: a(StateIcon, { state: state3 }) }) }, index)) });
+  return a("ul", { class: "time-marks", "aria-label": t77.marks, children: shown2.map(({ at, label: label3, state: state3, address: address2 }, index) => a("li", { style: { left: percent2(shareOf(period, at)) }, children: a("a", { href: address2, "aria-label": t77.mark(label3, clockTime(at * 1e3)), title: t77.mark(label3, clockTime(at * 1e3)), children: a(StateIcon, { state: state3 }) }) }, index)) });
 }
 function ValueTable({ charts, period: { times } }) {
   const [open2, setOpen] = s(false);
@@ -7518,10 +7611,10 @@ function ValueTable({ charts, period: { times } }) {
   const means = (values) => starts.map((start, row) => values.slice(start, starts[row + 1])).map((part) => part.reduce((a5, b) => a5 + b) / part.length);
   const columns5 = charts.map((chart) => ({ ...chart, lines: chart.lines.map((line) => ({ ...line, values: means(line.values) })) }));
   return a("details", { class: "values", onToggle: (event) => setOpen(event.currentTarget.open), children: [
-    a("summary", { children: t75.asTable }),
+    a("summary", { children: t77.asTable }),
     a("table", { class: "plain", children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { children: t75.meanFrom }),
+        a("th", { children: t77.meanFrom }),
         charts.map(({ label: label3 }) => a("th", { children: label3 }, label3))
       ] }) }),
       a("tbody", { children: starts.map((start, row) => a("tr", { children: [
@@ -7533,23 +7626,23 @@ function ValueTable({ charts, period: { times } }) {
 }
 
 // src/chart/usage.tsx
-var t76 = text2.charts;
+var t78 = text2.charts;
 var HOUR2 = "3600";
 var FORECAST = { value: "forecast", label: text2.forecast.title };
 var PERIODS3 = [
-  [HOUR2, t76.hour, 1e4],
-  ["86400", t76.day, 6e4],
-  ["2592000", t76.month, 6e5]
+  [HOUR2, t78.hour, 1e4],
+  ["86400", t78.day, 6e4],
+  ["2592000", t78.month, 6e5]
 ];
 var SLOW_POLL_MS = 6e4;
 var PARTS_MAX = 5;
 var MARKS_MAX = 40;
 var rate = (value) => `${bytes(Math.round(value))}/s`;
 var RESOURCES2 = [
-  { label: t76.cpus, format: decimal, fields: [["cpus", ""]] },
-  { label: t76.memory, format: bytes, binary: true, fields: [["memoryBytes", ""]] },
-  { label: t76.disk, format: rate, binary: true, fields: [["diskReadBytesPerSecond", t76.read], ["diskWrittenBytesPerSecond", t76.written]] },
-  { label: t76.network, format: rate, binary: true, fields: [["receivedBytesPerSecond", t76.received], ["sentBytesPerSecond", t76.sent]] }
+  { label: t78.cpus, format: decimal, fields: [["cpus", ""]] },
+  { label: t78.memory, format: bytes, binary: true, fields: [["memoryBytes", ""]] },
+  { label: t78.disk, format: rate, binary: true, fields: [["diskReadBytesPerSecond", t78.read], ["diskWrittenBytesPerSecond", t78.written]] },
+  { label: t78.network, format: rate, binary: true, fields: [["receivedBytesPerSecond", t78.received], ["sentBytesPerSecond", t78.sent]] }
 ];
 function useSpan() {
   const [from, until2, requested] = [Number(useQuery("from")), Number(useQuery("until")), useQuery("period")];
@@ -7564,21 +7657,21 @@ function Periods({ current, more }) {
     setQuery({ period: period === HOUR2 ? "" : period, from: "", until: "", resource: "" });
     requestAnimationFrame(() => document.activeElement === document.body && document.querySelector(".use [aria-pressed=true]")?.focus());
   };
-  return a(Choices, { name: t76.period, current, choices: [...PERIODS3.map(([value, label3]) => ({ value, label: label3 })), ...more], choose });
+  return a(Choices, { name: t78.period, current, choices: [...PERIODS3.map(([value, label3]) => ({ value, label: label3 })), ...more], choose });
 }
 function Usage({ span: { seconds: seconds4, fixed }, series, error, charts, marks, hasForecast }) {
   const until2 = Number(series?.until ?? 0);
   const times = series?.samples?.map(({ at }) => Number(at)) ?? [];
   const period = { from: Math.min(Number(fixed?.from ?? until2 - seconds4), times[0] ?? Infinity), until: until2, step: series?.stepSeconds ?? 10, times };
-  const zoomed = fixed ? [{ value: "", label: t76.between(clockTime(1e3 * Number(fixed.from)), clockTime(1e3 * Number(fixed.until))) }] : [];
+  const zoomed = fixed ? [{ value: "", label: t78.between(clockTime(1e3 * Number(fixed.from)), clockTime(1e3 * Number(fixed.until))) }] : [];
   return a("section", { class: "use", children: [
     a("header", { children: [
-      a("h2", { children: t76.title }),
+      a("h2", { children: t78.title }),
       a(Periods, { current: fixed ? "" : String(seconds4), more: hasForecast ? [FORECAST, ...zoomed] : zoomed }),
-      times.length > 0 && a("small", { class: "wide", children: t76.help })
+      times.length > 0 && a("small", { class: "wide", children: t78.help })
     ] }),
-    times.length ? a(Charts, { charts, period, marks, zoom }) : a("p", { class: "hint", children: series ? series.silent?.length ? "" : t76.nothing : error ? errorMessage(error) : text2.footer.connecting }),
-    series?.silent?.length ? a("p", { class: "hint", children: t76.silent(series.silent) }) : null
+    times.length ? a(Charts, { charts, period, marks, zoom }) : a("p", { class: "hint", children: series ? series.silent?.length ? "" : t78.nothing : error ? errorMessage(error) : text2.footer.connecting }),
+    series?.silent?.length ? a("p", { class: "hint", children: t78.silent(series.silent) }) : null
   ] });
 }
 function useMarks(object, span2) {
@@ -7618,7 +7711,7 @@ function areas({ total: total2, parts = [], partCount = 0 }, valueOf) {
     return { name, style: `part-${index + 1}`, values: samples.map(({ at }) => valueOf(byTime.get(at))) };
   });
   const rest = samples.map((sample, index) => Math.max(0, lines4.reduce((left, { values }) => left - (values[index] ?? 0), valueOf(sample))));
-  return partCount > lines4.length ? [...lines4, { name: t76.rest(partCount - lines4.length), style: "rest", values: rest }] : lines4;
+  return partCount > lines4.length ? [...lines4, { name: t78.rest(partCount - lines4.length), style: "rest", values: rest }] : lines4;
 }
 function SharedUsage({ query }) {
   const span2 = useSpan();
@@ -7630,14 +7723,14 @@ function SharedUsage({ query }) {
 }
 
 // src/ui/notes.tsx
-var t77 = text2.notes;
+var t79 = text2.notes;
 var ADDRESS = /(\bhttps?:\/\/[^\s<>"]*[^\s<>".,;:!?)\]'])/i;
 function Notes({ notes, edit: edit2 }) {
   if (!notes && !edit2) return null;
   return a("section", { class: "notes", children: [
     a("header", { children: [
-      a("h2", { children: t77.title }),
-      edit2 && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: edit2, children: notes ? t77.edit : t77.add }) })
+      a("h2", { children: t79.title }),
+      edit2 && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: edit2, children: notes ? t79.edit : t79.add }) })
     ] }),
     notes && a("p", { children: notes.split(ADDRESS).map(
       (part, index) => index % 2 ? a("a", { href: part, target: "_blank", rel: "noopener noreferrer", children: part }, index) : part
@@ -7646,42 +7739,42 @@ function Notes({ notes, edit: edit2 }) {
 }
 
 // src/pages/hosts/link.tsx
-var t78 = text2.hostNetwork;
+var t80 = text2.hostNetwork;
 var PEERS_MAX = 10;
 function Link({ host }) {
   const { link: link4, networkProblem, unreachablePeers = [] } = useFetch(urlPath`/v1/hosts/${host.name}`, { kinds: ["host link"] }).value ?? host;
   const unreachable = unreachablePeers.slice(0, PEERS_MAX).map(({ host: host2, heardAt }) => a("p", { children: [
     a(HostName, { name: host2 }),
     " ",
-    a("small", { children: heardAt ? [t78.lastHeard, " ", a(Time, { at: heardAt })] : t78.neverHeard })
+    a("small", { children: heardAt ? [t80.lastHeard, " ", a(Time, { at: heardAt })] : t80.neverHeard })
   ] }, host2));
   return a("section", { children: [
-    a("h2", { children: t78.title }),
+    a("h2", { children: t80.title }),
     networkProblem && a("p", { class: "message", children: formatMessage(networkProblem) }),
-    unreachable.length > 0 && a("p", { class: "message", children: t78.unreachable(unreachablePeers.length) }),
+    unreachable.length > 0 && a("p", { class: "message", children: t80.unreachable(unreachablePeers.length) }),
     link4 ? a(
       Facts,
       {
         of: [
-          [t78.silent, unreachable.length > 0 && [unreachable, unreachablePeers.length > PEERS_MAX && text2.history.more(unreachablePeers.length - PEERS_MAX)]],
-          [t78.endpoint, link4.endpoint || t78.behindNat],
+          [t80.silent, unreachable.length > 0 && [unreachable, unreachablePeers.length > PEERS_MAX && text2.history.more(unreachablePeers.length - PEERS_MAX)]],
+          [t80.endpoint, link4.endpoint || t80.behindNat],
           [text2.networks.mtu, link4.mtu],
-          [t78.key, a("code", { children: link4.key })]
+          [t80.key, a("code", { children: link4.key })]
         ]
       }
-    ) : a("p", { class: "hint", children: t78.none })
+    ) : a("p", { class: "hint", children: t80.none })
   ] });
 }
 
 // src/pages/hosts/unmanaged.tsx
-var t79 = text.hosts;
+var t81 = text.hosts;
 function remove2(host, orphan, done) {
   const name = orphan.name || orphan.orphan || "";
   openDialog(
     a(
       ActionDialog,
       {
-        title: t79.deleteOrphan(name),
+        title: t81.deleteOrphan(name),
         verb: text.form.delete,
         danger: true,
         confirm: name,
@@ -7690,7 +7783,7 @@ function remove2(host, orphan, done) {
           await send("DELETE", `${urlPath`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
           done();
         },
-        children: a("p", { children: t79.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
+        children: a("p", { children: t81.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
       }
     )
   );
@@ -7702,8 +7795,8 @@ function Unmanaged({ host }) {
   const foreign = useFetch(reached && host.foreign ? urlPath`/v1/hosts/${reached}/foreign` : void 0).value?.vms ?? [];
   return a($, { children: [
     orphans.length > 0 && a("section", { children: [
-      a("h2", { children: t79.orphans }),
-      a("p", { class: "hint", children: t79.orphansHint }),
+      a("h2", { children: t81.orphans }),
+      a("p", { class: "hint", children: t81.orphansHint }),
       a("table", { class: "plain", children: a("tbody", { children: orphans.map((orphan) => a("tr", { children: [
         a("td", { children: orphan.name || orphan.orphan }),
         a("td", { children: bytes(orphan.sizeBytes) }),
@@ -7712,8 +7805,8 @@ function Unmanaged({ host }) {
       ] }, orphan.orphan)) }) })
     ] }),
     foreign.length > 0 && a("section", { children: [
-      a("h2", { children: t79.foreign }),
-      a("p", { class: "hint", children: t79.foreignHint }),
+      a("h2", { children: t81.foreign }),
+      a("p", { class: "hint", children: t81.foreignHint }),
       a("table", { class: "plain", children: a("tbody", { children: foreign.map((vm) => a("tr", { children: [
         a("td", { children: vm.name }),
         a("td", { children: a(State, { state: vm.running ? "running" : "stopped" }) })
@@ -7724,25 +7817,25 @@ function Unmanaged({ host }) {
 }
 
 // src/pages/hosts/detail.tsx
-var t80 = text2.hosts;
+var t82 = text2.hosts;
 var o = text2.overview;
 var COLUMNS14 = columnsOf(DEFAULT_COLUMNS.filter((id2) => id2 !== "host" && id2 !== "use"));
 var IN_MENU = ["maintain", "test-wake", "notes", "silence"];
-var HINTS2 = { restore: t80.restoreHint, check: t80.probeHint };
+var HINTS2 = { restore: t82.restoreHint, check: t82.probeHint };
 function HostPage({ names: [name = ""] }) {
   const host = useHostsWithAllocation().find((row) => row.name === name);
   const guests = useRows(vms).filter((vm) => vm.host === name);
   const showsForecast = useShowsForecast();
   const within = [text2.pages.hosts ?? "", "/hosts"];
-  if (!host) return a(Heading, { title: name, within, children: hosts.complete ? t80.missing : text2.footer.connecting });
+  if (!host) return a(Heading, { title: name, within, children: hosts.complete ? t82.missing : text2.footer.connecting });
   const state3 = hostState(host);
   const cpus = [Number(host.usedCpuMillicores ?? 0) / 1e3, Number(host.cpuMillicores ?? 0) / 1e3];
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("admin", "cluster") && a(Actions3, { host }), children: [
       a(State, { state: state3 }),
-      a("span", { children: t80.vms(guests.length) })
+      a("span", { children: t82.vms(guests.length) })
     ] }),
-    t80.meaning[state3] && a("p", { class: `message ${state3 === "drained" || !isAwake(host) ? "fine" : ""}`, children: t80.meaning[state3] }),
+    t82.meaning[state3] && a("p", { class: `message ${state3 === "drained" || !isAwake(host) ? "fine" : ""}`, children: t82.meaning[state3] }),
     host.powerFailure && a("p", { class: "message", children: formatMessage(host.powerFailure) }),
     a("div", { class: showsForecast ? "" : "two", children: [
       a("div", { children: [
@@ -7752,7 +7845,7 @@ function HostPage({ names: [name = ""] }) {
       a("div", { children: [
         a(Notes, { notes: host.description, edit: hasRole("admin", "cluster") ? () => editHostNotes(host) : void 0 }),
         a("section", { children: [
-          a("h2", { children: t80.allocated }),
+          a("h2", { children: t82.allocated }),
           a(Meter, { label: o.cpus, part: cpus[0], whole: cpus[1], caption: o.of(decimal(cpus[0]), decimal(cpus[1])) }),
           a(Meter, { label: o.memory, part: Number(host.usedMemoryMib ?? 0), whole: Number(host.memoryMib ?? 0), caption: o.of(mib(host.usedMemoryMib), mib(host.memoryMib)) }),
           a(Meter, { label: o.disk, part: Number(host.usedDiskMib ?? 0), whole: Number(host.diskMib ?? 0), caption: o.of(mib(host.usedDiskMib), mib(host.diskMib)) }),
@@ -7760,17 +7853,17 @@ function HostPage({ names: [name = ""] }) {
             Facts,
             {
               of: [
-                [t80.node, host.node],
-                [t80.driver, host.driver],
-                [t80.cpu, host.cpu],
-                [t80.free, host.freeDiskMib && mib(host.freeDiskMib)],
+                [t82.node, host.node],
+                [t82.driver, host.driver],
+                [t82.cpu, host.cpu],
+                [t82.free, host.freeDiskMib && mib(host.freeDiskMib)],
                 [text2.projects.bridges, host.bridges?.join(", ")],
-                [t80.pools, host.pools?.join(", ")],
+                [t82.pools, host.pools?.join(", ")],
                 [text2.columns.labels, Object.keys(host.labels ?? {}).length > 0 && a(Labels, { labels: host.labels })],
-                [t80.fencing, t80.fencings[host.fencing ?? ""] ?? host.fencing],
-                [t80.ended, host.ended && (host.ended === "guard" ? t80.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t80.endedBy[host.ended])],
+                [t82.fencing, t82.fencings[host.fencing ?? ""] ?? host.fencing],
+                [t82.ended, host.ended && (host.ended === "guard" ? t82.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t82.endedBy[host.ended])],
                 [text2.power.reason, host.powerReason],
-                [t80.can, host.capabilities?.join(", ")]
+                [t82.can, host.capabilities?.join(", ")]
               ]
             }
           ),
@@ -7780,7 +7873,7 @@ function HostPage({ names: [name = ""] }) {
     ] }),
     a("section", { children: [
       a("h2", { children: text2.pages.vms }),
-      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS14, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t80.empty }) })
+      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS14, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t82.empty }) })
     ] }),
     host.status !== "asleep" && a(Unmanaged, { host })
   ] });
@@ -7802,11 +7895,13 @@ async function uploadDisk(disk2, onProgress, signal) {
     const response = await post("/v1/image-files", { upload, sizeBytes, offset: String(offset), data, holder }, signal);
     onProgress(Math.min(offset + CHUNK_BYTES, disk2.size));
     holder = response.holder;
-    if (response.sha256) {
-      const part = await disk2.slice(0, 4).arrayBuffer().then((head) => String.fromCharCode(...new Uint8Array(head))) === QCOW2 ? "qcow2" : "raw";
-      return { holder, files: [{ part, sha256: response.sha256, sizeBytes }] };
-    }
+    if (response.sha256) return { holder, files: [{ part: await partOf(disk2), sha256: response.sha256, sizeBytes }] };
   }
+}
+var isIsoFile = ({ name }) => /\.iso$/i.test(name);
+async function partOf(disk2) {
+  if (isIsoFile(disk2)) return "iso";
+  return String.fromCharCode(...new Uint8Array(await disk2.slice(0, 4).arrayBuffer())) === QCOW2 ? "qcow2" : "raw";
 }
 function base64(chunk) {
   return new Promise((done, failed) => {
@@ -7818,7 +7913,7 @@ function base64(chunk) {
 }
 
 // src/pages/images/add.tsx
-var t81 = text2.images;
+var t83 = text2.images;
 function AddImage() {
   const id2 = j();
   const [disk2, setDisk] = s();
@@ -7828,86 +7923,87 @@ function AddImage() {
   return a(
     ActionDialog,
     {
-      title: t81.add,
-      verb: disk2 ? t81.upload : t81.addEmpty,
+      title: t83.add,
+      verb: disk2 ? t83.upload : t83.addEmpty,
       fields: [
         { name: "name", label: text2.columns.name, required: true, placeholder: "debian" },
-        { name: "project", label: text2.columns.project, hint: t81.projectHint }
+        { name: "project", label: text2.columns.project, hint: t83.projectHint },
+        { name: "os", label: text2.devices.os, kind: "select", options: text2.devices.systems, value: "linux" }
       ],
-      command: ({ name, project }) => novacron("image create", [name], { ...disk2 ? { disk: disk2.name } : { from: "debian:13" }, project }),
-      run: async ({ name, project }) => {
+      command: ({ name, project, os }) => novacron("image create", [name], { ...disk2 ? { [isIsoFile(disk2) ? "iso" : "disk"]: disk2.name, os: os === "windows" && os } : { from: "debian:13" }, project }),
+      run: async ({ name, project, os }) => {
         await post("/v1/images", { name, project, mutation: { validateOnly: true } });
         const uploaded = disk2 && await uploadDisk(disk2, setSent, end.current.signal);
-        await change("POST", "/v1/images", { name, project, origin: disk2?.name ?? t81.empty, ...uploaded });
+        await change("POST", "/v1/images", { name, project, os: os === "windows" ? os : void 0, origin: disk2?.name ?? t83.empty, ...uploaded });
       },
       children: [
-        a("p", { children: t81.addHint }),
+        a("p", { children: t83.addHint }),
         a("div", { class: "field", children: [
-          a("label", { for: id2, children: t81.disk }),
+          a("label", { for: id2, children: t83.disk }),
           a("input", { id: id2, type: "file", "aria-describedby": `${id2}-hint`, onChange: (event) => setDisk(event.currentTarget.files?.[0]) }),
-          a("p", { class: "hint", id: `${id2}-hint`, children: t81.diskHint })
+          a("p", { class: "hint", id: `${id2}-hint`, children: t83.diskHint })
         ] }),
-        disk2 && sent !== void 0 && a(Meter, { label: t81.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
+        disk2 && sent !== void 0 && a(Meter, { label: t83.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
       ]
     }
   );
 }
 
 // src/pages/images/page.tsx
-var t82 = text2.images;
+var t84 = text2.images;
 var c7 = text2.columns;
 function remove3({ id: id2, name, project }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t82.deleteTitle(name),
+        title: t84.deleteTitle(name),
         verb: text2.form.delete,
         danger: true,
         confirm: name,
         command: () => novacron("image delete", [name], { project }),
         run: () => change("DELETE", urlPath`/v1/images/${id2}`),
-        children: a("p", { children: t82.deleteEffect })
+        children: a("p", { children: t84.deleteEffect })
       }
     )
   );
 }
 var COLUMNS15 = [
   { id: "name", name: c7.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "project", name: c7.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t82.all },
-  { id: "size", name: t82.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
+  { id: "project", name: c7.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t84.all },
+  { id: "size", name: t84.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
   { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`image:${name}`)}`, children: vms3 }) },
-  { id: "copies", name: t82.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
-  { id: "origin", name: t82.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
+  { id: "copies", name: t84.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
+  { id: "origin", name: t84.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 0.9,
-    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && a("button", { type: "button", class: "small danger-text", disabled: Boolean(image.vms), title: image.vms ? t82.inUse : void 0, onClick: () => remove3(image), children: text2.form.delete })
+    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && a("button", { type: "button", class: "small danger-text", disabled: Boolean(image.vms), title: image.vms ? t84.inUse : void 0, onClick: () => remove3(image), children: text2.form.delete })
   }
 ];
 function Images() {
   const { value } = useFetch("/v1/images?page.pageSize=1000", { kinds: ["image", "vm"] });
   const parts = parse(useQuery("q"));
-  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t82.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
+  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t84.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.images ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t82.add })
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t84.add })
       }
     ),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t82.filter }),
+      a(Filter, { label: t84.filter }),
       rows.length === value?.images?.length && a(Command, { line: novacron("image list") })
     ] }),
-    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS15, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t82.none }) })
+    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS15, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t84.none }) })
   ] });
 }
 
 // src/act/network.tsx
-var t83 = text2.networks;
+var t85 = text2.networks;
 var c8 = text2.conversion;
 var PREVIEW_MAX = 50;
 var networkPath = ({ project, name }) => urlPath`/v1/projects/${project}/networks/${name}`;
@@ -7916,7 +8012,7 @@ function projectField(projects) {
   const names = projects.map(({ name }) => name);
   return { name: "project", label: text2.columns.project, kind: "select", options: names.map((name) => [name, name]), value: names.includes("default") ? "default" : names[0] };
 }
-var routedField = (routed = []) => ({ name: "routed", label: t83.routed, hint: t83.routedHint, value: routed.join(" ") });
+var routedField = (routed = []) => ({ name: "routed", label: t85.routed, hint: t85.routedHint, value: routed.join(" ") });
 async function create3({ project, name }, spec) {
   await change("POST", urlPath`/v1/projects/${project}/networks`, { name, ...spec });
   navigate(networkPage(project, name));
@@ -7927,10 +8023,10 @@ function createNetwork(projects) {
     a(
       ActionDialog,
       {
-        title: t83.add,
-        verb: t83.add,
-        fields: [nameField, projectField(projects), { name: "prefix", label: t83.prefix, hint: t83.prefixHint }, { name: "private", label: t83.private, hint: t83.privateHint, kind: "check" }],
-        groups: [{ id: "more", title: t83.more, fields: [{ name: "ipv6", label: t83.ipv6Prefix, hint: t83.ipv6Hint }, routedField()] }],
+        title: t85.add,
+        verb: t85.add,
+        fields: [nameField, projectField(projects), { name: "prefix", label: t85.prefix, hint: t85.prefixHint }, { name: "private", label: t85.private, hint: t85.privateHint, kind: "check" }],
+        groups: [{ id: "more", title: t85.more, fields: [{ name: "ipv6", label: t85.ipv6Prefix, hint: t85.ipv6Hint }, routedField()] }],
         command: (v2) => novacron("network create", [v2.name], { project: inProject(v2.project), ...spec(v2) }),
         run: (v2) => create3(v2, spec(v2))
       }
@@ -7943,17 +8039,17 @@ function addVlan(projects) {
     a(
       ActionDialog,
       {
-        title: t83.addVlan,
-        verb: t83.addVlan,
+        title: t85.addVlan,
+        verb: t85.addVlan,
         fields: [
           nameField,
           projectField(projects),
-          { name: "bridge", label: t83.bridge, hint: t83.bridgeHint, required: true, suggestions: bridges },
-          { name: "id", label: t83.vlanId, kind: "number", required: true, path: "vlan" }
+          { name: "bridge", label: t85.bridge, hint: t85.bridgeHint, required: true, suggestions: bridges },
+          { name: "id", label: t85.vlanId, kind: "number", required: true, path: "vlan" }
         ],
         command: (v2) => novacron("network create", [v2.name], { project: inProject(v2.project), vlan: v2.id, on: v2.bridge }),
         run: (v2) => create3(v2, { vlan: { bridge: v2.bridge?.trim(), id: Number(v2.id) } }),
-        children: a("p", { children: t83.meanings.vlan })
+        children: a("p", { children: t85.meanings.vlan })
       }
     )
   );
@@ -7967,7 +8063,7 @@ function changeNetwork(network) {
     a(
       ActionDialog,
       {
-        title: t83.changeTitle(name),
+        title: t85.changeTitle(name),
         verb: text2.form.save,
         fields: fields9(network),
         command: ({ routed }) => novacron("network update", [name], { project: inProject(project), routed: without2(words(routed), before), "remove-routed": without2(before, words(routed)) }),
@@ -7983,7 +8079,7 @@ function deleteNetwork(network) {
     navigate("/networks");
   };
   openDialog(
-    a(ActionDialog, { title: t83.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("network delete", [name], { project: inProject(project) }), run, children: a("p", { children: t83.deleteEffect }) })
+    a(ActionDialog, { title: t85.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("network delete", [name], { project: inProject(project) }), run, children: a("p", { children: t85.deleteEffect }) })
   );
 }
 function Join({ network }) {
@@ -7991,16 +8087,16 @@ function Join({ network }) {
   const all = useNetworks();
   const excluded = new Set([network, ...joined2].map(keyOf));
   const others = new Map(all?.filter((other) => other.kind === "routed" && !excluded.has(keyOf(other))).map((other) => [nameIn(project, other), { project: other.project, name: other.name }]));
-  if (all && !others.size) return a(ActionDialog, { title: t83.joinTitle(name), verb: t83.join, children: a("p", { children: t83.noOther }) });
+  if (all && !others.size) return a(ActionDialog, { title: t85.joinTitle(name), verb: t85.join, children: a("p", { children: t85.noOther }) });
   return a(
     ActionDialog,
     {
-      title: t83.joinTitle(name),
-      verb: t83.join,
-      fields: [{ name: "other", label: t83.other, kind: "select", required: true, options: [["", text2.create.choose], ...[...others.keys()].map((other) => [other, other])] }],
+      title: t85.joinTitle(name),
+      verb: t85.join,
+      fields: [{ name: "other", label: t85.other, kind: "select", required: true, options: [["", text2.create.choose], ...[...others.keys()].map((other) => [other, other])] }],
       command: ({ other }) => novacron("network join", [name, other], { project: inProject(project) }),
       run: ({ other = "" }) => change("POST", `${networkPath(network)}:join`, { other: others.get(other) }),
-      children: a("p", { children: t83.joinEffect })
+      children: a("p", { children: t85.joinEffect })
     }
   );
 }
@@ -8011,12 +8107,12 @@ function leave(network, other) {
     a(
       ActionDialog,
       {
-        title: t83.leaveTitle(name, nameIn(project, other)),
-        verb: t83.leave,
+        title: t85.leaveTitle(name, nameIn(project, other)),
+        verb: t85.leave,
         danger: true,
         command: () => novacron("network leave", [name, nameIn(project, other)], { project: inProject(project) }),
         run: () => change("POST", `${networkPath(network)}:leave`, { other }),
-        children: a("p", { children: t83.leaveEffect })
+        children: a("p", { children: t85.leaveEffect })
       }
     )
   );
@@ -8053,19 +8149,19 @@ function Preview({ conversion: { vms: vms3 = [], separatedProjectCount = 0, sepa
 var convertNat = (project) => openDialog(a(Convert, { project }));
 
 // src/act/address.tsx
-var t84 = text2.addresses;
+var t86 = text2.addresses;
 var path10 = ({ project, name }) => urlPath`/v1/projects/${project}/addresses/${name}`;
 var poolPath = (name) => urlPath`/v1/address-pools/${name}`;
-var vmField = (project, value) => ({ name: "vm", label: t84.vm, hint: t84.vmHint, value, suggestions: connectedNames(vms.list(), project) });
+var vmField = (project, value) => ({ name: "vm", label: t86.vm, hint: t86.vmHint, value, suggestions: connectedNames(vms.list(), project) });
 function createAddress(projects, pools) {
-  const pool = { name: "pool", label: t84.pool, kind: "select", options: pools.map(({ name }) => [name, name]), value: pools[0]?.name };
+  const pool = { name: "pool", label: t86.pool, kind: "select", options: pools.map(({ name }) => [name, name]), value: pools[0]?.name };
   openDialog(
     a(
       ActionDialog,
       {
-        title: t84.add,
-        verb: t84.add,
-        fields: [nameField, projectField(projects), pool, vmField(), { name: "ip", label: t84.ip, hint: t84.ipHint }],
+        title: t86.add,
+        verb: t86.add,
+        fields: [nameField, projectField(projects), pool, vmField(), { name: "ip", label: t86.ip, hint: t86.ipHint }],
         command: ({ name, project, pool: pool2, vm, ip }) => novacron("address create", [name], { project: inProject(project), pool: pool2, vm, ip }),
         run: ({ name, project, pool: pool2, vm, ip }) => change("POST", urlPath`/v1/projects/${project}/addresses`, { name, pool: pool2, vm: vm?.trim(), ip: ip?.trim() })
       }
@@ -8079,12 +8175,12 @@ function moveAddress(address2) {
     a(
       ActionDialog,
       {
-        title: t84.moveTitle(name),
-        verb: t84.move,
+        title: t86.moveTitle(name),
+        verb: t86.move,
         fields: fields9(address2),
         command: ({ vm }) => novacron("address update", [name], { project: inProject(project), vm, "no-vm": !vm }),
         run: saveWithMerge({ shown: address2, read: () => get(path10(address2)), fields: fields9, send: ({ etag }, { vm }) => change("PATCH", path10(address2), { vm: vm?.trim(), etag }) }),
-        children: a("p", { children: t84.moveEffect(ip) })
+        children: a("p", { children: t86.moveEffect(ip) })
       }
     )
   );
@@ -8092,7 +8188,7 @@ function moveAddress(address2) {
 function deleteAddress(address2) {
   const { name, project, ip } = address2;
   openDialog(
-    a(ActionDialog, { title: t84.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("address delete", [name], { project: inProject(project) }), run: () => change("DELETE", path10(address2)), children: a("p", { children: t84.deleteEffect(ip) }) })
+    a(ActionDialog, { title: t86.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("address delete", [name], { project: inProject(project) }), run: () => change("DELETE", path10(address2)), children: a("p", { children: t86.deleteEffect(ip) }) })
   );
 }
 var withdrawn = (pool, typed) => Object.keys(pool?.quotas ?? {}).flatMap((project) => Object.hasOwn(fromNumberPairs(typed), project) ? [] : `${project}-`);
@@ -8101,54 +8197,54 @@ function setPool(pools, pool) {
     a(
       ActionDialog,
       {
-        title: pool ? t84.changePool(pool.name) : t84.addPool,
+        title: pool ? t86.changePool(pool.name) : t86.addPool,
         verb: text2.form.save,
         fields: [
           ...pool ? [] : [nameField],
-          { name: "first", label: t84.first, required: true, value: pool?.first },
-          { name: "last", label: t84.last, required: true, value: pool?.last },
-          { name: "quotas", label: t84.quotas, hint: t84.quotasHint, kind: "area", value: toLines(pool?.quotas), format: [NUMBER_PAIRS, t84.noQuotas] }
+          { name: "first", label: t86.first, required: true, value: pool?.first },
+          { name: "last", label: t86.last, required: true, value: pool?.last },
+          { name: "quotas", label: t86.quotas, hint: t86.quotasHint, kind: "area", value: toLines(pool?.quotas), format: [NUMBER_PAIRS, t86.noQuotas] }
         ],
         command: ({ name = pool?.name, first, last, quotas }) => novacron("address pool set", [name], { range: `${first || "FIRST"}-${last || "LAST"}`, quota: [...words(quotas), ...withdrawn(pool, quotas)] }),
         run: async ({ name = pool?.name, first, last, quotas }) => {
-          if (!pool && pools.some((other) => other.name === name)) throw ApiError.invalid("name", t84.poolExists);
+          if (!pool && pools.some((other) => other.name === name)) throw ApiError.invalid("name", t86.poolExists);
           await change("PUT", poolPath(name), { first: first?.trim(), last: last?.trim(), quotas: fromNumberPairs(quotas) });
         },
-        children: a("p", { children: t84.poolEffect })
+        children: a("p", { children: t86.poolEffect })
       }
     )
   );
 }
 function deletePool({ name, first, last }) {
   openDialog(
-    a(ActionDialog, { title: t84.deletePool(name), verb: text2.form.delete, danger: true, command: () => novacron("address pool delete", [name]), run: () => change("DELETE", poolPath(name)), children: a("p", { children: t84.rangeOf(first, last) }) })
+    a(ActionDialog, { title: t86.deletePool(name), verb: text2.form.delete, danger: true, command: () => novacron("address pool delete", [name]), run: () => change("DELETE", poolPath(name)), children: a("p", { children: t86.rangeOf(first, last) }) })
   );
 }
 
 // src/pages/networks/head.tsx
-var t85 = text2.networks;
+var t87 = text2.networks;
 var TITLE8 = text2.pages.networks ?? "";
 var Head = ({ tab, about, actions: actions2 }) => a($, { children: [
   a(Heading, { title: TITLE8, actions: actions2, children: about }),
-  a(Tabs, { label: TITLE8, base: "/networks", current: tab, tabs: Object.entries(t85.parts) })
+  a(Tabs, { label: TITLE8, base: "/networks", current: tab, tabs: Object.entries(t87.parts) })
 ] });
 
 // src/pages/networks/addresses.tsx
-var t86 = text2.addresses;
+var t88 = text2.addresses;
 var c9 = text2.columns;
 var TITLE9 = text2.networks.parts.addresses;
 var NAMES6 = { project: "project", name: "name", pool: "pool", vm: "vm" };
 var COLUMNS16 = [
   { id: "name", name: c9.name, sortKey: ({ name }) => name, cell: ({ name }) => name },
-  { id: "ip", name: t86.ip, share: 1.2, sortKey: ({ ip }) => ip, cell: ({ ip }) => ip },
-  { id: "vm", name: t86.vm, share: 1.4, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ project, vm }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/network`, children: vm }) },
+  { id: "ip", name: t88.ip, share: 1.2, sortKey: ({ ip }) => ip, cell: ({ ip }) => ip },
+  { id: "vm", name: t88.vm, share: 1.4, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ project, vm }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/network`, children: vm }) },
   { id: "project", name: c9.project, wide: true, sortKey: ({ project }) => project, cell: ({ project }) => project },
-  { id: "pool", name: t86.pool, wide: true, sortKey: ({ pool }) => pool, cell: ({ pool }) => pool },
+  { id: "pool", name: t88.pool, wide: true, sortKey: ({ pool }) => pool, cell: ({ pool }) => pool },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (address2) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => moveAddress(address2), children: t86.move }),
+      a("button", { type: "button", class: "small", onClick: () => moveAddress(address2), children: t88.move }),
       a("button", { type: "button", class: "small danger-text", onClick: () => deleteAddress(address2), children: text2.form.delete })
     ] })
   }
@@ -8158,14 +8254,14 @@ function Addresses() {
   const parts = parse(useQuery("q"));
   const rows = (all ?? []).filter(({ name, ip, vm, project, pool }) => matchesFilter(parts, { words: [name, ip, vm, project, pool].join(" "), fields: { project, name, pool, vm } }));
   const selected = selector(parts, NAMES6, all ?? [], rows);
-  const actions2 = hasRole("operator") && projects && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t86.needsPool, onClick: () => createAddress(projects, pools), children: t86.add });
+  const actions2 = hasRole("operator") && projects && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t88.needsPool, onClick: () => createAddress(projects, pools), children: t88.add });
   return a($, { children: [
-    a(Head, { tab: "addresses", about: t86.what, actions: actions2 }),
+    a(Head, { tab: "addresses", about: t88.what, actions: actions2 }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t86.filter }),
+      a(Filter, { label: t88.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("address list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: TITLE9, columns: COLUMNS16, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t86.none }) }),
+    a(Table, { name: TITLE9, columns: COLUMNS16, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t88.none }) }),
     pools && a(Pools, { pools })
   ] });
 }
@@ -8173,29 +8269,29 @@ var toNumber = (ipv4) => ipv4.split(".").reduce((sum2, byte) => sum2 * 256 + Num
 var quotaLabels = ({ quotas = {} }) => Object.fromEntries(Object.entries(quotas).map(([project, quota]) => [project, String(quota)]));
 var poolColumns = (pools) => [
   { id: "name", name: c9.name, sortKey: ({ name }) => name, cell: ({ name }) => name },
-  { id: "range", name: t86.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t86.rangeOf(first, last) },
-  { id: "used", name: t86.used, share: 0.6, number: true, wide: true, cell: ({ used: used2, first, last }) => text2.overview.of(count(used2), count(toNumber(last) - toNumber(first) + 1)) },
-  { id: "quotas", name: t86.quotas, share: 2, wide: true, cell: (pool) => a(Labels, { labels: quotaLabels(pool) }) },
+  { id: "range", name: t88.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t88.rangeOf(first, last) },
+  { id: "used", name: t88.used, share: 0.6, number: true, wide: true, cell: ({ used: used2, first, last }) => text2.overview.of(count(used2), count(toNumber(last) - toNumber(first) + 1)) },
+  { id: "quotas", name: t88.quotas, share: 2, wide: true, cell: (pool) => a(Labels, { labels: quotaLabels(pool) }) },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (pool) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
       a("button", { type: "button", class: "small", onClick: () => setPool(pools, pool), children: text2.vm.change }),
-      a("button", { type: "button", class: "small danger-text", disabled: Boolean(pool.used), title: pool.used ? t86.poolInUse : void 0, onClick: () => deletePool(pool), children: text2.form.delete })
+      a("button", { type: "button", class: "small danger-text", disabled: Boolean(pool.used), title: pool.used ? t88.poolInUse : void 0, onClick: () => deletePool(pool), children: text2.form.delete })
     ] })
   }
 ];
 var Pools = ({ pools }) => a("section", { children: [
   a("header", { children: [
-    a("h2", { children: t86.pools }),
-    a(ActionGroup, { children: a(AdminButton, { label: t86.addPool, act: () => setPool(pools) }) })
+    a("h2", { children: t88.pools }),
+    a(ActionGroup, { children: a(AdminButton, { label: t88.addPool, act: () => setPool(pools) }) })
   ] }),
-  a(Table, { secondary: true, name: t86.pools, columns: poolColumns(pools), rows: pools, id: ({ name }) => name, order: "name", empty: a("p", { children: t86.noPools }) }),
+  a(Table, { secondary: true, name: t88.pools, columns: poolColumns(pools), rows: pools, id: ({ name }) => name, order: "name", empty: a("p", { children: t88.noPools }) }),
   a(Command, { line: novacron("address pool list") })
 ] });
 
 // src/pages/networks/check.tsx
-var t87 = text2.connection;
+var t89 = text2.connection;
 var STATES3 = { yes: "done", unknown: "warning", no: "refused" };
 var KINDS2 = ["vm", "host", "host link", "network", "firewall", "address", "setting"];
 var POLL_MS8 = 1e4;
@@ -8213,10 +8309,10 @@ function CheckConnection() {
   const suggestions = A(() => connectedNames(all, chosen), [all, chosen]);
   const fields9 = [
     project,
-    { name: "from", label: t87.from, hint: t87.fromHint, required: true, suggestions },
-    { name: "to", label: t87.to, required: true, suggestions },
-    { name: "port", label: t87.port, hint: t87.portHint },
-    { name: "ipv6", label: t87.ipv6, kind: "check" }
+    { name: "from", label: t89.from, hint: t89.fromHint, required: true, suggestions },
+    { name: "to", label: t89.to, required: true, suggestions },
+    { name: "port", label: t89.port, hint: t89.portHint },
+    { name: "ipv6", label: t89.ipv6, kind: "check" }
   ];
   const values = filled(fields9, { ...asked, ...typed });
   const { value, error } = useFetch(questionPath(asked), { kinds: KINDS2, pollMs: POLL_MS8, showsError: true });
@@ -8226,14 +8322,14 @@ function CheckConnection() {
   };
   const input = (field) => a(Field, { ...field, current: values[field.name] ?? "", onChange: (value2) => setTyped((before) => ({ ...before, [field.name]: value2 })) }, field.name);
   return a($, { children: [
-    a(Head, { tab: "check", about: t87.what }),
+    a(Head, { tab: "check", about: t89.what }),
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: [{ id: "", title: "", fields: fields9 }], values, input }),
-        a("div", { class: "buttons", children: a("button", { class: "main", children: t87.verb }) }),
+        a("div", { class: "buttons", children: a("button", { class: "main", children: t89.verb }) }),
         a(Command, { line: novacron("network why", [values.from, [values.to, values.port].filter(Boolean).join(":")], { project: inProject(values.project), ipv6: values.ipv6 === "true" }) })
       ] }),
-      a("section", { "aria-label": t87.result, children: [
+      a("section", { "aria-label": t89.result, children: [
         a("div", { role: "status", children: value ? a(Sentence, { explanation: value }) : error !== void 0 && a("p", { class: "wrong", children: errorMessage(error) }) }),
         value && a(Checks, { explanation: value })
       ] })
@@ -8243,28 +8339,28 @@ function CheckConnection() {
 var Sentence = ({ explanation: { answer, sentence, source, destination } }) => a("p", { class: "answer", children: [
   a(StateIcon, { state: STATES3[answer] }),
   a("span", { children: [
-    t87.answers[answer],
+    t89.answers[answer],
     ": ",
     sentence,
     ".",
     source && a("small", { children: text2.history.arrow(source, destination) })
   ] })
 ] });
-var Checks = ({ explanation: { checks = [] } }) => a("table", { class: "plain checks", "aria-label": t87.checks, children: [
+var Checks = ({ explanation: { checks = [] } }) => a("table", { class: "plain checks", "aria-label": t89.checks, children: [
   a("thead", { children: a("tr", { children: [
-    a("th", { children: t87.condition }),
-    a("th", { children: t87.holds }),
-    a("th", { children: t87.reason })
+    a("th", { children: t89.condition }),
+    a("th", { children: t89.holds }),
+    a("th", { children: t89.reason })
   ] }) }),
   a("tbody", { children: checks.map(({ subject, answer, reason: reason2 }) => a("tr", { children: [
     a("td", { children: subject }),
-    a("td", { children: a(State, { state: STATES3[answer], word: t87.answers[answer].toLowerCase() }) }),
+    a("td", { children: a(State, { state: STATES3[answer], word: t89.answers[answer].toLowerCase() }) }),
     a("td", { children: reason2 })
   ] }, subject)) })
 ] });
 
 // src/pages/networks/members.tsx
-var t88 = text2.networks;
+var t90 = text2.networks;
 var c10 = text2.columns;
 var membersOf = (vm) => (vm.nicAddresses ?? []).map((address2) => ({ vm, nic: address2.nic ?? 0, address: address2 }));
 var link3 = ({ vm }) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/network`, children: vm.name });
@@ -8272,10 +8368,10 @@ var COLUMNS17 = [
   { id: "name", name: c10.name, share: 1.5, sortKey: ({ vm }) => vm.name, cell: link3 },
   { id: "state", name: c10.state, wide: true, sortKey: ({ vm }) => vm.phase, cell: ({ vm }) => a(State, { state: vm.phase }) },
   { id: "project", name: c10.project, wide: true, sortKey: ({ vm }) => vm.project, cell: ({ vm }) => vm.project },
-  { id: "network", name: t88.network, sortKey: ({ address: address2 }) => address2?.network ?? "", cell: ({ vm, address: address2 }) => a("a", { href: networkPage(vm.project, address2?.network), children: address2?.network }) },
-  { id: "ipv4", name: t88.ipv4, share: 1.2, sortKey: ({ address: address2 }) => address2?.ipv4 ?? "", cell: ({ address: address2 }) => address2?.ipv4 },
-  { id: "ipv6", name: t88.ipv6, share: 2.4, wide: true, cell: ({ address: address2 }) => a("span", { title: address2?.ipv6, children: address2?.ipv6 }) },
-  { id: "mac", name: t88.mac, share: 1.4, wide: true, cell: ({ vm, nic }) => vm.macs?.[nic] },
+  { id: "network", name: t90.network, sortKey: ({ address: address2 }) => address2?.network ?? "", cell: ({ vm, address: address2 }) => a("a", { href: networkPage(vm.project, address2?.network), children: address2?.network }) },
+  { id: "ipv4", name: t90.ipv4, share: 1.2, sortKey: ({ address: address2 }) => address2?.ipv4 ?? "", cell: ({ address: address2 }) => address2?.ipv4 },
+  { id: "ipv6", name: t90.ipv6, share: 2.4, wide: true, cell: ({ address: address2 }) => a("span", { title: address2?.ipv6, children: address2?.ipv6 }) },
+  { id: "mac", name: t90.mac, share: 1.4, wide: true, cell: ({ vm, nic }) => vm.macs?.[nic] },
   { id: "host", name: c10.host, wide: true, sortKey: ({ vm }) => vm.host ?? "", cell: ({ vm }) => vm.host && a(HostName, { name: vm.host }) },
   { id: "labels", name: c10.labels, share: 2, wide: true, cell: ({ vm }) => a(Labels, { labels: vm.spec.labels }) }
 ];
@@ -8284,16 +8380,16 @@ var LAYOUTS = { network: only2("name state ipv4 ipv6 mac host"), vlan: only2("na
 var Members2 = ({ name, layout, rows, empty }) => a(Table, { name, columns: LAYOUTS[layout], rows, id: ({ vm, nic }) => `${vm.id} ${nic}`, order: "name", empty: a("p", { children: empty }) });
 
 // src/pages/networks/detail.tsx
-var t89 = text2.networks;
+var t91 = text2.networks;
 var TITLE10 = text2.pages.vms ?? "";
 function NetworkPage({ names: [project = "", name = ""] }) {
   const { value: network, error } = useFetch(networkPath({ project, name }), { kinds: ["network", "vm", "setting"], showsError: true });
   const within = [text2.pages.networks ?? "", "/networks"];
-  if (!network) return a(Heading, { title: name, within, children: placeholderText(error, t89.missing(project)) });
+  if (!network) return a(Heading, { title: name, within, children: placeholderText(error, t91.missing(project)) });
   const { kind, vlan, prefixes: prefixes2, ipv6, routed, mtu } = network;
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions4, { network }), children: [
-      a("span", { children: t89.meanings[kind] }),
+      a("span", { children: t91.meanings[kind] }),
       a("span", { children: [
         text2.columns.project,
         " ",
@@ -8303,7 +8399,7 @@ function NetworkPage({ names: [project = "", name = ""] }) {
     a("div", { class: "two", children: [
       a("section", { children: [
         a("h2", { children: text2.vm.what }),
-        a(Facts, { of: [[t89.kind, vlan ? t89.vlanOn(vlan.id, vlan.bridge) : t89.kinds[kind]], [t89.ipv4, prefixes2?.join(", ")], [t89.ipv6, ipv6], [t89.routed, routed?.join(", ")], [t89.mtu, mtu]] }),
+        a(Facts, { of: [[t91.kind, vlan ? t91.vlanOn(vlan.id, vlan.bridge) : t91.kinds[kind]], [t91.ipv4, prefixes2?.join(", ")], [t91.ipv6, ipv6], [t91.routed, routed?.join(", ")], [t91.mtu, mtu]] }),
         a(Command, { line: novacron("network get", [name], { project: inProject(project) }) })
       ] }),
       kind === "routed" && a(Joined, { network })
@@ -8314,21 +8410,21 @@ function NetworkPage({ names: [project = "", name = ""] }) {
 var Actions4 = ({ network }) => a($, { children: [
   a("a", { class: "button", "data-key": "c", href: urlPath`/vms/new?project=${network.project}&network=${network.name}`, children: text2.create.title }),
   !network.vlan && a("button", { type: "button", onClick: () => changeNetwork(network), children: text2.vm.change }),
-  a("button", { type: "button", class: "danger-text", disabled: Boolean(network.vms?.count), title: network.vms?.count ? t89.inUse : void 0, onClick: () => deleteNetwork(network), children: text2.form.delete })
+  a("button", { type: "button", class: "danger-text", disabled: Boolean(network.vms?.count), title: network.vms?.count ? t91.inUse : void 0, onClick: () => deleteNetwork(network), children: text2.form.delete })
 ] });
 function Joined({ network }) {
   const scope = session.get()?.project;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t89.joined }),
-      hasRole("admin") && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => join(network), children: t89.join }) })
+      a("h2", { children: t91.joined }),
+      hasRole("admin") && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => join(network), children: t91.join }) })
     ] }),
-    !network.joined && a("p", { class: "hint", children: t89.notJoined }),
+    !network.joined && a("p", { class: "hint", children: t91.notJoined }),
     a("ul", { class: "joined", children: network.joined?.map((other) => {
       const name = nameIn(network.project, other);
       return a("li", { children: [
         scope && scope !== other.project ? name : a("a", { href: networkPage(other.project, other.name), children: name }),
-        hasRole("admin") && a(ActionGroup, { label: name, children: a("button", { type: "button", class: "small", onClick: () => leave(network, other), children: t89.leave }) })
+        hasRole("admin") && a(ActionGroup, { label: name, children: a("button", { type: "button", class: "small", onClick: () => leave(network, other), children: t91.leave }) })
       ] }, keyOf(other));
     }) })
   ] });
@@ -8349,19 +8445,19 @@ function NetworkVms({ network }) {
       a("span", { class: "hint", children: vms.truncated ? text2.vms.truncated(vms.size) : text2.vms.count(filter ? new Set(rows.map(({ vm }) => vm)).size : total2, total2) })
     ] }),
     a("div", { class: "toolbar", children: a(Filter, { label: text2.vms.filter }) }),
-    a(Members2, { name: TITLE10, layout: network.vlan ? "vlan" : "network", rows, empty: !vms.complete ? text2.vms.loading : total2 ? text2.vms.none : t89.noVms })
+    a(Members2, { name: TITLE10, layout: network.vlan ? "vlan" : "network", rows, empty: !vms.complete ? text2.vms.loading : total2 ? text2.vms.none : t91.noVms })
   ] });
 }
 
 // src/act/firewall.tsx
-var t90 = text2.firewalls;
+var t92 = text2.firewalls;
 var path11 = ({ project, name }) => urlPath`/v1/projects/${project}/firewalls/${name}`;
 var fields5 = ({ to, from, fromPrefixes, ports } = {}) => [
-  { name: "to", label: t90.to, hint: t90.toHint, kind: "area", value: toLines(to), path: "spec.to" },
-  { name: "ports", label: t90.ports, hint: t90.portsHint, value: ports?.join(" "), path: "spec.ports" },
-  { name: "from", label: t90.from, kind: "area", value: toLines(from?.labels), path: "spec.from" },
-  { name: "fromAll", label: t90.fromAll, kind: "check", value: from && !from.labels ? "true" : "" },
-  { name: "fromPrefixes", label: t90.prefixes, hint: t90.prefixesHint, value: fromPrefixes?.join(" "), path: "spec.fromPrefixes" }
+  { name: "to", label: t92.to, hint: t92.toHint, kind: "area", value: toLines(to), path: "spec.to" },
+  { name: "ports", label: t92.ports, hint: t92.portsHint, value: ports?.join(" "), path: "spec.ports" },
+  { name: "from", label: t92.from, kind: "area", value: toLines(from?.labels), path: "spec.from" },
+  { name: "fromAll", label: t92.fromAll, kind: "check", value: from && !from.labels ? "true" : "" },
+  { name: "fromPrefixes", label: t92.prefixes, hint: t92.prefixesHint, value: fromPrefixes?.join(" "), path: "spec.fromPrefixes" }
 ];
 var isWord = (typed, word) => typed?.trim().toLowerCase() === word;
 var hasSources = ({ from, fromPrefixes }) => Boolean(from || fromPrefixes?.length);
@@ -8373,9 +8469,9 @@ var toSpec2 = (v2) => ({
 });
 function checkedSpec(v2, old = {}) {
   const spec = toSpec2(v2);
-  if (v2.fromAll && v2.from?.trim()) throw ApiError.invalid("spec.from", t90.notBoth);
-  if (old.ports?.length && !v2.ports?.trim()) throw ApiError.invalid("spec.ports", t90.emptiedPorts);
-  if (hasSources(old) && !hasSources(spec) && !v2.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t90.emptiedSources);
+  if (v2.fromAll && v2.from?.trim()) throw ApiError.invalid("spec.from", t92.notBoth);
+  if (old.ports?.length && !v2.ports?.trim()) throw ApiError.invalid("spec.ports", t92.emptiedPorts);
+  if (hasSources(old) && !hasSources(spec) && !v2.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t92.emptiedSources);
   return spec;
 }
 function options(v2) {
@@ -8389,7 +8485,7 @@ function Preview2({ project, spec }) {
   return a("p", { class: "message fine", children: [
     ruleText(spec),
     " ",
-    !vms.truncated && t90.preview(selected(spec.to), spec.from && selected(spec.from.labels))
+    !vms.truncated && t92.preview(selected(spec.to), spec.from && selected(spec.from.labels))
   ] });
 }
 function createFirewall(projects) {
@@ -8397,8 +8493,8 @@ function createFirewall(projects) {
     a(
       ActionDialog,
       {
-        title: t90.add,
-        verb: t90.add,
+        title: t92.add,
+        verb: t92.add,
         large: true,
         fields: [nameField, projectField(projects), ...fields5()],
         preview: (v2) => a(Preview2, { project: v2.project, spec: toSpec2(v2) }),
@@ -8414,14 +8510,14 @@ function changeFirewall(firewall) {
     a(
       ActionDialog,
       {
-        title: t90.changeTitle(name),
+        title: t92.changeTitle(name),
         verb: text2.form.save,
         large: true,
         fields: fields5(spec),
         preview: (v2) => a(Preview2, { project, spec: toSpec2(v2) }),
         command: (v2) => novacron("firewall update", [name], { project: inProject(project), ...options(v2) }),
         run: saveWithMerge({ shown: firewall, read: () => get(path11(firewall)), fields: ({ spec: spec2 }) => fields5(spec2), send: ({ etag, spec: spec2 }, v2) => change("PATCH", path11(firewall), { spec: checkedSpec(v2, spec2), etag }) }),
-        children: a("p", { children: t90.changeEffect })
+        children: a("p", { children: t92.changeEffect })
       }
     )
   );
@@ -8429,20 +8525,20 @@ function changeFirewall(firewall) {
 function deleteFirewall(firewall) {
   const { name, project, spec } = firewall;
   openDialog(
-    a(ActionDialog, { title: t90.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("firewall delete", [name], { project: inProject(project) }), run: () => change("DELETE", path11(firewall)), children: [
+    a(ActionDialog, { title: t92.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("firewall delete", [name], { project: inProject(project) }), run: () => change("DELETE", path11(firewall)), children: [
       a("p", { children: ruleText(spec) }),
-      a("p", { children: t90.deleteEffect })
+      a("p", { children: t92.deleteEffect })
     ] })
   );
 }
 
 // src/pages/networks/rules.tsx
-var t91 = text2.firewalls;
+var t93 = text2.firewalls;
 var RULES_MAX = 50;
 var NAMES_MAX = 6;
 var Rules2 = ({ firewalls }) => a($, { children: [
   a("ul", { class: "rules", "aria-label": text2.networks.parts.firewalls, children: firewalls.slice(0, RULES_MAX).map((firewall) => a(Rule, { firewall }, keyOf(firewall))) }),
-  firewalls.length > RULES_MAX && a("p", { class: "hint", children: t91.more(firewalls.length - RULES_MAX) })
+  firewalls.length > RULES_MAX && a("p", { class: "hint", children: t93.more(firewalls.length - RULES_MAX) })
 ] });
 function Rule({ firewall }) {
   const { project, name, spec, protectedVms, sourceVms, unprotectedVms } = firewall;
@@ -8455,18 +8551,18 @@ function Rule({ firewall }) {
       ] }),
       a("p", { children: ruleText(spec) }),
       a("p", { class: "hint", children: [
-        t91.protects,
+        t93.protects,
         " ",
         a(Selected3, { project, labels: spec.to, vms: protectedVms }),
         spec.from && a($, { children: [
-          ` · ${t91.letsIn} `,
+          ` · ${t93.letsIn} `,
           a(Selected3, { project, labels: spec.from.labels, vms: sourceVms })
         ] })
       ] }),
       Boolean(unprotectedVms?.count) && a("p", { class: "hint", children: [
         a(StateIcon, { state: "warning" }),
         " ",
-        t91.unprotected,
+        t93.unprotected,
         " ",
         a(Selected3, { project, labels: spec.to, vms: unprotectedVms })
       ] })
@@ -8478,15 +8574,15 @@ function Rule({ firewall }) {
   ] });
 }
 function Selected3({ project, labels: labels2, vms: { count: count2 = 0, names = [] } = {} }) {
-  if (!count2) return a($, { children: t91.noVm });
+  if (!count2) return a($, { children: t93.noVm });
   return a($, { children: [
     names.slice(0, NAMES_MAX).map((name, index) => [index > 0 && ", ", a("a", { href: urlPath`/vms/${project}/${name}/network`, children: name })]),
-    count2 > NAMES_MAX && [` ${t91.and} `, a("a", { href: urlPath`/vms?q=${[`project:${project}`, ...pairs(labels2)].join(" ")}`, children: t91.moreVms(count2 - NAMES_MAX) })]
+    count2 > NAMES_MAX && [` ${t93.and} `, a("a", { href: urlPath`/vms?q=${[`project:${project}`, ...pairs(labels2)].join(" ")}`, children: t93.moreVms(count2 - NAMES_MAX) })]
   ] });
 }
 
 // src/pages/networks/firewalls.tsx
-var t92 = text2.firewalls;
+var t94 = text2.firewalls;
 function matches(parts, { name, project, spec, protectedVms, sourceVms }) {
   const words2 = [name, project, ruleText(spec), ...protectedVms?.names ?? [], ...sourceVms?.names ?? []];
   return matchesFilter(parts, { words: words2.join(" ").toLowerCase(), fields: { project, name }, labels: spec.to });
@@ -8496,16 +8592,16 @@ function Firewalls() {
   const parts = A(() => parse(filter), [filter]);
   const rows = (all ?? []).filter((firewall) => matches(parts, firewall));
   const selected = selector(parts, { project: "project", name: "name" }, all ?? [], rows);
-  const actions2 = hasRole("operator") && projects && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createFirewall(projects), children: t92.add });
+  const actions2 = hasRole("operator") && projects && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createFirewall(projects), children: t94.add });
   return a($, { children: [
-    a(Head, { tab: "firewalls", about: t92.what, actions: actions2 }),
+    a(Head, { tab: "firewalls", about: t94.what, actions: actions2 }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t92.filter }),
+      a(Filter, { label: t94.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("firewall list"), [], { selector: selected }) })
     ] }),
     a("section", { children: [
       a("h2", { class: "unseen", children: text2.networks.parts.firewalls }),
-      rows.length ? a(Rules2, { firewalls: rows }) : a("p", { class: "hint", children: !all ? text2.vms.loading : all.length ? text2.vms.none : t92.none })
+      rows.length ? a(Rules2, { firewalls: rows }) : a("p", { class: "hint", children: !all ? text2.vms.loading : all.length ? text2.vms.none : t94.none })
     ] }),
     all && a(OpenVms, { firewalls: all, parts })
   ] });
@@ -8525,26 +8621,26 @@ function OpenVms({ firewalls, parts }) {
   const rows = A(() => shown2.flatMap(membersOf), [shown2]);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t92.open }),
+      a("h2", { children: t94.open }),
       a("span", { class: "hint", children: vms.truncated ? text2.vms.truncated(vms.size) : vms.complete && text2.vms.count(shown2.length, open2.length) })
     ] }),
-    a("p", { class: "hint", children: t92.openHint }),
-    a(Members2, { name: t92.open, layout: "open", rows, empty: !vms.complete ? text2.vms.loading : open2.length ? text2.vms.none : t92.noneOpen })
+    a("p", { class: "hint", children: t94.openHint }),
+    a(Members2, { name: t94.open, layout: "open", rows, empty: !vms.complete ? text2.vms.loading : open2.length ? text2.vms.none : t94.noneOpen })
   ] });
 }
 
 // src/pages/networks/page.tsx
-var t93 = text2.networks;
+var t95 = text2.networks;
 var c11 = text2.columns;
 var NAMES7 = { project: "project", kind: "kind" };
-var prefixes = ({ vlan, prefixes: prefixes2 = [] }) => vlan ? t93.vlanOn(vlan.id, vlan.bridge) : prefixes2.join(", ");
+var prefixes = ({ vlan, prefixes: prefixes2 = [] }) => vlan ? t95.vlanOn(vlan.id, vlan.bridge) : prefixes2.join(", ");
 var joined = ({ project, joined: joined2 = [] }) => joined2.map((other) => nameIn(project, other)).join(", ");
 var COLUMNS18 = [
   { id: "name", name: c11.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ project, name }) => a("a", { href: networkPage(project, name), children: name }) },
   { id: "project", name: c11.project, sortKey: ({ project }) => project, cell: ({ project }) => project },
-  { id: "kind", name: t93.kind, share: 0.7, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t93.kinds[kind] },
-  { id: "prefixes", name: t93.prefixes, share: 2, sortKey: prefixes, cell: (row) => a("span", { title: prefixes(row), children: prefixes(row) }) },
-  { id: "joined", name: t93.joined, share: 1.6, wide: true, cell: (row) => a("span", { title: joined(row), children: joined(row) }) },
+  { id: "kind", name: t95.kind, share: 0.7, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t95.kinds[kind] },
+  { id: "prefixes", name: t95.prefixes, share: 2, sortKey: prefixes, cell: (row) => a("span", { title: prefixes(row), children: prefixes(row) }) },
+  { id: "joined", name: t95.joined, share: 1.6, wide: true, cell: (row) => a("span", { title: joined(row), children: joined(row) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, descending: true, sortKey: ({ vms: vms3 }) => vms3?.count ?? 0, cell: ({ vms: vms3 }) => count(vms3?.count) }
 ];
 function Networks() {
@@ -8555,17 +8651,17 @@ function Networks() {
   );
   const selected = selector(parts, NAMES7, all ?? [], rows);
   const actions2 = hasRole("operator") && projects && a($, { children: [
-    hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(projects), children: t93.addVlan }),
-    a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(projects), children: t93.add })
+    hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(projects), children: t95.addVlan }),
+    a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(projects), children: t95.add })
   ] });
   return a($, { children: [
-    a(Head, { tab: "networks", about: t93.what, actions: actions2 }),
+    a(Head, { tab: "networks", about: t95.what, actions: actions2 }),
     a(Conversions, { projects: projects ?? [] }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t93.filter }),
+      a(Filter, { label: t95.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("network list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: t93.parts.networks, columns: COLUMNS18, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t93.none }) })
+    a(Table, { name: t95.parts.networks, columns: COLUMNS18, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t95.none }) })
   ] });
 }
 var isOnHostNat = ({ spec, nicAddresses = [] }) => !spec.rent && Boolean(spec.nics?.some(({ network }, position) => network === "nat" && !nicAddresses.some(({ nic = 0 }) => nic === position)));
@@ -8583,17 +8679,17 @@ function Conversions({ projects }) {
 }
 
 // src/pages/operations/detail.tsx
-var t94 = text.operations;
+var t96 = text.operations;
 function hostOf(project, name) {
   const vm = name && vms.list().find((vm2) => vm2.name === name && vm2.project === project);
   return vm && vm.host ? a(HostName, { name: vm.host }) : null;
 }
 var CHILD_COLUMNS = [
-  { id: "of", name: t94.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "of", name: t96.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
   { id: "state", name: text.columns.state, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
-  { id: "took", name: t94.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
-  { id: "host", name: t94.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
-  { id: "message", name: t94.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
+  { id: "took", name: t96.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
+  { id: "host", name: t96.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
+  { id: "message", name: t96.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
 ];
 function OperationPage({ names: [id2 = ""] }) {
   const live = useRows(operations);
@@ -8602,7 +8698,7 @@ function OperationPage({ names: [id2 = ""] }) {
   const operation = cached ?? fetched.value;
   const earlier = useFetch(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id2)}`).value?.operations ?? [];
   const within = [text.pages.operations ?? "", "/operations"];
-  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t94.missing) });
+  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t96.missing) });
   const latest = new Map([...earlier, ...live.filter(({ parent }) => parent === id2)].map((row) => [row.id, row]));
   return a($, { children: [
     a(Heading, { title: operationName(operation), within, actions: a(OperationActions, { operation }), children: [
@@ -8615,86 +8711,86 @@ function OperationPage({ names: [id2 = ""] }) {
       {
         of: [
           [text.columns.project, operation.project],
-          [t94.class, operation.class],
-          [t94.priority, operation.priority],
-          [t94.failures, operation.failures],
-          [t94.policy, operation.migrationPolicy],
-          [t94.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
-          [t94.asked, a(Time, { at: operation.createdAt })],
-          [t94.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
-          [t94.trace, operation.traceId && a("code", { children: operation.traceId })]
+          [t96.class, operation.class],
+          [t96.priority, operation.priority],
+          [t96.failures, operation.failures],
+          [t96.policy, operation.migrationPolicy],
+          [t96.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
+          [t96.asked, a(Time, { at: operation.createdAt })],
+          [t96.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
+          [t96.trace, operation.traceId && a("code", { children: operation.traceId })]
         ]
       }
     ),
     latest.size > 0 && a("section", { children: [
-      a("h2", { children: t94.parts(latest.size) }),
-      a(Table, { secondary: true, name: t94.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
+      a("h2", { children: t96.parts(latest.size) }),
+      a(Table, { secondary: true, name: t96.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
     ] }),
     a(Command, { line: novacron("operation get", [operation.id]) })
   ] });
 }
 
 // src/pages/settings/nodes.tsx
-var t95 = text2.nodes;
+var t97 = text2.nodes;
 function transferLeader({ name = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t95.leadTitle(name),
-        verb: t95.lead,
+        title: t97.leadTitle(name),
+        verb: t97.lead,
         command: () => novacron("cluster transfer-leader", [name]),
         run: async () => {
           const { leader } = await post("/v1/cluster:transferLeader", { node: name });
-          showNotice(t95.leads(leader ?? name));
+          showNotice(t97.leads(leader ?? name));
         },
-        children: a("p", { children: t95.leadEffect })
+        children: a("p", { children: t97.leadEffect })
       }
     )
   );
 }
 function remove4({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t95.removeTitle(name), verb: t95.remove, danger: true, confirm: name, command: () => novacron("cluster remove", [name]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name}`), children: a("p", { children: t95.removeEffect }) })
+    a(ActionDialog, { title: t97.removeTitle(name), verb: t97.remove, danger: true, confirm: name, command: () => novacron("cluster remove", [name]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name}`), children: a("p", { children: t97.removeEffect }) })
   );
 }
 var isUnreachable = (node) => unreachableNodes(cluster.get()).includes(node);
 var COLUMNS19 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t95.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: nodeState(row) }) },
-  { id: "behind", name: t95.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
+  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t97.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: nodeState(row) }) },
+  { id: "behind", name: t97.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
   { id: "disk", name: text2.overview.disk, number: true, share: 0.7, wide: true, cell: ({ diskUsedPercent }) => percent(diskUsedPercent ?? 0, 100) },
-  { id: "address", name: t95.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
-  { id: "version", name: t95.version, share: 0.7, wide: true, cell: ({ version }) => version },
+  { id: "address", name: t97.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
+  { id: "version", name: t97.version, share: 0.7, wide: true, cell: ({ version }) => version },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.6,
     cell: (row) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
-      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t95.lead }),
-      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove4(row), children: t95.remove })
+      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t97.lead }),
+      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove4(row), children: t97.remove })
     ] })
   }
 ];
 function Nodes() {
   const clusterInfo = useCell(cluster);
-  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t95.undrivenHost(node.name ?? "", host, reason2)));
+  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t97.undrivenHost(node.name ?? "", host, reason2)));
   return a($, { children: [
-    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t95.tolerance(clusterInfo.losable ?? 0) : t95.leaderless }),
+    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t97.tolerance(clusterInfo.losable ?? 0) : t97.leaderless }),
     undrivenHosts.map((line) => a("p", { class: "message", children: line }, line)),
     a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS19, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
     a(Command, { line: novacron("cluster status") }),
     a("p", { class: "hint", children: [
-      t95.backup,
+      t97.backup,
       " ",
-      a("a", { href: "/access", children: t95.join })
+      a("a", { href: "/access", children: t97.join })
     ] }),
     a(Command, { line: novacron("cluster backup", [], { out: "novacron.backup" }) })
   ] });
 }
 
 // src/pages/settings/places.tsx
-var t96 = text2.places;
+var t98 = text2.places;
 var PATHS = { territory: "/v1/territories", location: "/v1/locations" };
 var pathOf = (kind, name) => PATHS[kind] + urlPath`/${name}`;
 var nameField2 = (kind, name) => name ? [] : [{ name: "name", label: text2.columns.name, required: true, path: kind }];
@@ -8707,12 +8803,12 @@ function setTerritory({ name, countries = [] }) {
     a(
       ActionDialog,
       {
-        title: name ? t96.changeTerritory(name) : t96.newTerritory,
+        title: name ? t98.changeTerritory(name) : t98.newTerritory,
         verb: text2.form.save,
-        fields: [...nameField2("territory", name), { name: "countries", label: t96.countries, kind: "area", required: true, hint: t96.countriesHint, value: countries.join(" "), path: "add" }],
+        fields: [...nameField2("territory", name), { name: "countries", label: t98.countries, kind: "area", required: true, hint: t98.countriesHint, value: countries.join(" "), path: "add" }],
         command: (v2) => novacron("territory set", [name ?? v2.name], changes2(v2)),
         run: (v2) => change("POST", pathOf("territory", name ?? v2.name), changes2(v2)),
-        children: name && a("p", { children: t96.territoryEffect })
+        children: name && a("p", { children: t98.territoryEffect })
       }
     )
   );
@@ -8729,15 +8825,15 @@ function setLocation({ name, at = "", address: address2 = "", roundTrips: roundT
   };
   const fields9 = [
     ...nameField2("location", name),
-    { name: "at", label: t96.at, hint: t96.atHint, value: at },
-    { name: "address", label: text2.columns.address, hint: t96.addressHint, value: address2 },
-    { name: "ms", label: t96.overrides, kind: "area", hint: t96.overridesHint, format: MILLISECONDS, value: toLines(overrides) }
+    { name: "at", label: t98.at, hint: t98.atHint, value: at },
+    { name: "address", label: text2.columns.address, hint: t98.addressHint, value: address2 },
+    { name: "ms", label: t98.overrides, kind: "area", hint: t98.overridesHint, format: MILLISECONDS, value: toLines(overrides) }
   ];
-  openDialog(a(ActionDialog, { title: name ? t96.changeLocation(name) : t96.newLocation, verb: text2.form.save, fields: fields9, command: command6, run: (v2) => change("POST", pathOf("location", name ?? v2.name), changes2(v2)) }));
+  openDialog(a(ActionDialog, { title: name ? t98.changeLocation(name) : t98.newLocation, verb: text2.form.save, fields: fields9, command: command6, run: (v2) => change("POST", pathOf("location", name ?? v2.name), changes2(v2)) }));
 }
 function remove5(kind, name) {
   openDialog(
-    a(ActionDialog, { title: t96.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron(`${kind} delete`, [name]), run: () => change("DELETE", pathOf(kind, name)), children: a("p", { children: t96.deleteEffect }) })
+    a(ActionDialog, { title: t98.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron(`${kind} delete`, [name]), run: () => change("DELETE", pathOf(kind, name)), children: a("p", { children: t98.deleteEffect }) })
   );
 }
 var columns3 = (kind, set3, own2) => [
@@ -8754,11 +8850,11 @@ var columns3 = (kind, set3, own2) => [
   }
 ];
 var clipped = (all = "") => a("span", { title: all, children: all });
-var TERRITORIES = columns3("territory", setTerritory, [{ id: "countries", name: t96.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
+var TERRITORIES = columns3("territory", setTerritory, [{ id: "countries", name: t98.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
 var LOCATIONS = columns3("location", setLocation, [
-  { id: "at", name: t96.at, wide: true, cell: ({ at }) => at },
+  { id: "at", name: t98.at, wide: true, cell: ({ at }) => at },
   { id: "address", name: text2.columns.address, share: 1.2, wide: true, cell: ({ address: address2 }) => address2 },
-  { id: "trips", name: t96.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t96.roundTrip(from, ms, source)).join(", ")) }
+  { id: "trips", name: t98.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t98.roundTrip(from, ms, source)).join(", ")) }
 ]);
 function Places2() {
   const territories = useFetch(PATHS.territory, { kinds: ["territory"] }).value;
@@ -8766,43 +8862,43 @@ function Places2() {
   return a($, { children: [
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t96.territories }),
-        a(ActionGroup, { children: a(AdminButton, { label: t96.newTerritory, act: () => setTerritory({}) }) })
+        a("h2", { children: t98.territories }),
+        a(ActionGroup, { children: a(AdminButton, { label: t98.newTerritory, act: () => setTerritory({}) }) })
       ] }),
-      a("p", { class: "hint", children: t96.territoriesHint }),
-      a(Table, { secondary: true, name: t96.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name }) => name, empty: territories && a("p", { children: t96.noTerritories }) }),
+      a("p", { class: "hint", children: t98.territoriesHint }),
+      a(Table, { secondary: true, name: t98.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name }) => name, empty: territories && a("p", { children: t98.noTerritories }) }),
       a(Command, { line: novacron("territory list") })
     ] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t96.locations }),
-        a(ActionGroup, { children: a(AdminButton, { label: t96.newLocation, act: () => setLocation({}) }) })
+        a("h2", { children: t98.locations }),
+        a(ActionGroup, { children: a(AdminButton, { label: t98.newLocation, act: () => setLocation({}) }) })
       ] }),
-      a("p", { class: "hint", children: t96.locationsHint }),
-      a(Table, { secondary: true, name: t96.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name }) => name, empty: locations && a("p", { children: t96.noLocations }) }),
+      a("p", { class: "hint", children: t98.locationsHint }),
+      a(Table, { secondary: true, name: t98.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name }) => name, empty: locations && a("p", { children: t98.noLocations }) }),
       a(Command, { line: novacron("location list") })
     ] })
   ] });
 }
 
 // src/pages/settings/secrets.tsx
-var t97 = text2.secrets;
-var Lost = () => a(ActionDialog, { title: t97.recovery, verb: "", children: a("p", { class: "wrong", children: t97.lost }) });
+var t99 = text2.secrets;
+var Lost = () => a(ActionDialog, { title: t99.recovery, verb: "", children: a("p", { class: "wrong", children: t99.lost }) });
 function create4(key) {
   const first = !key.version;
   openDialog(
     a(
       ActionDialog,
       {
-        title: first ? t97.create : t97.rotate,
-        verb: first ? t97.create : t97.rotate,
+        title: first ? t99.create : t99.rotate,
+        verb: first ? t99.create : t99.rotate,
         command: () => novacron(first ? "secret init" : "secret rotate"),
         run: async () => {
           const created = await change("POST", "/v1/data-key", { replaces: key.version ?? 0 });
           if (!created.recoveryKey) return a(Lost, {});
-          return a(Secret, { title: t97.recovery, hint: t97.recoveryHint, secret: created.recoveryKey });
+          return a(Secret, { title: t99.recovery, hint: t99.recoveryHint, secret: created.recoveryKey });
         },
-        children: a("p", { children: first ? t97.createEffect : t97.rotateEffect })
+        children: a("p", { children: first ? t99.createEffect : t99.rotateEffect })
       }
     )
   );
@@ -8812,12 +8908,12 @@ function unlock() {
     a(
       ActionDialog,
       {
-        title: t97.unlock,
-        verb: t97.unlock,
-        fields: [{ name: "recoveryKey", label: t97.recovery, kind: "secret", required: true }],
+        title: t99.unlock,
+        verb: t99.unlock,
+        fields: [{ name: "recoveryKey", label: t99.recovery, kind: "secret", required: true }],
         command: () => novacron("secret unlock"),
         run: ({ recoveryKey }) => change("POST", "/v1/data-key:unlock", { recoveryKey }),
-        children: a("p", { children: t97.unlockEffect })
+        children: a("p", { children: t99.unlockEffect })
       }
     )
   );
@@ -8827,30 +8923,30 @@ function Secrets() {
   if (!hasRole("admin", "cluster")) return a("p", { class: "hint", children: text2.access.adminsOnly });
   if (!key) return a("p", { class: "hint", children: error ? errorMessage(error) : text2.footer.connecting });
   return a("section", { children: [
-    a("p", { class: "hint", children: t97.what }),
+    a("p", { class: "hint", children: t99.what }),
     a(
       Facts,
       {
         of: [
           [text2.columns.state, a(State, { state: key.status })],
-          [t97.version, key.version],
-          [t97.count, key.secrets],
+          [t99.version, key.version],
+          [t99.count, key.secrets],
           [text2.columns.created, a(Time, { at: key.createdAt })]
         ]
       }
     ),
     a("div", { class: "actions", children: [
-      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t97.unlock }),
-      key.status !== "locked" && a("button", { type: "button", onClick: () => create4(key), children: key.version ? t97.rotate : t97.create })
+      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t99.unlock }),
+      key.status !== "locked" && a("button", { type: "button", onClick: () => create4(key), children: key.version ? t99.rotate : t99.create })
     ] }),
     a(Command, { line: novacron("secret status") })
   ] });
 }
 
 // src/pages/settings/page.tsx
-var t98 = text2.settings;
+var t100 = text2.settings;
 var TABS2 = { settings: SettingList, nodes: Nodes, secrets: Secrets, places: Places2 };
-var SettingsTabs = ({ current }) => a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: [...Object.entries(t98.parts), ["policies", text2.pages.policies ?? "", "/policies"]] });
+var SettingsTabs = ({ current }) => a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: [...Object.entries(t100.parts), ["policies", text2.pages.policies ?? "", "/policies"]] });
 function Settings({ names: [part = "settings"] }) {
   const current = part in TABS2 ? part : "settings";
   const View2 = TABS2[current];
@@ -8863,7 +8959,7 @@ function Settings({ names: [part = "settings"] }) {
 var PLAIN = { field: { kind: "number" }, show: count, input: String, parse: Number };
 var DURATION2 = { field: { kind: "duration" }, show: formatDuration, input: durationInput, parse: toMs };
 var SIZE = { field: { kind: "size" }, show: mib, input: sizeInput, parse: toMib };
-var PERCENT = { field: { format: [/^\d+ ?%?$/, t98.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
+var PERCENT = { field: { format: [/^\d+ ?%?$/, t100.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
 var SWITCH = { ...PLAIN, field: { kind: "select", options: [["1", text2.merge.on], ["0", text2.merge.off]] }, show: (value) => value ? text2.merge.on : text2.merge.off };
 var MODES = ["off", "advise", "apply"];
 var MODE = { ...PLAIN, field: { kind: "select", options: MODES.map((mode, value) => [String(value), mode]) }, show: (value) => MODES[value] ?? "" };
@@ -8879,14 +8975,14 @@ function set(setting) {
   const unit = unitOf(setting);
   const shown2 = (value2 = "0") => unit.input(Number(value2));
   const sent = (typed = "") => typed.trim() && String(unit.parse(typed));
-  const hint = unit.field.options ? t98.usual(readable({ ...setting, value: defaultValue })) : t98.bounds(shown2(min), shown2(max), shown2(defaultValue));
+  const hint = unit.field.options ? t100.usual(readable({ ...setting, value: defaultValue })) : t100.bounds(shown2(min), shown2(max), shown2(defaultValue));
   openDialog(
     a(
       ActionDialog,
       {
         title: name,
         verb: text2.form.save,
-        fields: [{ name: "value", label: t98.value, ...unit.field, value: shown2(value), hint }],
+        fields: [{ name: "value", label: t100.value, ...unit.field, value: shown2(value), hint }],
         command: ({ value: value2 }) => sent(value2) ? novacron("setting set", [name, sent(value2)]) : novacron("setting reset", [name]),
         run: ({ value: value2 }) => change("PUT", urlPath`/v1/settings/${name}`, sent(value2) ? { value: sent(value2) } : {}),
         children: a("p", { children: setting.meaning })
@@ -8896,8 +8992,8 @@ function set(setting) {
 }
 var COLUMNS20 = [
   { id: "name", name: text2.columns.name, share: 1.8, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "value", name: t98.value, number: true, share: 0.9, cell: (row) => changed2(row) ? a("b", { title: t98.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
-  { id: "meaning", name: t98.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", title: meaning, children: meaning }) },
+  { id: "value", name: t100.value, number: true, share: 0.9, cell: (row) => changed2(row) ? a("b", { title: t100.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
+  { id: "meaning", name: t100.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", title: meaning, children: meaning }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -8911,7 +9007,7 @@ function SettingList() {
   const rows = (value?.settings ?? []).filter((row) => matchesFilter(parts, { words: `${row.name} ${row.meaning}`.toLowerCase(), fields: {} }));
   return a($, { children: [
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t98.filter }),
+      a(Filter, { label: t100.filter }),
       rows.length === value?.settings?.length && a(Command, { line: novacron("setting list") })
     ] }),
     a(Table, { name: text2.pages.settings ?? "", columns: COLUMNS20, rows, id: ({ name = "" }) => name, empty: value && a("p", { children: text2.vms.none }) })
@@ -8919,16 +9015,16 @@ function SettingList() {
 }
 
 // src/pages/policies/page.tsx
-var t99 = text2.policies;
+var t101 = text2.policies;
 var fields6 = (policy) => [
   { name: "name", label: text2.columns.name, required: true, value: policy.name, path: "migrationPolicy" },
-  { name: "project", label: text2.columns.project, value: policy.project, hint: t99.projectHint },
+  { name: "project", label: text2.columns.project, value: policy.project, hint: t101.projectHint },
   { name: "labels", label: text2.columns.labels, kind: "area", value: toLines(policy.labels), hint: text2.create.fields.labelsHint },
-  { name: "bandwidth", label: t99.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), hint: t99.bandwidthHint, path: "bandwidthMibPerSecond" },
-  { name: "downtime", label: t99.downtime, kind: "number", value: String(policy.downtimeMs || ""), hint: t99.downtimeHint, path: "downtimeMs" },
-  { name: "connections", label: t99.connections, kind: "number", value: String(policy.connections || "") },
-  { name: "whenSilent", label: t99.whenUnresponsive, kind: "select", options: t99.unresponsiveOptions, value: policy.whenSilent || "stay" },
-  { name: "neverSlowDown", label: t99.neverSlowDown, kind: "check", value: policy.neverSlowDown ? "true" : "" }
+  { name: "bandwidth", label: t101.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), hint: t101.bandwidthHint, path: "bandwidthMibPerSecond" },
+  { name: "downtime", label: t101.downtime, kind: "number", value: String(policy.downtimeMs || ""), hint: t101.downtimeHint, path: "downtimeMs" },
+  { name: "connections", label: t101.connections, kind: "number", value: String(policy.connections || "") },
+  { name: "whenSilent", label: t101.whenUnresponsive, kind: "select", options: t101.unresponsiveOptions, value: policy.whenSilent || "stay" },
+  { name: "neverSlowDown", label: t101.neverSlowDown, kind: "check", value: policy.neverSlowDown ? "true" : "" }
 ];
 var seconds2 = (ms) => ms && Math.ceil(Number(ms) / 1e3);
 function set2(policy = {}) {
@@ -8936,7 +9032,7 @@ function set2(policy = {}) {
     a(
       ActionDialog,
       {
-        title: policy.name ? t99.change(policy.name) : t99.add,
+        title: policy.name ? t101.change(policy.name) : t101.add,
         verb: text2.form.save,
         fields: fields6(policy),
         command: (v2) => novacron("migration-policy set", [v2.name], {
@@ -8972,18 +9068,18 @@ function set2(policy = {}) {
 }
 function remove6({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t99.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("migration-policy delete", [name]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name}`), children: a("p", { children: t99.deleteEffect }) })
+    a(ActionDialog, { title: t101.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("migration-policy delete", [name]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name}`), children: a("p", { children: t101.deleteEffect }) })
   );
 }
 var COLUMNS21 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "applies", name: t99.applies, share: 1.8, cell: ({ project, labels: labels2 }) => a($, { children: [
-    project || t99.all,
+  { id: "applies", name: t101.applies, share: 1.8, cell: ({ project, labels: labels2 }) => a($, { children: [
+    project || t101.all,
     " ",
     a(Labels, { labels: labels2 })
   ] }) },
-  { id: "bandwidth", name: t99.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t99.unlimited },
-  { id: "downtime", name: t99.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
+  { id: "bandwidth", name: t101.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t101.unlimited },
+  { id: "downtime", name: t101.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -9000,12 +9096,12 @@ function Policies3() {
       Heading,
       {
         title: text2.pages.policies ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set2(), children: t99.add }),
-        children: t99.what
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set2(), children: t101.add }),
+        children: t101.what
       }
     ),
     a(SettingsTabs, { current: "policies" }),
-    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS21, rows: value?.migrationPolicies ?? [], id: ({ name = "" }) => name, order: "name", empty: value && a("p", { children: t99.none }) }),
+    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS21, rows: value?.migrationPolicies ?? [], id: ({ name = "" }) => name, order: "name", empty: value && a("p", { children: t101.none }) }),
     a(Command, { line: novacron("migration-policy list") })
   ] });
 }
@@ -9014,7 +9110,7 @@ function Policies3() {
 var StorageTabs = ({ current }) => session.get()?.project ? null : a(Tabs, { label: text.pages.storage ?? "", base: "/volumes", current, tabs: ["volumes", "pools"].map((id2) => [id2, text.pages[id2] ?? "", `/${id2}`]) });
 
 // src/pages/pools/page.tsx
-var t100 = text2.pools;
+var t102 = text2.pools;
 var used = ({ sizeMib = "0", freeMib }) => freeMib === void 0 || !Number(sizeMib) ? void 0 : 1 - Number(freeMib) / Number(sizeMib);
 var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) : a("span", { class: "full-of", children: [
   a(Bar, { share: share3 }),
@@ -9022,20 +9118,20 @@ var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) 
 ] });
 var columns4 = (guests) => [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ name }) => name },
-  { id: "kind", name: t100.kind, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "", silentFor }) => silentFor?.length ? a("span", { class: "reason", children: t100.silent(silentFor) }) : t100.kinds[kind] ?? kind },
-  { id: "used", name: t100.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
-  { id: "free", name: t100.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
-  { id: "size", name: t100.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
-  { id: "booked", name: t100.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t100.allocatedHint, children: mib(bookedMib) }) },
+  { id: "kind", name: t102.kind, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "", silentFor }) => silentFor?.length ? a("span", { class: "reason", children: t102.silent(silentFor) }) : t102.kinds[kind] ?? kind },
+  { id: "used", name: t102.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
+  { id: "free", name: t102.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
+  { id: "size", name: t102.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
+  { id: "booked", name: t102.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t102.allocatedHint, children: mib(bookedMib) }) },
   { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ name }) => guests.get(name) ?? 0, cell: ({ name }) => guests.get(name) ?? 0 },
   {
     id: "hosts",
-    name: t100.reached,
+    name: t102.reached,
     share: 3,
     wide: true,
     sortKey: ({ hosts: hosts3 = [] }) => hosts3.length,
     cell: ({ hosts: hosts3 = [] }) => a("span", { class: "reason", title: hosts3.join(", "), children: [
-      t100.hosts(hosts3.length),
+      t102.hosts(hosts3.length),
       " ",
       hosts3.map((host) => a("a", { href: urlPath`/hosts/${host}`, children: [
         host,
@@ -9049,15 +9145,15 @@ function Pools2() {
   const guests = /* @__PURE__ */ new Map();
   for (const { spec } of useRows(vms)) if (spec.pool) guests.set(spec.pool, (guests.get(spec.pool) ?? 0) + 1);
   return a($, { children: [
-    a(Heading, { title: text2.pages.pools ?? "", children: t100.what }),
+    a(Heading, { title: text2.pages.pools ?? "", children: t102.what }),
     a(StorageTabs, { current: "pools" }),
-    a(Table, { name: text2.pages.pools ?? "", columns: columns4(guests), rows: value?.pools ?? [], id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t100.none }) }),
+    a(Table, { name: text2.pages.pools ?? "", columns: columns4(guests), rows: value?.pools ?? [], id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t102.none }) }),
     a(Command, { line: novacron("pool list") })
   ] });
 }
 
 // src/pages/projects/limits.tsx
-var t101 = text2.projects;
+var t103 = text2.projects;
 var size4 = (typed = "") => typed.trim() ? String(toMib(typed)) : void 0;
 var price = (micros3) => Number(micros3 ?? 0) ? String(Number(micros3) / 1e6) : "";
 var micros = (price2 = "") => String(Math.round(Number(price2) * 1e6));
@@ -9069,17 +9165,17 @@ var fields7 = ({ quota = {}, offers: offers2 = {}, isolated, requiresEncryption,
   { name: "operations", label: text2.pages.operations ?? "", kind: "number", value: quota.operations },
   budgetField(budget),
   { name: "costLabel", label: text2.budgets.label, value: costLabel, hint: text2.budgets.labelHint },
-  { name: "bridges", label: t101.bridges, value: offers2.bridges?.join(" "), hint: t101.wordsHint },
+  { name: "bridges", label: t103.bridges, value: offers2.bridges?.join(" "), hint: t103.wordsHint },
   { name: "pools", label: text2.pages.pools ?? "", value: offers2.pools?.join(" ") },
-  { name: "hostLabels", label: t101.hostLabels, value: offers2.hostLabels?.join(" ") },
-  { name: "isolated", label: t101.isolated, kind: "check", value: isolated ? "true" : "" },
-  { name: "requiresEncryption", label: t101.requiresEncryption, kind: "check", value: requiresEncryption ? "true" : "" }
+  { name: "hostLabels", label: t103.hostLabels, value: offers2.hostLabels?.join(" ") },
+  { name: "isolated", label: t103.isolated, kind: "check", value: isolated ? "true" : "" },
+  { name: "requiresEncryption", label: t103.requiresEncryption, kind: "check", value: requiresEncryption ? "true" : "" }
 ];
 var rentFields = (providers, { offers: offers2 = {} }) => providers.flatMap((provider) => {
   const offer = offers2.providers?.find((offer2) => offer2.provider === provider);
   return [
-    { name: `vm ${provider}`, label: t101.rentVm(provider), kind: "price", value: price(offer?.vmPriceMaxMicrosPerHour) },
-    { name: `all ${provider}`, label: t101.rentAll(provider), kind: "price", value: price(offer?.priceMaxMicrosPerHour) }
+    { name: `vm ${provider}`, label: t103.rentVm(provider), kind: "price", value: price(offer?.vmPriceMaxMicrosPerHour) },
+    { name: `all ${provider}`, label: t103.rentAll(provider), kind: "price", value: price(offer?.priceMaxMicrosPerHour) }
   ];
 });
 var rents = (providers, v2) => providers.flatMap((provider) => {
@@ -9121,10 +9217,10 @@ function Limits({ project, providers }) {
   return a(
     ActionDialog,
     {
-      title: t101.limitsTitle(name),
+      title: t103.limitsTitle(name),
       verb: text2.form.save,
       fields: fields7(project),
-      groups: providers.length ? [{ id: "rent", title: t101.renting, fields: rentFields(providers, project) }] : [],
+      groups: providers.length ? [{ id: "rent", title: t103.renting, fields: rentFields(providers, project) }] : [],
       command: (v2) => novacron("project update", [name], {
         vms: v2.vms || "unlimited",
         vcpus: v2.vcpus || "unlimited",
@@ -9140,7 +9236,7 @@ function Limits({ project, providers }) {
         "require-encryption": encryptionChange(project, v2)?.toString()
       }),
       run: save2,
-      children: a("p", { children: t101.emptyHint })
+      children: a("p", { children: t103.emptyHint })
     }
   );
 }
@@ -9153,44 +9249,44 @@ function Loading({ project }) {
 var changeLimits = (project) => openDialog(a(Loading, { project }));
 
 // src/pages/projects/locks.tsx
-var t102 = text2.locks;
+var t104 = text2.locks;
 function release({ name = "", project, fence, owner = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t102.releaseTitle(name),
-        verb: t102.release,
+        title: t104.releaseTitle(name),
+        verb: t104.release,
         danger: true,
         command: () => novacron("lock release", [name, fence], { project: inProject(project) }),
         run: () => change("POST", urlPath`/v1/projects/${project}/locks/${name}` + ":release", { fence }),
-        children: a("p", { children: t102.releaseEffect(owner) })
+        children: a("p", { children: t104.releaseEffect(owner) })
       }
     )
   );
 }
 var COLUMNS22 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "owner", name: t102.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
-  { id: "left", name: t102.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
-  { id: "waiters", name: t102.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
+  { id: "owner", name: t104.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
+  { id: "left", name: t104.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
+  { id: "waiters", name: t104.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t102.release })
+    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t104.release })
   }
 ];
 function Locks({ project }) {
   const locks = useFetch(urlPath`/v1/projects/${project}/locks` + "?page.pageSize=1000", { kinds: ["lock"] }).value?.locks ?? [];
   if (!locks.length) return null;
   return a("section", { children: [
-    a("h2", { children: t102.title }),
-    a(Table, { secondary: true, name: t102.title, columns: COLUMNS22, rows: locks, id: ({ name = "" }) => name, order: "name" })
+    a("h2", { children: t104.title }),
+    a(Table, { secondary: true, name: t104.title, columns: COLUMNS22, rows: locks, id: ({ name = "" }) => name, order: "name" })
   ] });
 }
 
 // src/pages/projects/detail.tsx
-var t103 = text2.projects;
+var t105 = text2.projects;
 var KINDS3 = [
   ["vms", text2.pages.vms ?? "", count],
   ["vcpus", text2.columns.cpus, count],
@@ -9204,41 +9300,41 @@ function remove7(name) {
     navigate("/projects");
   };
   openDialog(
-    a(ActionDialog, { title: t103.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("project delete", [name]), run, children: a("p", { children: t103.deleteEffect }) })
+    a(ActionDialog, { title: t105.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("project delete", [name]), run, children: a("p", { children: t105.deleteEffect }) })
   );
 }
 function ProjectPage({ names: [name = ""] }) {
   const { value: project, error } = useFetch(urlPath`/v1/projects/${name}`, { kinds: ["project", "vm"], pollMs: 6e4, showsError: true });
   const members = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"] });
   const within = [text2.pages.projects ?? "", "/projects"];
-  if (!project) return a(Heading, { title: name, within, children: placeholderText(error, t103.missing) });
+  if (!project) return a(Heading, { title: name, within, children: placeholderText(error, t105.missing) });
   const { usage = {}, quota = {}, offers: offers2 = {} } = project;
   const own2 = (members.value?.credentials ?? []).filter((credential) => credential.project === name);
   const actions2 = hasRole("admin", "cluster") && a($, { children: [
-    a("button", { type: "button", onClick: () => changeLimits(project), children: t103.limits }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(project.vms), title: project.vms ? t103.notEmpty : void 0, onClick: () => remove7(name), children: text2.form.delete })
+    a("button", { type: "button", onClick: () => changeLimits(project), children: t105.limits }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(project.vms), title: project.vms ? t105.notEmpty : void 0, onClick: () => remove7(name), children: text2.form.delete })
   ] });
   return a($, { children: [
     a(Heading, { title: name, within, actions: actions2, children: a("a", { href: `/vms?q=${encodeURIComponent(`project:${name}`)}`, children: text2.hosts.vms(project.vms ?? 0) }) }),
     a(Notes, { notes: project.description, edit: hasRole("admin", "cluster") ? () => editProjectNotes(project) : void 0 }),
     a("div", { class: "two", children: [
       a("section", { children: [
-        a("h2", { children: t103.uses }),
-        KINDS3.map(([field, label3, format2]) => a(Meter, { label: label3, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t103.noLimit(format2(usage[field])) }, field))
+        a("h2", { children: t105.uses }),
+        KINDS3.map(([field, label3, format2]) => a(Meter, { label: label3, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t105.noLimit(format2(usage[field])) }, field))
       ] }),
       a("section", { children: [
-        a("h2", { children: t103.offers }),
-        a("p", { class: "hint", children: t103.offersHint }),
+        a("h2", { children: t105.offers }),
+        a("p", { class: "hint", children: t105.offersHint }),
         a(
           Facts,
           {
             of: [
-              [t103.isolated, project.isolated && text2.vm.yes],
-              [t103.requiresEncryption, project.requiresEncryption && text2.vm.yes],
-              [t103.bridges, offers2.bridges?.join(", ")],
+              [t105.isolated, project.isolated && text2.vm.yes],
+              [t105.requiresEncryption, project.requiresEncryption && text2.vm.yes],
+              [t105.bridges, offers2.bridges?.join(", ")],
               [text2.pages.pools ?? "", offers2.pools?.join(", ")],
-              [t103.hostLabels, offers2.hostLabels?.join(", ")],
-              [text2.pages.providers ?? "", offers2.providers?.map((offer) => t103.rent(offer.provider ?? "", perHour(offer.priceMaxMicrosPerHour))).join(", ")]
+              [t105.hostLabels, offers2.hostLabels?.join(", ")],
+              [text2.pages.providers ?? "", offers2.providers?.map((offer) => t105.rent(offer.provider ?? "", perHour(offer.priceMaxMicrosPerHour))).join(", ")]
             ]
           }
         )
@@ -9248,7 +9344,7 @@ function ProjectPage({ names: [name = ""] }) {
     ] }),
     hasRole("admin") && a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t103.members }),
+        a("h2", { children: t105.members }),
         a("button", { type: "button", class: "small", onClick: () => createCredential(name), children: text2.access.add })
       ] }),
       a(CredentialTable, { rows: own2 })
@@ -9260,7 +9356,7 @@ function ProjectPage({ names: [name = ""] }) {
 }
 
 // src/pages/projects/page.tsx
-var t104 = text2.projects;
+var t106 = text2.projects;
 var of = (used2, limit) => limit ? text2.overview.of(used2, limit) : used2;
 var COLUMNS23 = [
   { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name, description }) => a("a", { href: urlPath`/projects/${name}`, title: firstLine(description), children: name }) },
@@ -9274,12 +9370,12 @@ function create5() {
     a(
       ActionDialog,
       {
-        title: t104.add,
-        verb: t104.add,
+        title: t106.add,
+        verb: t106.add,
         fields: [{ name: "name", label: text2.columns.name, required: true }],
         command: ({ name }) => novacron("project create", [name]),
         run: ({ name }) => change("POST", "/v1/projects", { name }),
-        children: a("p", { children: t104.what })
+        children: a("p", { children: t106.what })
       }
     )
   );
@@ -9291,7 +9387,7 @@ function Projects() {
       Heading,
       {
         title: text2.pages.projects ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create5, children: t104.add })
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create5, children: t106.add })
       }
     ),
     a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS23, rows: value?.projects ?? [], id: ({ name = "" }) => name, order: "name" }),
@@ -9300,18 +9396,18 @@ function Projects() {
 }
 
 // src/act/provider.tsx
-var t105 = text2.providers;
+var t107 = text2.providers;
 var path12 = (provider) => urlPath`/v1/providers/${provider.name}`;
 var micros2 = (dollars2 = "") => String(Math.round(Number(dollars2) * 1e6));
 var bytes2 = (typed = "") => btoa(String.fromCharCode(...new TextEncoder().encode(typed)));
 var dollars = (micros3 = "0") => String(Number(micros3) / 1e6);
 var limits = ({ vcpusMax, priceMaxMicrosPerHour }) => [
-  { name: "vcpusMax", label: t105.vcpusMax, kind: "number", required: true, value: vcpusMax === void 0 ? "" : String(vcpusMax) },
-  { name: "priceMax", label: t105.priceMax, kind: "number", required: true, value: priceMaxMicrosPerHour && dollars(priceMaxMicrosPerHour), path: "priceMaxMicrosPerHour" }
+  { name: "vcpusMax", label: t107.vcpusMax, kind: "number", required: true, value: vcpusMax === void 0 ? "" : String(vcpusMax) },
+  { name: "priceMax", label: t107.priceMax, kind: "number", required: true, value: priceMaxMicrosPerHour && dollars(priceMaxMicrosPerHour), path: "priceMaxMicrosPerHour" }
 ];
 var credentials = [
-  { name: "credentials", label: t105.credentials, kind: "file", hint: t105.credentialsHint },
-  { name: "profile", label: t105.profile, hint: t105.profileHint }
+  { name: "credentials", label: t107.credentials, kind: "file", hint: t107.credentialsHint },
+  { name: "profile", label: t107.profile, hint: t107.profileHint }
 ];
 var command5 = (verb2, name, v2, more = {}) => novacron(`provider ${verb2}`, [name], { ...more, credentials: v2.credentials && "FILE", profile: v2.profile, "vcpus-max": v2.vcpusMax, "price-max": v2.priceMax && `${v2.priceMax}/h` });
 function addProvider() {
@@ -9319,14 +9415,14 @@ function addProvider() {
     a(
       ActionDialog,
       {
-        title: t105.add,
-        verb: t105.add,
+        title: t107.add,
+        verb: t107.add,
         fields: [
           { name: "name", label: text2.columns.name, required: true },
-          { name: "kind", label: t105.kind, kind: "select", options: t105.kinds, value: "aws" },
+          { name: "kind", label: t107.kind, kind: "select", options: t107.kinds, value: "aws" },
           ...credentials,
-          { name: "regions", label: t105.regions, hint: t105.regionsHint },
-          { name: "endpoint", label: t105.endpoint, hint: t105.endpointHint },
+          { name: "regions", label: t107.regions, hint: t107.regionsHint },
+          { name: "endpoint", label: t107.endpoint, hint: t107.endpointHint },
           ...limits({})
         ],
         command: (v2) => command5("create", v2.name || "NAME", v2, { kind: v2.kind, region: v2.regions?.split(/[\s,]+/).filter(Boolean), endpoint: v2.endpoint }),
@@ -9340,7 +9436,7 @@ function addProvider() {
           vcpusMax: Number(v2.vcpusMax),
           priceMaxMicrosPerHour: micros2(v2.priceMax)
         }),
-        children: a("p", { children: t105.addEffect })
+        children: a("p", { children: t107.addEffect })
       }
     )
   );
@@ -9353,7 +9449,7 @@ function changeProvider(provider) {
     a(
       ActionDialog,
       {
-        title: t105.changeTitle(name),
+        title: t107.changeTitle(name),
         verb: text2.form.save,
         fields: fields9(provider),
         command: (v2) => command5("update", name, v2),
@@ -9369,7 +9465,7 @@ function changeProvider(provider) {
             profile: v2.profile
           })
         }),
-        children: a("p", { children: t105.changeEffect })
+        children: a("p", { children: t107.changeEffect })
       }
     )
   );
@@ -9379,9 +9475,9 @@ function adjustPrices(provider) {
     a(
       ActionDialog,
       {
-        title: t105.adjustTitle(provider.name ?? ""),
+        title: t107.adjustTitle(provider.name ?? ""),
         verb: text2.form.save,
-        fields: [{ name: "percent", label: t105.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t105.percentHint }],
+        fields: [{ name: "percent", label: t107.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t107.percentHint }],
         command: ({ percent: percent3 }) => novacron("price adjust", [provider.name], { percent: percent3 }),
         run: ({ percent: percent3 }) => change("POST", `${path12(provider)}:adjustPrices`, { percent: Number(percent3) })
       }
@@ -9393,18 +9489,18 @@ function setCurrency({ code, dollarMicros }) {
     a(
       ActionDialog,
       {
-        title: t105.currency,
+        title: t107.currency,
         verb: text2.form.save,
         fields: [
-          { name: "code", label: t105.code, required: true, value: code, hint: t105.codeHint },
-          { name: "dollar", label: t105.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t105.dollarHint, path: "dollarMicros" }
+          { name: "code", label: t107.code, required: true, value: code, hint: t107.codeHint },
+          { name: "dollar", label: t107.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t107.dollarHint, path: "dollarMicros" }
         ],
         command: ({ code: code2, dollar }) => novacron("price currency", [code2], { dollar }),
         run: async ({ code: code2 = "", dollar }) => {
           await change("POST", "/v1/currency", { code: code2, dollarMicros: micros2(dollar) });
           setPriceCurrency(code2.toUpperCase());
         },
-        children: a("p", { children: t105.currencyEffect })
+        children: a("p", { children: t107.currencyEffect })
       }
     )
   );
@@ -9414,9 +9510,9 @@ function setPrice(provider, { region = "", machine = "", priceMicrosPerHour }) {
     a(
       ActionDialog,
       {
-        title: t105.priceTitle(machine),
+        title: t107.priceTitle(machine),
         verb: text2.form.save,
-        fields: [{ name: "price", label: t105.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t105.priceHint, path: "priceMicrosPerHour" }],
+        fields: [{ name: "price", label: t107.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t107.priceHint, path: "priceMicrosPerHour" }],
         command: ({ price: price2 }) => novacron("price set", [`${provider}/${region}/${machine}`, price2 ? `${price2}/h` : "none"]),
         run: ({ price: price2 }) => change("POST", urlPath`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros2(price2) })
       }
@@ -9428,12 +9524,12 @@ function mapImage(provider) {
     a(
       ActionDialog,
       {
-        title: t105.mapTitle(provider.name ?? ""),
+        title: t107.mapTitle(provider.name ?? ""),
         verb: text2.form.save,
         fields: [
           { name: "image", label: text2.columns.image, required: true },
-          { name: "region", label: t105.region, required: true, value: provider.zones?.[0]?.region },
-          { name: "called", label: t105.called, hint: t105.calledHint }
+          { name: "region", label: t107.region, required: true, value: provider.zones?.[0]?.region },
+          { name: "called", label: t107.called, hint: t107.calledHint }
         ],
         command: ({ image, region, called }) => novacron("provider map-image", [provider.name, image], { region, id: called || "none" }),
         run: ({ image, region, called }) => change("POST", `${path12(provider)}:mapImage`, { image, region, called })
@@ -9444,81 +9540,81 @@ function mapImage(provider) {
 function confirmProvider(provider) {
   const name = provider.name ?? "";
   openDialog(
-    a(ActionDialog, { title: t105.confirmTitle(name), verb: t105.confirm, danger: true, confirm: name, command: () => novacron("provider confirm", [name]), run: () => change("POST", `${path12(provider)}:confirm`), children: a("p", { children: t105.confirmEffect }) })
+    a(ActionDialog, { title: t107.confirmTitle(name), verb: t107.confirm, danger: true, confirm: name, command: () => novacron("provider confirm", [name]), run: () => change("POST", `${path12(provider)}:confirm`), children: a("p", { children: t107.confirmEffect }) })
   );
 }
 function removeProvider(provider) {
   const name = provider.name ?? "";
   const run = async () => {
     await change("DELETE", path12(provider));
-    showNotice(t105.removed(name));
+    showNotice(t107.removed(name));
     navigate("/providers");
   };
   openDialog(
-    a(ActionDialog, { title: t105.removeTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("provider delete", [name]), run, children: a("p", { children: t105.removeEffect }) })
+    a(ActionDialog, { title: t107.removeTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("provider delete", [name]), run, children: a("p", { children: t107.removeEffect }) })
   );
 }
 
 // src/pages/providers/detail.tsx
-var t106 = text2.providers;
+var t108 = text2.providers;
 var ZONES = [
-  { id: "zone", name: t106.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
-  { id: "region", name: t106.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "zone", name: t108.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
+  { id: "region", name: t108.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "state", name: text2.columns.state, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "types", name: t106.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
-  { id: "priced", name: t106.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
+  { id: "types", name: t108.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
+  { id: "priced", name: t108.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
 ];
 var offers = (provider) => [
-  { id: "machine", name: t106.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
+  { id: "machine", name: t108.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
     machine,
     " ",
-    a("small", { children: [arm && "ARM", shared && t106.shared].filter(Boolean).join(", ") })
+    a("small", { children: [arm && "ARM", shared && t108.shared].filter(Boolean).join(", ") })
   ] }) },
-  { id: "region", name: t106.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "region", name: t108.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "cpus", name: text2.columns.cpus, number: true, share: 0.7, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus }) => vcpus },
   { id: "memory", name: text2.columns.memory, number: true, sortKey: ({ memoryMib = 0 }) => memoryMib, cell: ({ memoryMib }) => mib(memoryMib) },
-  { id: "cost", name: t106.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t106.unknown },
-  { id: "month", name: t106.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
+  { id: "cost", name: t108.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t108.unknown },
+  { id: "month", name: t108.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (offer) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer), children: t106.setPrice })
+    cell: (offer) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer), children: t108.setPrice })
   }
 ];
 function ProviderPage({ names: [name = ""] }) {
   const { value: provider, error } = useFetch(urlPath`/v1/providers/${name}`, { kinds: ["provider", "region", "vm"], pollMs: 6e4, showsError: true });
   const within = [text2.pages.providers ?? "", "/providers"];
-  if (!provider) return a(Heading, { title: name, within, children: placeholderText(error, t106.missing) });
+  if (!provider) return a(Heading, { title: name, within, children: placeholderText(error, t108.missing) });
   const cost2 = Number(provider.priceMicrosPerHour ?? 0);
   const limit = Number(provider.priceMaxMicrosPerHour ?? 0);
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("admin", "cluster") && a(Actions5, { provider }), children: [
       a(State, { state: provider.status }),
-      a("span", { children: t106.total(perHour(cost2), perMonth(cost2)) })
+      a("span", { children: t108.total(perHour(cost2), perMonth(cost2)) })
     ] }),
     provider.message && a("p", { class: "message", children: provider.message }),
     a("div", { class: "two", children: [
       a("div", { children: [
         a("section", { children: [
-          a("h2", { children: t106.limits }),
-          a(Meter, { label: t106.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
+          a("h2", { children: t108.limits }),
+          a(Meter, { label: t108.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
           a(Meter, { label: text2.columns.cpus, part: provider.vcpus ?? 0, whole: provider.vcpusMax ?? 0, caption: text2.overview.of(count(provider.vcpus), count(provider.vcpusMax)) })
         ] }),
         a(BudgetSection, { budget: provider.budget })
       ] }),
       a("section", { children: [
-        a("h2", { children: t106.account }),
+        a("h2", { children: t108.account }),
         a(
           Facts,
           {
             of: [
-              [t106.kind, provider.kind],
+              [t108.kind, provider.kind],
               [text2.columns.name, provider.account],
-              [t106.machines, count(provider.machines)],
-              [t106.foreign, provider.foreign],
-              [t106.endpoint, provider.endpoint],
-              [t106.percent, provider.pricePercent && `${provider.pricePercent} %`],
-              [t106.entered, a(Time, { at: provider.credentialsAt })],
+              [t108.machines, count(provider.machines)],
+              [t108.foreign, provider.foreign],
+              [t108.endpoint, provider.endpoint],
+              [t108.percent, provider.pricePercent && `${provider.pricePercent} %`],
+              [t108.entered, a(Time, { at: provider.credentialsAt })],
               [text2.pages.images ?? "", provider.images?.map(({ image, called, region }) => `${image} = ${called} (${region})`).join(", ")]
             ]
           }
@@ -9526,8 +9622,8 @@ function ProviderPage({ names: [name = ""] }) {
       ] })
     ] }),
     a("section", { children: [
-      a("h2", { children: t106.zones }),
-      a(Table, { secondary: true, name: t106.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
+      a("h2", { children: t108.zones }),
+      a(Table, { secondary: true, name: t108.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
     ] }),
     a(Offers, { name }),
     a(Command, { line: novacron("provider get", [name]) })
@@ -9535,11 +9631,11 @@ function ProviderPage({ names: [name = ""] }) {
 }
 function Actions5({ provider }) {
   return a($, { children: [
-    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t106.confirm }),
-    a("button", { type: "button", onClick: () => changeProvider(provider), children: t106.change }),
-    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t106.adjust }),
-    a("button", { type: "button", onClick: () => mapImage(provider), children: t106.map }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t106.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
+    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t108.confirm }),
+    a("button", { type: "button", onClick: () => changeProvider(provider), children: t108.change }),
+    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t108.adjust }),
+    a("button", { type: "button", onClick: () => mapImage(provider), children: t108.map }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t108.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
   ] });
 }
 function Offers({ name }) {
@@ -9550,34 +9646,34 @@ function Offers({ name }) {
   const { value } = useFetch(`${urlPath`/v1/providers/${name}/offers`}?${query}`, { kinds: ["provider", "region"] });
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t106.offers }),
+      a("h2", { children: t108.offers }),
       a("label", { children: [
         text2.columns.cpus,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: vcpus, onInput: (event) => setVcpus(event.currentTarget.value) })
       ] }),
       a("label", { children: [
-        t106.gib,
+        t108.gib,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: gib, onInput: (event) => setGib(event.currentTarget.value) })
       ] })
     ] }),
-    a(Table, { secondary: true, name: t106.offers, columns: columns5, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t106.noOffers }) })
+    a(Table, { secondary: true, name: t108.offers, columns: columns5, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t108.noOffers }) })
   ] });
 }
 
 // src/pages/providers/page.tsx
-var t107 = text2.providers;
+var t109 = text2.providers;
 var cost = ({ priceMicrosPerHour = "0" }) => Number(priceMicrosPerHour);
 var COLUMNS24 = [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => a("a", { href: urlPath`/providers/${name}`, children: name }) },
   { id: "state", name: text2.columns.state, sortKey: ({ status: status2 = "" }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "kind", name: t107.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
-  { id: "machines", name: t107.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
+  { id: "kind", name: t109.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
+  { id: "machines", name: t109.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
   { id: "cpus", name: text2.columns.cpus, number: true, wide: true, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text2.overview.of(count(vcpus), count(vcpusMax)) },
-  { id: "cost", name: t107.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
-  { id: "month", name: t107.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
-  { id: "most", name: t107.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
+  { id: "cost", name: t109.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
+  { id: "month", name: t109.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
+  { id: "most", name: t109.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
 ];
 function Providers() {
   const { value } = useFetch("/v1/providers?page.pageSize=1000", { kinds: ["provider", "vm"] });
@@ -9592,43 +9688,43 @@ function Providers() {
         title: text2.pages.providers ?? "",
         actions: hasRole("admin", "cluster") && a($, { children: [
           currency && a("button", { type: "button", onClick: () => setCurrency(currency), children: [
-            t107.currency,
+            t109.currency,
             ": ",
             currency.code
           ] }),
-          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t107.add })
+          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t109.add })
         ] }),
-        children: rows.length > 0 && t107.total(perHour(total2), perMonth(total2))
+        children: rows.length > 0 && t109.total(perHour(total2), perMonth(total2))
       }
     ),
     key && key.status !== "ready" && a("p", { class: "message", children: [
-      t107.key[key.status ?? ""],
+      t109.key[key.status ?? ""],
       " ",
-      a("a", { href: "/settings/secrets", children: t107.keyLink })
+      a("a", { href: "/settings/secrets", children: t109.keyLink })
     ] }),
-    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS24, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t107.none }) }),
+    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS24, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t109.none }) }),
     a(Command, { line: novacron("provider list") })
   ] });
 }
 
 // src/act/standby.tsx
-var t108 = text2.recovery;
+var t110 = text2.recovery;
 var path13 = (project) => urlPath`/v1/projects/${project}/standby`;
 var DEFAULTS = { rpoSeconds: 900, rtoSeconds: 1800, timeoutSeconds: 300 };
 var lines3 = (typed = "") => toLines(fromLines(typed)).split("\n");
 var time = (name, label3, seconds4, hint) => ({ name, label: label3, hint, required: true, value: interval(seconds4), format: [/^[1-9]\d*[smhd]$/, text2.backupPolicies.noInterval] });
 var fields8 = (spec, project) => [
   ...project ? [] : [{ name: "project", label: text2.columns.project, required: true }],
-  { name: "to", label: t108.to, hint: t108.toHint, value: spec.to, required: true },
-  time("rpoSeconds", t108.rpo, spec.rpoSeconds, t108.rpoHint),
-  time("rtoSeconds", t108.rto, spec.rtoSeconds, t108.rtoHint),
-  { name: "check", label: t108.allCheck, hint: t108.checkHint, value: spec.check },
-  { name: "checks", label: t108.checks, hint: t108.checksHint, kind: "area", value: toLines(spec.checks) },
-  time("timeoutSeconds", t108.timeout, spec.timeoutSeconds),
-  { name: "rehearsals", label: t108.rehearsals, hint: t108.rehearsalsHint, value: spec.rehearsals },
+  { name: "to", label: t110.to, hint: t110.toHint, value: spec.to, required: true },
+  time("rpoSeconds", t110.rpo, spec.rpoSeconds, t110.rpoHint),
+  time("rtoSeconds", t110.rto, spec.rtoSeconds, t110.rtoHint),
+  { name: "check", label: t110.allCheck, hint: t110.checkHint, value: spec.check },
+  { name: "checks", label: t110.checks, hint: t110.checksHint, kind: "area", value: toLines(spec.checks) },
+  time("timeoutSeconds", t110.timeout, spec.timeoutSeconds),
+  { name: "rehearsals", label: t110.rehearsals, hint: t110.rehearsalsHint, value: spec.rehearsals },
   { name: "timeZone", label: text2.backupPolicies.timeZone, value: spec.timeZone },
-  { name: "witness", label: t108.witness, hint: t108.witnessHint, value: spec.witness },
-  { name: "networks", label: t108.networks, hint: t108.networksHint, kind: "area", value: toLines(spec.remote?.networks), path: "remote.networks" }
+  { name: "witness", label: t110.witness, hint: t110.witnessHint, value: spec.witness },
+  { name: "networks", label: t110.networks, hint: t110.networksHint, kind: "area", value: toLines(spec.remote?.networks), path: "remote.networks" }
 ];
 var toSpec3 = (before, v2) => ({
   ...before,
@@ -9665,45 +9761,45 @@ function setStandby({ project, outbound, inbound } = {}) {
     a(
       ActionDialog,
       {
-        title: project && outbound ? t108.changeTitle(project) : t108.add,
+        title: project && outbound ? t110.changeTitle(project) : t110.add,
         verb: text2.form.save,
         large: true,
         fields: fields8(spec, project),
         command: (values) => setCommand(project ?? values.project, spec, values),
         run: (values) => change("PUT", path13(project ?? values.project), { spec: toSpec3(spec, values) }),
-        children: a("p", { children: t108.setEffect })
+        children: a("p", { children: t110.setEffect })
       }
     )
   );
 }
 function rehearse({ project = "" }) {
   openDialog(
-    a(ActionDialog, { title: t108.rehearseTitle(project), verb: t108.rehearse, command: () => novacron("standby rehearse", [project]), run: () => change("POST", `${path13(project)}:rehearse`), children: a("p", { children: t108.rehearseEffect }) })
+    a(ActionDialog, { title: t110.rehearseTitle(project), verb: t110.rehearse, command: () => novacron("standby rehearse", [project]), run: () => change("POST", `${path13(project)}:rehearse`), children: a("p", { children: t110.rehearseEffect }) })
   );
 }
 function switchOver({ project = "", outbound }) {
   const site = outbound?.cluster ?? "";
   openDialog(
-    a(ActionDialog, { title: `${t108.switchOver(site)}?`, verb: t108.switchOver(site), danger: true, confirm: site, command: () => novacron("standby switchover", [project]), run: () => change("POST", `${path13(project)}:switchOver`), children: a("p", { children: t108.switchOverEffect(outbound?.copies?.length ?? 0, site) }) })
+    a(ActionDialog, { title: `${t110.switchOver(site)}?`, verb: t110.switchOver(site), danger: true, confirm: site, command: () => novacron("standby switchover", [project]), run: () => change("POST", `${path13(project)}:switchOver`), children: a("p", { children: t110.switchOverEffect(outbound?.copies?.length ?? 0, site) }) })
   );
 }
 function failOver({ project = "", inbound }, loss) {
   const site = inbound?.cluster ?? "";
   openDialog(
-    a(ActionDialog, { title: t108.failOverTitle(site), verb: t108.failOver, danger: true, confirm: site, command: () => novacron("standby failover", [project], { "source-is-off": true }), run: () => change("POST", `${path13(project)}:failOver`, { sourceIsOff: true }), children: a("p", { children: t108.failOverEffect(site, loss) }) })
+    a(ActionDialog, { title: t110.failOverTitle(site), verb: t110.failOver, danger: true, confirm: site, command: () => novacron("standby failover", [project], { "source-is-off": true }), run: () => change("POST", `${path13(project)}:failOver`, { sourceIsOff: true }), children: a("p", { children: t110.failOverEffect(site, loss) }) })
   );
 }
 function cancelRun({ project = "" }) {
-  openDialog(a(ActionDialog, { title: t108.cancelTitle(project), verb: t108.cancel, dismiss: t108.dismiss, command: () => novacron("standby cancel", [project]), run: () => change("POST", `${path13(project)}:cancel`) }));
+  openDialog(a(ActionDialog, { title: t110.cancelTitle(project), verb: t110.cancel, dismiss: t110.dismiss, command: () => novacron("standby cancel", [project]), run: () => change("POST", `${path13(project)}:cancel`) }));
 }
 function deleteStandby({ project = "" }) {
   openDialog(
-    a(ActionDialog, { title: t108.deleteTitle(project), verb: text2.form.delete, danger: true, confirm: project, command: () => novacron("standby delete", [project]), run: () => change("DELETE", path13(project)), children: a("p", { children: t108.deleteEffect }) })
+    a(ActionDialog, { title: t110.deleteTitle(project), verb: text2.form.delete, danger: true, confirm: project, command: () => novacron("standby delete", [project]), run: () => change("DELETE", path13(project)), children: a("p", { children: t110.deleteEffect }) })
   );
 }
 
 // src/pages/recovery/tables.tsx
-var t109 = text2.recovery;
+var t111 = text2.recovery;
 var c12 = text2.columns;
 var RESULT_ICONS = { running: "underway", passed: "done", failed: "failed", cancelled: "stopped" };
 var seconds3 = (value = 0) => Number(value) < 60 ? `${value} s` : formatDuration(1e3 * Number(value));
@@ -9720,37 +9816,37 @@ function Copies2({ name, copies, run }) {
   const inRun = ({ vm }) => run?.vms?.find((other) => other.vm === vm);
   const upMs = (copy) => Number(inRun(copy)?.upMs ?? Infinity);
   const age2 = ({ ageSeconds, overdue, message }) => a("span", { title: message, children: [
-    a(State, { state: overdue ? "warning" : "done", word: ageSeconds === void 0 ? t109.noCopy : seconds3(ageSeconds) }),
+    a(State, { state: overdue ? "warning" : "done", word: ageSeconds === void 0 ? t111.noCopy : seconds3(ageSeconds) }),
     " ",
     a("span", { class: "reason wide", children: reason(message) })
   ] });
   const columns5 = [
     { id: "name", name: c12.name, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
-    { id: "age", name: t109.age, share: 2, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age2 },
-    { id: "after", name: t109.after, wide: true, cell: ({ after = [] }) => after.join(", ") },
-    { id: "check", name: t109.check, share: 1.2, wide: true, cell: ({ check }) => check || t109.noCheck }
+    { id: "age", name: t111.age, share: 2, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age2 },
+    { id: "after", name: t111.after, wide: true, cell: ({ after = [] }) => after.join(", ") },
+    { id: "check", name: t111.check, share: 1.2, wide: true, cell: ({ check }) => check || t111.noCheck }
   ];
   const results = [
-    { id: "timeline", name: t109.timeline, share: 1.5, wide: true, cell: (copy) => a(Timeline, { vm: inRun(copy), totalMs: Number(run?.recoveryMs ?? 0) }) },
-    { id: "up", name: t109.up, number: true, sortKey: upMs, cell: (copy) => upMs(copy) < Infinity && formatDuration(upMs(copy)) }
+    { id: "timeline", name: t111.timeline, share: 1.5, wide: true, cell: (copy) => a(Timeline, { vm: inRun(copy), totalMs: Number(run?.recoveryMs ?? 0) }) },
+    { id: "up", name: t111.up, number: true, sortKey: upMs, cell: (copy) => upMs(copy) < Infinity && formatDuration(upMs(copy)) }
   ];
   return a(Table, { name, columns: run ? [...columns5, ...results] : columns5, rows: copies, id: ({ vm = "" }) => vm, order: run ? "up" : "name", empty: null, secondary: true });
 }
 var RUN_COLUMNS = [
-  { id: "when", name: t109.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
-  { id: "kind", name: t109.kind, cell: ({ kind }) => kind },
-  { id: "vms", name: t109.vmsUp, wide: true, cell: (run) => t109.of(...countUp(run)) },
-  { id: "took", name: t109.took, wide: true, cell: ({ recoveryMs }) => recoveryMs && formatDuration(Number(recoveryMs)) },
-  { id: "result", name: t109.result, share: 3, cell: ({ result, findings = [] }) => a("span", { title: findings.join("\n"), children: [
+  { id: "when", name: t111.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
+  { id: "kind", name: t111.kind, cell: ({ kind }) => kind },
+  { id: "vms", name: t111.vmsUp, wide: true, cell: (run) => t111.of(...countUp(run)) },
+  { id: "took", name: t111.took, wide: true, cell: ({ recoveryMs }) => recoveryMs && formatDuration(Number(recoveryMs)) },
+  { id: "result", name: t111.result, share: 3, cell: ({ result, findings = [] }) => a("span", { title: findings.join("\n"), children: [
     a(State, { state: RESULT_ICONS[result], word: result }),
     " ",
     a("span", { class: "reason wide", children: result === "failed" && findings[0] })
   ] }) }
 ];
-var Runs = ({ runs: runs2 }) => a(Table, { name: t109.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t109.noRuns }), secondary: true });
+var Runs = ({ runs: runs2 }) => a(Table, { name: t111.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t111.noRuns }), secondary: true });
 
 // src/pages/recovery/page.tsx
-var t110 = text2.recovery;
+var t112 = text2.recovery;
 var TITLE11 = text2.pages.recovery ?? "";
 var POLL_MS9 = 5e3;
 var SILENT_MS = 45e3;
@@ -9759,15 +9855,15 @@ var oldest = (side) => seconds3(Math.max(0, ...copiesOf(side).map(({ ageSeconds 
 function Recovery({ names: [project] }) {
   const all = useList("/v1/standbys?page.pageSize=1000", "standbys", ["standby"], POLL_MS9);
   const standby = all?.find((row) => row.project === project) ?? all?.[0];
-  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t110.add });
+  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t112.add });
   if (!all || !standby) {
     return a($, { children: [
-      a(Heading, { title: all ? t110.none : TITLE11, actions: all && add2, children: all ? a("p", { children: [
-        t110.what,
+      a(Heading, { title: all ? t112.none : TITLE11, actions: all && add2, children: all ? a("p", { children: [
+        t112.what,
         " ",
-        t110.needsProvider,
+        t112.needsProvider,
         " ",
-        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t110.openProviders })
+        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t112.openProviders })
       ] }) : text2.footer.connecting }),
       a(Command, { line: novacron("standby list") })
     ] });
@@ -9779,11 +9875,11 @@ function Recovery({ names: [project] }) {
       a(Heading, { title: title3, actions: add2, children: a("p", { children: summary2(standby) }) })
     ] }),
     all.length > 1 && a(Tabs, { label: TITLE11, base: "/recovery", current: standby.project ?? "", tabs: all.map(({ project: project2 = "" }) => [project2, project2]) }),
-    a(Tasks, { label: t110.label, tasks: problems(standby) }),
+    a(Tasks, { label: t112.label, tasks: problems(standby) }),
     a(Inbound, { of: standby }),
     a(Outbound, { of: standby }),
     standby.inbound && a("section", { children: [
-      a("h2", { children: t110.runs }),
+      a("h2", { children: t112.runs }),
       a(Runs, { runs: standby.runs ?? [] })
     ] }),
     a(Command, { line: novacron("standby get", [standby.project]) })
@@ -9791,44 +9887,44 @@ function Recovery({ names: [project] }) {
 }
 function headline5(standby) {
   const { project = "", state: state3, inbound, outbound } = standby;
-  const [underway, rehearsal, source] = [t110.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
+  const [underway, rehearsal, source] = [t112.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
   const overdue = [...copiesOf(inbound), ...copiesOf(outbound)].filter(({ overdue: overdue2 }) => overdue2).length;
   const silentMs = Date.now() - Date.parse(inbound?.heardAt ?? "");
   if (underway) return [underway, "underway"];
-  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t110.silent(source, formatDuration(silentMs)), "critical"];
-  if (overdue) return [t110.overdue(overdue), "warning"];
-  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t110.copied(project, outbound?.cluster ?? ""), "done"] : [t110.idle(project)];
-  if (!rehearsal) return [t110.unproven(project), "warning"];
-  return [t110.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
+  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t112.silent(source, formatDuration(silentMs)), "critical"];
+  if (overdue) return [t112.overdue(overdue), "warning"];
+  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t112.copied(project, outbound?.cluster ?? ""), "done"] : [t112.idle(project)];
+  if (!rehearsal) return [t112.unproven(project), "warning"];
+  return [t112.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
 }
 function summary2(standby) {
   const isStandbySite = copiesOf(standby.inbound).length > 0;
   const side = isStandbySite ? standby.inbound : standby.outbound ?? standby.inbound;
   const rehearsedAt = lastRehearsal(standby)?.begunAt;
   const parts = [
-    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t110.loss(oldest(side)),
-    t110.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
-    side?.spec.witness && standby.state !== "degraded" && t110.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
-    isStandbySite ? rehearsedAt && t110.rehearsed(ago(rehearsedAt)) : standby.outbound && t110.reportsThere(standby.outbound.cluster ?? "")
+    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t112.loss(oldest(side)),
+    t112.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
+    side?.spec.witness && standby.state !== "degraded" && t112.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
+    isStandbySite ? rehearsedAt && t112.rehearsed(ago(rehearsedAt)) : standby.outbound && t112.reportsThere(standby.outbound.cluster ?? "")
   ];
   return parts.filter(Boolean).join(" · ");
 }
 function problems({ state: state3, message, outbound }) {
-  const all = [[t110.finding, state3 === "failing" && message], [t110.degraded, state3 === "degraded" && message], [t110.unreachable, outbound?.problem], [t110.rolledBack, outbound?.rolledBack]];
+  const all = [[t112.finding, state3 === "failing" && message], [t112.degraded, state3 === "degraded" && message], [t112.unreachable, outbound?.problem], [t112.rolledBack, outbound?.rolledBack]];
   return all.flatMap(([title3, why3]) => why3 ? [{ title: title3, level: "warning", effect: reason(why3), actions: null }] : []);
 }
-var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t110.cancel });
+var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t112.cancel });
 var Delete = ({ of: of2 }) => a("button", { type: "button", onClick: () => deleteStandby(of2), children: text2.form.delete });
 function Inbound({ of: of2 }) {
   const { inbound, outbound, state: state3, runs: runs2 = [] } = of2;
   if (!inbound || outbound && !copiesOf(inbound).length) return null;
-  const [title3, hasCopies] = [t110.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
+  const [title3, hasCopies] = [t112.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
   return a("section", { children: [
     a("header", { children: [
       a("h2", { children: title3 }),
       hasRole("operator") && a(ActionGroup, { children: [
-        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t110.rehearse })),
-        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t110.failOver }),
+        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t112.rehearse })),
+        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t112.failOver }),
         !outbound && a(Delete, { of: of2 })
       ] })
     ] }),
@@ -9841,14 +9937,14 @@ function Outbound({ of: of2 }) {
   const site = outbound.cluster ?? "";
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t110.there(site) }),
+      a("h2", { children: t112.there(site) }),
       hasRole("operator") && a(ActionGroup, { children: [
-        a("button", { type: "button", onClick: () => setStandby(of2), children: t110.change }),
+        a("button", { type: "button", onClick: () => setStandby(of2), children: t112.change }),
         a(Delete, { of: of2 }),
-        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t110.switchOver(site) }))
+        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t112.switchOver(site) }))
       ] })
     ] }),
-    a(Copies2, { name: t110.there(site), copies: copiesOf(outbound) })
+    a(Copies2, { name: t112.there(site), copies: copiesOf(outbound) })
   ] });
 }
 
@@ -9881,7 +9977,7 @@ var VolumeName = ({ volume: { name, readOnly } }) => a($, { children: [
 ] });
 
 // src/pages/vm/disks.tsx
-var t111 = text2.volumes;
+var t113 = text2.volumes;
 var s3 = text2.snapshots;
 function keptFor({ expiresInSeconds = "0", takenForBackup, takenForPolicy }) {
   if (Number(expiresInSeconds)) return formatDuration(Number(expiresInSeconds) * 1e3);
@@ -9907,11 +10003,11 @@ var SNAPSHOTS = [
 var VOLUMES = [
   { id: "name", name: text2.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: text2.columns.state, share: 1.2, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t111.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t113.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t111.detach })
+    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t113.detach })
   }
 ];
 function Disks({ vm }) {
@@ -9931,21 +10027,21 @@ function Disks({ vm }) {
     ] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t111.title }),
-        hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t111.attach })
+        a("h2", { children: t113.title }),
+        hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t113.attach })
       ] }),
-      a(Table, { secondary: true, name: t111.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t111.noneHere }) })
+      a(Table, { secondary: true, name: t113.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t113.noneHere }) })
     ] })
   ] });
 }
 
 // src/pages/vm/guest.tsx
-var t112 = text.vm;
+var t114 = text.vm;
 var Guest = ({ vm: { name = "", project = "" }, to }) => {
   const address2 = `/console?${new URLSearchParams({ project, vm: name, to })}`;
   return a("section", { children: [
-    a("iframe", { class: "guest", src: address2, title: t112[to] }),
-    a("p", { children: a("a", { href: address2, target: "_blank", children: t112.window }) }),
+    a("iframe", { class: "guest", src: address2, title: t114[to] }),
+    a("p", { children: a("a", { href: address2, target: "_blank", children: t114.window }) }),
     a(Command, { line: novacron(`vm ${to}`, [name], { project: inProject(project) }) })
   ] });
 };
@@ -9953,7 +10049,7 @@ var Console = ({ vm }) => a(Guest, { vm, to: "console" });
 var Screen = ({ vm }) => a(Guest, { vm, to: "screen" });
 
 // src/pages/vm/history.tsx
-var t113 = text2.history;
+var t115 = text2.history;
 var EVENTS_MAX = 1e3;
 var toEntry = (operation) => ({ key: operation.id, at: operation.createdAt, differences: [], change: { kind: "operation", object: operation.id, verb: operation.status, operation } });
 function History({ vm }) {
@@ -9969,27 +10065,27 @@ function History({ vm }) {
   const cut = events?.events?.length === EVENTS_MAX ? events.events[0]?.at : events?.keptSince;
   return a("section", { children: [
     a("div", { class: "toolbar", children: [
-      a(Choices, { name: t113.kind, current: show, choices: t113.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
-      a("select", { "aria-label": t113.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
-        a("option", { value: "", children: t113.anybody }),
+      a(Choices, { name: t115.kind, current: show, choices: t115.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
+      a("select", { "aria-label": t115.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
+        a("option", { value: "", children: t115.anybody }),
         authors.map((author) => a("option", { children: author }, author))
       ] }),
       a(Command, { line: novacron("operation list", [], { selector: decodeURIComponent(filter) }) })
     ] }),
     events && operations2 && a(HistoryList, { entries: shown2, ofOne: true }),
-    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t113.keptSince(exactTime(cut)) })
+    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t115.keptSince(exactTime(cut)) })
   ] });
 }
 
 // src/pages/vm/network.tsx
-var t114 = text2.vmNetwork;
+var t116 = text2.vmNetwork;
 var n2 = text2.networks;
 function VmNetwork({ vm }) {
   const { nics = [] } = vm.spec;
   return a("div", { class: "two", children: [
     a("div", { children: [
       nics.map((nic, position) => a(NicFacts, { vm, nic, position }, position)),
-      !nics.length && a("p", { class: "hint", children: t114.none }),
+      !nics.length && a("p", { class: "hint", children: t116.none }),
       a(Command, { line: novacron("vm describe", [vm.name], { project: inProject(vm.project) }) })
     ] }),
     vm.nicAddresses && a(Access2, { vm })
@@ -9999,20 +10095,20 @@ function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit },
   const address2 = vm.nicAddresses?.find(({ nic = 0 }) => nic === position);
   const isHostNat = network === "nat" && !address2;
   return a("section", { children: [
-    a("h2", { children: t114.nic(position + 1) }),
-    address2?.restartPending && a("p", { class: "message", children: t114.restartPending }),
+    a("h2", { children: t116.nic(position + 1) }),
+    address2?.restartPending && a("p", { class: "message", children: t116.restartPending }),
     a(
       Facts,
       {
         of: [
-          [n2.network, isHostNat ? t114.hostNat : network.startsWith("bridge:") ? network : a("a", { href: networkPage(vm.project, network), children: network })],
+          [n2.network, isHostNat ? t116.hostNat : network.startsWith("bridge:") ? network : a("a", { href: networkPage(vm.project, network), children: network })],
           [n2.ipv4, address2?.ipv4],
           [n2.ipv6, address2?.ipv6],
           [n2.prefix, address2?.prefix],
           [n2.gateway, address2?.gateway],
           [n2.mac, vm.macs?.[position]],
-          [t114.allowed, allowed3?.join(", ")],
-          [t114.bandwidth, bandwidthMbit && t114.mbit(bandwidthMbit)]
+          [t116.allowed, allowed3?.join(", ")],
+          [t116.bandwidth, bandwidthMbit && t116.mbit(bandwidthMbit)]
         ]
       }
     )
@@ -10020,7 +10116,7 @@ function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit },
 }
 function published(port) {
   const [, outer = "", inner = outer, protocol = ""] = /^(\d+)(?::(\d+))?(.*)$/.exec(port) ?? [];
-  return t114.published(outer + protocol, inner + protocol);
+  return t116.published(outer + protocol, inner + protocol);
 }
 function Access2({ vm }) {
   const addresses = useAddresses(vm.project);
@@ -10028,14 +10124,14 @@ function Access2({ vm }) {
   const firewalls = useFirewalls(vm.project)?.filter(({ project, spec }) => selects(project, spec.to, vm));
   return a("div", { children: [
     a("section", { children: [
-      a("h2", { children: t114.access }),
+      a("h2", { children: t116.access }),
       a(
         Facts,
         {
           of: [
             [text2.vm.dnsName, vm.dnsName],
-            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses && t114.nothing],
-            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t114.nothing]
+            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses && t116.nothing],
+            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t116.nothing]
           ]
         }
       )
@@ -10063,7 +10159,7 @@ function Placement({ vm }) {
 }
 
 // src/pages/vm/summary.tsx
-var t115 = text2.vm;
+var t117 = text2.vm;
 var f3 = text2.create.fields;
 var RECENT_MAX3 = 5;
 function Summary3({ vm }) {
@@ -10079,7 +10175,7 @@ function Summary3({ vm }) {
       a(Notes, { notes: spec.description, edit: hasRole("operator") ? () => editVmNotes(vm) : void 0 }),
       a(VmReplica, { vm }),
       a("section", { children: [
-        a("h2", { children: t115.what }),
+        a("h2", { children: t117.what }),
         a(
           Facts,
           {
@@ -10090,35 +10186,40 @@ function Summary3({ vm }) {
               [f3.rootDisk, spec.rootDiskMib ? mib(spec.rootDiskMib) : ""],
               [f3.disks, spec.disks?.map(({ sizeMib }) => mib(sizeMib)).join(", ")],
               [f3.pool, spec.pool],
-              [f3.encrypt, spec.encrypt && t115.yes],
+              [f3.encrypt, spec.encrypt && t117.yes],
               [text2.devices.firmware, text2.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text2.devices.diskBus, spec.diskBus],
-              [text2.devices.tpm, spec.tpm && t115.yes],
-              [t115.addresses, vm.addresses?.join(", ")],
-              [t115.dnsName, vm.dnsName],
+              [text2.devices.tpm, spec.tpm && t117.yes],
+              [text2.devices.os, spec.os === "windows" && "Windows"],
+              [text2.devices.version, spec.hardwareVersion],
+              [text2.devices.model, spec.cpu],
+              [text2.devices.cdrom, spec.cdroms?.join(", ")],
+              [text2.devices.passed, hardwareValues(spec).devices],
+              [t117.addresses, vm.addresses?.join(", ")],
+              [t117.dnsName, vm.dnsName],
               [f3.publish, spec.publish?.join(", ")],
               [f3.network, spec.nics?.map(({ network }, index) => `${network} ${vm.macs?.[index] ?? ""}`).join(", ")],
               [f3.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
-              [t115.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
-              [t115.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t115.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
+              [t117.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
+              [t117.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
+              [t117.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
               [f3.countries, spec.placement?.countries?.join(", ")],
               [f3.attested, spec.placement?.attested?.join(", ")],
               [f3.latency, roundTrips(spec.placement?.latencyMs)],
-              [t115.protected, spec.deletionProtection && t115.yes],
-              [t115.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
-              [t115.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
+              [t117.protected, spec.deletionProtection && t117.yes],
+              [t117.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
+              [t117.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
               [text2.groups.health, vm.membership && a(Health, { of: vm.membership })],
               [text2.vmSchedule.label, vm.schedule && `${vm.schedule.times} (${vm.schedule.timeZone ?? "UTC"})`],
-              [t115.until, spec.until && a(Time, { at: spec.until })],
+              [t117.until, spec.until && a(Time, { at: spec.until })],
               [text2.columns.created, a(Time, { at: vm.createdAt })],
-              [t115.id, a("code", { children: vm.id })]
+              [t117.id, a("code", { children: vm.id })]
             ]
           }
         )
       ] }),
       a("section", { children: [
-        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t115.recent }) }),
+        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t117.recent }) }),
         a("ul", { class: "lately", children: [
           recent2?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
           recent2?.length === 0 && a("li", { class: "hint", children: text2.overview.nothing })
@@ -10142,7 +10243,7 @@ var TABS3 = [
 ];
 
 // src/pages/vm/page.tsx
-var t116 = text2.vm;
+var t118 = text2.vm;
 function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const named2 = useRows(vms).find((vm2) => vm2.name === name && vm2.project === project);
   const shownId = _("");
@@ -10154,7 +10255,7 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const fetched = useFetch(live || !vms.complete ? void 0 : urlPath`/v1/projects/${project}/vms/${name}`, { showsError: true });
   const vm = live ?? fetched.value;
   const within = [text2.pages.vms ?? "", "/vms"];
-  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t116.missing(project)) });
+  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t118.missing(project)) });
   const parts = TABS3.filter(({ allowed: allowed3 }) => allowed3?.(vm) ?? true);
   const current = parts.find(({ id: id2 }) => id2 === part) ?? parts[0];
   const View2 = current?.view;
@@ -10162,7 +10263,7 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
     a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions6, { vm }), children: [
       a(State, { state: vm.phase }),
       vm.host && a("span", { children: [
-        t116.on,
+        t118.on,
         " ",
         a(HostName, { name: vm.host })
       ] }),
@@ -10179,8 +10280,8 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
     ] }),
     vm.message && a("p", { class: "message", children: formatMessage(vm.message) }),
     vm.membership?.message && a("p", { class: "message", children: formatMessage(vm.membership.message) }),
-    vm.misplacement && a("p", { class: "message", children: t116.misplaced(vm.misplacement) }),
-    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t116.startNeeded : t116.restartNeeded }),
+    vm.misplacement && a("p", { class: "message", children: t118.misplaced(vm.misplacement) }),
+    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t118.startNeeded : t118.restartNeeded }),
     a(Tabs, { label: name, base: urlPath`/vms/${project}/${name}`, tabs: parts.map(({ id: id2, name: name2 }) => [id2, name2]), current: current?.id ?? "" }),
     View2 && a(View2, { vm })
   ] });
@@ -10188,7 +10289,7 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
 function Actions6({ vm }) {
   return a($, { children: [
     VM_ACTIONS.filter((action) => action !== "delete" && isAvailable(action, vm)).map((action) => a("button", { type: "button", onClick: () => actOn(action, vm), children: text2.vmActions.verbs[action] }, action)),
-    a("button", { type: "button", onClick: () => changeVm(vm), children: t116.change }),
+    a("button", { type: "button", onClick: () => changeVm(vm), children: t118.change }),
     a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text2.vmActions.verbs.delete }),
     a(MenuButton, { name: vm.name, open: (at) => openVmMenu([vm], at) })
   ] });
@@ -10219,7 +10320,7 @@ function candidates(vms3, term2) {
 var suggest = (vms3, term2) => candidates(vms3, term2).slice(0, SUGGESTIONS_MAX);
 
 // src/pages/vms/views.tsx
-var t117 = text2.filters;
+var t119 = text2.filters;
 var VIEWS_MAX = 12;
 var views = () => stored2("views", []);
 var lastColumns = () => stored2("columns", "");
@@ -10243,9 +10344,9 @@ function SaveView({ settings }) {
     setQuery(settings);
     closeDialog();
   };
-  return a(Dialog, { title: t117.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
-    a("p", { children: t117.saveEffect }),
-    a(Field, { name: "name", label: text2.columns.name, required: true, current: name, onChange: setName, error: full ? t117.full(VIEWS_MAX) : void 0 }),
+  return a(Dialog, { title: t119.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
+    a("p", { children: t119.saveEffect }),
+    a(Field, { name: "name", label: text2.columns.name, required: true, current: name, onChange: setName, error: full ? t119.full(VIEWS_MAX) : void 0 }),
     a("div", { class: "buttons", children: [
       a("button", { type: "button", onClick: closeDialog, children: text2.form.cancel }),
       a("button", { class: "main", disabled: full || !name.trim(), children: text2.form.save })
@@ -10254,7 +10355,7 @@ function SaveView({ settings }) {
 }
 function ViewButton() {
   const [settings, saved2] = useCurrent();
-  const label3 = saved2 ? t117.remove(saved2.name) : t117.save;
+  const label3 = saved2 ? t119.remove(saved2.name) : t119.save;
   return a("button", { type: "button", class: "quiet star", "aria-label": label3, title: label3, onClick: () => saved2 ? views().set(views().get().filter((view) => view !== saved2)) : openDialog(a(SaveView, { settings })), children: a("svg", { viewBox: "0 0 16 16", class: saved2 ? "on" : "", "aria-hidden": "true", children: a("path", { d: "m8 1.8 1.9 4 4.3.6-3.1 3 .7 4.4L8 11.7l-3.8 2.1.7-4.4-3.1-3 4.3-.6z" }) }) });
 }
 function ViewCount({ filter }) {
@@ -10268,7 +10369,7 @@ function ViewLinks() {
   const [, current] = useCurrent();
   const all = views().get();
   if (!all.length) return null;
-  return a("ul", { class: "views", "aria-label": t117.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
+  return a("ul", { class: "views", "aria-label": t119.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
     a("span", { children: view.name }),
     " ",
     a(ViewCount, { filter: view.q })
@@ -10277,24 +10378,24 @@ function ViewLinks() {
 function ColumnChoice({ at }) {
   const ids2 = useColumnIds();
   const [labels2] = s(() => /* @__PURE__ */ new Set([...labelKeys(vms.list()).map((key) => LABEL + key), ...ids2.filter((id2) => id2.startsWith(LABEL))]));
-  const options2 = [...allColumns().slice(1), ...[...labels2].map((id2) => ({ id: id2, name: t117.label(id2.slice(LABEL.length)) }))];
+  const options2 = [...allColumns().slice(1), ...[...labels2].map((id2) => ({ id: id2, name: t119.label(id2.slice(LABEL.length)) }))];
   const show = (columns5) => {
     lastColumns().set(columns5);
     setQuery({ columns: columns5 });
   };
   const toggle2 = (id2) => show(["name", ...options2.map(({ id: id3 }) => id3).filter((other) => ids2.includes(other) !== (other === id2))].join());
-  return a(Dialog, { title: t117.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
+  return a(Dialog, { title: t119.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
     options2.map(({ id: id2, name }) => a("label", { children: [
       a("input", { type: "checkbox", checked: ids2.includes(id2), onChange: () => toggle2(id2) }),
       name
     ] }, id2)),
-    a("button", { type: "button", class: "small", onClick: () => show(""), children: t117.reset })
+    a("button", { type: "button", class: "small", onClick: () => show(""), children: t119.reset })
   ] }) });
 }
-var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t117.choose, title: t117.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
+var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t119.choose, title: t119.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
 
 // src/pages/vms/page.tsx
-var t118 = text2.vms;
+var t120 = text2.vms;
 var id = ({ id: id2 = "" }) => id2;
 function search(parts) {
   const words2 = parts.filter(({ field, label: label3, not }) => !field && !label3 && !not);
@@ -10323,12 +10424,12 @@ function Vms() {
   const ready = vms.complete && !extras.pending;
   return a($, { children: [
     a(Heading, { title: text2.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: [
-      a("span", { children: vms.truncated ? t118.truncated(vms.size) : ready && t118.count(rows.length, cached.length) }),
+      a("span", { children: vms.truncated ? t120.truncated(vms.size) : ready && t120.count(rows.length, cached.length) }),
       selected !== void 0 && a("a", { href: selected ? urlPath`/vms/usage?selector=${selected}` : "/vms/usage", children: text2.charts.title }),
-      a("a", { href: "/vms/deleted", children: t118.deleted })
+      a("a", { href: "/vms/deleted", children: t120.deleted })
     ] }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t118.filter, suggest: suggestions }),
+      a(Filter, { label: t120.filter, suggest: suggestions }),
       a(ViewButton, {}),
       picked.length ? a(Selected4, { vms: picked, selector: picked.length === rows.length && !listOptions(selected ?? "").group ? selected : void 0, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter, extras }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm list"), [], listOptions(selected)) })
@@ -10344,7 +10445,7 @@ function Vms() {
         selection: hasRole("operator") ? { chosen, choose } : void 0,
         menu: hasVmMenu() ? openVmMenu : void 0,
         corner: a(ColumnsButton, {}),
-        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t118.loading })
+        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t120.loading })
       }
     )
   ] });
@@ -10353,9 +10454,9 @@ var NewVm = () => a("a", { class: "button main", href: "/vms/new", "data-key": "
 function EmptyState({ filtered }) {
   if (!filtered) return a("a", { href: "/vms/new", children: text2.create.first });
   return a("p", { children: [
-    t118.none,
+    t120.none,
     " ",
-    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t118.all })
+    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t120.all })
   ] });
 }
 function States({ vms: vms3, filter, extras }) {
@@ -10377,11 +10478,11 @@ function States({ vms: vms3, filter, extras }) {
   return a(Choices, { name: text2.columns.state, choices, current, choose: (phase) => setQuery({ q: toggle(filter, "state", phase) }) });
 }
 function Selected4({ vms: vms3, selector: selector2, clear }) {
-  return a(ActionGroup, { class: "selected", label: t118.selected(vms3.length), children: [
-    a("b", { children: t118.selected(vms3.length) }),
+  return a(ActionGroup, { class: "selected", label: t120.selected(vms3.length), children: [
+    a("b", { children: t120.selected(vms3.length) }),
     VM_ACTIONS.filter((action) => vms3.some((vm) => isAvailable(action, vm))).map((action) => a("button", { type: "button", class: action === "delete" ? "danger-text" : "", onClick: () => actOnMany(action, vms3, selector2), children: text2.vmActions.verbs[action] }, action)),
     a(MenuButton, { name: text2.verbs.vms(vms3), open: (at) => openVmMenu(vms3, at) }),
-    a("button", { type: "button", class: "quiet", onClick: clear, children: t118.clear })
+    a("button", { type: "button", class: "quiet", onClick: clear, children: t120.clear })
   ] });
 }
 
@@ -10396,23 +10497,23 @@ function UsagePage() {
 }
 
 // src/pages/volumes/page.tsx
-var t119 = text2.volumes;
+var t121 = text2.volumes;
 var c13 = text2.columns;
 var COLUMNS25 = [
   { id: "name", name: c13.name, share: 2, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: c13.state, share: 1.1, sortKey: ({ state: state3 = "" }) => state3, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t119.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "vm", name: t119.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/disks`, children: vm }) },
-  { id: "place", name: t119.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
+  { id: "size", name: t121.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "vm", name: t121.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/disks`, children: vm }) },
+  { id: "place", name: t121.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
   { id: "project", name: c13.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
   { id: "actions", name: text2.operations.actions, share: 1.8, cell: (volume) => hasRole("operator") && a(Actions7, { volume }) }
 ];
 function Actions7({ volume }) {
   const guests = vms.list().filter(({ project }) => project === volume.project);
   return a("span", { class: "actions", children: [
-    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t119.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t119.attach }),
-    a("button", { type: "button", class: "small", disabled: volume.readOnly, onClick: () => grow(volume), children: t119.grow }),
-    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t119.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete })
+    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t121.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t121.attach }),
+    a("button", { type: "button", class: "small", disabled: volume.readOnly, onClick: () => grow(volume), children: t121.grow }),
+    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t121.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete })
   ] });
 }
 var NAMES8 = { state: "state", vm: "vm", project: "project", host: "host", pool: "pool" };
@@ -10433,16 +10534,16 @@ function Volumes() {
       Heading,
       {
         title: text2.pages.volumes ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t119.add }),
-        children: t119.what
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t121.add }),
+        children: t121.what
       }
     ),
     a(StorageTabs, { current: "volumes" }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t119.filter }),
+      a(Filter, { label: t121.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("volume list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS25, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t119.none }) })
+    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS25, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t121.none }) })
   ] });
 }
 
@@ -10458,11 +10559,11 @@ function Help() {
 }
 
 // src/nav/hits.ts
-var t120 = text2.search;
+var t122 = text2.search;
 var BY_NAME_MAX = 8;
-var page3 = (name, address2, about = t120.page) => ({ key: address2, name, about, address: address2 });
-var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t120.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
-var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t120.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
+var page3 = (name, address2, about = t122.page) => ({ key: address2, name, about, address: address2 });
+var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t122.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
+var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t122.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 function pages() {
   const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"]];
   return [
@@ -10474,7 +10575,7 @@ function pages() {
     page3(text2.charts.ofVms, "/vms/usage"),
     ...["firewalls", "check", "addresses"].map((tab) => page3(text2.networks.parts[tab], `/networks/${tab}`)),
     ...tabs.map((path14) => page3(text2.pages[path14.split("/").at(-1) ?? ""] ?? path14, path14)),
-    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t120.view), key: `view ${view.name}` }))
+    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t122.view), key: `view ${view.name}` }))
   ];
 }
 function byName(part, withPages) {
@@ -10522,12 +10623,12 @@ function fromServer(found) {
   const address2 = ADDRESSES[kind]?.(found);
   const [vm, host] = [kind === "vm" && vms.get(object), kind === "host" && hosts.get(object)];
   if (!address2) return [];
-  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name || object, about: t120.within(kind, found.vm || project), address: address2, state: state3 };
+  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name || object, about: t122.within(kind, found.vm || project), address: address2, state: state3 };
   return [value ? { ...hit, about: `${value} · ${hit.about}` } : hit];
 }
 function splitVerb(typed) {
   const [, word = "", rest = ""] = /^(\S+)\s+(.*)$/.exec(typed.trimStart().toLowerCase()) ?? [];
-  const id2 = t120.synonyms.get(word) ?? word;
+  const id2 = t122.synonyms.get(word) ?? word;
   return [...VM_VERBS, ...HOST_VERBS].some((verb2) => verb2.id === id2) ? [id2, rest.trim()] : [void 0, typed.trim().toLowerCase()];
 }
 function withVerb(id2, hit, blocker) {
@@ -10541,7 +10642,7 @@ function withVerb(id2, hit, blocker) {
 }
 
 // src/nav/search.tsx
-var t121 = text2.search;
+var t123 = text2.search;
 var HITS_MAX = 14;
 var DEBOUNCE_MS3 = 150;
 var QUERY_BYTES_MAX = 63;
@@ -10572,7 +10673,7 @@ function useHits(typed) {
   const local = part ? byName(part, !verb2) : recent();
   const found = [...local, ...(server?.hits ?? []).flatMap(fromServer).filter((hit) => !local.some(({ key }) => key === hit.key))];
   const hits = verb2 ? found.flatMap((hit) => withVerb(verb2, hit, blocker)) : found;
-  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t121.help : server ? t121.none(typed.trim()) : text2.vms.loading;
+  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t123.help : server ? t123.none(typed.trim()) : text2.vms.loading;
   return [hits.slice(0, HITS_MAX), message];
 }
 function open(hit) {

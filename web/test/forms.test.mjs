@@ -4,6 +4,7 @@ import { after, before, test } from "node:test";
 import { start } from "../dev/cluster.mjs";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import * as steps from "./steps.mjs";
 
 const IN_DEFAULT = "--project default";
 
@@ -146,6 +147,36 @@ test("a disk is uploaded in pieces and becomes an image", async () => {
   await dialog.getByRole("button", { name: "Upload" }).click();
   await dialog.waitFor({ state: "detached" });
   await page.getByRole("row", { name: /own all 1 MiB 0 n1 own.img/ }).waitFor();
+});
+
+test("an ISO file is uploaded, a VM installs from it, boots from it again, and ejects it", async () => {
+  const page = await browser.visit("/images");
+  const dialog = await steps.fill(steps.button(page, "Add image"), { Name: "setup", "Operating system": "windows" });
+  const iso = Buffer.alloc(64 * 1024);
+  iso.write("CD001", 32_769);
+  await dialog.getByLabel("Disk").setInputFiles({ name: "Setup.ISO", mimeType: "application/octet-stream", buffer: iso });
+  await steps.submit(dialog);
+
+  await page.goto(`${browser.address}/vms/new`);
+  await page.getByLabel("CD", { exact: true }).selectOption("setup");
+  await steps.type(page.locator("main form"), { Name: "desk", "Do not start it": true });
+  await steps.run(page.locator("main form"), "--help");
+  await page.locator("main form .buttons button").click();
+  await steps.heading(page, "desk");
+  const path = "/v1/projects/default/vms/desk";
+  const { image, cdroms, rootDiskMib, os, firmware, tpm, hardwareVersion, cpu } = (await call(cluster, "GET", path)).spec;
+  assert.deepEqual([image, cdroms, rootDiskMib, os, firmware, tpm, hardwareVersion, cpu], ["empty", ["setup"], 65_536, "windows", "uefi-secure", true, 2, "baseline"]);
+
+  await page.goto(`${browser.address}/vms?q=desk`);
+  const choose = async (verb, fields) => {
+    await steps.button(page, "Actions for desk").click();
+    await steps.act(page.getByRole("menuitem", { name: verb, exact: true }), fields);
+  };
+  await page.getByRole("row", { name: /desk.*stopped/ }).waitFor();
+  await choose("Boot from CD");
+  await page.getByRole("row", { name: /desk.*running/ }).waitFor();
+  await choose("Change CD", { CD: "none" });
+  assert.deepEqual((await call(cluster, "GET", path)).spec.cdroms, ["none"]);
 });
 
 test("a project deletes its own image, and none that others use too", async () => {

@@ -4,12 +4,14 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use domain::{
     State, cloud_migration,
+    host::Host,
+    id::Digest,
     image::{FileKind, Image},
     instance::{Action, Instance, Role},
     network,
-    vm::Vm,
+    vm::{CPU_BASELINE, Vm, VmSpec},
 };
-use drivers::{Connection, LaunchSpec, RoutedNic};
+use drivers::{Connection, Hardware, LaunchSpec, RoutedNic};
 
 use super::instance::HostContext;
 use crate::files::ImageFiles;
@@ -19,6 +21,11 @@ use crate::files::ImageFiles;
 pub(crate) fn launch_spec(state: &State, instance: &Instance) -> Option<LaunchSpec> {
     let vm = state.vms.get(&instance.vm)?;
     let host = state.hosts.get(&instance.host)?;
+    // The real VM may still run at another site, and a device could reach it.
+    let spec = match vm.isolation().filter(|_| !vm.spec.devices.is_empty()) {
+        Some(_) => Arc::new(VmSpec { devices: BTreeMap::new(), ..VmSpec::clone(&vm.spec) }),
+        None => vm.spec.clone(),
+    };
     Some(LaunchSpec {
         vm: vm.id,
         fence: instance.fence,
@@ -26,7 +33,7 @@ pub(crate) fn launch_spec(state: &State, instance: &Instance) -> Option<LaunchSp
         project: vm.project.clone(),
         isolated: state.projects.get(&vm.project).is_some_and(|project| project.isolated),
         name: vm.launch_name().clone(),
-        spec: vm.spec.clone(),
+        spec,
         generation: vm.generation,
         reboots: instance.reboots,
         pool: vm.pool,
@@ -44,6 +51,7 @@ pub(crate) fn launch_spec(state: &State, instance: &Instance) -> Option<LaunchSp
         image: state.images.get(&vm.image)?.clone(),
         image_paths: BTreeMap::new(),
         rebuild_from: None,
+        hardware: hardware(state, vm, instance, host),
     })
 }
 
@@ -56,6 +64,31 @@ pub fn local_launch_spec(
 ) -> Option<LaunchSpec> {
     let launch = launch_spec(state, instance)?;
     Some(LaunchSpec { image_paths: images.paths(&launch.image).unwrap_or_default(), ..launch })
+}
+
+fn hardware(state: &State, vm: &Vm, instance: &Instance, host: &Host) -> Hardware {
+    let spec = &vm.spec;
+    if !spec.needs_new_hardware() || host.machine().is_none() {
+        return Hardware::default();
+    }
+    let platform = state.platform(spec, host);
+    let features = host.cpus().features.iter().filter(|_| spec.cpu == CPU_BASELINE);
+    Hardware {
+        hidden_features: features.filter(|it| !platform.shows(it)).cloned().collect(),
+        machine_type: platform.machine_type,
+        generation_id: if spec.has_generation_id() { generation_id(vm) } else { String::new() },
+        boots_from_cdrom: instance.boots_from_cdrom,
+        device_owner: state.device_owner(&vm.project),
+        ..Hardware::default()
+    }
+}
+
+/// A UUID that changes with each rollback, and with each takeover by a standby site.
+fn generation_id(vm: &Vm) -> String {
+    let (layer, term) = (vm.copies.rolled_back.as_u64(), vm.remote_term().takeover().as_u64());
+    let hash = Digest::sha256(format!("{}.{layer}.{term}", vm.id).as_bytes());
+    let bytes = hash.as_bytes().first_chunk().copied().unwrap_or_default();
+    uuid::Builder::from_random_bytes(bytes).into_uuid().to_string()
 }
 
 fn connections(state: &State, vm: &Vm) -> BTreeMap<u8, Connection> {
@@ -108,9 +141,34 @@ pub(super) fn add_image_paths(
         None => {}
     }
     let changes_disks = creates_guest || action == Some(Action::Reconfigure);
-    let image = state.rebuild_image(state.vms.get(&launch.vm)?).filter(|_| changes_disks)?;
+    let vm = state.vms.get(&launch.vm).filter(|_| changes_disks)?;
+    if let Err(missing) = add_media(&context.images, state, vm, launch) {
+        return Some(missing);
+    }
+    let image = state.rebuild_image(vm)?;
     let Some(mut paths) = context.images.paths(image) else { return Some(image.clone()) };
     let disk = image.files.iter().find(|file| matches!(file.kind, FileKind::Qcow2 | FileKind::Raw));
     launch.rebuild_from = disk.and_then(|file| Some((paths.remove(&file.sha256)?, file.kind)));
     None
+}
+
+/// Adds the files of the CDs, and of the images that fill disks. Fails with an image that this node lacks.
+fn add_media(
+    images: &ImageFiles,
+    state: &State,
+    vm: &Vm,
+    launch: &mut LaunchSpec,
+) -> Result<(), Arc<Image>> {
+    let file = |name| {
+        let image = state.image_in(&vm.project, name)?;
+        let file = image.files.first()?;
+        Some(images.path(file.sha256).map(|path| (path, file.kind)).ok_or_else(|| image.clone()))
+    };
+    for drive in &launch.spec.cdroms {
+        let medium = drive.as_ref().and_then(file).transpose()?;
+        launch.hardware.cdroms.push(medium.map(|(path, _)| path));
+    }
+    launch.hardware.fill_from =
+        vm.copies.fill_from.iter().filter_map(file).collect::<Result<_, _>>()?;
+    Ok(())
 }

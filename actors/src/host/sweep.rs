@@ -7,7 +7,7 @@ use domain::{
     Feature, State,
     disk::Layer,
     envelope::Command,
-    host::HostCommand,
+    host::{Capability, HostCommand},
     id::VmId,
     instance::{Failure, Instance, ObservedState, Phase, Report, Role},
 };
@@ -99,6 +99,8 @@ impl HostState {
         self.report_pools(state).await;
         self.report_bridges(state).await;
         self.report_space(state).await;
+        self.report_devices(state).await;
+        self.send_tpm_keys(state).await;
     }
 
     /// Reports the pools that the host sees, if they differ from the state.
@@ -132,6 +134,37 @@ impl HostState {
         let Some(command) = row.bridge_report(state, found) else { return };
         if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
             tracing::debug!(host = %host.name, %error, "cannot report the host's bridges");
+        }
+    }
+
+    /// Reports the devices that the host offers, if they differ from the state.
+    async fn report_devices(&self, state: &State) {
+        let host = &self.context.host;
+        let row = state.hosts.get(&host.id).filter(|row| row.supports(Capability::Hardware));
+        let Some(row) = row else { return };
+        let devices = match ask(host.driver.devices(false)).await {
+            Ok(found) => drivers::device::stock(&found),
+            Err(error) => {
+                return tracing::debug!(host = %host.name, error, "cannot get the devices from the host's driver");
+            }
+        };
+        if devices == *row.devices() {
+            return;
+        }
+        let command = HostCommand::Devices { host: host.id, fence: row.fence, devices };
+        if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
+            tracing::debug!(host = %host.name, %error, "cannot report the host's devices");
+        }
+    }
+
+    /// Gives the driver the keys with which it saves the state of TPMs, in case it has restarted.
+    async fn send_tpm_keys(&self, state: &State) {
+        let host = &self.context.host;
+        let instances =
+            state.instances_on(host.id).filter(|it| it.spec.tpm && it.spec.has_firmware_disk());
+        let keys = instances.filter_map(|it| state.vms.get(&it.vm)?.disk_key()).collect();
+        if let Err(error) = ask(host.driver.send_keys(keys)).await {
+            tracing::debug!(host = %host.name, error, "cannot send keys to the host's driver");
         }
     }
 

@@ -168,10 +168,11 @@ impl Copier {
             (cursor.part, cursor.offset) = (0, 0);
         }
         let launch = self.launch(round).await?;
-        let is_checkpoint = layer == round.checkpoint;
+        // Without a firmware disk, the host has only the present state.
+        let has_state = layer == round.checkpoint || launch.spec.has_firmware_disk();
         let firmware =
             [(Part::Nvram, launch.spec.firmware != Firmware::Bios), (Part::Tpm, launch.spec.tpm)];
-        let firmware = firmware.into_iter().filter(|(_, exists)| *exists && is_checkpoint);
+        let firmware = firmware.into_iter().filter(|(_, exists)| *exists && has_state);
         let disks =
             disks.into_iter().map(|(disk, since)| (Part::Disk(disk), since.unwrap_or_default()));
         let parts: Vec<_> = disks.chain(firmware.map(|(part, _)| (part, Layer::FIRST))).collect();

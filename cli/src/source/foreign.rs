@@ -43,7 +43,7 @@ pub(crate) fn to_qcow2(
         Some(Format::FixedVhd) if !qemu_img::is_installed() => return Ok(None),
         Some(format) => format,
         None if source.shrink
-            && Content::of(&head) == Content::Disk
+            && source.format_of(&head) == Ok(FileKind::Raw)
             && qemu_img::is_installed() =>
         {
             Format::Raw
@@ -107,7 +107,7 @@ fn native_format(head: &[u8], size: u64) -> Result<Format, String> {
     content::check(part, head, size)?;
     match part {
         FileKind::Qcow2 => Ok(Format::Qcow2),
-        FileKind::Raw | FileKind::Kernel | FileKind::Initrd => Ok(Format::Raw),
+        FileKind::Raw | FileKind::Kernel | FileKind::Initrd | FileKind::Iso => Ok(Format::Raw),
     }
 }
 

@@ -4,7 +4,12 @@ use anyhow::Result;
 use clap::Args;
 use client::v1;
 
-use super::{SpecFlags, nic, parse_mib, place::PlaceFlags};
+use super::{
+    SpecFlags,
+    hardware::{HardwareFlags, parse_devices},
+    nic, parse_mib,
+    place::PlaceFlags,
+};
 
 /// The flags of [`SpecFlags`] that adapt a backup to other hosts. Image and disks are always the backup's.
 #[derive(Args, Clone, Debug, Default, PartialEq)]
@@ -29,6 +34,12 @@ pub(crate) struct RestoreFlags {
     /// The CPU model that the guest sees.
     #[arg(long, value_name = "MODEL", help_heading = "Hardware")]
     cpu: Option<String>,
+    /// QEMU's machine type; empty for the newest that all hosts have.
+    #[arg(long, value_name = "TYPE", help_heading = "Hardware")]
+    machine_type: Option<String>,
+    /// Devices of the host, as in `vm create`. 0 removes a kind.
+    #[arg(long = "device", value_name = "KIND=N", value_parser = parse_devices, help_heading = "Hardware")]
+    devices: Vec<(String, u32)>,
     /// The shared storage pool for the disks.
     #[arg(long, value_name = "NAME", help_heading = "Disks")]
     pool: Option<String>,
@@ -78,6 +89,7 @@ impl RestoreFlags {
             vcpus: self.vcpus,
             memory: self.memory,
             cpu: self.cpu,
+            hardware: HardwareFlags::for_hosts(self.machine_type, self.devices),
             pool: self.no_pool.then(String::new).or(self.pool),
             failover: self.no_pool.then(|| "stay".to_owned()),
             host: self.host,
@@ -125,6 +137,7 @@ mod tests {
             ("--network --nic nat --publish none", json!({"nics": nat, "networkConfig": "fixed"})),
             ("--vcpus 2 --host h2", json!({"vcpus": 2, "host": "h2"})),
             ("--pool slow", json!({"pool": "slow"})),
+            ("--device l40s=2 --device t4=0", json!({"devices": {"l40s": 2}})),
             ("--no-pool", json!({"pool": "", "failover": "stay"})),
             ("--no-affinity", json!({"placement": {"countries": ["eu"]}})),
             ("--no-affinity --where none", json!({"placement": {}})),

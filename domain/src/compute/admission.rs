@@ -53,7 +53,8 @@ pub(crate) fn admit(
                     && (&old.labels, &old.rent) == (&spec.labels, &spec.rent)
             }));
     bounds::check_limits_and_conflicts(state, spec, is_replicated, &mut violations);
-    hardware::check(spec, &mut violations);
+    hardware::check(spec, old_spec, &mut violations);
+    image::check_cdroms(state, project, spec, &mut violations);
     violations.extend(reference::check(state, project, offers, spec, old_spec));
     violations.extend(state.demand_violations(&spec.placement, "spec.placement."));
     violations.extend(expiry::check(state, spec, old_spec));

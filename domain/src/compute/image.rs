@@ -20,6 +20,7 @@ use crate::{
     name::Name,
     table::{Resource, identify, replace_name},
     variants::variants,
+    vm::Os,
 };
 
 /// The role and format of a file in an image.
@@ -36,6 +37,8 @@ pub enum FileKind {
     Kernel,
     /// The kernel's initial file system.
     Initrd,
+    /// A CD or DVD. Since protocol 7.
+    Iso,
 }
 
 variants!(FileKind: as_str, ALL);
@@ -72,7 +75,7 @@ pub struct Image {
     /// The only project that may use it. `None`: it is shared with all projects.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<Name>,
-    /// One disk, or a kernel with an initrd, or neither: a simulated host needs no bytes.
+    /// One disk, one CD, a kernel with an initrd, or nothing: a simulated host needs no bytes.
     pub files: Vec<File>,
     /// The virtual size of its disk, MiB. 0 if it has no disk, or that has not been measured yet.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
@@ -82,11 +85,28 @@ pub struct Image {
     /// The nodes that hold a copy of every file.
     #[serde(default)]
     pub holders: BTreeSet<NodeId>,
+    /// The operating system on it, which clients propose for its VMs. Since protocol 7.
+    #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+    pub os: Os,
     /// The entry that changed it last.
     pub revision: Revision,
 }
 
 impl Image {
+    /// Creates a shared image without files.
+    #[must_use]
+    pub fn new(id: ImageId, name: Name) -> Image {
+        let (files, origin, holders, os) = Default::default();
+        let revision = Revision::ZERO;
+        Image { id, name, project: None, files, disk_mib: 0, origin, holders, os, revision }
+    }
+
+    /// Whether it is a CD.
+    #[must_use]
+    pub fn is_iso(&self) -> bool {
+        self.files.iter().any(|file| file.kind == FileKind::Iso)
+    }
+
     /// Whether it is booted as a kernel, and so takes a command line.
     #[must_use]
     pub fn is_kernel(&self) -> bool {

@@ -49,6 +49,7 @@ pub(crate) use pair::{incoming_instance, retire, source_has_left};
 pub use placement::PlacementProposal;
 pub(crate) use placement::{
     adopt, allocate, create_admitted, create_instance, placement_refusal, retry_failed,
+    set_boot_device,
 };
 pub(crate) use removal::{RemovalProof, remove};
 pub(crate) use rented::{ensure_machine_exists, ensure_stoppable, next_rental};
@@ -72,7 +73,7 @@ use crate::{
     rental::{MachineRecord, Rental},
     table::{Resource, identify, shift},
     variants::variants,
-    vm::{Vm, VmSpec},
+    vm::{Platform, Vm, VmSpec},
 };
 
 /// The last observed state of an instance.
@@ -245,6 +246,12 @@ pub struct Instance {
     /// The allowed addresses that its guest has announced, each with the entry that recorded it. Since protocol 6.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub claims: Vec<(Revision, Prefix)>,
+    /// The machine type and the CPU features of its guest's last start, unless they are the defaults. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub platform: Option<Arc<Platform>>,
+    /// Whether its next start boots from the CD in the first drive. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub boots_from_cdrom: bool,
     /// The entry that changed it last.
     pub revision: Revision,
 }

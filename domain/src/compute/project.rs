@@ -28,6 +28,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Draft, Feature, Revision, State,
     advice::AdvicePolicy,
+    device::Counts,
     label::LabelKey,
     limit,
     name::Name,
@@ -72,6 +73,9 @@ pub struct Project {
     /// Whether its new VMs and volumes must be encrypted. Since protocol 7.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub requires_encryption: bool,
+    /// The most devices of each kind that its VMs may have; none of other kinds. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Counts::is_empty")]
+    pub device_quota: Counts,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -98,6 +102,7 @@ impl Project {
             description: String::new(),
             nat_spans_hosts: false,
             advice: AdvicePolicy::default(),
+            device_quota: Counts::new(),
             requires_encryption: false,
             revision,
         }

@@ -91,6 +91,7 @@ settings! {
     Rebalance = "rebalance", 0 ..= 2, 2, "What happens when a host is short of CPU, memory or disk for ten minutes: 0 for nothing; 1 for advice; 2 to migrate VMs away. An upgrade from a release without this setting sets 1.";
     ConsolidatePercent = "consolidate-percent", 0 ..= 100, 0, "How many VMs may migrate in 24 hours so that hosts can sleep or take a large VM, in percent of all VMs; those of one host always may. With 0, such advice waits for an admin.";
     LiveFromClusters = "live-from-clusters", 0 ..= 1, 0, "Whether VMs may arrive live from other clusters: 1 for yes. Every operator of a project can then send QEMU a guest's memory and device state, which QEMU does not treat as hostile input.";
+    WindowsStopGraceMs = "windows-stop-grace-ms", 0 ..= 14_400_000, 1_800_000, "How long a Windows guest may take to shut down before it is powered off. It installs updates in that time. A host that shuts down waits only for stop-grace-ms.";
 }
 
 /// A setting that is not at its default.
@@ -170,6 +171,7 @@ impl ResourceCommand for SettingCommand {
             .needs_if(*key == Key::CpuOvercommitPercent, Feature::CpuOvercommit)
             .needs_if(*key == Key::FailoverByDefault, Feature::FailoverByDefault)
             .needs_if(*key == Key::LiveFromClusters, Feature::Remote)
+            .needs_if(*key == Key::WindowsStopGraceMs, Feature::AnyGuest)
             .needs_if(*key == Key::HostWakeMs, Feature::SleepingHosts)
             .needs_if(*key == Key::NetworkEncryption, Feature::Networks)
             .needs_if(matches!(key, Key::Rebalance | Key::ConsolidatePercent), Feature::Advice)

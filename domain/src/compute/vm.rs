@@ -41,7 +41,7 @@ pub use batch::BatchAction;
 pub(crate) use batch::run_batch;
 pub use bridge::{BridgeName, InvalidBridgeName};
 pub use command::{SpecPatch, VmCommand};
-pub use cpu::{CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
+pub use cpu::{CPU_BASELINE, CPU_DEFAULT, CPU_HOST, Cpus, hardware_refusal};
 pub use decide::Import;
 pub(crate) use decide::{NewVm, Origin, Predecessor, ensure_not_cloned, find_vm};
 pub(crate) use deletion::{Spare, continue_deletion, delete, discard};
@@ -54,14 +54,17 @@ pub use failover::{awaits_failover, failovers, is_failing_over, why_unknown};
 pub(crate) use failover::{fail_over, has_ended, recreate};
 pub use guest::Restarts;
 pub(crate) use guest::{guest_halted, instance_ended};
-pub use hardware::{DiskBus, Firmware};
+pub use hardware::{
+    DiskBus, EMPTY_IMAGE, Firmware, HardwareVersion, Os, Platform, platform_refusal,
+};
+pub(crate) use hardware::{has_empty_root, medium_user, pin_machine_type};
 pub use host_shutdown::is_down_with_host;
 pub(crate) use host_shutdown::shut_down_with_host;
 pub(crate) use label_index::LabelIndex;
 #[doc(hidden)]
 pub use mac::assign as assign_macs;
 pub use mac::{InvalidMac, Mac};
-pub use mutability::{FIELDS, TakesEffect};
+pub use mutability::{FIELDS, TakesEffect, needs_restart};
 pub use nic::{Network, Nic};
 pub use phase::Phase;
 pub use rebuild::PendingRebuild;
@@ -204,7 +207,7 @@ pub struct Vm {
     /// Whether its disks were created from that snapshot. Until then the snapshot cannot be deleted.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cloned: bool,
-    /// Whether its disks came with a guest that was adopted, and not from its image.
+    /// Whether its disks are not from its image: they came with an adopted or imported guest, or began empty.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub adopted: bool,
     /// Whether it was created from a backup, or has come from another cluster. Since protocol 6.
@@ -302,15 +305,7 @@ impl Resource for Vm {
         }
         project::vm_changed(state, old, new);
         disk::reindex(state, old, new);
-        let image = |vm: &Vm| (vm.image, vm.id);
-        let rebuilt = |vm: &Vm| vm.rebuilt_from.map(|image| (image, vm.id));
-        if old.map(|vm| (vm.image, vm.rebuilt_from)) != new.map(|vm| (vm.image, vm.rebuilt_from)) {
-            // An image can go from one field to the other, so remove both before adding any.
-            let index = &mut state.indexes.vms_by_image;
-            shift(index, old.and_then(rebuilt), None);
-            shift(index, old.map(image), new.map(image));
-            shift(index, None, new.and_then(rebuilt));
-        }
+        reindex_images(state, old, new);
         if old.map(|vm| &vm.macs) != new.map(|vm| &vm.macs) {
             let macs = |vm: &Vm| vm.macs.iter().map(|mac| (*mac, vm.id)).collect::<Vec<_>>();
             for mac in old.map(macs).unwrap_or_default() {
@@ -349,6 +344,23 @@ impl Resource for Vm {
         let was = old.or(new).map(|vm| vm.id).filter(|id| state.indexes.unplaced.contains(id));
         shift(&mut state.indexes.unplaced, was, unplaced);
     }
+}
+
+fn reindex_images(state: &mut State, old: Option<&Vm>, new: Option<&Vm>) {
+    let image = |vm: &Vm| (vm.image, vm.id);
+    let rebuilt = |vm: &Vm| vm.rebuilt_from.map(|image| (image, vm.id));
+    if old.map(|vm| (vm.image, vm.rebuilt_from)) != new.map(|vm| (vm.image, vm.rebuilt_from)) {
+        // An image can go from one field to the other, so remove both before adding any.
+        let index = &mut state.indexes.vms_by_image;
+        shift(index, old.and_then(rebuilt), None);
+        shift(index, old.map(image), new.map(image));
+        shift(index, None, new.and_then(rebuilt));
+    }
+    let media = |vm: &Vm| vm.media().map(|name| (name.clone(), vm.id)).collect::<Vec<_>>();
+    for medium in old.map(media).unwrap_or_default() {
+        state.indexes.vms_by_medium.remove(&medium);
+    }
+    state.indexes.vms_by_medium.extend(new.map(media).into_iter().flatten());
 }
 
 impl State {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::{
     Feature, State,
     advice::AdviceSubject,
-    disk,
+    device, disk,
     host::Capability,
     operation,
     rejected::{Reason, Rejected},
@@ -21,7 +21,7 @@ use crate::{
 /// Something that a user or a policy does to a VM.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
 pub enum Act {
-    /// Start, shut down, reboot or resume the guest.
+    /// Start, rescue, shut down, reboot or resume the guest.
     Power,
     /// Pause the guest.
     Pause,
@@ -35,7 +35,7 @@ pub enum Act {
     ChangeSpec,
     /// Change what applies at its next start.
     Resize,
-    /// Change its disks or NICs at once.
+    /// Change its disks, CDs, NICs or devices at once.
     Reconfigure,
     /// Change the rules for its place.
     ChangePlaces,
@@ -106,6 +106,8 @@ pub enum Condition {
     Replaceable,
     /// It has a replica or a standby copy.
     Replicated,
+    /// Its guest has a device of its host.
+    Devices,
 }
 
 variants!(Act: ALL);
@@ -119,8 +121,8 @@ impl Act {
     #[must_use]
     pub const fn blockers(self) -> &'static [Condition] {
         use Condition::{
-            Advice, Busy, DiskMove, Handover, InTransit, Member, Migration, Passive, Rehearsal,
-            Replaceable, Replicated, Rollback, UnableHost, Unplaced,
+            Advice, Busy, Devices, DiskMove, Handover, InTransit, Member, Migration, Passive,
+            Rehearsal, Replaceable, Replicated, Rollback, UnableHost, Unplaced,
         };
         match self {
             Act::Power | Act::Rename | Act::ChangeVolume => &[Passive, Rehearsal, Busy],
@@ -145,8 +147,8 @@ impl Act {
             Act::Restore => &[Passive, Rehearsal, Busy, DiskMove, Rollback],
             Act::RestoreInPlace => &[Member],
             // A passive copy must not block the drain of its host.
-            Act::Migrate => &[Busy, InTransit, DiskMove],
-            Act::CloudMigrate => &[Passive, Rehearsal, Busy, InTransit, Member],
+            Act::Migrate => &[Busy, InTransit, DiskMove, Devices],
+            Act::CloudMigrate => &[Passive, Rehearsal, Busy, InTransit, Member, Devices],
             Act::Activate => &[InTransit],
             Act::Delete => &[Handover],
         }
@@ -154,8 +156,11 @@ impl Act {
 
     /// The feature from which on a condition blocks it, if it has not always done so.
     fn since(self, condition: Condition) -> Option<Feature> {
-        const LATER: &[(Act, Condition, Feature)] =
-            &[(Act::AttachVolume, Condition::Rollback, Feature::SnapshotVolumes)];
+        const LATER: &[(Act, Condition, Feature)] = &[
+            (Act::AttachVolume, Condition::Rollback, Feature::SnapshotVolumes),
+            (Act::Migrate, Condition::Devices, Feature::AnyGuest),
+            (Act::CloudMigrate, Condition::Devices, Feature::AnyGuest),
+        ];
         LATER.iter().find(|it| (it.0, it.1) == (self, condition)).map(|it| it.2)
     }
 
@@ -206,6 +211,7 @@ impl Condition {
             }
             Condition::Member => vm_group::ensure_not_member(state, vm, act.remedy_for_member()),
             Condition::Replaceable => vm_group::ensure_not_replaceable(state, vm),
+            Condition::Devices => device::ensure_none_in_use(state, vm),
             Condition::Replicated => {
                 let (copy, remedy) = if state.replicas.contains_key(&vm.id) {
                     ("replica", "take the VM out of the policy that replicates it".to_owned())

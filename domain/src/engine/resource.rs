@@ -243,8 +243,9 @@ commands! {
     Provider(provider::ProviderCommand) since 5 writes [provider::Provider, region::Region, provider::Currency],
     Host(host::HostCommand) since 4 writes [host::Host],
     Image(image::ImageCommand) since 4 writes [image::Image],
-    // A rebuild keeps the old disks in a snapshot. A NIC can need a new prefix at once, or `nat` itself.
-    Vm(vm::VmCommand) since 4 writes [vm::Vm, snapshot::Snapshot, network::Network],
+    // A rebuild keeps the old disks in a snapshot. A NIC can need a new prefix at once, or `nat` itself. An
+    // empty root disk needs its image.
+    Vm(vm::VmCommand) since 4 writes [vm::Vm, snapshot::Snapshot, network::Network, image::Image],
     Volume(volume::VolumeCommand) since 5 writes [volume::Volume],
     Snapshot(snapshot::SnapshotCommand) since 5 writes [snapshot::Snapshot],
     Instance(instance::InstanceCommand) since 4 writes [instance::Instance],

@@ -28,6 +28,14 @@ pub const HOST_BRIDGES_MAX: usize = 1_024;
 pub const HOST_CPUS_MAX: usize = 256;
 /// CPU features that one host reports.
 pub const HOST_CPU_FEATURES_MAX: usize = 1_024;
+/// Kinds of devices that one host offers, one VM asks for, or one project has a quota for.
+pub const DEVICE_KINDS_MAX: usize = 32;
+/// Devices of one VM.
+pub const DEVICES_MAX: u32 = 16;
+/// CD drives of a VM that has any.
+pub const CDROMS_MAX: usize = 2;
+/// Bytes of an answer file for Windows Setup.
+pub const UNATTEND_BYTES_MAX: usize = 64 * 1024;
 /// IP addresses that are reported for one guest.
 pub const ADDRESSES_MAX: usize = 16;
 /// Longest time a driver call may take, milliseconds. After that its outcome is unknown: it may have taken effect, or

@@ -264,6 +264,8 @@ features! {
         KvmGuests,
         /// A copy to a lost host is rolled back, and a new host can take the name of one that is gone.
         VanishedHosts,
+        /// A spec can choose a hardware version, the baseline CPU, CD drives, Windows and devices of its host.
+        AnyGuest,
     }
 }
 

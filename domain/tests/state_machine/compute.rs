@@ -3,6 +3,7 @@
 pub(crate) mod absence;
 pub(crate) mod adopt;
 pub(crate) mod affinity;
+mod any_guest;
 pub(crate) mod batch;
 pub(crate) mod bridges;
 pub(crate) mod descriptions;

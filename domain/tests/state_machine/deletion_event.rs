@@ -29,6 +29,7 @@ fn deleted(protocol: u32) -> Vec<String> {
         disk_mib: 0,
         origin: String::new(),
         holder: None,
+        os: Default::default(),
     };
     for command in [
         Command::Project(ProjectCommand::Create { name: project }),

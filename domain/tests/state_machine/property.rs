@@ -257,6 +257,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
                 description: None,
                 advice: None,
                 requires_encryption: None,
+                device_quota: Default::default(),
             })
         }
         Step::Tick { .. } => return None,

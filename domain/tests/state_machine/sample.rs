@@ -27,6 +27,7 @@ use novacron_domain::{
     cost::{CostCommand, Extra, HostPricePatch, StoppedBilling, Tariff},
     credential::{CredentialCommand, Emergency, NodeCredential, SignIn},
     data_key::{DataKeyCommand, Resealed},
+    device::Stock,
     disk::{CopyReport, DiskFiles, DiskOwner},
     envelope::Command,
     host::{Capability, DiskUsage, Fencing, FileSystemUsage, HostCommand, Schedule},
@@ -102,6 +103,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(remote::commands());
     all.extend(conditional());
     all.push(import());
+    all.extend(any_guest());
     all
 }
 
@@ -132,10 +134,20 @@ fn import() -> Command {
         disks: vec!["vm-100-disk-0".to_owned()],
         start: true,
         operation: id(3),
+        images: Vec::new(),
     })))
 }
 
 /// An arbitrary revision, used as fencing token and as etag.
+fn any_guest() -> [Command; 2] {
+    let stock = Stock { units: 2, used_by: [("red@1".to_owned(), 1)].into(), is_usb: true };
+    let devices = [(name("dongle"), stock)].into();
+    [
+        Command::Host(HostCommand::Devices { host: id(1), fence: fence(), devices }),
+        Command::Vm(VmCommand::Rescue { vm: id(1), operation: id(2) }),
+    ]
+}
+
 fn fence() -> Fence {
     Revision::new(1, 5)
 }
@@ -295,6 +307,7 @@ fn project() -> [ProjectCommand; 3] {
             description: None,
             advice: None,
             requires_encryption: None,
+            device_quota: Default::default(),
         },
         ProjectCommand::Delete { name },
     ]
@@ -614,6 +627,7 @@ fn costs() -> [Command; 7] {
             description: None,
             advice: None,
             requires_encryption: None,
+            device_quota: Default::default(),
         }),
         Command::Provider(ProviderCommand::Update {
             provider,
@@ -696,6 +710,7 @@ fn vm_changes() -> [Command; 6] {
             description: Some(description),
             advice: None,
             requires_encryption: None,
+            device_quota: Default::default(),
         }),
     ]
 }

@@ -9,7 +9,7 @@ use novacron_domain::{
     operation::Status,
     rejected::Reason,
     setting::DEFINITIONS,
-    vm::{DiskBus, FIELDS, Firmware, Scoring, VmSpec},
+    vm::{DiskBus, FIELDS, Firmware, HardwareVersion, Os, Scoring, VmSpec},
 };
 
 use crate::world::spec;
@@ -58,6 +58,11 @@ fn every_field_of_a_spec_is_in_the_table() {
     (whole.cpu, whole.network_config) = ("host".to_owned(), "version: 2".to_owned());
     (whole.firmware, whole.tpm, whole.disk_bus) = (Firmware::Uefi, true, DiskBus::Sata);
     whole.encrypt = true;
+    (whole.hardware_version, whole.os) = (HardwareVersion::V2, Os::Windows);
+    (whole.cdroms, whole.devices) = (vec![None], [(whole.image.clone(), 1)].into());
+    for text in [&mut whole.machine_type, &mut whole.time_zone, &mut whole.unattend] {
+        text.push('x');
+    }
     whole.description = "notes".to_owned();
     whole.publish.insert("80".parse().unwrap());
     let bytes = novacron_domain::codec::encode(&whole);

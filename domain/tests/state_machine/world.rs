@@ -89,6 +89,7 @@ pub fn create_image() -> Command {
         disk_mib: 0,
         origin: "test".into(),
         holder: Some(1),
+        os: Default::default(),
     })
 }
 
@@ -293,6 +294,7 @@ impl World {
             description: None,
             advice: None,
             requires_encryption: None,
+            device_quota: Default::default(),
         }))
     }
 

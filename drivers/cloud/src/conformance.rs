@@ -124,9 +124,11 @@ fn build_launch_spec(
             origin: String::new(),
             holders: BTreeSet::default(),
             revision: Revision::ZERO,
+            os: Default::default(),
         }),
         image_paths: Default::default(),
         rebuild_from: None,
+        hardware: Default::default(),
     }
 }
 

@@ -281,6 +281,7 @@ impl Cloud for RemoteCluster {
             spec: Some(vm::spec(wanted)?),
             stopped: false,
             from: None,
+            disk_images: Vec::new(),
         };
         let response = vms!(self, create_vm, request).await;
         if let Err(error) = &response

@@ -44,7 +44,7 @@ use domain::{
 };
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 
-use crate::{adopt, libvirt::error::io};
+use crate::{adopt, guest::firmware_disk, libvirt::error::io};
 use layer::Disk;
 
 /// Name of the hard link to the image file that backs the first disk.
@@ -63,7 +63,9 @@ pub(crate) fn is_own_disk(file: &Path) -> bool {
     let (stem, extension) = (first.file_stem(), first.extension());
     let [stem, extension] = [stem, extension].map(|it| it.unwrap_or_default().to_string_lossy());
     match &*extension {
-        "qcow2" | adopt::OLD_PATH_EXTENSION => stem == "root" || stem.starts_with("disk-"),
+        "qcow2" | adopt::OLD_PATH_EXTENSION => {
+            stem == "root" || stem.starts_with("disk-") || stem == firmware_disk::NAME
+        }
         _ => stem == BASE_IMAGE_LINK,
     }
 }
@@ -103,7 +105,7 @@ pub(crate) fn link_base_image(directory: &Path) -> std::io::Result<()> {
 
 pub(crate) const fn qemu_format(kind: FileKind) -> &'static str {
     match kind {
-        FileKind::Raw => "raw",
+        FileKind::Raw | FileKind::Iso => "raw",
         FileKind::Qcow2 | FileKind::Kernel | FileKind::Initrd => "qcow2",
     }
 }

@@ -20,6 +20,7 @@ use drivers::{
     Adoptable, Backup, Console, Driver, DriverError, ErrorKind, ForeignVm, HostObservation,
     Inventory, LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure,
     ReleaseRequest, Screen, Transfers, Undelete, Usage,
+    device::Device,
     guest_access::GuestAccess,
     health::{CheckResult, HealthCheck},
 };
@@ -36,7 +37,7 @@ use crate::{
         copy::{self, CopyJob},
         user::QemuUser,
     },
-    guest::{firmware, firmware_state},
+    guest::{devices::HostDevices, firmware, firmware_state},
     instance_locks::InstanceLocks,
     libvirt::{
         connections::{Connections, unreachable},
@@ -64,6 +65,7 @@ pub(crate) struct Host {
     pub(crate) guard_socket: Option<PathBuf>,
     pub(crate) net: Option<NetProcess>,
     pub(crate) pools: Pools,
+    pub(crate) devices: HostDevices,
     /// The directory in which libvirt keeps the state of TPMs.
     pub(crate) tpm_state_dir: PathBuf,
     pub(crate) connections: Connections,
@@ -111,6 +113,7 @@ impl LibvirtHost {
             guard_socket: options.guard.clone(),
             net: options.network_socket.clone().map(NetProcess::new),
             pools: Pools::new(&options.pools, state)?,
+            devices: HostDevices::open(&options.devices, state)?,
             tpm_state_dir: (options.tpm_state.clone())
                 .unwrap_or_else(|| firmware_state::default_tpm_state_dir(uri)),
             connections: Connections::new(uri),
@@ -308,6 +311,15 @@ impl Driver for LibvirtHost {
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {
         self.run_read_only(CallContext::cpus).await
+    }
+
+    async fn devices(&self, all: bool) -> Result<Vec<Device>, DriverError> {
+        self.run_read_only(move |ctx| Ok(ctx.devices.list(all))).await
+    }
+
+    async fn mark_cleaned(&self, address: &str) -> Result<(), DriverError> {
+        let address = address.to_owned();
+        self.run_read_only(move |ctx| ctx.devices.mark_cleaned(&address)).await
     }
 
     async fn lacks(&self) -> Result<BTreeSet<Capability>, DriverError> {

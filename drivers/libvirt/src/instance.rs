@@ -13,6 +13,7 @@ use drivers::{DriverError, ErrorKind, LaunchSpec, Pause};
 use virt::{domain::Domain, sys};
 
 use crate::{
+    disk::device::has_direct_io,
     guest::{
         firmware,
         process::Process,
@@ -50,6 +51,7 @@ impl CallContext {
         self.check_disks_exist(launch, &record)?;
         // A migration from or to this host left disks behind. Reset the rest of its record.
         if record.sending || record.receiving {
+            record.receiving.then(|| self.disclaim_firmware(launch.vm)).transpose()?;
             let Record { fence, process, .. } = record;
             record = Record { fence, process, ..Record::default() };
             self.records.write(launch.vm, &record)?;
@@ -96,6 +98,11 @@ impl CallContext {
             volumes,
             nvram: self.nvram(launch, &directory)?.map(|path| self.source(path)).transpose()?,
             seed: seed::ensure(launch, &directory, boots_disk, offline)?,
+            has_direct_io: [&*self.state_directory().join("lock")]
+                .into_iter()
+                .chain(base.map(|it| it.0))
+                .all(has_direct_io),
+            devices: Vec::new(),
             directory,
         })
     }
@@ -138,6 +145,8 @@ impl CallContext {
         // Redefine with the newest spec. Never create the domain directly from XML: a late start must fail if the
         // definition has been removed.
         let instance_files = self.instance_files(launch, true)?;
+        let instance_files =
+            InstanceFiles { devices: self.take_devices(launch)?, ..instance_files };
         let domain = self.define(launch, &instance_files)?;
         self.install_restored_firmware(id, &domain)?;
         self.record_changes(launch, &mut record)?;
@@ -193,6 +202,7 @@ impl CallContext {
             return Err(refused);
         }
         domain.resume().map_err(|error| self.failed(&error))?;
+        self.confirm_boot_from_cdrom(launch, before.starts == 0);
         if std::mem::take(&mut record.starting) {
             self.records.write(id, &record)?;
         }
@@ -205,6 +215,7 @@ impl CallContext {
             ObservedState::Running => {
                 let domain = self.require_domain(id)?;
                 self.events.record_shutdown_request(id);
+                self.shut_down_windows(&domain);
                 let pressed = domain.shutdown_flags(sys::VIR_DOMAIN_SHUTDOWN_ACPI_POWER_BTN);
                 pressed.map_err(|error| self.failed(&error))
             }
@@ -316,6 +327,7 @@ impl CallContext {
         let mut record = self.claim_to_release(id, fence)?;
         let domain = self.find_domain(id)?;
         self.end_guest(id, domain.as_ref(), &mut record)?;
+        self.devices.free_surplus(id, &[].into())?;
         if !record.foreign && !record.sending {
             self.remove_original_paths(id)?;
         }

@@ -68,6 +68,9 @@ struct Options {
     /// The directory in which libvirt keeps the state of TPMs, if that is not the usual one for the URI.
     #[arg(long, value_name = "DIRECTORY", env = "NOVACRON_TPM_STATE")]
     tpm_state: Option<PathBuf>,
+    /// A kind of devices that guests may get, with its entry of `[host.devices]` as JSON; repeat for more.
+    #[arg(long = "device", value_name = "KIND=JSON", value_parser = guest::devices::parse_offer)]
+    devices: Vec<(domain::name::Name, drivers::device::Offer)>,
 }
 
 fn main() -> ExitCode {
@@ -119,6 +122,9 @@ fn run(options: Options) -> Result<()> {
     });
     runtime.spawn(LibvirtHost::clone(&host).run_background_tasks());
     runtime.spawn(LibvirtHost::clone(&host).receive_layers());
+    runtime.spawn(LibvirtHost::clone(&host).save_tpms());
+    let cleaning = host.host.clone();
+    std::thread::spawn(move || cleaning.clean_devices());
     if options.network_socket.is_some() {
         runtime.spawn(LibvirtHost::clone(&host).connect_taps_of_new_processes());
     }

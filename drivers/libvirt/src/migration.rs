@@ -170,6 +170,7 @@ impl CallContext {
             crate::network::address::store_leases(&domain);
         }
         self.cancel_merges_for_migration(vm, &domain)?;
+        self.save_tpm(vm)?;
         record.sending = true;
         if let ObservedState::Stopped(ended) = observed {
             record.ended = Some(ended);

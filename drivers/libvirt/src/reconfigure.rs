@@ -1,4 +1,4 @@
-//! Changes the disks and NICs of an existing instance.
+//! Changes the disks, CDs, NICs and USB devices of an existing instance.
 //!
 //! Each step checks the current state and does only what is missing, so an interrupted call can be repeated.
 
@@ -12,7 +12,13 @@ use drivers::{DriverError, ErrorKind, LaunchSpec, Reconfigure};
 use virt::{domain::Domain, sys};
 
 use crate::{
-    disk::{device::DiskDevice, layer, reconcile::DesiredDisk, snapshot::top_and_target, volume},
+    disk::{
+        device::{DiskDevice, has_direct_io},
+        layer,
+        reconcile::DesiredDisk,
+        snapshot::top_and_target,
+        volume,
+    },
     host::{CallContext, LibvirtHost},
     libvirt::{block_job, live},
     network::nics,
@@ -68,6 +74,7 @@ impl CallContext {
                     self.ensure_volume(launch, attachment)?;
                 }
                 self.reconcile_offline(launch)?;
+                self.devices.free_surplus(launch.vm, &launch.spec.devices)?;
                 self.redefine(launch, &domain);
             }
         }
@@ -75,7 +82,7 @@ impl CallContext {
         self.records.write(launch.vm, &record)
     }
 
-    /// Whether the guest's disks and NICs need no change.
+    /// Whether the guest's disks, CDs and NICs need no change.
     fn is_up_to_date(&self, launch: &LaunchSpec, domain: &Domain) -> Result<bool, DriverError> {
         let (attached, desired) = (live::disks(domain)?, self.desired_disks(launch)?);
         for DesiredDisk { disk, size_mib, .. } in &desired {
@@ -89,7 +96,8 @@ impl CallContext {
         }
         Ok(launch.disks.rollback.is_none()
             && matches_desired_disks(&attached, &desired)
-            && nics::are_as_desired(launch, domain)?)
+            && nics::are_as_desired(launch, domain)?
+            && self.outdated_drives(launch, domain)?.is_empty())
     }
 
     /// Redefines a stopped guest whose disks have changed. The next start would do that too, but a migration may come
@@ -141,10 +149,14 @@ impl CallContext {
         // A volume that the guest does not release must not block the other changes.
         let detached = self.detach_volumes(launch, record, domain);
         self.attach_volumes(launch, domain)?;
+        self.sync_firmware(launch, false)?;
         self.take_snapshots(launch, record, domain, is_running)?;
         self.grow_disks(launch, domain)?;
         let changed = self.reconcile_nics(launch, record, domain);
-        detached.and(changed)
+        detached
+            .and(changed)
+            .and(self.change_media(launch, domain))
+            .and(self.reconcile_usb(launch, domain))
     }
 
     fn detach_volumes(
@@ -197,7 +209,11 @@ impl CallContext {
                 DriverError::new(ErrorKind::Permanent, "the guest has too many volumes")
             })?;
             self.check_key(&disk, attachment.key.filter(|_| attachment.pivot_target.is_none()))?;
-            self.plug(domain, &self.volume_device(launch, attachment, target)?.to_xml()?)?;
+            let mut device = self.volume_device(launch, attachment, target)?;
+            if live::machine(domain)?.has_io_thread() {
+                device = device.tuned(has_direct_io(&disk.first));
+            }
+            self.plug(domain, &device.to_xml()?)?;
         }
         Ok(())
     }

@@ -38,6 +38,8 @@ pub(crate) enum Origin<'a> {
     Empty(u64),
     /// An image, followed by zeros up to this size in bytes.
     Image(ImageFile<'a>, u64),
+    /// Like `Image`, but the disk does not need the image's file afterwards.
+    Copy(ImageFile<'a>, u64),
     /// The content below the boundary `to` of another disk in the same store. The clone writes `layer`.
     Clone { of: &'a Disk, to: Layer, layer: Layer },
 }

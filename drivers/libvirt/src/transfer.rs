@@ -152,8 +152,11 @@ fn image_of(
 
 /// The file name of the UEFI variables, if they come with this transfer.
 fn firmware_name(launch: &LaunchSpec, transfer: Transfer) -> Option<&'static str> {
-    nvram_name(launch.spec.firmware)
-        .filter(|_| transfer.replica.is_some() && transfer.volume.is_none())
+    nvram_name(launch.spec.firmware).filter(|_| has_firmware(transfer))
+}
+
+const fn has_firmware(transfer: Transfer) -> bool {
+    transfer.replica.is_some() && transfer.volume.is_none()
 }
 
 /// In a transfer, `NotFound` is reserved for missing layers.

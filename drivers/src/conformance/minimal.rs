@@ -49,8 +49,10 @@ pub fn launch_spec(n: u64, fence: Fence) -> LaunchSpec {
             origin: String::new(),
             holders: Default::default(),
             revision: Revision::ZERO,
+            os: Default::default(),
         }),
         image_paths: Default::default(),
         rebuild_from: None,
+        hardware: Default::default(),
     }
 }

@@ -27,6 +27,7 @@ use super::{
     PROTOCOL,
     foreign::read_adoptable,
     from_status,
+    hardware::{read_cpus, read_devices},
     host::{read_bridges, read_inventory, read_lacks, read_usage},
     parse_kind, parse_vm, protocol_error, read_observation,
     storage::{read_orphan, read_space, write_owner},
@@ -37,6 +38,7 @@ use crate::{
     HostObservation, Inventory, KeySource, LaunchSpec, Migration, ORPHANS_MAX, Observation, Orphan,
     Owner, Pause, Reconfigure, ReleaseRequest, SCREENSHOT_BYTES_MAX, Screen, Transfers, Undelete,
     Usage,
+    device::Device,
     guest_access::GuestAccess,
     health::{CheckResult, HealthCheck},
 };
@@ -116,22 +118,6 @@ macro_rules! call {
 mod capabilities;
 
 impl RemoteDriver {
-    async fn send_keys(&self, ids: Vec<DiskKeyId>) -> Result<(), DriverError> {
-        let source = self.key_source.borrow().clone();
-        for id in ids {
-            let key =
-                source.as_ref().map_or(Err("the node is starting".to_owned()), |source| source(id));
-            let key = key.map_err(|reason| {
-                DriverError::new(
-                    ErrorKind::Transient,
-                    format!("cannot open an encrypted disk: {reason}"),
-                )
-            })?;
-            call!(self.add_key(pb::DiskKey { id: id.to_string(), key: key.into_text() }))?;
-        }
-        Ok(())
-    }
-
     /// Sends the keys that a call with `launch` needs, and encodes it.
     async fn order(&self, launch: &LaunchSpec) -> Result<pb::Order, DriverError> {
         self.send_keys(launch.disks.keys().collect()).await?;
@@ -275,10 +261,15 @@ impl Driver for RemoteDriver {
     }
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {
-        let cpus = call!(self.get_cpus(pb::CpusRequest {}))?;
-        let pb::Cpus { own, models, features, vcpus_max, overhead_mib } = cpus;
-        let (models, features) = (models.into_iter().collect(), features.into_iter().collect());
-        Ok(Cpus { own, models, features, vcpus_max, overhead_mib })
+        call!(self.get_cpus(pb::CpusRequest {})).map(read_cpus)
+    }
+
+    async fn devices(&self, all: bool) -> Result<Vec<Device>, DriverError> {
+        call!(self.list_devices(pb::DevicesRequest { all })).map(read_devices)
+    }
+
+    async fn mark_cleaned(&self, address: &str) -> Result<(), DriverError> {
+        call!(self.mark_cleaned(pb::MarkCleanedRequest { address: address.to_owned() })).map(drop)
     }
 
     async fn addresses(&self, vm: VmId) -> Result<Vec<IpAddr>, DriverError> {
@@ -348,6 +339,22 @@ impl Driver for RemoteDriver {
 
     fn undelete(&self) -> Result<&dyn Undelete, DriverError> {
         Ok(self)
+    }
+
+    async fn send_keys(&self, ids: Vec<DiskKeyId>) -> Result<(), DriverError> {
+        let source = self.key_source.borrow().clone();
+        for id in ids {
+            let key =
+                source.as_ref().map_or(Err("the node is starting".to_owned()), |source| source(id));
+            let key = key.map_err(|reason| {
+                DriverError::new(
+                    ErrorKind::Transient,
+                    format!("cannot open an encrypted disk: {reason}"),
+                )
+            })?;
+            call!(self.add_key(pb::DiskKey { id: id.to_string(), key: key.into_text() }))?;
+        }
+        Ok(())
     }
 
     fn set_key_source(&self, source: KeySource) {

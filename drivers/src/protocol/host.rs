@@ -104,8 +104,8 @@ pub(super) const fn read_usage(usage: &pb::Usage) -> Usage {
 #[cfg(test)]
 mod tests {
     use Capability::{
-        Backup, Encryption, GuestAccess, MigrateLayers, Networks, Pause, Rebuild, ReplicaVolumes,
-        Replicas, Undelete,
+        Backup, Encryption, GuestAccess, Hardware, MigrateLayers, Networks, Pause, Rebuild,
+        ReplicaVolumes, Replicas, Undelete,
     };
 
     use super::*;
@@ -132,6 +132,7 @@ mod tests {
                 Replicas,
                 ReplicaVolumes,
                 Encryption,
+                Hardware,
             ],
         );
         check(
@@ -147,6 +148,7 @@ mod tests {
                 Replicas,
                 ReplicaVolumes,
                 Encryption,
+                Hardware,
             ],
         );
         let all = [
@@ -159,6 +161,7 @@ mod tests {
             "replicas",
             "replica_volumes",
             "encryption",
+            "hardware",
             "unknown",
         ];
         check(&["unknown"], &all, &[]);
@@ -175,6 +178,7 @@ mod tests {
                 Replicas,
                 ReplicaVolumes,
                 Encryption,
+                Hardware,
             ],
         );
     }

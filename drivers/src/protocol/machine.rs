@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use domain::{
     image::FileKind,
     network::Vlan,
-    vm::{BridgeName, CPU_DEFAULT, Network, VmSpec},
+    vm::{BridgeName, CPU_DEFAULT, Network, Nic, Os, VmSpec},
 };
 use proto::driver as pb;
 
@@ -42,6 +42,14 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
         until_wall_ms: _,
         description: _,
         publish: _,
+        hardware_version,
+        // `Hardware` has the choice and the files.
+        machine_type: _,
+        cdroms: _,
+        os,
+        time_zone,
+        unattend,
+        devices,
     } = &*launch.spec;
     let root_disk = file(launch, &[FileKind::Raw, FileKind::Qcow2]).map(|(image, part)| {
         let format = part.as_str().to_owned();
@@ -49,21 +57,12 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
     });
     let data_disks =
         disks.iter().map(|disk| pb::Disk { size_mib: disk.size_mib, ..pb::Disk::default() });
-    let cards = (0..).zip(nics).map(|(index, nic)| pb::Card {
-        network: match &nic.network {
-            Network::Nat => "nat".to_owned(),
-            Network::Bridge(name) => format!("bridge:{name}"),
-            Network::Named(name) => name.to_string(),
-        },
-        mac: launch.mac(index).to_string(),
-        connection: write_connection(launch, index),
-    });
     let path = |part| file(launch, &[part]).map(|(path, _)| path).unwrap_or_default();
     pb::Machine {
         vcpus: *vcpus,
         memory_mib: *memory_mib,
         disks: root_disk.into_iter().chain(data_disks).collect(),
-        cards: cards.collect(),
+        cards: (0..).zip(nics).map(|(index, nic)| write_card(launch, index, nic)).collect(),
         kernel: path(FileKind::Kernel),
         initrd: path(FileKind::Initrd),
         cmdline: cmdline.clone(),
@@ -75,6 +74,23 @@ pub(super) fn write_machine(launch: &LaunchSpec) -> pb::Machine {
         tpm: *tpm,
         disk_bus: disk_bus.as_str().to_owned(),
         image: image.to_string(),
+        hardware_version: Some(*hardware_version as u32).filter(|it| *it > 1).unwrap_or(0),
+        windows: *os == Os::Windows,
+        time_zone: time_zone.clone(),
+        unattend: unattend.clone(),
+        devices: devices.iter().map(|(kind, count)| (kind.to_string(), *count)).collect(),
+    }
+}
+
+fn write_card(launch: &LaunchSpec, index: u8, nic: &Nic) -> pb::Card {
+    pb::Card {
+        network: match &nic.network {
+            Network::Nat => "nat".to_owned(),
+            Network::Bridge(name) => format!("bridge:{name}"),
+            Network::Named(name) => name.to_string(),
+        },
+        mac: launch.mac(index).to_string(),
+        connection: write_connection(launch, index),
     }
 }
 
@@ -132,7 +148,7 @@ mod tests {
         image::{File, Image},
         label::LabelKey,
         name::Name,
-        vm::{Disk, Nic},
+        vm::Disk,
     };
     use newtype_uuid::{GenericUuid, TypedUuid};
 
@@ -175,7 +191,9 @@ mod tests {
                 origin: String::new(),
                 holders: Default::default(),
                 revision: Revision::ZERO,
+                os: Default::default(),
             }),
+            hardware: Default::default(),
         }
     }
 

@@ -13,6 +13,7 @@ use super::{
     backup::{parse_disk, write_restore_files, write_snapshot_files},
     foreign::write_adoptable,
     guest_access::write_ssh_socket,
+    hardware::{write_cpus, write_devices},
     host::{write_bridges, write_inventory, write_usage},
     parse_vm, path_text, protocol_error, read_launch, read_outgoing,
     storage::{read_copy_task, read_files, read_owner, write_orphan, write_progress, write_space},
@@ -80,13 +81,11 @@ impl Service for DriverService {
     }
 
     async fn prepare(&self, request: Request<pb::Order>) -> Reply<pb::Done> {
-        let launch = read_launch(request.get_ref())?;
-        done(self.0.prepare(&launch).await)
+        done(self.0.prepare(&read_launch(request.get_ref())?).await)
     }
 
     async fn start(&self, request: Request<pb::Order>) -> Reply<pb::Done> {
-        let launch = read_launch(request.get_ref())?;
-        done(self.0.start(&launch).await)
+        done(self.0.start(&read_launch(request.get_ref())?).await)
     }
 
     async fn receive(&self, request: Request<pb::Order>) -> Reply<pb::Landing> {
@@ -136,8 +135,7 @@ impl Service for DriverService {
 
     async fn pause(&self, request: Request<pb::Call>) -> Reply<pb::Done> {
         let (id, fence) = vm_and_fence(request.get_ref())?;
-        let pausing = self.0.pausing()?;
-        done(pausing.pause(id, fence).await)
+        done(self.0.pausing()?.pause(id, fence).await)
     }
 
     async fn resume(&self, request: Request<pb::Resumption>) -> Reply<pb::Done> {
@@ -196,14 +194,12 @@ impl Service for DriverService {
 
     async fn reconfigure(&self, request: Request<pb::Order>) -> Reply<pb::Done> {
         let launch = read_launch(request.get_ref())?;
-        let driver = self.0.reconfiguring()?;
-        done(driver.reconfigure(&launch).await)
+        done(self.0.reconfiguring()?.reconfigure(&launch).await)
     }
 
     async fn remove_volume(&self, request: Request<pb::VolumeFiles>) -> Reply<pb::Done> {
         let files = read_files(request.get_ref())?;
-        let driver = self.0.reconfiguring()?;
-        done(driver.remove_volume(&files).await)
+        done(self.0.reconfiguring()?.remove_volume(&files).await)
     }
 
     async fn copy_volume(&self, request: Request<pb::CopyVolumeRequest>) -> Reply<pb::Progress> {
@@ -241,8 +237,7 @@ impl Service for DriverService {
         request: Request<pb::ConsoleSocketRequest>,
     ) -> Reply<pb::ConsoleSocket> {
         let id = parse_vm(&request.get_ref().vm)?;
-        let console = self.0.console()?;
-        let path = console.console_socket(id).await?;
+        let path = self.0.console()?.console_socket(id).await?;
         Ok(Response::new(pb::ConsoleSocket { path: path_text(&path) }))
     }
 
@@ -251,15 +246,13 @@ impl Service for DriverService {
         request: Request<pb::ScreenSocketRequest>,
     ) -> Reply<pb::ScreenSocket> {
         let id = parse_vm(&request.get_ref().vm)?;
-        let screen = self.0.screen()?;
-        let path = screen.screen_socket(id).await?;
+        let path = self.0.screen()?.screen_socket(id).await?;
         Ok(Response::new(pb::ScreenSocket { path: path_text(&path) }))
     }
 
     async fn get_picture(&self, request: Request<pb::PictureRequest>) -> Reply<pb::Picture> {
         let id = parse_vm(&request.get_ref().vm)?;
-        let screen = self.0.screen()?;
-        let png = screen.screenshot(id).await?;
+        let png = self.0.screen()?.screenshot(id).await?;
         Ok(Response::new(pb::Picture { png: png.into() }))
     }
 
@@ -270,10 +263,15 @@ impl Service for DriverService {
     }
 
     async fn get_cpus(&self, _: Request<pb::CpusRequest>) -> Reply<pb::Cpus> {
-        let domain::vm::Cpus { own, models, features, vcpus_max, overhead_mib } =
-            self.0.cpus().await?;
-        let (models, features) = (models.into_iter().collect(), features.into_iter().collect());
-        Ok(Response::new(pb::Cpus { own, models, features, vcpus_max, overhead_mib }))
+        Ok(Response::new(write_cpus(self.0.cpus().await?)))
+    }
+
+    async fn list_devices(&self, request: Request<pb::DevicesRequest>) -> Reply<pb::Devices> {
+        Ok(Response::new(write_devices(self.0.devices(request.get_ref().all).await?)))
+    }
+
+    async fn mark_cleaned(&self, request: Request<pb::MarkCleanedRequest>) -> Reply<pb::Done> {
+        done(self.0.mark_cleaned(&request.get_ref().address).await)
     }
 
     async fn get_addresses(&self, request: Request<pb::AddressesRequest>) -> Reply<pb::Addresses> {

@@ -23,6 +23,7 @@ use crate::{
     Adoptable, Backup, Driver, DriverError, ForeignVm, HaltReason, HostObservation, Inventory,
     LaunchSpec, Migration, Observation, Orphan, Owner, Pause, Reconfigure, ReleaseRequest,
     Transfers, Undelete, Usage,
+    device::Device,
     guest_access::GuestAccess,
     health::{CheckResult, HealthCheck},
 };
@@ -97,10 +98,11 @@ impl Driver for Simulator {
     }
 
     async fn start(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let launch = launch.clone();
+        let (launch, offers) = (launch.clone(), self.options.devices.clone());
         self.call(Call::Start, launch.vm, launch.fence, move |state| {
             state.check_guard_allows(launch.lease_fence)?;
             state.check_disks_exist(&launch)?;
+            state.assign_devices(&launch, &offers)?;
             let domain = state.domain(launch.vm)?;
             domain.check_no_handover("start")?;
             match domain.state {
@@ -275,8 +277,25 @@ impl Driver for Simulator {
     }
 
     async fn cpus(&self) -> Result<Cpus, DriverError> {
-        let models = ["x86-64-v2", "x86-64-v3"].map(str::to_owned);
-        Ok(Cpus { own: "simulated".to_owned(), models: models.into(), ..Cpus::UNKNOWN })
+        let models =
+            ["x86-64-v2", "x86-64-v2-aes", "x86-64-v3", "x86-64-v3-aes"].map(str::to_owned);
+        let machine_types = ["pc-q35-7.2".to_owned()].into();
+        Ok(Cpus {
+            own: "simulated".to_owned(),
+            models: models.into(),
+            machine_types,
+            ..Cpus::UNKNOWN
+        })
+    }
+
+    async fn devices(&self, _: bool) -> Result<Vec<Device>, DriverError> {
+        Ok(lock(&self.shared.state).devices(&self.options.devices))
+    }
+
+    async fn mark_cleaned(&self, address: &str) -> Result<(), DriverError> {
+        let mut state = lock(&self.shared.state);
+        let found = state.devices(&self.options.devices);
+        state.ledger.mark_cleaned(address, &found)
     }
 
     /// Routed NICs have their assigned addresses. The others share one that is derived from the VM's id, so it is the
@@ -338,6 +357,10 @@ impl Driver for Simulator {
 
     fn encryption(&self) -> Result<&dyn crate::Encryption, DriverError> {
         Ok(self)
+    }
+
+    fn has_new_hardware(&self) -> bool {
+        true
     }
 
     fn has_networks(&self) -> bool {

@@ -17,7 +17,7 @@ impl Reconfigure for Simulator {
     }
 
     async fn reconfigure(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
-        let launch = launch.clone();
+        let (launch, offers) = (launch.clone(), self.options.devices.clone());
         self.call(Call::Reconfigure, launch.vm, launch.fence, move |state| {
             let domain = state.domain(launch.vm)?;
             domain.check_no_handover("change the disks of")?;
@@ -31,7 +31,7 @@ impl Reconfigure for Simulator {
             }
             domain.apply_disks(&launch);
             domain.apply_nics(&launch);
-            Ok(())
+            if executes { Ok(()) } else { state.assign_devices(&launch, &offers) }
         })
         .await
     }

@@ -155,6 +155,7 @@ impl Domain {
 /// All instances, and the host's other state.
 #[derive(Debug, Default)]
 pub(super) struct HostState {
+    pub(super) ledger: crate::device::Ledger,
     pub(super) domains: BTreeMap<VmId, Domain>,
     /// The last instances of deleted VMs whose disks are kept.
     pub(super) retained: BTreeMap<VmId, Domain>,

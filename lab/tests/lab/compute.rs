@@ -1,5 +1,6 @@
 //! VMs and their disks, and the hosts and providers that run them.
 
+pub(crate) mod any_guest;
 pub(crate) mod ceph;
 pub(crate) mod debian;
 pub(crate) mod driver;
@@ -12,7 +13,9 @@ pub(crate) mod migration;
 pub(crate) mod migration_cases;
 pub(crate) mod migration_faults;
 pub(crate) mod migration_layers;
+pub(crate) mod old_guest;
 pub(crate) mod orphans;
+pub(crate) mod passthrough;
 pub(crate) mod policies;
 pub(crate) mod pools;
 pub(crate) mod real;

@@ -12,6 +12,7 @@ const SECRET_FIELDS: &[&str] = &[
     "userdatabytes",
     "networkconfig",
     "cmdline",
+    "unattend",
     "arguments",
     "password",
     "passwd",

@@ -156,6 +156,14 @@ fn check_hosts(problems: &mut Problems, hosts: &[HostSection]) {
         if host.managed_tls {
             check_managed_tls(problems, host, hosts);
         }
+        if host.devices.len() > domain::limit::DEVICE_KINDS_MAX {
+            problems.add("host.name", &host.name, "has too many kinds of devices; remove some");
+        }
+        for (kind, problem) in
+            host.devices.iter().filter_map(|(kind, it)| Some((kind, it.problem()?)))
+        {
+            problems.add("host.name", &host.name, &format!("has device {kind}, which {problem}"));
+        }
         if host.pools.len() > HOST_POOLS_MAX {
             let problem = format!("has more than {HOST_POOLS_MAX} pools; remove some");
             problems.add("host.name", &host.name, &problem);

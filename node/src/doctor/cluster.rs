@@ -49,6 +49,7 @@ pub(super) async fn check(client: &Client, programs: Programs) -> Vec<Finding> {
     findings.extend(check_receivers(&cluster));
     for host in list_hosts(client).await {
         findings.extend(check_default_cpu(&host));
+        findings.extend(check_baseline(&host));
         findings.extend(super::power::check_failure(&host));
     }
     findings.extend(check_stuck_operations(client).await);
@@ -191,6 +192,18 @@ fn check_default_cpu(host: &v1::Host) -> Option<Finding> {
         let found = format!("it lacks the CPU model {CPU_DEFAULT}, which VMs get by default");
         let remedy = "create VMs for it with `--cpu host`; if the machine is a VM itself, give it its host's CPU; or set virt_type = \"qemu\" in its [[host]], which is slow";
         Finding::warning(&format!("host.{}.cpu", host.name), found, remedy)
+    })
+}
+
+fn check_baseline(host: &v1::Host) -> Option<Finding> {
+    (!host.lowers_baseline.is_empty()).then(|| {
+        let found = format!(
+            "only this host keeps these CPU features out of the baseline: {}",
+            host.lowers_baseline.join(", ")
+        );
+        let remedy =
+            "update its microcode and kernel, or keep demanding VMs off it with --host-label";
+        Finding::warning(&format!("host.{}.baseline", host.name), found, remedy)
     })
 }
 

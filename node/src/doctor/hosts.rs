@@ -43,6 +43,7 @@ pub(super) fn check_host(config: &Config, host: &HostSection) -> Vec<Finding> {
     for (pool, location) in &host.pools {
         findings.extend(super::pools::check_pool(&check(&format!("pool.{pool}")), location));
     }
+    findings.extend(is_libvirt.then(|| super::devices::check(host)).into_iter().flatten());
     let agents = config.fencing.iter().filter(|agent| agent.host.get_ref() == name);
     findings.extend(
         agents.map(|agent| check_program(&check("fencing"), &agent.program, "fencing.program")),

@@ -7,6 +7,7 @@ pub(crate) mod clouds_failing;
 pub(crate) mod clouds_options;
 pub(crate) mod clouds_refused;
 pub(crate) mod clouds_trace;
+mod devices;
 pub(crate) mod disks;
 pub(crate) mod drains;
 pub(crate) mod failover;

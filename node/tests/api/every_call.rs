@@ -136,6 +136,8 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("StopVm", json!({"project": "both", "vm": "web", "force": true}), 200),
         ("UpdateVm", json!({"project": "both", "vm": "web", "spec": spec(96)}), 200),
         ("UpdateVm", json!({"project": "both", "vm": "web", "spec": spec(96), "etag": "1"}), 409),
+        // It has no CD.
+        ("RescueVm", vm(), 400),
         ("StartVm", vm(), 200),
         ("CreateNetwork", json!({"project": "both", "name": "lab"}), 200),
         ("CreateNetwork", json!({"project": "both", "name": "lab"}), 409),
@@ -469,6 +471,8 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("AdoptVm", json!({"host": "host-0001", "domain": "legacy", "acceptLosses": true}), 200),
         // The adopted VM cannot migrate, and would block the drain below.
         ("DeleteVm", json!({"project": "default", "vm": "legacy"}), 200),
+        ("ListHostDevices", json!({"host": "host-0001"}), 200),
+        ("MarkDeviceCleaned", json!({"host": "host-0001", "address": "none"}), 404),
         ("ListOrphans", json!({"host": "host-0001"}), 200),
         ("ListOrphans", json!({"host": "none"}), 404),
         ("DeleteOrphan", json!({"host": "host-0001", "orphan": "none"}), 404),
@@ -530,6 +534,7 @@ const OPERATOR_CALLS: &[&str] = &[
     "PlanVms",
     "ActOnVms",
     "StartVm",
+    "RescueVm",
     "StopVm",
     "RebootVm",
     "PauseVm",
@@ -674,6 +679,7 @@ const ADMIN_CALLS: &[&str] = &[
     "SleepHost",
     "WakeHost",
     "ConfirmHostDead",
+    "MarkDeviceCleaned",
     "DeleteOrphan",
     "RemoveHost",
     "TransferLeader",

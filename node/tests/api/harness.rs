@@ -205,6 +205,7 @@ pub async fn create_vm(
         stopped: false,
         from: None,
         import_disks: Vec::new(),
+        disk_images: Vec::new(),
     };
     let outcome = client
         .call(request, async |channel, request| VmsClient::new(channel).create_vm(request).await)

@@ -1,10 +1,11 @@
 //! Filters: the reasons why a host cannot take a VM.
 
 use domain::{
+    device::{device_refusal, keeps_device_reserve},
     disk::{disk_refusal, pool_refusal},
     host::{Schedule, Status, migration_refusal},
     network::network_refusal,
-    vm::{hardware_refusal, label_refusal, vm_demand_refusal},
+    vm::{hardware_refusal, label_refusal, platform_refusal, vm_demand_refusal},
 };
 
 use super::{Candidate, PlacementRequest};
@@ -24,6 +25,7 @@ const SUITABILITY: &[Filter] = &[
     pool,
     disks,
     cpu,
+    devices,
     networks,
     affinity,
     capacity,
@@ -117,6 +119,11 @@ fn disks(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
 
 fn cpu(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
     hardware_refusal(request.spec, request.source_host, candidate.host)
+        .or_else(|| platform_refusal(request.state, request.vm, candidate.host))
+}
+
+fn devices(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
+    device_refusal(request.state, request.vm, candidate.host, &request.planned)
 }
 
 fn networks(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
@@ -144,7 +151,8 @@ fn capacity(candidate: &Candidate, request: &PlacementRequest) -> Option<String>
 
 fn reserve(candidate: &Candidate, request: &PlacementRequest) -> Option<String> {
     let reserve = request.reserve.as_ref()?;
-    let allowed = reserve.allows(candidate.host.id, request.allocation, request.fails_over);
+    let allowed = reserve.allows(candidate.host.id, request.allocation, request.fails_over)
+        && keeps_device_reserve(request.state, request.vm, candidate.host, &request.planned);
     (!allowed).then(|| "with no free capacity beyond the failover reserve".to_owned())
 }
 

@@ -17,6 +17,8 @@ pub(super) enum Score {
     /// A cloud provider's zone, by the price of machine, disks and address. It ranks below every machine, because the
     /// cluster's own machines cost nothing extra.
     Price(Reverse<u64>),
+    /// A machine whose free devices a later VM may need, by its free share.
+    BesideDevices(u64),
     /// A machine, by its free share, in parts per million.
     FreeShare(u64),
 }
@@ -48,6 +50,7 @@ fn score(candidate: &Candidate, request: &PlacementRequest) -> Score {
         }
         (Scoring::Spread, score) => score,
         (Scoring::Pack, Score::FreeShare(free)) => Score::FreeShare(FULL_PPM - free),
+        (Scoring::Pack, Score::BesideDevices(free)) => Score::BesideDevices(FULL_PPM - free),
     }
 }
 
@@ -83,6 +86,7 @@ impl<'a> CommittedVcpus<'a> {
 /// Scores a host for the default strategy: the emptiest machine wins, so that losing one affects the fewest VMs.
 pub(super) fn spread_score(candidate: &Candidate) -> Score {
     match &candidate.host.kind {
+        Kind::Machine(_) if candidate.has_free_devices => Score::BesideDevices(free(candidate)),
         Kind::Machine(_) => Score::FreeShare(free(candidate)),
         // The price depends on the VM.
         Kind::Zone(_) => Score::Price(Reverse(u64::MAX)),

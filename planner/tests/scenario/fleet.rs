@@ -153,6 +153,7 @@ fn new_cluster() -> State {
         disk_mib: 0,
         origin: String::new(),
         holder: None,
+        os: Default::default(),
     };
     as_admin(&mut state, Command::Image(image));
     as_admin(&mut state, Command::Cost(CostCommand::SetPowerPrice { micros_per_kwh: 300_000 }));

@@ -22,7 +22,7 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
             host: peer.name.to_string(),
             heard_at: heard_wall_ms.map(format_time).unwrap_or_default(),
         });
-    let power = host.power();
+    let (power, devices) = (host.power(), || host.devices().iter());
     let delay = host.is_emptying().then(|| state.power_off_refusal(host)).flatten();
     v1::Host {
         id: host.id.to_string(),
@@ -67,6 +67,12 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
         power_failure: power.failure.clone().unwrap_or_default(),
         sleep_refusal: state.sleep_refusal(host).unwrap_or_default(),
         has_off_program: power.has_off_program,
+        devices: devices().map(|(kind, stock)| (kind.to_string(), stock.units)).collect(),
+        used_devices: devices()
+            .map(|(kind, _)| (kind.to_string(), state.devices_allocated(host.id, kind)))
+            .collect(),
+        machine_types: host.cpus().machine_types.iter().cloned().collect(),
+        lowers_baseline: state.baseline_loss(host).into_iter().cloned().collect(),
     }
 }
 

@@ -24,6 +24,7 @@ pub fn image(state: &State, image: &Image) -> v1::Image {
         etag: image.revision.as_u64(),
         holders: names.map(|node| node.name.to_string()).collect(),
         project: image.project.as_ref().map(ToString::to_string).unwrap_or_default(),
+        os: image.os.as_str().to_owned(),
     }
 }
 
@@ -41,7 +42,7 @@ fn file(file: &File) -> v1::ImageFile {
 /// If its part or its SHA-256 is invalid.
 pub fn read_file(file: &v1::ImageFile) -> Result<File, Rejected> {
     let kind = FileKind::from_name(&file.part)
-        .ok_or_else(|| invalid("files.part", "use qcow2, raw, kernel or initrd"))?;
+        .ok_or_else(|| invalid("files.part", "use qcow2, raw, kernel, initrd or iso"))?;
     let sha256 = Digest::from_hex(&file.sha256)
         .ok_or_else(|| invalid("files.sha256", "must be 64 hexadecimal digits"))?;
     Ok(File { kind, sha256, size_bytes: file.size_bytes })

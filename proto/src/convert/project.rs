@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use domain::{
     State,
     cost::Payer,
+    device::Counts,
     label::LabelKey,
     name::Name,
     patch::Patch,
@@ -17,7 +18,7 @@ use domain::{
 use super::{
     advice, cost, invalid, label_key, name,
     network::{parse_all, texts},
-    read_patch,
+    read_counts, read_patch, write_counts,
 };
 use crate::v1;
 
@@ -53,6 +54,8 @@ pub fn project(state: &State, project: &Project) -> v1::Project {
         description: project.description.clone(),
         nat_spans_hosts: project.nat_spans_hosts,
         advice: Some(advice::policy(state, project)),
+        device_quota: Some(v1::DeviceQuota { kinds: write_counts(&project.device_quota) }),
+        device_usage: write_counts(&state.device_usage(&project.name)),
     }
 }
 
@@ -81,6 +84,17 @@ fn usage(usage: &Usage) -> v1::Usage {
 pub fn read_quota(quota: v1::Quota) -> Quota {
     let v1::Quota { vms, vcpus, memory_mib, disk_mib, operations, snapshots } = quota;
     Quota { vms, vcpus, memory_mib, disk_mib, operations, snapshots }
+}
+
+/// Reads a new quota for devices as the entries that differ from `old`.
+///
+/// # Errors
+/// If a kind is no name.
+pub fn read_device_quota(quota: &v1::DeviceQuota, old: &Counts) -> Result<Counts, Rejected> {
+    let mut changes: Counts = old.keys().map(|kind| (kind.clone(), 0)).collect();
+    changes.extend(read_counts("device_quota.kinds", &quota.kinds)?);
+    changes.retain(|kind, count| old.get(kind).copied().unwrap_or(0) != *count);
+    Ok(changes)
 }
 
 /// Reads a project's offers. An offer without the field `regions` keeps those in `old`: older clients drop the field.

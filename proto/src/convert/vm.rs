@@ -1,10 +1,12 @@
 //! VMs.
 
 mod cloud;
+mod hardware;
 mod read;
 mod remote;
 
 pub use cloud::{read_cloud_image, read_cloud_options, read_cloud_rent};
+pub use hardware::{EMPTY_DRIVE, keep_hardware, read_os};
 pub use read::{read_network, read_rebuild, read_spec};
 pub use remote::read_destination;
 pub(super) use remote::read_remote_options;
@@ -16,13 +18,14 @@ use domain::{
     disk::CloneSource,
     id::Digest,
     limit::{DOWNTIME_MS_MAX, PRIORITY_MAX},
+    name::Name,
     operation::{CopyOverrides, Status},
     rejected::Rejected,
     rental::{Rental, RentalPolicy},
     restore::Mode,
     vm::{
-        Desired, FIELDS, Network, Nic, PlacementRules, RunPolicy, TakesEffect, Vm, VmDefaults,
-        VmSpec, is_down_with_host, why_unknown,
+        Desired, Network, Nic, PlacementRules, RunPolicy, Vm, VmDefaults, VmSpec,
+        is_down_with_host, needs_restart, why_unknown,
     },
 };
 
@@ -111,13 +114,15 @@ fn cloned_from(state: &State, origin: CloneSource) -> v1::SnapshotOfVm {
 }
 
 /// The fields of a spec that may hold secrets.
-pub const SECRET_FIELDS: [&str; 4] = ["cmdline", "network_config", "user_data", "user_data_bytes"];
+pub const SECRET_FIELDS: [&str; 5] =
+    ["cmdline", "network_config", "unattend", "user_data", "user_data_bytes"];
 
 /// Clears the fields that may hold secrets. Returns the paths of those that had a value, below `path`.
 pub fn hide_secrets(spec: &mut v1::VmSpec, path: &str) -> Vec<String> {
     let were_empty = [
         take(&mut spec.cmdline).is_empty(),
         take(&mut spec.network_config).is_empty(),
+        take(&mut spec.unattend).is_empty(),
         take(&mut spec.user_data).is_empty(),
         take(&mut spec.user_data_bytes).is_empty(),
     ];
@@ -154,13 +159,6 @@ fn expiry_hold(state: &State, vm: &Vm) -> Option<String> {
     let message = "its end is on hold, because the cluster was recovered or restored; delete it, or give it another \
                    end with `novacron vm update --until`";
     (vm.expiry_on_hold && vm.spec.until_wall_ms.is_some()).then(|| message.to_owned())
-}
-
-/// Whether a guest needs a restart to match its spec. A change that was reverted needs none.
-fn needs_restart(guest: &VmSpec, desired: &VmSpec) -> bool {
-    FIELDS.iter().any(|(_, takes_effect, differs)| {
-        *takes_effect == TakesEffect::NextStart && differs(guest, desired)
-    })
 }
 
 /// A rented machine as the API shows it.
@@ -239,6 +237,17 @@ pub fn spec(spec: &VmSpec) -> v1::VmSpec {
         until: spec.until_wall_ms.map(format_time).unwrap_or_default(),
         description: spec.description.clone(),
         publish: texts(&spec.publish),
+        hardware_version: spec.hardware_version as u32,
+        machine_type: spec.machine_type.clone(),
+        cdroms: spec
+            .cdroms
+            .iter()
+            .map(|it| it.as_ref().map_or(EMPTY_DRIVE, Name::as_str).to_owned())
+            .collect(),
+        os: spec.os.as_str().to_owned(),
+        time_zone: spec.time_zone.clone(),
+        unattend: spec.unattend.clone(),
+        devices: super::write_counts(&spec.devices),
     }
 }
 
@@ -250,6 +259,8 @@ pub fn defaults(defaults: &VmDefaults) -> v1::VmDefaults {
         memory_mib: defaults.memory_mib,
         nics: defaults.nics.iter().map(nic).collect(),
         failover_in_pool: defaults.failover_in_pool.as_str().to_owned(),
+        hardware_version: defaults.hardware_version as u32,
+        cpu: defaults.cpu.to_owned(),
     }
 }
 

@@ -85,6 +85,7 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "RebuildVm": ("POST", "/v1/projects/{project}/vms/{name}:rebuild", True, True),
     "GetVmDefaults": ("GET", "/v1/projects/{project}/vmDefaults", False, False),
     "StartVm": ("POST", "/v1/projects/{project}/vms/{vm}:start", True, True),
+    "RescueVm": ("POST", "/v1/projects/{project}/vms/{vm}:rescue", True, True),
     "StopVm": ("POST", "/v1/projects/{project}/vms/{vm}:stop", True, True),
     "RebootVm": ("POST", "/v1/projects/{project}/vms/{vm}:reboot", True, True),
     "PauseVm": ("POST", "/v1/projects/{project}/vms/{vm}:pause", True, True),
@@ -137,6 +138,8 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "UpdateHost": ("PATCH", "/v1/hosts/{host}", True, True),
     "ConfirmHostDead": ("POST", "/v1/hosts/{host}:confirmDead", True, True),
     "ListForeignVms": ("GET", "/v1/hosts/{host}/foreign", False, False),
+    "ListHostDevices": ("GET", "/v1/hosts/{host}/devices", False, False),
+    "MarkDeviceCleaned": ("POST", "/v1/hosts/{host}/devices:markCleaned", True, False),
     "ListOrphans": ("GET", "/v1/hosts/{host}/orphans", False, False),
     "DeleteOrphan": ("DELETE", "/v1/hosts/{host}/orphans/{orphan}", False, False),
     "RemoveHost": ("DELETE", "/v1/hosts/{host}", False, True),
@@ -746,6 +749,10 @@ class DeletedVm(TypedDict, total=False):
     misplacement: str
 
 
+class DeviceQuota(TypedDict, total=False):
+    kinds: dict[str, int]
+
+
 class Disk(TypedDict, total=False):
     sizeMib: int
 
@@ -873,6 +880,22 @@ class Host(TypedDict, total=False):
     powerFailure: str
     sleepRefusal: str
     hasOffProgram: bool
+    devices: dict[str, int]
+    usedDevices: dict[str, int]
+    machineTypes: list[str]
+    lowersBaseline: list[str]
+
+
+class HostDevice(TypedDict, total=False):
+    address: str
+    id: str
+    description: str
+    bus: str
+    kind: str
+    functions: list[str]
+    problem: str
+    vm: str
+    usedBy: str
 
 
 class HostLink(TypedDict, total=False):
@@ -916,6 +939,7 @@ class Image(TypedDict, total=False):
     holders: list[str]
     diskMib: int
     project: str
+    os: str
 
 
 class ImageFile(TypedDict, total=False):
@@ -1064,6 +1088,10 @@ class ListFirewallsResponse(TypedDict, total=False):
 
 class ListForeignVmsResponse(TypedDict, total=False):
     vms: list[ForeignVm]
+
+
+class ListHostDevicesResponse(TypedDict, total=False):
+    devices: list[HostDevice]
 
 
 class ListHostPricesResponse(TypedDict, total=False):
@@ -1271,6 +1299,10 @@ class MappedImage(TypedDict, total=False):
     region: str
     called: str
     provider: str
+
+
+class MarkDeviceCleanedResponse(TypedDict, total=False):
+    pass
 
 
 class MeasuredPoint(TypedDict, total=False):
@@ -1518,6 +1550,8 @@ class Project(TypedDict, total=False):
     natSpansHosts: bool
     advice: AdvicePolicy
     requiresEncryption: bool
+    deviceQuota: DeviceQuota
+    deviceUsage: dict[str, int]
 
 
 class Provider(TypedDict, total=False):
@@ -2054,6 +2088,8 @@ class VmDefaults(TypedDict, total=False):
     memoryMib: int
     nics: list[Nic]
     failoverInPool: str
+    hardwareVersion: int
+    cpu: str
 
 
 class VmGroup(TypedDict, total=False):
@@ -2191,6 +2227,13 @@ class VmSpec(TypedDict, total=False):
     description: str
     publish: list[str]
     encrypt: bool
+    hardwareVersion: int
+    machineType: str
+    cdroms: list[str]
+    os: str
+    timeZone: str
+    unattend: str
+    devices: dict[str, int]
 
 
 class VmUsage(TypedDict, total=False):
@@ -2262,9 +2305,9 @@ class Methods:
         """Returns a project, with its quota and what it uses."""
         return cast(Project, self.call("GetProject", {"project": project, "freshness": freshness}))
 
-    def update_project(self, *, mutation: Mutation | None = None, project: str | None = None, quota: Quota | None = None, offers: Offers | None = None, isolated: bool | None = None, etag: int | str | None = None, budget: BudgetChange | None = None, cost_label: str | None = None, description: str | None = None, advice: AdvicePolicy | None = None, update_mask: str | None = None, requires_encryption: bool | None = None) -> Outcome:
+    def update_project(self, *, mutation: Mutation | None = None, project: str | None = None, quota: Quota | None = None, offers: Offers | None = None, isolated: bool | None = None, etag: int | str | None = None, budget: BudgetChange | None = None, cost_label: str | None = None, description: str | None = None, advice: AdvicePolicy | None = None, update_mask: str | None = None, requires_encryption: bool | None = None, device_quota: DeviceQuota | None = None) -> Outcome:
         """Changes what a project may use. A quota below its current usage stops nothing; it only prevents growth."""
-        return cast(Outcome, self.call("UpdateProject", {"mutation": mutation, "project": project, "quota": quota, "offers": offers, "isolated": isolated, "etag": etag, "budget": budget, "costLabel": cost_label, "description": description, "advice": advice, "updateMask": update_mask, "requiresEncryption": requires_encryption}))
+        return cast(Outcome, self.call("UpdateProject", {"mutation": mutation, "project": project, "quota": quota, "offers": offers, "isolated": isolated, "etag": etag, "budget": budget, "costLabel": cost_label, "description": description, "advice": advice, "updateMask": update_mask, "requiresEncryption": requires_encryption, "deviceQuota": device_quota}))
 
     def list_projects(self, *, page: Page | None = None, freshness: Freshness | None = None) -> Rows[Project]:
         """Lists projects by name."""
@@ -2502,9 +2545,9 @@ class Methods:
         """Deletes an address pool of which no address is taken."""
         return cast(Outcome, self.call("DeleteAddressPool", {"mutation": mutation, "name": name}))
 
-    def create_vm(self, *, mutation: Mutation | None = None, project: str | None = None, name: str | None = None, spec: VmSpec | None = None, stopped: bool | None = None, from_: SnapshotOfVm | None = None, import_disks: list[str] | None = None) -> Outcome:
+    def create_vm(self, *, mutation: Mutation | None = None, project: str | None = None, name: str | None = None, spec: VmSpec | None = None, stopped: bool | None = None, from_: SnapshotOfVm | None = None, import_disks: list[str] | None = None, disk_images: list[str] | None = None) -> Outcome:
         """Creates a VM and starts it."""
-        return cast(Outcome, self.call("CreateVm", {"mutation": mutation, "project": project, "name": name, "spec": spec, "stopped": stopped, "from": from_, "importDisks": import_disks}))
+        return cast(Outcome, self.call("CreateVm", {"mutation": mutation, "project": project, "name": name, "spec": spec, "stopped": stopped, "from": from_, "importDisks": import_disks, "diskImages": disk_images}))
 
     def get_adoptable_vm(self, *, host: str, domain: str) -> AdoptableVm:
         """Shows what a VM on a host would be like if it was adopted, and what it would lose."""
@@ -2545,6 +2588,10 @@ class Methods:
     def start_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str) -> Outcome:
         """Starts the guest."""
         return cast(Outcome, self.call("StartVm", {"mutation": mutation, "project": project, "vm": vm}))
+
+    def rescue_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str) -> Outcome:
+        """Starts a stopped guest from the CD in its first drive, until it is stopped again."""
+        return cast(Outcome, self.call("RescueVm", {"mutation": mutation, "project": project, "vm": vm}))
 
     def stop_vm(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, force: bool | None = None) -> Outcome:
         """Shuts the guest down. If it has not ended after `stop-grace-ms`, it is powered off."""
@@ -2754,6 +2801,14 @@ class Methods:
         """Lists the VMs on a host that do not belong to the cluster."""
         return cast(ListForeignVmsResponse, self.call("ListForeignVms", {"host": host}))
 
+    def list_host_devices(self, *, host: str) -> ListHostDevicesResponse:
+        """Lists a host's devices, offered or not, and says why a guest cannot get one."""
+        return cast(ListHostDevicesResponse, self.call("ListHostDevices", {"host": host}))
+
+    def mark_device_cleaned(self, *, host: str, address: str | None = None) -> MarkDeviceCleanedResponse:
+        """Confirms that a device has no data of its last project any more, so that any project may get it."""
+        return cast(MarkDeviceCleanedResponse, self.call("MarkDeviceCleaned", {"host": host, "address": address}))
+
     def list_orphans(self, *, host: str) -> ListOrphansResponse:
         """Lists the disks on a host that belong to no VM there."""
         return cast(ListOrphansResponse, self.call("ListOrphans", {"host": host}))
@@ -2766,9 +2821,9 @@ class Methods:
         """Removes a lost host that has no VMs."""
         return cast(Outcome, self.call("RemoveHost", {"mutation": mutation, "host": host}))
 
-    def create_image(self, *, mutation: Mutation | None = None, name: str | None = None, files: list[ImageFile] | None = None, origin: str | None = None, holder: str | None = None, project: str | None = None) -> Outcome:
+    def create_image(self, *, mutation: Mutation | None = None, name: str | None = None, files: list[ImageFile] | None = None, origin: str | None = None, holder: str | None = None, project: str | None = None, os: str | None = None) -> Outcome:
         """Creates an image from uploaded files."""
-        return cast(Outcome, self.call("CreateImage", {"mutation": mutation, "name": name, "files": files, "origin": origin, "holder": holder, "project": project}))
+        return cast(Outcome, self.call("CreateImage", {"mutation": mutation, "name": name, "files": files, "origin": origin, "holder": holder, "project": project, "os": os}))
 
     def upload_image_piece(self, *, upload: str | None = None, size_bytes: int | str | None = None, offset: int | str | None = None, data: str | None = None, holder: str | None = None) -> UploadImagePieceResponse:
         """Uploads a file for an image that is created afterwards, a piece at a time, for clients that cannot stream. The response to the last piece has the file's SHA-256. A piece without a response can be sent again. Without a piece for 30 seconds, the upload is dropped."""

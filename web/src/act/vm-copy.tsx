@@ -3,6 +3,7 @@ import { ApiError, change, post } from "../api/call";
 import type { ListImagesResponse, Outcome, PlanVmsResponse, Vm, VmSpec } from "../api/schema";
 import { vmNamed } from "../live/cluster";
 import { navigate, urlPath } from "../nav/route";
+import { isIso } from "../pages/create/hardware";
 import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { inProject, novacron } from "../ui/command";
@@ -111,7 +112,7 @@ async function checkPlan(project: string, name: string, spec: VmSpec): Promise<v
 
 function Rebuild({ vm }: { vm: Vm }) {
   const images = useFetch<ListImagesResponse>("/v1/images?page.pageSize=1000").value?.images ?? [];
-  const names = new Set(images.filter(({ project }) => !project || project === vm.project).map(({ name }) => name));
+  const names = new Set(images.filter((image) => !isIso(image) && (!image.project || image.project === vm.project)).map(({ name }) => name));
   return (
     <ActionDialog
       title={title(v.rebuild, vm.name)}

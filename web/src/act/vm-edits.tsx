@@ -17,7 +17,7 @@ const t = text.edits;
 const ATTEMPTS_MAX = 3;
 
 /** Edits a VM's spec. After a concurrent change it applies the edit to the new spec. */
-async function editSpec(shown: Vm, edit: (spec: VmSpec) => Partial<VmSpec>): Promise<void> {
+export async function editSpec(shown: Vm, edit: (spec: VmSpec) => Partial<VmSpec>): Promise<void> {
   for (let vm = shown, attempt = 1; ; vm = await get<Vm>(vmPath(vm)), attempt++) {
     try {
       return void (await change("PATCH", vmPath(vm), { spec: { ...vm.spec, ...edit(vm.spec) }, etag: vm.etag }));

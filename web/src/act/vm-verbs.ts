@@ -5,6 +5,7 @@ import { navigate, urlPath } from "../nav/route";
 import { changeVm } from "../pages/vm/change";
 import { text } from "../text/more";
 import { silence } from "./alert";
+import { changeCd, hasCd, rescue } from "./cdrom";
 import { takeSnapshot } from "./disk";
 import { editVmNotes } from "./notes";
 import { type Verb, one } from "./verb";
@@ -35,6 +36,8 @@ export const VM_VERBS: Verb<Vm>[] = [
   ...VM_ACTIONS.filter((id) => id !== "delete").map(power),
   { id: "console", label: text.vm.console, allowed, obstacle: ({ host }) => !host && why.noHost, run: one((vm) => navigate(urlPath`/vms/${vm.project}/${vm.name}/console`)) },
   { id: "change", label: text.vm.change, allowed, run: one((vm) => changeVm(vm)) },
+  { id: "cd", label: text.devices.changeCd, allowed, obstacle: (vm) => inGroup(vm) || needs("hardware")(vm), run: one(changeCd) },
+  { id: "rescue", label: text.devices.rescue, allowed, obstacle: (vm) => obstacle("start", vm) || (!hasCd(vm) && text.devices.hasNoCd), run: one(rescue) },
   { id: "label", label: text.columns.labels, allowed, many: true, run: editLabels },
   { id: "notes", label: text.notes.title, allowed, run: one(editVmNotes) },
   { id: "protect", label: t.protect, allowed, many: true, obstacle: inGroup, run: editProtection },

@@ -1169,6 +1169,8 @@ export interface components {
             name: string;
             /** @description Where it came from, as a note for users. */
             origin?: string;
+            /** @description As in Image; empty for linux. */
+            os?: string;
             /** @description The only project that may use it. Empty for all projects or, with the credential of a project, for that one. */
             project?: string;
         };
@@ -1313,6 +1315,8 @@ export interface components {
             spec?: components["schemas"]["VmGroupSpec"];
         };
         CreateVmRequest: {
+            /** @description The images that the first of the spec's further disks are copies of. They can be deleted once the VM is created. */
+            diskImages?: string[];
             /** @description A snapshot to create its disks from, instead of the image. Without a spec, the VM gets the snapshot's. It runs on the host of the snapshot's VM or, if the disks are in a pool, on any host with that pool. Volumes are not copied. It does not inherit `until`, fixed addresses or published ports. Unless a spec names others, it gets the countries, agreements and round trips that the snapshot's VM has now. */
             from?: components["schemas"]["SnapshotOfVm"];
             /** @description Names of RBD images in the pool of the spec that a stopped VM of another system has, such as Proxmox VE or OpenStack: that of the root disk, then one for each further disk. The VM gets clones of them, so nothing is copied. The spec names no image, and its sizes are at least those of these images. It needs the role admin in the whole cluster. */
@@ -1445,6 +1449,13 @@ export interface components {
             project?: string;
             /** @description Name or id. */
             volume?: string;
+        };
+        /** @description The most devices that the VMs of a project may have. */
+        DeviceQuota: {
+            /** @description By kind. They may have none of other kinds. */
+            kinds?: {
+                [key: string]: number;
+            };
         };
         /** @description An empty disk. */
         Disk: {
@@ -1710,7 +1721,7 @@ export interface components {
             readonly bridges?: string[];
             /** @description Whether its driver reports its bridges. If not, placement assumes that it has every bridge. */
             readonly bridgesKnown?: boolean;
-            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas, replica_volumes or encryption. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes, and encrypt disks. */
+            /** @description The capabilities of its driver, among: migrate, pause, console, disks, screen, uefi, tpm, adopt, backup, undelete, migrate_layers, rebuild, guest_access, networks, replicas, replica_volumes, encryption or hardware. In that order: migrate VMs to hosts with the same driver, pause VMs, attach to serial consoles, attach volumes and take snapshots, show screens, boot with UEFI, provide a TPM, adopt foreign VMs, back up and restore disks, keep the disks of deleted VMs, migrate snapshots and volumes that are on the host, replace root disks with an image, connect to the SSH servers and agents of guests, attach NICs to VLANs and to networks that span hosts, keep replicas of disks, and of volumes, encrypt disks, and provide hardware version 2, CD drives and devices. */
             readonly capabilities?: string[];
             /** @description Identifies the host's CPU. VMs whose spec.cpu is host can migrate between hosts with the same value. */
             readonly cpu?: string;
@@ -1723,6 +1734,10 @@ export interface components {
             readonly cpuModels?: string[];
             /** @description Notes for people. */
             readonly description?: string;
+            /** @description The number of usable devices that it offers to guests, by kind. */
+            readonly devices?: {
+                [key: string]: number;
+            };
             /**
              * Format: uint64
              * @description Disk space that VMs can use, MiB.
@@ -1761,6 +1776,10 @@ export interface components {
             };
             /** @description Absent until its `novacron-net` has reported. VMs on networks that span hosts need it, and the capability networks. */
             readonly link?: components["schemas"]["HostLink"];
+            /** @description The CPU features that the baseline lacks only because of this host. */
+            readonly lowersBaseline?: string[];
+            /** @description QEMU's machine types that its guests can use. */
+            readonly machineTypes?: string[];
             /**
              * Format: uint64
              * @description Memory that VMs can use, MiB.
@@ -1798,6 +1817,10 @@ export interface components {
              * @description CPU allocated to VMs.
              */
             readonly usedCpuMillicores?: string;
+            /** @description How many of them are allocated to VMs. */
+            readonly usedDevices?: {
+                [key: string]: number;
+            };
             /**
              * Format: uint64
              * @description Disk space allocated to VMs, MiB.
@@ -1813,6 +1836,29 @@ export interface components {
              * @description Instances on it.
              */
             readonly vms?: number;
+        };
+        /** @description A PCI or USB device of a host. */
+        HostDevice: {
+            /** @description Unique on the host. */
+            address: string;
+            /**
+             * @description pci or usb.
+             * @enum {string}
+             */
+            bus: "pci" | "usb";
+            description?: string;
+            /** @description The addresses of the PCI functions that a guest gets together. */
+            functions?: string[];
+            /** @description Vendor and product, such as 10de:26b9. */
+            id?: string;
+            /** @description The kind under which the host's section of cluster.toml offers it; empty if it does not. */
+            kind?: string;
+            /** @description Why no guest can get it, with the remedy; empty if one can. */
+            problem?: string;
+            /** @description The project that has used it since it was cleaned. No other project gets it. */
+            usedBy?: string;
+            /** @description The VM that has it, as PROJECT/NAME. */
+            vm?: string;
         };
         /** @description A host's end of the tunnels between hosts. */
         HostLink: {
@@ -1919,6 +1965,11 @@ export interface components {
             name: string;
             /** @description Where it came from. */
             origin?: string;
+            /**
+             * @description linux or windows: the system on it, which the command line and the dashboard propose for its VMs.
+             * @enum {string}
+             */
+            os?: "linux" | "windows";
             /** @description The only project that may use it; empty for all. */
             project?: string;
             /**
@@ -1929,10 +1980,10 @@ export interface components {
         };
         ImageFile: {
             /**
-             * @description qcow2, raw, kernel or initrd.
+             * @description qcow2, raw, kernel, initrd or iso.
              * @enum {string}
              */
-            part?: "qcow2" | "raw" | "kernel" | "initrd";
+            part?: "qcow2" | "raw" | "kernel" | "initrd" | "iso";
             /** @description 64 hexadecimal digits. */
             sha256?: string;
             /** Format: uint64 */
@@ -2199,6 +2250,9 @@ export interface components {
         ListForeignVmsResponse: {
             /** @description At most 1000. */
             vms?: components["schemas"]["ForeignVm"][];
+        };
+        ListHostDevicesResponse: {
+            devices?: components["schemas"]["HostDevice"][];
         };
         ListHostPricesResponse: {
             /** @description The cluster's currency, such as EUR. */
@@ -2479,6 +2533,13 @@ export interface components {
             provider?: string;
             region?: string;
         };
+        MarkDeviceCleanedRequest: {
+            /** @description As in HostDevice. */
+            address?: string;
+            /** @description Name or id. */
+            host?: string;
+        };
+        MarkDeviceCleanedResponse: Record<string, never>;
         /** @description A measured average. */
         MeasuredPoint: {
             /**
@@ -3143,6 +3204,12 @@ export interface components {
             costLabel?: string;
             /** @description Notes for people. */
             description?: string;
+            /** @description The devices of hosts that its VMs may have. */
+            deviceQuota?: components["schemas"]["DeviceQuota"];
+            /** @description The devices that its VMs have or wait for, by kind. */
+            readonly deviceUsage?: {
+                [key: string]: number;
+            };
             /** Format: uint64 */
             readonly etag: string;
             /** @description Whether its VMs on `nat` are cut off from those of other projects on the same host. */
@@ -4815,6 +4882,8 @@ export interface components {
             costLabel?: string;
             /** @description Notes for people, at most 4 KiB; empty for none, absent to keep them. */
             description?: string;
+            /** @description The complete new quota for devices; absent to keep it. */
+            deviceQuota?: components["schemas"]["DeviceQuota"];
             /**
              * Format: uint64
              * @description The update is refused if the project has another etag; 0 to skip the check.
@@ -5189,11 +5258,18 @@ export interface components {
         };
         /** @description The values that the command line and the dashboard propose for a new VM. CreateVm does not apply them. */
         VmDefaults: {
+            /** @description As in VmSpec. */
+            cpu?: string;
             /**
-             * @description stay or restart: the failover for a VM whose disks are in a pool, unless it is pinned to a host or has a TPM.
+             * @description stay or restart: the failover for a VM whose disks are in a pool, unless it is pinned to a host, or has a TPM and hardware version 1.
              * @enum {string}
              */
             failoverInPool: "stay" | "restart";
+            /**
+             * Format: uint32
+             * @description The newest version that all of the cluster's own hosts have.
+             */
+            hardwareVersion: number;
             /**
              * Format: uint32
              * @description Memory, MiB.
@@ -5485,14 +5561,20 @@ export interface components {
         };
         /** @description The configuration of a VM. */
         VmSpec: {
+            /** @description The ISO image in each of at most two CD drives; `none` for an empty drive. A running guest's CDs change at once, but it gets or loses the drives at its next start. It boots from the first drive if its first disk cannot boot. */
+            cdroms?: string[];
             /** @description Appended to the kernel command line; only for images that are a kernel. Hidden from viewers. */
             cmdline?: string;
-            /** @description The CPU model that the guest sees. Empty for x86-64-v2, with which it can migrate between hosts of any vendor. x86-64-v3 needs hosts that support it. host exposes everything its host has; the VM can then migrate only to hosts with the same CPU. Or a model from the hosts' cpu_models. */
+            /** @description The CPU model that the guest sees. Empty for x86-64-v2, with which it can migrate between hosts of any vendor. x86-64-v3 needs hosts that support it, and both have a variant that ends in -aes. baseline has what all hosts of one vendor have on which the VM may run. host exposes everything its host has; the VM can then migrate only to hosts with the same CPU. Or a model from the hosts' cpu_models. */
             cpu?: string;
             /** @description The VM cannot be deleted while this is set. */
             deletionProtection?: boolean;
             /** @description Notes for people, at most 4 KiB. They can change at any time, and neither the guest nor a provider gets them. */
             description?: string;
+            /** @description The number of its host's devices that it gets, by kind. It needs a quota for each. USB devices change at once. */
+            devices?: {
+                [key: string]: number;
+            };
             /** @description virtio or sata: how the guest sees its disks. virtio, the default. sata: for a guest that has no virtio drivers yet, such as the installer of Windows. Takes effect at the next start. */
             diskBus?: string;
             /** @description Additional, empty disks. */
@@ -5513,14 +5595,21 @@ export interface components {
             failoverPriority?: number;
             /** @description bios, uefi or uefi-secure: what starts the guest's operating system. bios, the default. uefi-secure: UEFI with Secure Boot, which starts only what is signed with Microsoft's keys. Takes effect at the next start. */
             firmware?: string;
+            /**
+             * Format: uint32
+             * @description 1 or 2: the generation of its virtual hardware. 2 is faster, and its TPM and UEFI variables follow snapshots, replicas and failovers. 0 gives a new VM version 1, and keeps the version of an existing one. If the following fields are empty as well, it keeps those too, because older clients drop them.
+             */
+            hardwareVersion?: number;
             /** @description The only host it may be placed on; empty for any. Naming one needs a credential for the whole cluster. */
             host?: string;
-            /** @description The image it boots from. */
+            /** @description The image it boots from; `empty` for an empty root disk, which needs root_disk_mib. */
             image: string;
             /** @description Labels, for filters, placement rules, migration policies and alert rules. */
             labels?: {
                 [key: string]: string;
             };
+            /** @description QEMU's machine type, such as pc-q35-7.2. Empty: it is chosen at each start, or once for Windows. */
+            machineType?: string;
             /**
              * Format: uint32
              * @description Memory, MiB.
@@ -5530,6 +5619,11 @@ export interface components {
             networkConfig?: string;
             /** @description Network interfaces. */
             nics?: components["schemas"]["Nic"][];
+            /**
+             * @description linux or windows: the family of its operating system. linux, the default: also every other system.
+             * @enum {string}
+             */
+            os?: "linux" | "windows";
             /** @description Rules for choosing its host; empty for any host. */
             placement?: components["schemas"]["PlacementRules"];
             /** @description The storage pool for its disks, which other hosts can reach too; empty for disks on its host. */
@@ -5548,8 +5642,12 @@ export interface components {
              * @enum {string}
              */
             runPolicy?: "always" | "on_failure" | "manual";
+            /** @description The time zone of its hardware clock, such as Europe/Berlin; empty for UTC. Only for Windows. */
+            timeZone?: string;
             /** @description Whether it has a TPM 2.0. Takes effect at the next start. */
             tpm?: boolean;
+            /** @description The content of autounattend.xml for Windows Setup, at most 64 KiB. Hidden from viewers. */
+            unattend?: string;
             /**
              * Format: date-time
              * @description When the VM expires and is deleted, RFC 3339, at most 28 days ahead; empty for never. Volumes are kept. Budgets count a rented machine only until then.
@@ -5844,6 +5942,7 @@ export type DeleteOrphanResponse = components['schemas']['DeleteOrphanResponse']
 export type DeleteSessionResponse = components['schemas']['DeleteSessionResponse'];
 export type DeletedVm = components['schemas']['DeletedVm'];
 export type DetachVolumeRequest = components['schemas']['DetachVolumeRequest'];
+export type DeviceQuota = components['schemas']['DeviceQuota'];
 export type Disk = components['schemas']['Disk'];
 export type DismissAdviceRequest = components['schemas']['DismissAdviceRequest'];
 export type DrainRow = components['schemas']['DrainRow'];
@@ -5867,6 +5966,7 @@ export type GetMigrationScriptRequest = components['schemas']['GetMigrationScrip
 export type GuardedHost = components['schemas']['GuardedHost'];
 export type HeldLockRequest = components['schemas']['HeldLockRequest'];
 export type Host = components['schemas']['Host'];
+export type HostDevice = components['schemas']['HostDevice'];
 export type HostLink = components['schemas']['HostLink'];
 export type HostPrice = components['schemas']['HostPrice'];
 export type HostVerdict = components['schemas']['HostVerdict'];
@@ -5894,6 +5994,7 @@ export type ListDeletedVmsResponse = components['schemas']['ListDeletedVmsRespon
 export type ListEventsResponse = components['schemas']['ListEventsResponse'];
 export type ListFirewallsResponse = components['schemas']['ListFirewallsResponse'];
 export type ListForeignVmsResponse = components['schemas']['ListForeignVmsResponse'];
+export type ListHostDevicesResponse = components['schemas']['ListHostDevicesResponse'];
 export type ListHostPricesResponse = components['schemas']['ListHostPricesResponse'];
 export type ListHostsResponse = components['schemas']['ListHostsResponse'];
 export type ListImagesResponse = components['schemas']['ListImagesResponse'];
@@ -5929,6 +6030,8 @@ export type Lock = components['schemas']['Lock'];
 export type Loss = components['schemas']['Loss'];
 export type MapImageRequest = components['schemas']['MapImageRequest'];
 export type MappedImage = components['schemas']['MappedImage'];
+export type MarkDeviceCleanedRequest = components['schemas']['MarkDeviceCleanedRequest'];
+export type MarkDeviceCleanedResponse = components['schemas']['MarkDeviceCleanedResponse'];
 export type MeasuredPoint = components['schemas']['MeasuredPoint'];
 export type Member = components['schemas']['Member'];
 export type MigrateVmRequest = components['schemas']['MigrateVmRequest'];

@@ -20,11 +20,16 @@ export async function uploadDisk(disk: File, onProgress: (sent: number) => void,
     const response = await post<UploadImagePieceResponse>("/v1/image-files", { upload, sizeBytes, offset: String(offset), data, holder }, signal);
     onProgress(Math.min(offset + CHUNK_BYTES, disk.size));
     holder = response.holder;
-    if (response.sha256) {
-      const part = (await disk.slice(0, 4).arrayBuffer().then((head) => String.fromCharCode(...new Uint8Array(head)))) === QCOW2 ? "qcow2" : "raw";
-      return { holder, files: [{ part, sha256: response.sha256, sizeBytes }] };
-    }
+    if (response.sha256) return { holder, files: [{ part: await partOf(disk), sha256: response.sha256, sizeBytes }] };
   }
+}
+
+/** Many ISO images are bootable disks too, so only the name says what the file is for. */
+export const isIsoFile = ({ name }: File) => /\.iso$/i.test(name);
+
+async function partOf(disk: File): Promise<ImageFile["part"]> {
+  if (isIsoFile(disk)) return "iso";
+  return String.fromCharCode(...new Uint8Array(await disk.slice(0, 4).arrayBuffer())) === QCOW2 ? "qcow2" : "raw";
 }
 
 function base64(chunk: Blob): Promise<string> {

@@ -30,7 +30,7 @@ const own = {
     addEmpty: "Add without a disk",
     addHint: "Upload a disk from this machine, or run the command below: it also downloads cloud images such as debian:13, and converts disks of VMware and others.",
     disk: "Disk",
-    diskHint: "qcow2 or raw. Without a disk, the image serves simulated hosts only.",
+    diskHint: "qcow2, raw, or a CD whose name ends in .iso. Without a disk, the image serves simulated hosts only.",
     sent: "Uploaded",
     projectHint: "The only project that may use it; empty for all.",
     empty: "no files: for simulated hosts",

@@ -7,8 +7,9 @@ use crate::output::{Column, at, column, list, plain, wide};
 
 /// Describes each changed field with its old and new value, and when the change takes effect.
 pub(super) fn describe_changes(row: &v1::PlannedVm) -> String {
-    /// User data and kernel command lines may hold secrets, and CI systems keep the printed plan in their logs.
-    const REDACTED: [&str; 4] = ["user_data", "user_data_bytes", "network_config", "cmdline"];
+    /// These fields may hold secrets, and CI systems keep the printed plan in their logs.
+    const REDACTED: [&str; 5] =
+        ["user_data", "user_data_bytes", "network_config", "cmdline", "unattend"];
     let changes = row.changes.iter().map(|change| {
         if REDACTED.contains(&change.field.trim_start_matches("template.")) {
             return format!("{} changes", change.field);

@@ -202,6 +202,7 @@ async fn send_change(
                 spec,
                 stopped: false,
                 from: None,
+                disk_images: Vec::new(),
             };
             VmChange::CreateVm(request)
         }

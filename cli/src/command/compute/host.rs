@@ -1,5 +1,7 @@
 //! Hosts.
 
+mod columns;
+mod devices;
 mod drain;
 mod foreign;
 mod label;
@@ -17,8 +19,10 @@ use crate::{
     command::cluster,
     confirm::Confirm,
     metrics,
-    output::{Column, at, bytes, column, list, mib, number, showing, showing_used, wide},
+    output::{Column, at, bytes, column, showing_used, wide},
 };
+pub(crate) use columns::COLUMNS;
+use columns::columns;
 
 /// Subcommands for hosts.
 #[derive(Clone, Debug, Subcommand)]
@@ -56,6 +60,14 @@ pub enum HostVerb {
         /// The name or id of the host.
         name: String,
     },
+    /// List a host's PCI and USB devices: who has each, why one is unusable, and how to offer it to guests.
+    Devices {
+        /// The name or id of the host.
+        name: String,
+        /// Confirm that you have erased the device with this address, so that another project may get it.
+        #[arg(long, value_name = "ADDRESS")]
+        cleaned: Option<String>,
+    },
     /// List orphaned disks on a host.
     ///
     /// Their VMs were started elsewhere without them, or are unknown to the cluster. They are kept until you delete
@@ -83,13 +95,16 @@ pub enum HostVerb {
     },
     /// Drain a host: cordon it and migrate its VMs to other hosts.
     ///
-    /// The command waits until all VMs that can leave have left, and lists those that cannot.
+    /// The command first names the VMs that cannot leave, and then waits until all others have left.
     Drain {
         /// The name or id of the host.
         name: String,
         /// Only show where each VM would go, and which ones cannot leave.
         #[arg(long)]
         dry_run: bool,
+        /// Shut down the VMs that have devices of the host, move them, and start them again.
+        #[arg(long, conflicts_with = "dry_run")]
+        restart_unmovable: bool,
     },
     /// Allow VMs on a host again.
     ///
@@ -161,53 +176,6 @@ pub enum HostVerb {
     },
 }
 
-pub(crate) const COLUMNS: &[Column] = &[
-    column("NAME", |row| at(row, "name")),
-    column("STATUS", status),
-    column("SCHEDULE", |row| at(row, "schedule")),
-    column("NODE", |row| at(row, "node")),
-    column("DRIVER", |row| at(row, "driver")),
-    column("VMS", |row| number(row, "vms")),
-    column("CPU", |row| usage_percent(row, "usedCpuMillicores", "cpuMillicores")),
-    column("MEMORY", |row| usage_percent(row, "usedMemoryMib", "memoryMib")),
-    wide("DISK", |row| usage_percent(row, "usedDiskMib", "diskMib")),
-    wide("DISK FREE", |row| mib(row, "freeDiskMib")),
-    column("FENCING", fencing),
-    wide("POOLS", |row| list(row, "pools")),
-    wide("FOREIGN", |row| number(row, "foreign")),
-    wide("ID", |row| at(row, "id")),
-    wide("MODEL", |row| at(row, "cpu")),
-    wide("CAPABILITIES", |row| list(row, "capabilities")),
-    wide("BRIDGES", |row| {
-        if row["bridgesKnown"] == true { list(row, "bridges") } else { "unknown".to_owned() }
-    }),
-    wide("TUNNEL", |row| match at(row, "link.endpoint").as_str() {
-        "-" if row["link"].is_object() => "behind NAT".to_owned(),
-        endpoint => endpoint.to_owned(),
-    }),
-    wide("MTU", |row| at(row, "link.mtu")),
-    wide("POWER REASON", |row| at(row, "powerReason")),
-    wide("TUNNEL KEY", |row| at(row, "link.key")),
-];
-
-/// Returns the columns. On a terminal, tables say that the percentages are what VMs were given, not what they use.
-fn columns(session: &Session, show_bridges: bool) -> Vec<Column> {
-    let mut columns = showing(COLUMNS, "BRIDGES", show_bridges);
-    for column in columns.iter_mut().filter(|_| session.output.is_terminal_table()) {
-        match column.header {
-            "CPU" => column.cell = |row| allocated(row, "usedCpuMillicores", "cpuMillicores"),
-            "MEMORY" => column.cell = |row| allocated(row, "usedMemoryMib", "memoryMib"),
-            "DISK" => column.cell = |row| allocated(row, "usedDiskMib", "diskMib"),
-            _ => {}
-        }
-    }
-    columns
-}
-
-fn allocated(row: &serde_json::Value, used: &str, capacity: &str) -> String {
-    usage_percent(row, used, capacity).replace('%', "% allocated")
-}
-
 const PROBE_COLUMNS: &[Column] = &[
     column("HOST", |row| at(row, "host")),
     column("STATUS", |row| at(row, "status")),
@@ -225,30 +193,6 @@ const ORPHAN_COLUMNS: &[Column] = &[
     column("REASON", |row| at(row, "reason")),
 ];
 
-/// Returns the host's status or, while its node is stopped for maintenance ("away"), the time until it is due back.
-fn status(row: &serde_json::Value) -> String {
-    match at(row, "awayMs").parse::<u64>() {
-        Ok(away_ms) if away_ms > 0 => format!("away, {} s left", away_ms.div_ceil(1_000)),
-        _ if row["power"] == "emptying" || row["power"] == "waking" => at(row, "power"),
-        Ok(_) | Err(_) => at(row, "status"),
-    }
-}
-
-/// Returns the fencing method or, for a lost host, the evidence that its guests have ended.
-fn fencing(row: &serde_json::Value) -> String {
-    match at(row, "ended") {
-        ended if ended.is_empty() || ended == "-" => at(row, "fencing"),
-        ended => format!("ended: {ended}"),
-    }
-}
-
-/// Returns the usage in percent; `-` for a provider's zone, which is stored as a host without capacity.
-fn usage_percent(row: &serde_json::Value, used: &str, capacity: &str) -> String {
-    let amount = |path: &str| number(row, path).parse::<u64>().unwrap_or(0);
-    let percent = (amount(used) * 100).checked_div(amount(capacity));
-    percent.map_or_else(|| "-".to_owned(), |percent| format!("{percent} %"))
-}
-
 pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
     match verb {
         HostVerb::Get { name } => {
@@ -257,7 +201,7 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let columns = columns(session, host.bridges_known);
             session.output.row(
                 &host,
-                &showing_used(&columns, &["TUNNEL", "MTU", "POWER REASON"], &[&host]),
+                &showing_used(&columns, &["DEVICES", "TUNNEL", "MTU", "POWER REASON"], &[&host]),
             )?;
             session.output.note(&host.description);
             problems::warn(session, &host);
@@ -310,8 +254,11 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             let outcome = call!(session, HostsClient, restore_host, request).await?;
             session.finish(&format!("host {name} restored"), Some(outcome)).await
         }
-        HostVerb::Drain { name, dry_run: true } => drain::dry_run(session, &name).await,
-        HostVerb::Drain { name, dry_run: false } => drain::run(session, &name).await,
+        HostVerb::Drain { name, dry_run: true, .. } => drain::dry_run(session, &name).await,
+        HostVerb::Drain { name, restart_unmovable, .. } => {
+            drain::run(session, &name, restart_unmovable).await
+        }
+        HostVerb::Devices { name, cleaned } => devices::run(session, name, cleaned).await,
         HostVerb::Sleep { name } => power::sleep(session, &name).await,
         HostVerb::Wake { name, test } => power::wake(session, &name, test).await,
         HostVerb::Label(flags) => label::run(session, flags).await,
@@ -368,23 +315,4 @@ async fn probe(session: &Session, hosts: Vec<String>, class: String) -> Result<(
         eprintln!("{text}");
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn usage_in_percent_needs_a_capacity() {
-        for (row, expected) in [
-            (json!({ "used": "1500", "whole": "4000" }), "37 %"),
-            (json!({ "whole": "4000" }), "0 %"),
-            (json!({ "used": "1500" }), "-"),
-            (json!({}), "-"),
-        ] {
-            assert_eq!(usage_percent(&row, "used", "whole"), expected, "{row}");
-        }
-    }
 }

@@ -34,13 +34,14 @@ use crate::{
 pub enum ImageVerb {
     /// Add an image to the cluster.
     ///
-    /// It is a distribution's cloud image by its well-known name, a disk, or a kernel with an initrd, from local files
+    /// It is a distribution's cloud image by its well-known name, a disk, a CD, or a kernel with an initrd, from local files
     /// or URLs. A disk that is packed with gzip, xz or zstd is unpacked, and one of VMware, Hyper-V or VirtualBox is
     /// converted, with `qemu-img` on this machine. The cluster keeps copies on several nodes and sends them to the
     /// hosts that need them. An image without any file is for simulated hosts.
     #[command(after_help = "Examples:\n  novacron image create --from debian:13\n  \
         novacron image create debian --disk debian-12.qcow2\n  \
         novacron image create web --disk web.ova\n  \
+        novacron image create win2025 --iso Server2025.iso --os windows\n  \
         novacron image create web-v2 --from-vm template\n  \
         novacron image create debian --disk https://example.org/debian-12.raw.xz --checksum https://example.org/SHA512SUMS\n  \
         novacron image create tiny --kernel vmlinuz --initrd initrd.cpio")]
@@ -107,6 +108,12 @@ pub struct Create {
     /// The initrd for the kernel.
     #[arg(long, value_name = "FILE|URL", requires = "kernel")]
     initrd: Option<String>,
+    /// A CD or DVD, for `vm create --cdrom`.
+    #[arg(long, value_name = "FILE|URL", conflicts_with_all = ["from", "from_vm", "disk", "qcow2", "raw", "kernel"])]
+    iso: Option<String>,
+    /// The operating system on it, which `vm create` then assumes.
+    #[arg(long, value_name = "FAMILY", value_parser = ["linux", "windows"], conflicts_with_all = ["from", "from_vm"])]
+    os: Option<String>,
     #[command(flatten)]
     sums: ChecksumFlags,
 }
@@ -239,10 +246,11 @@ pub(crate) async fn create_described(
     image: &provision::Values,
 ) -> Result<v1::Outcome> {
     let text = |name| Some(provision::text(image, name).to_owned()).filter(|it| !it.is_empty());
-    let [name, from, disk, from_vm] = ["name", "from", "disk", "from_vm"].map(text);
-    if [&from, &disk, &from_vm].into_iter().flatten().count() != 1 {
+    let [name, from, disk, from_vm, iso, os] =
+        ["name", "from", "disk", "from_vm", "iso", "os"].map(text);
+    if [&from, &disk, &from_vm, &iso].into_iter().flatten().count() != 1 {
         return Err(Exit::Usage(
-            "an image needs exactly one of `from`, `disk` and `from_vm`".to_owned(),
+            "an image needs exactly one of `from`, `disk`, `iso` and `from_vm`".to_owned(),
         )
         .into());
     }
@@ -251,15 +259,32 @@ pub(crate) async fn create_described(
         Mirrors::of_environment(),
         ChecksumFlags { checksum: text("checksum"), ..Default::default() },
     );
-    let options = Create { name, owner, from, mirrors, from_vm, disk, sums, ..Default::default() };
+    let options =
+        Create { name, owner, from, mirrors, from_vm, disk, iso, os, sums, ..Default::default() };
     Ok(create(session, options).await?.1)
 }
 
 /// Returns the new image's name, and the outcome.
 async fn create(session: &Session, options: Create) -> Result<(String, v1::Outcome)> {
-    let Create { name, owner, from, from_vm, mirrors, disk, qcow2, raw, kernel, initrd, sums } =
-        options;
-    let project = owner.project;
+    let Create {
+        name,
+        owner,
+        from,
+        from_vm,
+        mirrors,
+        disk,
+        qcow2,
+        raw,
+        kernel,
+        initrd,
+        iso,
+        os,
+        sums,
+    } = options;
+    let (project, os) = (owner.project, os.unwrap_or_default());
+    if iso.is_some() || os == "windows" {
+        session.ensure_protocol("--iso or --os", crate::protocol::ANY_GUEST).await?;
+    }
     session.ensure_project_option(&project).await?;
     let published = from.map(|from| catalogue::find(&from, &mirrors)).transpose()?;
     let name = name.or(published.as_ref().map(PublishedImage::default_name)).unwrap_or_default();
@@ -272,6 +297,7 @@ async fn create(session: &Session, options: Create) -> Result<(String, v1::Outco
         (Some(FileKind::Raw), raw),
         (Some(FileKind::Kernel), kernel),
         (Some(FileKind::Initrd), initrd),
+        (Some(FileKind::Iso), iso),
     ];
     let sources = sources.into_iter().filter_map(|(part, from)| Some(Source::new(part, from?)));
     let sources: Vec<Source> = sources.collect();
@@ -286,23 +312,24 @@ async fn create(session: &Session, options: Create) -> Result<(String, v1::Outco
         }
         None => fetch_files(sources, &sums).await?,
     };
-    Ok((name.clone(), upload_and_create(session, project, name, &files, origin).await?))
+    let request =
+        v1::CreateImageRequest { project, name: name.clone(), origin, os, ..Default::default() };
+    Ok((name, upload_and_create(session, request, &files).await?))
 }
 
 /// Uploads files and creates an image from them.
 pub(crate) async fn upload_and_create(
     session: &Session,
-    project: String,
-    name: String,
+    request: v1::CreateImageRequest,
     files: &[LocalFile],
-    origin: String,
 ) -> Result<v1::Outcome> {
     let holder = if files.is_empty() {
         String::new()
     } else {
         let uploads: Vec<Upload> = files.iter().map(|file| file.upload.clone()).collect();
         let bytes = uploads.iter().map(|upload| upload.size_bytes).sum();
-        let transfer = TransferBar::start(&format!("uploading image {name}"), Some(bytes));
+        let transfer =
+            TransferBar::start(&format!("uploading image {}", request.name), Some(bytes));
         session.client.upload(&uploads, |more| transfer.advance(more)).await?
     };
     let files = files.iter().map(|file| v1::ImageFile {
@@ -311,7 +338,7 @@ pub(crate) async fn upload_and_create(
         size_bytes: file.upload.size_bytes,
     });
     let (mutation, files) = (session.client.new_mutation().await?, files.collect());
-    let request = v1::CreateImageRequest { mutation, name, files, origin, holder, project };
+    let request = v1::CreateImageRequest { mutation, files, holder, ..request };
     Ok(call!(session, ImagesClient, create_image, request).await?)
 }
 

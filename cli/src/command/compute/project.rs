@@ -1,20 +1,20 @@
 //! Projects.
 
+mod columns;
+
 use anyhow::{Context, Error, Result};
 use clap::{Arg, Args, Subcommand};
 use client::v1::{self, projects_client::ProjectsClient};
 use domain::Feature;
-use indicatif::BinaryBytes;
-use serde_json::Value;
 use tonic::Code;
 
 use crate::{
     Session, all_pages, budget, call,
     command::automation::advice::policy::{self, PolicyFlags},
-    output::{Column, at, column, list, number, wide, yes_no},
     price, protocol,
-    spec::{parse_mib, place::replace_names},
+    spec::{hardware, parse_mib, place::replace_names},
 };
+use columns::columns;
 
 /// The project option of objects that belong either to one project or to the whole cluster.
 #[derive(Args, Clone, Debug, Default)]
@@ -100,6 +100,9 @@ pub struct UpdateFlags {
     /// The most snapshots that its users take.
     #[arg(long, value_name = "N", value_parser = count, help_heading = "Quotas")]
     snapshots: Option<Limit>,
+    /// The most devices of a kind, such as `l40s=4`; repeat for more kinds. A project has none at first.
+    #[arg(long = "device", value_name = "KIND=N", value_parser = hardware::parse_devices, help_heading = "Quotas")]
+    devices: Vec<(String, u32)>,
     /// The only ports that the project's own credentials may publish, such as 443,8000-8999; or `any` or `none`.
     #[arg(long, value_name = "PORTS", value_parser = clap::builder::NonEmptyStringValueParser::new(), help_heading = "Permissions")]
     ports: Option<String>,
@@ -190,8 +193,14 @@ impl UpdateFlags {
     fn into_request(self, old: v1::Project) -> v1::UpdateProjectRequest {
         let (quota, offers) = (old.quota.unwrap_or_default(), old.offers.unwrap_or_default());
         let changed = |limit: Option<Limit>, old| limit.map_or(old, |Limit(limit)| limit);
+        let device_quota = (!self.devices.is_empty()).then(|| {
+            let mut quota = old.device_quota.unwrap_or_default();
+            hardware::change_devices(self.devices, &mut quota.kinds);
+            quota
+        });
         v1::UpdateProjectRequest {
             mutation: None,
+            device_quota,
             project: old.name,
             quota: Some(v1::Quota {
                 vms: changed(self.vms, quota.vms),
@@ -225,64 +234,9 @@ impl UpdateFlags {
     }
 }
 
-/// Formats the usage, with the quota if there is one.
-fn used(row: &Value, of: &str, format: fn(u64) -> String) -> String {
-    let amount = |field: &str| number(row, field).parse::<u64>().unwrap_or(0);
-    let used = format(amount(&format!("usage.{of}")));
-    if row["quota"][of].is_null() {
-        return used;
-    }
-    format!("{used} of {}", format(amount(&format!("quota.{of}"))))
-}
-
-fn mib(mib: u64) -> String {
-    BinaryBytes(mib << 20).to_string()
-}
-
-const COLUMNS: &[Column] = &[
-    column("NAME", |row| at(row, "name")),
-    column("VMS", |row| used(row, "vms", |vms| vms.to_string())),
-    column("VCPUS", |row| used(row, "vcpus", |vcpus| vcpus.to_string())),
-    column("MEMORY", |row| used(row, "memoryMib", mib)),
-    column("DISK", |row| used(row, "diskMib", mib)),
-    wide("OPERATIONS", |row| used(row, "operations", |count| count.to_string())),
-    wide("SNAPSHOTS", |row| used(row, "snapshots", |count| count.to_string())),
-    wide("PORTS", |row| at(row, "offers.ports")),
-    wide("BRIDGES", |row| list(&row["offers"], "bridges")),
-    wide("POOLS", |row| list(&row["offers"], "pools")),
-    wide("HOST LABELS", |row| list(&row["offers"], "hostLabels")),
-    wide("RENT", |row| {
-        let offers = row["offers"]["providers"].as_array().into_iter().flatten();
-        let offers = offers.map(|offer| {
-            let [vm, all] = ["vmPriceMaxMicrosPerHour", "priceMaxMicrosPerHour"];
-            let regions = offer["regions"]["names"].as_array().into_iter().flatten();
-            let regions: Vec<_> = regions.filter_map(Value::as_str).collect();
-            format!(
-                "{}{}{}={},{}",
-                at(offer, "provider"),
-                if regions.is_empty() { "" } else { "/" },
-                regions.join(","),
-                price::format_at(offer, vm),
-                price::format_at(offer, all)
-            )
-        });
-        Some(offers.collect::<Vec<_>>().join(" ")).filter(|it| !it.is_empty()).unwrap_or("-".into())
-    }),
-    wide("ISOLATED", |row| if row["isolated"] == true { "yes" } else { "no" }.to_owned()),
-];
-
 async fn get(session: &Session, name: String) -> Result<v1::Project, client::Error> {
     let request = v1::GetProjectRequest { project: name, freshness: None };
     call!(session, ProjectsClient, get_project, request).await
-}
-
-/// Returns all columns. With `show_budget`, those of the budget are shown without `-o wide`.
-fn columns(show_budget: bool) -> Vec<Column> {
-    let label = wide("COST LABEL", |row| at(row, "costLabel"));
-    let nat = wide("NAT SPANS HOSTS", |row| yes_no(row, "natSpansHosts"));
-    let budget =
-        budget::COLUMNS.iter().chain([&label]).map(|it| Column { wide: !show_budget, ..*it });
-    COLUMNS.iter().copied().chain(budget).chain([nat, policy::COLUMN]).collect()
 }
 
 /// Names the project in the error for a missing object, since the usual cause is the wrong project.
@@ -328,6 +282,9 @@ async fn update(session: &Session, name: String, change: UpdateFlags, done: &str
     }
     if change.require_encryption.is_some() {
         session.ensure_protocol("--require-encryption", protocol::ENCRYPTION).await?;
+    }
+    if !change.devices.is_empty() {
+        session.ensure_protocol("--device", protocol::ANY_GUEST).await?;
     }
     if change.snapshots.is_some() || change.ports.is_some() {
         session.ensure_protocol("--snapshots or --ports", Feature::MoreShares.protocol()).await?;

@@ -4,6 +4,7 @@ mod adopt;
 mod bulk;
 mod clone;
 mod cloud;
+mod columns;
 mod console;
 mod cp;
 pub(crate) mod create;
@@ -15,6 +16,7 @@ mod guest;
 pub(crate) mod identity;
 pub(crate) mod import;
 mod listing;
+mod migrate;
 mod move_disks;
 mod placement;
 mod rebuild;
@@ -25,7 +27,9 @@ mod ssh;
 mod verb;
 
 pub use adopt::Adopt;
-pub use verb::{MigrateFlags, Project, Selection, Verb};
+pub(crate) use columns::COLUMNS;
+pub use migrate::MigrateFlags;
+pub use verb::{Project, Selection, Verb};
 
 use std::slice;
 
@@ -41,8 +45,7 @@ use crate::{
     Session, all_pages, call, change,
     exit::{Exit, exit_code},
     manifest, metrics,
-    output::{self, Column, Format, at, bytes, column, number, plain, showing_used, wide},
-    price,
+    output::{self, Column, Format, bytes, column, number, plain},
     spec::SpecFlags,
 };
 
@@ -58,73 +61,6 @@ const USAGE_COLUMNS: &[Column] = &[
     column("OUT", |row| bytes(row, "networkSentBytes")),
 ];
 
-pub(crate) const COLUMNS: &[Column] = &[
-    column("NAME", |row| at(row, "name")),
-    wide("PROJECT", |row| at(row, "project")),
-    column("PHASE", |row| at(row, "phase")),
-    column("HOST", |row| at(row, "host")),
-    column("VCPUS", |row| number(row, "spec.vcpus")),
-    column("MEMORY", |row| format!("{} MiB", number(row, "spec.memoryMib"))),
-    column("IMAGE", |row| at(row, "spec.image")),
-    wide("POLICY", |row| at(row, "spec.runPolicy")),
-    wide("RESTARTS", |row| number(row, "restarts")),
-    wide("CREATED", |row| at(row, "createdAt")),
-    wide("ID", |row| at(row, "id")),
-    wide("MESSAGE", |row| at(row, "message")),
-    column("ADDRESSES", |row| output::list(row, "addresses")),
-    wide("MACS", |row| output::list(row, "macs")),
-    wide("PROVIDER", |row| at(row, "rental.provider")),
-    wide("MACHINE", |row| at(row, "rental.machine")),
-    wide("PRICE", |row| price::format_at(row, "rental.priceMicrosPerHour")),
-    wide("SPOT SAVES", price::spot_savings),
-    wide("REBOOT", |row| if row["restartNeeded"] == true { "needed" } else { "-" }.to_owned()),
-    wide("A MONTH", |row| price::per_month_at(row, "costMicrosPerHour")),
-    wide("UNTIL", |row| at(row, "spec.until")),
-    wide("MISPLACED", |row| at(row, "misplacement")),
-    wide(DNS_HEADER, |row| at(row, "dnsName")),
-    wide("NETWORKS", |row| {
-        let nics = row["spec"]["nics"].as_array().into_iter().flatten();
-        let networks: Vec<_> = nics.map(|nic| &nic["network"]).collect();
-        output::list(&serde_json::json!({ "networks": networks }), "networks")
-    }),
-    wide("PUBLISHED", |row| output::list(&row["spec"], "publish")),
-    wide("EXTERNAL", |row| at(row, "externalAddress")),
-    wide("FIREWALLS", |row| output::list(row, "firewalls")),
-    wide("GROUP", |row| at(row, "group")),
-    wide("SCHEDULE", |row| match at(row, "schedule.times").as_str() {
-        "-" => "-".to_owned(),
-        times => {
-            schedule::with_zone(times, row["schedule"]["timeZone"].as_str().unwrap_or_default())
-        }
-    }),
-];
-
-const DNS_HEADER: &str = "DNS NAME";
-/// The [`COLUMNS`] that `vm get` shows if they have a value.
-const OPTIONAL_HEADERS: [&str; 6] =
-    [DNS_HEADER, "PUBLISHED", "EXTERNAL", "FIREWALLS", "GROUP", "SCHEDULE"];
-
-/// The [`COLUMNS`] that matter only for a rented machine.
-const RENTAL_HEADERS: [&str; 3] = ["PROVIDER", "MACHINE", "PRICE"];
-/// The column that matters only for a spot machine.
-const SPOT_HEADER: &str = "SPOT SAVES";
-
-/// Returns the columns for one VM. Its messages, rental, price, end and ways in are shown without `-o wide`.
-fn columns_of(vm: &v1::Vm) -> Vec<Column> {
-    let is_shown = |column: &Column| match &vm.rental {
-        _ if column.header == "MESSAGE" => !vm.message.is_empty(),
-        _ if column.header == "MISPLACED" => !vm.misplacement.is_empty(),
-        _ if column.header == "A MONTH" => vm.rental.is_none() && vm.cost_micros_per_hour.is_some(),
-        _ if column.header == "UNTIL" => vm.spec.as_ref().is_some_and(|it| !it.until.is_empty()),
-        Some(rental) => {
-            RENTAL_HEADERS.contains(&column.header) || rental.spot && column.header == SPOT_HEADER
-        }
-        None => false,
-    };
-    let columns = showing_used(COLUMNS, &OPTIONAL_HEADERS, slice::from_ref(vm));
-    columns.iter().map(|it| Column { wide: it.wide && !is_shown(it), ..*it }).collect()
-}
-
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Create(options) => create::run(session, options).await,
@@ -138,7 +74,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Get { name, project } => {
             let vm = get(session, &project.resolve(session), &name).await?;
             show_manifest(session, slice::from_ref(&vm)).unwrap_or_else(|| {
-                session.output.row(&vm, &columns_of(&vm))?;
+                session.output.row(&vm, &columns::columns_of(&vm))?;
                 session.output.note(vm.spec.as_ref().map_or("", |spec| &spec.description));
                 Ok(())
             })
@@ -174,7 +110,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             update(session, &project.resolve(session), &name, *spec).await
         }
         Verb::Schedule(options) => schedule::run(session, options).await,
-        Verb::Start(selection) => bulk::apply_to_each(session, selection, Action::Start).await,
+        Verb::Start { selection, boot } => {
+            bulk::apply_to_each(session, selection, boot.map_or(Action::Start, |_| Action::Rescue))
+                .await
+        }
         Verb::Stop { selection, force } => {
             bulk::apply_to_each(session, selection, Action::Stop { force }).await
         }
@@ -280,6 +219,9 @@ async fn send_create(session: &Session, request: v1::CreateVmRequest) -> Result<
         session
             .ensure_protocol("an import from a pool", domain::Feature::PoolStates.protocol())
             .await?;
+    }
+    if !request.disk_images.is_empty() {
+        session.ensure_protocol("an import of further disks", crate::protocol::ANY_GUEST).await?;
     }
     let name = request.name.clone();
     let request = v1::CreateVmRequest { mutation: session.client.new_mutation().await?, ..request };

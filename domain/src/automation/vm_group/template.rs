@@ -58,6 +58,11 @@ pub(super) fn is_spot(spec: &VmSpec) -> bool {
 }
 
 impl Template {
+    /// The names of its image and its CDs.
+    pub(crate) fn images(&self) -> impl Iterator<Item = &Name> {
+        self.spec.cdroms.iter().flatten().chain([&self.spec.image])
+    }
+
     /// The same template for members that must not be spot machines.
     pub(super) fn without_spot(&self) -> Template {
         let mut spec = VmSpec::clone(&self.spec);
@@ -86,7 +91,7 @@ impl State {
     /// A group that creates members from this image, or would after a rollback.
     pub(crate) fn group_using_image(&self, image: ImageId) -> Option<&Arc<VmGroup>> {
         self.vm_groups.values().find(|group| {
-            let names = group.templates().map(|template| &template.spec.image);
+            let names = group.templates().flat_map(Template::images);
             names.filter_map(|name| self.image_in(&group.project, name)).any(|it| it.id == image)
         })
     }
@@ -137,6 +142,11 @@ pub(super) fn create_member(
 /// Checks a group's template and published ports. A full quota is no error: the group then waits.
 pub(super) fn check(state: &State, group: &VmGroup) -> Result<(), Rejected> {
     Rejected::check_violations(single_vm_fields(&group.template.spec))?;
+    if vm::has_empty_root(state, &group.project, &group.template.spec) {
+        let message =
+            "a member cannot begin with an empty disk; install one VM, and make an image from it";
+        Rejected::check_violations(vec![Violation::new("template.image", message)])?;
+    }
     Rejected::check_violations(network::reach_violations(state, group))?;
     let mut draft = dry_run(state);
     if let Some(project) = state.projects.get(&group.project) {

@@ -3,7 +3,7 @@
 use crate::{
     Feature, State, limit,
     rejected::Violation,
-    vm::{DiskBus, Failover, Firmware, Network, Nic, VmSpec},
+    vm::{CPU_BASELINE, DiskBus, Failover, Firmware, Network, Nic, Os, VmSpec},
 };
 
 pub(super) fn check_ranges(spec: &VmSpec, violations: &mut Vec<Violation>) {
@@ -40,6 +40,8 @@ pub(super) fn check_limits_and_conflicts(
     let bytes = spec.network_config.len();
     at_most("spec.network_config", "bytes", bytes, limit::NETWORK_CONFIG_BYTES_MAX);
     at_most("spec.cmdline", "bytes", spec.cmdline.len(), limit::CMDLINE_BYTES_MAX);
+    at_most("spec.cdroms", "drives", spec.cdroms.len(), limit::CDROMS_MAX);
+    at_most("spec.unattend", "bytes", spec.unattend.len(), limit::UNATTEND_BYTES_MAX);
     let rules = &spec.placement;
     for (field, labels) in [
         ("spec.labels", &spec.labels),
@@ -66,7 +68,7 @@ pub(super) fn check_limits_and_conflicts(
     if let Some(message) = failover_conflict(state, spec, is_replicated) {
         violations.push(Violation::new("spec.failover", message));
     }
-    check_rental_policy(spec, violations);
+    check_rental_policy(state, spec, violations);
     check_characters(state, spec, violations);
 }
 
@@ -97,7 +99,7 @@ fn check_characters(state: &State, spec: &VmSpec, violations: &mut Vec<Violation
     }
     let is_valid_byte = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'-' | b'_' | b'.');
     if spec.cpu.len() > limit::CPU_MODEL_BYTES_MAX || !spec.cpu.bytes().all(is_valid_byte) {
-        let message = "is not a CPU model; use x86-64-v2, x86-64-v3, host, or a model that `host get -o json` lists";
+        let message = "is not a CPU model; use baseline, x86-64-v2, x86-64-v3, host, or a model that `host get -o json` lists";
         violations.push(Violation::new("spec.cpu", message));
     }
     if spec.network_config.contains('\0') {
@@ -110,7 +112,7 @@ fn check_characters(state: &State, spec: &VmSpec, violations: &mut Vec<Violation
 }
 
 /// Checks `spec.rent`. A rented VM cannot use features that only the cluster's own hosts have.
-fn check_rental_policy(spec: &VmSpec, violations: &mut Vec<Violation>) {
+fn check_rental_policy(state: &State, spec: &VmSpec, violations: &mut Vec<Violation>) {
     let Some(rent) = &spec.rent else { return };
     if rent.price_max_micros_per_hour == 0 {
         let message = "must be more than 0: it is the most that the VM's machine may cost per hour";
@@ -124,13 +126,14 @@ fn check_rental_policy(spec: &VmSpec, violations: &mut Vec<Violation>) {
             violations.push(Violation::new(format!("spec.rent.{field}"), message));
         }
     }
+    let is_baseline = spec.cpu == CPU_BASELINE && state.has(Feature::AnyGuest);
     let own_host_features = [
         (spec.pool.is_some(), "disks in a pool"),
         (spec.encrypt, "encrypted disks"),
         (spec.host.is_some(), "a pinned host"),
         (!spec.disks.is_empty(), "further disks"),
         (!spec.cmdline.is_empty(), "a kernel command line"),
-        (!spec.cpu.is_empty(), "a CPU model"),
+        (!spec.cpu.is_empty() && !is_baseline, "a CPU model"),
         (spec.firmware != Firmware::default(), "a non-default firmware"),
         (spec.tpm, "a TPM"),
         (spec.disk_bus != DiskBus::default(), "a non-default disk bus"),
@@ -141,6 +144,10 @@ fn check_rental_policy(spec: &VmSpec, violations: &mut Vec<Violation>) {
             "a network or address of the cluster",
         ),
         (!spec.publish.is_empty(), "published ports"),
+        (!spec.machine_type.is_empty(), "a machine type of QEMU"),
+        (!spec.cdroms.is_empty(), "CD drives"),
+        (spec.os == Os::Windows, "Windows"),
+        (!spec.devices.is_empty(), "devices"),
     ];
     if let Some((_, what)) = own_host_features.iter().find(|(is_used, _)| *is_used) {
         let message = format!("a VM with {what} cannot be rented; leave out one of them");

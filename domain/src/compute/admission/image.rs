@@ -1,12 +1,21 @@
 //! The image must suit the rest of the spec.
 
 use crate::{
+    State,
     image::Image,
+    name::Name,
     rejected::Violation,
     vm::{Firmware, VmSpec},
 };
 
 pub(super) fn check(image: &Image, spec: &VmSpec, violations: &mut Vec<Violation>) {
+    if image.is_iso() {
+        let message = format!(
+            "{} is a CD; put it into a drive with --cdrom, and give --root-disk",
+            image.name
+        );
+        return violations.push(Violation::new("spec.image", message));
+    }
     if !spec.cmdline.is_empty() && !image.is_kernel() {
         let message = format!(
             "image {} is a disk, which has its own kernel command line; remove cmdline",
@@ -35,5 +44,20 @@ pub(super) fn check_size(image: &Image, spec: &VmSpec, violations: &mut Vec<Viol
             spec.root_disk_mib, image.name, image.disk_mib
         );
         violations.push(Violation::new("spec.root_disk_mib", message));
+    }
+}
+
+/// Refuses an image in a CD drive that is no CD.
+pub(super) fn check_cdroms(
+    state: &State,
+    project: &Name,
+    spec: &VmSpec,
+    violations: &mut Vec<Violation>,
+) {
+    let images = spec.cdroms.iter().flatten().filter_map(|name| state.image_in(project, name));
+    for image in images.filter(|image| !image.is_iso()) {
+        let message =
+            format!("image {} is no CD; create one with `novacron image create --iso`", image.name);
+        violations.push(Violation::new("spec.cdroms", message));
     }
 }

@@ -17,8 +17,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{CopyLocation, CopyReport, DiskFiles, DiskOwner, DiskPlace};
-use crate::id::{HostId, OperationId};
+use super::{CopyLocation, CopyReport, DiskFiles, DiskOwner, DiskPlace, Layer};
+use crate::{
+    id::{HostId, OperationId},
+    name::Name,
+};
 
 /// A move of disk files that is in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,6 +58,12 @@ pub struct Copies {
     /// Another system's images, of which the current copy's disks are clones. Since protocol 7.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub imported: Vec<String>,
+    /// The images that a VM's further disks are copied from, until these exist. Since protocol 7.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fill_from: Vec<Name>,
+    /// The layer that the latest rollback began, if the VM has a generation id. Since protocol 7.
+    #[serde(skip_serializing_if = "crate::state::is_zero")]
+    pub rolled_back: Layer,
 }
 
 impl Copies {
@@ -126,7 +135,7 @@ impl Copies {
     pub(crate) fn after_move(&self, before: Option<CopyLocation>) -> Copies {
         let current = self.moving.as_ref().map_or(self.current, |moving| moving.to.copy);
         let unused = self.unused.iter().cloned().chain(before).collect();
-        Copies { current, unused, ..Copies::default() }
+        Copies { current, unused, rolled_back: self.rolled_back, ..Copies::default() }
     }
 
     /// Drops the copies that no longer exist. If the move's destination was lost with its host, the old copy stays

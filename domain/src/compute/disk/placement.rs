@@ -3,13 +3,15 @@
 //! A pool is known by the identity stored in it, not by its name alone: a host on which it is not mounted does not have
 //! it, and neither does a host with another pool of the same name.
 
-use super::DiskPlace;
+use std::sync::Arc;
+
+use super::{Copies, DiskPlace};
 use crate::{
     Draft, Feature, State, hooks,
     host::{Capability, Host},
     id::{HostId, VmId},
     instance::Role,
-    vm::Vm,
+    vm::{Os, Vm, pin_machine_type},
     volume::Volume,
 };
 
@@ -47,6 +49,9 @@ pub fn disk_refusal(state: &State, vm: &Vm, host: &Host) -> Option<String> {
     let awaits_rebuild = vm.pool.is_some() && vm.rollback.is_some_and(|it| it.image.is_some());
     if awaits_rebuild && !host.supports(Capability::Rebuild) {
         return Some("unable to rebuild VMs".to_owned());
+    }
+    if !vm.copies.fill_from.is_empty() && !host.supports(Capability::Hardware) {
+        return Some("unable to import further disks".to_owned());
     }
     let is_leaving = |vm| state.secondary_of(vm).is_some_and(|it| it.role == Role::Incoming);
     if state.has(Feature::Backups) && origin.is_some_and(|origin| is_leaving(origin.vm)) {
@@ -114,23 +119,41 @@ pub(crate) fn migration_blocker(state: &State, vm: &Vm) -> Option<String> {
     })
 }
 
-/// Updates a VM that was placed: clears its placement failure, and records the id of the pool that its host has.
+/// Updates a VM that was placed: clears its placement failure, and records the pool and the machine type that its host
+/// has.
 pub(crate) fn vm_placed(draft: &mut Draft, id: VmId) {
     let state = draft.state();
     let Some(vm) = state.vms.get(&id) else { return };
     let pool_on_host = |name| Some(*state.host_of(vm)?.pools().get(name)?);
     let pool = vm.pool.or_else(|| vm.spec.pool.as_ref().and_then(pool_on_host));
-    if vm.placement_failure.is_some() || pool != vm.pool {
-        let vm = Vm { placement_failure: None, pool, ..Vm::clone(vm) };
+    let mut spec = vm.spec.clone();
+    if spec.os == Os::Windows {
+        pin_machine_type(state, vm, Arc::make_mut(&mut spec));
+    }
+    if vm.placement_failure.is_some()
+        || pool != vm.pool
+        || spec.machine_type != vm.spec.machine_type
+    {
+        let vm = Vm { placement_failure: None, pool, spec, ..Vm::clone(vm) };
         draft.put(vm);
     }
 }
 
-/// Records that the VM's disks exist in its pool, or are back from its deletion, after an instance was prepared.
+/// Records that the VM's disks exist in its pool, are filled from their images, or are back from its deletion, after an
+/// instance was prepared.
 pub(crate) fn record_created(draft: &mut Draft, id: VmId) {
-    let Some(vm) = draft.state().vms.get(&id) else { return };
-    if (vm.pool.is_some() && !vm.disks_created) || vm.undeleted_on.is_some() {
-        let vm = Vm { disks_created: true, undeleted_on: None, ..Vm::clone(vm) };
-        draft.put(vm);
+    let Some(vm) = draft.state().vms.get(&id).filter(|vm| vm.awaits_disks()) else { return };
+    let disks_created = vm.disks_created || vm.pool.is_some() || vm.undeleted_on.is_some();
+    let copies = Copies { fill_from: Vec::new(), ..vm.copies.clone() };
+    let vm = Vm { disks_created, undeleted_on: None, copies, ..Vm::clone(vm) };
+    draft.put(vm);
+}
+
+impl Vm {
+    /// Whether the row changes once an instance is prepared.
+    pub(crate) const fn awaits_disks(&self) -> bool {
+        (self.pool.is_some() && !self.disks_created)
+            || self.undeleted_on.is_some()
+            || !self.copies.fill_from.is_empty()
     }
 }

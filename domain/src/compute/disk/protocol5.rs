@@ -79,6 +79,8 @@ pub(crate) fn place_cleanup_instance(draft: &mut Draft, id: VmId, last: Option<H
         machine: None,
         came_from: Vec::new(),
         claims: Vec::new(),
+        platform: None,
+        boots_from_cdrom: false,
         revision: fence,
     };
     draft.put(instance);

@@ -7,9 +7,9 @@ use std::sync::Arc;
 
 use newtype_uuid::GenericUuid;
 
-use super::{Layer, Rollback};
+use super::{Copies, Layer, Rollback};
 use crate::{
-    Draft,
+    Draft, device,
     host::{Capacity, Evidence},
     id::{OperationId, VmId},
     instance::{Instance, Phase},
@@ -40,6 +40,7 @@ pub(crate) fn request_change(draft: &mut Draft, id: VmId, rollback: Option<Rollb
 
 /// Updates a VM, its snapshots and its volumes with the changes that its instance has finished.
 pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
+    record_rollback(draft, id);
     let state = draft.state();
     let Some(vm) = state.vms.get(&id).filter(|vm| vm.has_disk_changes()).cloned() else { return };
     let instance = state.instance_of(id).cloned();
@@ -75,6 +76,18 @@ pub(crate) fn reconcile(draft: &mut Draft, id: VmId) {
     reconcile_volumes(draft, id, applied_changes, released);
     if let Some(operation) = detached {
         operation::end(draft, operation, Status::Done, String::new());
+    }
+}
+
+/// Remembers a pending rollback, whichever feature has requested it. The guest then gets a new generation id.
+fn record_rollback(draft: &mut Draft, id: VmId) {
+    let Some(vm) = draft.state().vms.get(&id).filter(|vm| vm.spec.has_generation_id()) else {
+        return;
+    };
+    if let Some(rollback) = vm.rollback.filter(|it| it.layer != vm.copies.rolled_back) {
+        let copies = Copies { rolled_back: rollback.layer, ..vm.copies.clone() };
+        let vm = Vm { copies, ..Vm::clone(vm) };
+        draft.put(vm);
     }
 }
 
@@ -147,20 +160,25 @@ pub(crate) fn release_volumes(draft: &mut Draft, id: VmId) {
     }
 }
 
-/// Copies the VM's disks, NICs and pool into its instance's spec, because they change without a restart. Disks that
-/// moved to a pool no longer count against the host's capacity.
+/// Copies the VM's disks, CDs, NICs, pool and USB devices into its instance's spec, because they change without a restart.
+/// Disks that moved to a pool no longer count against the host's capacity.
 fn sync_instance_spec(draft: &mut Draft, vm: &Vm, instance: &Instance) {
     let VmSpec { root_disk_mib, disks, nics, pool, .. } = &*vm.spec;
     let current = &instance.spec;
-    let is_unchanged =
-        (current.root_disk_mib, &current.disks, &current.nics) == (*root_disk_mib, disks, nics);
+    let has_same_drives = current.cdroms.is_empty() == vm.spec.cdroms.is_empty();
+    let cdroms = if has_same_drives { &vm.spec.cdroms } else { &current.cdroms }.clone();
+    let devices = device::after_change(draft.state(), instance, &vm.spec);
+    let is_unchanged = (current.root_disk_mib, &current.disks, &current.nics)
+        == (*root_disk_mib, disks, nics)
+        && (&current.cdroms, &current.devices) == (&cdroms, &devices);
     let disk_mib = instance.allocated.disk_mib.min(vm.required_capacity().disk_mib);
     if is_unchanged && current.pool == *pool && instance.allocated.disk_mib == disk_mib {
         return;
     }
     let (root_disk_mib, disks, nics, pool) =
         (*root_disk_mib, disks.clone(), nics.clone(), pool.clone());
-    let spec = VmSpec { root_disk_mib, disks, nics, pool, ..VmSpec::clone(current) };
+    let spec =
+        VmSpec { root_disk_mib, disks, nics, pool, cdroms, devices, ..VmSpec::clone(current) };
     let allocated = Capacity { disk_mib, ..instance.allocated };
     draft.put(Instance { spec: Arc::new(spec), allocated, ..Instance::clone(instance) });
 }

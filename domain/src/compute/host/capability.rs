@@ -55,6 +55,9 @@ pub enum Capability {
     ReplicaVolumes,
     /// Encrypt disks. Since protocol 7.
     Encryption,
+    /// Give guests hardware version 2, the baseline CPU, CD drives, devices and what Windows needs, and fill their
+    /// further disks from images. Since protocol 7.
+    Hardware,
 }
 
 variants!(Capability: as_str, ALL);
@@ -74,6 +77,7 @@ impl Capability {
                 | Capability::Replicas
                 | Capability::ReplicaVolumes
                 | Capability::Encryption
+                | Capability::Hardware
         )
     }
 
@@ -102,6 +106,7 @@ impl Capability {
             Capability::Replicas => "cannot replicate disks; use a pool or backups",
             Capability::ReplicaVolumes => "cannot replicate volumes; upgrade it, or use a pool",
             Capability::Encryption => "cannot encrypt disks; upgrade it, or encrypt in the guest",
+            Capability::Hardware => "has only hardware version 1; upgrade it",
             Capability::Rebuild => "cannot rebuild VMs; create a new one",
             Capability::Undelete => "cannot keep the disks of deleted VMs",
             Capability::MigrateLayers => {
@@ -135,6 +140,7 @@ impl Host {
         let is_known = |it: &Capability| {
             (*it != Capability::ReplicaVolumes || state.has(Feature::ReplicaVolumes))
                 && (*it != Capability::Encryption || state.has(Feature::Encryption))
+                && (*it != Capability::Hardware || state.has(Feature::AnyGuest))
         };
         let has: BTreeSet<_> = has.filter(is_known).collect();
         let mut reports = Vec::new();

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Capability, Capacity, DiskUsage, Fencing, PowerCommand, Schedule, decide};
 use crate::{
     Draft, Feature, Fence,
+    device::Stock,
     id::{BootId, HostId, OperationId, PoolId, VmId},
     label::{self, LabelKey},
     name::Name,
@@ -159,6 +160,15 @@ pub enum HostCommand {
     },
     /// Lets a host sleep, or wakes it. Since protocol 6.
     Power(HostId, PowerCommand),
+    /// The lease holder's report of the devices that a host offers to guests. Since protocol 7.
+    Devices {
+        /// The host.
+        host: HostId,
+        /// The lease's fence.
+        fence: Fence,
+        /// The devices, by kind.
+        devices: BTreeMap<Name, Stock>,
+    },
 }
 
 impl ResourceCommand for HostCommand {
@@ -185,6 +195,13 @@ impl ResourceCommand for HostCommand {
             {
                 Facts::NODE.needs(Feature::Encryption)
             }
+            HostCommand::Capabilities { lacks: named, .. }
+            | HostCommand::OptIns { has: named, .. }
+                if named.contains(&Capability::Hardware) =>
+            {
+                Facts::NODE.needs(Feature::AnyGuest)
+            }
+            HostCommand::Devices { .. } => Facts::NODE.needs(Feature::AnyGuest),
             HostCommand::Capabilities { lacks, .. } if lacks.iter().any(|it| it.is_opt_in()) => {
                 Facts::NODE.needs(Feature::Backups)
             }

@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     Draft, Feature, Fence, State,
+    device::Stock,
     disk::DiskPlace,
     hooks,
     id::{BootId, HostId, NodeId},
@@ -81,6 +82,7 @@ pub fn decide(draft: &mut Draft, command: HostCommand) -> Result<(), Rejected> {
         HostCommand::Remove { host } => remove(draft, host),
         HostCommand::ZoneCountries(zones) => zone::set_countries(draft, zones),
         HostCommand::Bridges { host, fence, bridges } => set_bridges(draft, host, fence, bridges),
+        HostCommand::Devices { host, fence, devices } => set_devices(draft, host, fence, devices),
         HostCommand::Describe { host, description } => describe(draft, host, description),
     }
 }
@@ -90,6 +92,7 @@ fn set_cpus(draft: &mut Draft, id: HostId, fence: Fence, cpus: Cpus) -> Result<(
     for (what, count, max) in [
         ("models", cpus.models.len(), limit::HOST_CPUS_MAX),
         ("features", cpus.features.len(), limit::HOST_CPU_FEATURES_MAX),
+        ("machine types", cpus.machine_types.len(), limit::HOST_CPUS_MAX),
     ] {
         if count > max {
             let message = format!("a host can have at most {max} CPU {what}");
@@ -112,6 +115,22 @@ fn set_bridges(
         return Err(Rejected::new(Reason::TooLarge, message));
     }
     draft.put(host.with_machine(|machine| machine.bridges = bridges));
+    Ok(())
+}
+
+fn set_devices(
+    draft: &mut Draft,
+    id: HostId,
+    fence: Fence,
+    devices: BTreeMap<Name, Stock>,
+) -> Result<(), Rejected> {
+    let host = fencing::host_of_caller(draft, id, fence)?;
+    if devices.len() > limit::DEVICE_KINDS_MAX {
+        let message =
+            format!("a host can offer at most {} kinds of devices", limit::DEVICE_KINDS_MAX);
+        return Err(Rejected::new(Reason::TooLarge, message));
+    }
+    draft.put(host.with_machine(|machine| machine.devices = devices));
     Ok(())
 }
 

@@ -11,6 +11,7 @@ use super::{
 };
 use crate::{
     Fence, Revision,
+    device::Stock,
     id::{BootId, HostId, NodeId, OperationId, PoolId},
     label::Labels,
     name::Name,
@@ -67,6 +68,8 @@ pub(super) struct Encoded {
     description: String,
     #[serde(default, skip_serializing_if = "Power::is_default")]
     power: Power,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    devices: BTreeMap<Name, Stock>,
 }
 
 impl From<Encoded> for Host {
@@ -87,6 +90,7 @@ impl From<Encoded> for Host {
                 cpu_overcommit_percent: row.cpu_overcommit_percent,
                 bridges: row.bridges,
                 power: row.power,
+                devices: row.devices,
             }),
         };
         Host {
@@ -143,6 +147,7 @@ impl From<Host> for Encoded {
             cpu_overcommit_percent: machine.cpu_overcommit_percent,
             bridges: machine.bridges,
             power: machine.power,
+            devices: machine.devices,
             description: host.description,
         }
     }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Capacity, DiskUsage, Evidence, Fencing, Grant, Host, HostCommand, Kind, Power};
 use crate::{
     Feature, State,
+    device::Stock,
     id::{BootId, PoolId},
     limit,
     name::Name,
@@ -42,6 +43,8 @@ pub struct Machine {
     pub bridges: Option<BTreeSet<BridgeName>>,
     /// Whether it sleeps, or could. Since protocol 6.
     pub power: Power,
+    /// The devices that it offers to guests, by kind. Since protocol 7.
+    pub devices: BTreeMap<Name, Stock>,
 }
 
 impl Machine {
@@ -61,6 +64,7 @@ impl Machine {
             fencing_evidence: None,
             cpu_overcommit_percent: state.cpu_overcommit_percent(),
             bridges: before.and_then(|before| before.bridges.clone()),
+            devices: before.map(|before| before.devices.clone()).unwrap_or_default(),
             power: before.map(|it| it.power.after_sleep(state.now_ms)).unwrap_or_default(),
         };
         machine.check_allocation(state.allocated_on(grant.host));
@@ -117,6 +121,13 @@ impl Host {
     pub fn pools(&self) -> &BTreeMap<Name, PoolId> {
         static NONE: BTreeMap<Name, PoolId> = BTreeMap::new();
         self.machine().map_or(&NONE, |machine| &machine.pools)
+    }
+
+    /// The devices that it offers to guests, by kind.
+    #[must_use]
+    pub fn devices(&self) -> &BTreeMap<Name, Stock> {
+        static NONE: BTreeMap<Name, Stock> = BTreeMap::new();
+        self.machine().map_or(&NONE, |machine| &machine.devices)
     }
 
     /// Its bridges, if its driver reports them.

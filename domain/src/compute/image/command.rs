@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{File, Image, decide};
+use super::{File, FileKind, Image, decide};
 use crate::{
     Draft, Feature, State,
     id::{ImageId, NodeId},
@@ -11,6 +11,7 @@ use crate::{
     resource::{Facts, ResourceCommand},
     scope::CommandScope,
     table::Resource,
+    vm::Os,
 };
 
 /// A command for images.
@@ -35,6 +36,9 @@ pub enum ImageCommand {
         origin: String,
         /// The node that holds the files; needed when there are any.
         holder: Option<NodeId>,
+        /// See [`Image::os`]. Since protocol 7.
+        #[serde(default, skip_serializing_if = "crate::state::is_zero")]
+        os: Os,
     },
     /// Reports that the proposing node has a copy of the files.
     Held {
@@ -58,8 +62,10 @@ pub enum ImageCommand {
 impl ResourceCommand for ImageCommand {
     fn facts(&self) -> Facts {
         match self {
-            ImageCommand::Create { disk_mib, project, .. } => Facts::OPERATOR
+            ImageCommand::Create { disk_mib, project, files, os, .. } => Facts::OPERATOR
                 .grows()
+                .needs_if(files.iter().any(|file| file.kind == FileKind::Iso), Feature::AnyGuest)
+                .needs_if(*os != Os::Linux, Feature::AnyGuest)
                 .needs_if(*disk_mib > 0, Feature::ImageSizes)
                 .needs_if(project.is_some(), Feature::Tenants),
             ImageCommand::Delete { .. } => Facts::OPERATOR,

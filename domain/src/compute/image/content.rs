@@ -126,7 +126,8 @@ impl Content {
             return *content;
         }
         let boots_as_disk = has(510, b"\x55\xaa");
-        match (has(32_769, b"CD001"), boots_as_disk) {
+        // A DVD may have only UDF.
+        match (has(32_769, b"CD001") || has(32_769, b"BEA01"), boots_as_disk) {
             (true, _) => Content::Cd { boots_as_disk },
             (false, true) => Content::Disk,
             (false, false) if is_html(head) => HTML,
@@ -141,13 +142,10 @@ impl Content {
             Content::Qcow2 => ("a qcow2 disk", "import it as qcow2"),
             Content::Disk => ("a raw disk", "import it as raw"),
             Content::Kernel => ("a Linux kernel", "import it as kernel"),
-            Content::Cd { boots_as_disk: false } => (
-                "a CD image (iso)",
-                "use the distribution's cloud image, or install from the CD to a disk first",
-            ),
+            Content::Cd { boots_as_disk: false } => ("a CD image (iso)", "import it as iso"),
             Content::Cd { boots_as_disk: true } => (
                 "a CD image (iso)",
-                "use the distribution's cloud image; imported as raw, this one boots as from a USB stick",
+                "import it as iso; imported as raw, this one boots as from a USB stick",
             ),
             Content::Compressed(Compression::Gzip) => {
                 ("compressed with gzip", "decompress it with `gunzip FILE`")
@@ -222,10 +220,17 @@ pub fn check(kind: FileKind, head: &[u8], size_bytes: u64) -> Result<u32, String
             FileKind::Kernel | FileKind::Initrd,
             Content::Kernel | Content::Compressed(_) | Content::Disk | Content::Unknown,
         ) => 0,
+        (FileKind::Iso, Content::Cd { .. }) => 0,
+        (FileKind::Iso, Content::Unknown) => {
+            return Err("is not the image of a CD or DVD; download the file again".to_owned());
+        }
         (FileKind::Qcow2, Content::Unknown) => {
             return Err("is not a qcow2 disk; if it is a raw disk, import it as raw".to_owned());
         }
-        (FileKind::Qcow2 | FileKind::Raw | FileKind::Kernel | FileKind::Initrd, _) => {
+        (
+            FileKind::Qcow2 | FileKind::Raw | FileKind::Kernel | FileKind::Initrd | FileKind::Iso,
+            _,
+        ) => {
             return content.to_error();
         }
     };

@@ -10,16 +10,17 @@ use crate::{
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
     table::Resource,
+    vm::{Vm, medium_user},
 };
 
 pub(super) fn decide(draft: &mut Draft, command: ImageCommand) -> Result<(), Rejected> {
     match command {
-        ImageCommand::Create { image, name, project, files, disk_mib, origin, holder } => {
+        ImageCommand::Create { image, name, project, files, disk_mib, origin, holder, os } => {
             let holders = holder.into_iter().collect();
             let revision = Revision::ZERO;
             create(
                 draft,
-                Image { id: image, name, project, files, disk_mib, origin, holders, revision },
+                Image { id: image, name, project, files, disk_mib, origin, holders, os, revision },
             )
         }
         ImageCommand::Held { image } => add_holder(draft, image),
@@ -42,7 +43,8 @@ fn create(draft: &mut Draft, image: Image) -> Result<(), Rejected> {
     // A project's image takes precedence, so it would change the template without a rollout.
     let user = image.project.as_ref().and_then(|project| {
         let mut groups = state.vm_groups_in(project);
-        groups.find(|group| group.templates().any(|it| it.spec.image == image.name))
+        groups
+            .find(|group| group.templates().flat_map(|it| it.images()).any(|it| *it == image.name))
     });
     if let Some(group) = user {
         let (group, name) = (&group.name, &image.name);
@@ -50,16 +52,23 @@ fn create(draft: &mut Draft, image: Image) -> Result<(), Rejected> {
             format!("VM group {group} uses the cluster's image {name}; choose another name");
         return Err(Rejected::new(Reason::NameTaken, message));
     }
+    if let Some(vm) =
+        medium_user(state, &image.name, |vm| Some(&vm.project) == image.project.as_ref())
+    {
+        let (vm, name) = (&vm.name, &image.name);
+        let message = format!("VM {vm} uses the cluster's image {name}; choose another name");
+        return Err(Rejected::new(Reason::NameTaken, message));
+    }
     project::check_row_limit::<Image>(draft, image.project.as_ref(), "images", limit::IMAGES_MAX)?;
     let mut kinds: Vec<FileKind> = image.files.iter().map(|file| file.kind).collect();
     kinds.sort_unstable();
     match kinds.as_slice() {
         []
-        | [FileKind::Qcow2 | FileKind::Raw]
+        | [FileKind::Qcow2 | FileKind::Raw | FileKind::Iso]
         | [FileKind::Kernel]
         | [FileKind::Kernel, FileKind::Initrd] => {}
         _ => {
-            let message = "must be one disk, or a kernel with an optional initrd";
+            let message = "must be one disk, one CD, or a kernel with an optional initrd";
             return Rejected::check_violations(vec![Violation::new("files", message)]);
         }
     }
@@ -96,6 +105,16 @@ fn delete(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
     let vm_count = state.vm_count_of_image(id);
     if vm_count > 0 {
         let message = format!("image {} is used by {vm_count} VMs; delete them first", image.name);
+        return Err(Rejected::new(Reason::ImageInUse, message));
+    }
+    let uses_it = |vm: &Vm| state.image_in(&vm.project, &image.name).is_some_and(|it| it.id == id);
+    if let Some(Vm { name, project, .. }) = medium_user(state, &image.name, uses_it).map(|vm| &**vm)
+    {
+        let remedy = match image.is_iso() {
+            true => "eject it with `novacron vm update --cdrom none`",
+            false => "wait until the VM is created",
+        };
+        let message = format!("image {} is used by VM {project}/{name}; {remedy}", image.name);
         return Err(Rejected::new(Reason::ImageInUse, message));
     }
     if let Some(group) = state.group_using_image(id) {

@@ -7,7 +7,6 @@ use crate::{
     id::VmId,
     limit,
     operation::{Status, Step},
-    setting::Key,
     vm::{Desired, Vm},
 };
 
@@ -183,7 +182,7 @@ impl State {
             (Phase::Running, Desired::Stopped) => self.shutdown_action(vm),
             // A paused guest cannot react, so resume it to let it shut down cleanly.
             (Phase::Paused, Desired::Stopped) => {
-                let until_ms = stopping_since_ms(vm) + self.setting(Key::StopGraceMs);
+                let until_ms = stopping_since_ms(vm) + self.stop_grace_ms(&vm.spec);
                 if self.now_ms >= until_ms {
                     Action::Kill
                 } else {
@@ -211,7 +210,7 @@ impl State {
     }
 
     fn shutdown_action(&self, vm: &Vm) -> Action {
-        match self.setting(Key::StopGraceMs) {
+        match self.stop_grace_ms(&vm.spec) {
             0 => Action::Kill,
             grace_ms => Action::Shutdown { since_ms: stopping_since_ms(vm), grace_ms },
         }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Instance, Phase, RemovalProof, Role, next_rental};
 use crate::{
     Draft, Feature, State,
+    device::{device_refusal, keeps_device_reserve},
     disk::{Layer, disk_refusal, pool_refusal},
     host::{Capability, FailoverReserve, Host, ReserveShare, migration_refusal},
     id::{HostId, InstanceId, VmId},
@@ -16,7 +17,10 @@ use crate::{
     reconcile::Effect,
     rental::Rental,
     setting::Key,
-    vm::{Affinity, Vm, hardware_refusal, is_failing_over, label_refusal, vm_demand_refusal},
+    vm::{
+        Affinity, Vm, hardware_refusal, is_failing_over, label_refusal, platform_refusal,
+        vm_demand_refusal,
+    },
 };
 
 /// A proposal to create an instance of a VM on a host.
@@ -92,6 +96,8 @@ pub(crate) fn create_instance(
         machine: None,
         came_from: Vec::new(),
         claims: Vec::new(),
+        platform: None,
+        boots_from_cdrom: false,
         revision: fence,
     });
     draft.add_effect(Effect::Placed(vm.id));
@@ -122,6 +128,8 @@ pub(crate) fn placement_refusal(state: &State, vm: &Vm, host: &Host) -> Option<S
         .or_else(|| Affinity::of(state, vm, &[]).refusal(host))
         .or_else(|| network_refusal(state, vm, host))
         .or_else(|| hardware_refusal(&vm.spec, None, host))
+        .or_else(|| platform_refusal(state, vm, host))
+        .or_else(|| device_refusal(state, vm, host, &[]))
         .or_else(|| shortage.map(|shortage| format!("without enough {shortage}")));
     Some(reason.unwrap_or_else(|| "with no free capacity beyond the failover reserve".to_owned()))
 }
@@ -165,6 +173,13 @@ pub(crate) fn allocate(draft: &mut Draft, id: VmId) {
     draft.put(instance);
 }
 
+/// Sets whether the next start of a VM's guest boots from its CD.
+pub(crate) fn set_boot_device(draft: &mut Draft, vm: VmId, boots_from_cdrom: bool) {
+    if let Some(instance) = draft.state().instance_of(vm).cloned() {
+        draft.put(Instance { boots_from_cdrom, ..Instance::clone(&instance) });
+    }
+}
+
 /// Retries a VM's failed instance, because the cause may have been fixed.
 pub(crate) fn retry_failed(draft: &mut Draft, vm: VmId) {
     let state = draft.state();
@@ -189,17 +204,22 @@ fn keeps_reserve(state: &State, vm: &Vm, host: &Host) -> bool {
     let shares =
         hosts.filter_map(|host| ReserveShare::of(state, host, state.allocated_on(host.id)));
     let movable = vm.spec.failover.is_enabled();
-    FailoverReserve::of(state, shares)
-        .is_none_or(|reserve| reserve.allows(host.id, vm.required_capacity(), movable))
+    FailoverReserve::of(state, shares).is_none_or(|reserve| {
+        reserve.allows(host.id, vm.required_capacity(), movable)
+            && keeps_device_reserve(state, vm, host, &[])
+    })
 }
 
-/// Whether the VM's host labels, demands, disks and networks, and the affinity rules of this and other VMs, allow the host.
+/// Whether the VM's host labels, demands, disks, networks, devices and running guest, and the affinity rules of this and
+/// other VMs, allow the host.
 fn is_allowed_on(state: &State, vm: &Vm, host: &Host) -> bool {
     label_refusal(&vm.spec.placement, host).is_none()
         && vm_demand_refusal(state, vm, host).is_none()
         && pool_refusal(vm, host).is_none()
         && disk_refusal(state, vm, host).is_none()
         && network_refusal(state, vm, host).is_none()
+        && platform_refusal(state, vm, host).is_none()
+        && device_refusal(state, vm, host, &[]).is_none()
         && Affinity::of(state, vm, &[]).refusal(host).is_none()
 }
 
@@ -235,6 +255,8 @@ pub(super) fn reserve(draft: &mut Draft, row: PlacementProposal) {
     let earlier = [&source.host].into_iter().chain(&source.came_from).copied();
     let earlier = earlier.filter(|earlier| has_connections && *earlier != host.id);
     let came_from = earlier.take(limit::EARLIER_HOSTS_MAX).collect();
+    let platform = source.platform.clone().unwrap_or_default();
+    let platform = platform.migrated(&source.spec, from, host).into_stored();
     let (source, fence) = (source.clone(), draft.revision());
     draft.put(Instance {
         id: row.instance,
@@ -248,6 +270,7 @@ pub(super) fn reserve(draft: &mut Draft, row: PlacementProposal) {
         failure: None,
         endpoint: None,
         came_from,
+        platform,
         ..Instance::clone(&source)
     });
     draft.add_effect(Effect::TargetReserved(row.vm));

@@ -194,8 +194,7 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
         return rented::record_retry_reason(draft, &old, report.failure.as_ref());
     }
     let Some(vm) = draft.state().vms.get(&old.vm).cloned() else { return };
-    let awaits_disks = (vm.pool.is_some() && !vm.disks_created) || vm.undeleted_on.is_some();
-    if report.observed != ObservedState::Absent && awaits_disks {
+    if report.observed != ObservedState::Absent && vm.awaits_disks() {
         draft.add_effect(Effect::DisksCreated(vm.id));
     }
     if !vm.deleting && pair::record(draft, &old, &report) {
@@ -280,6 +279,11 @@ pub(super) fn record(draft: &mut Draft, node: NodeId, report: Report) {
         | ObservedState::Arrived => {}
     }
     rented::count_actual_machine(draft.state(), &old, &mut new);
+    if let Some(host) = draft.state().hosts.get(&old.host).filter(|_| started_since) {
+        // The node chose the same a moment ago. If hosts have changed since, the hypervisor checks each migration too.
+        new.platform = draft.state().platform(&new.spec, host).into_stored();
+        new.boots_from_cdrom = false;
+    }
     // A restarted guest may get different addresses.
     if started_since || !new.phase.is_in_memory() {
         new.addresses.clear();

@@ -29,7 +29,7 @@ use crate::{
     principal::Principal,
     rejected::{Reason, Rejected},
     table::{Resource, shift},
-    vm::Vm,
+    vm::{Os, Vm},
 };
 
 /// The number of workers of a class that was scaled up beyond its minimum.
@@ -258,7 +258,11 @@ fn start_waiting(draft: &mut Draft, class: Class) {
 fn start_operation(draft: &mut Draft, next: Operation) {
     let state = draft.state();
     let now_ms = state.now_ms;
-    let deadline_ms = now_ms + state.setting(next.kind.definition().deadline_key);
+    // The usual deadline covers only the usual grace period.
+    let vm = next.vm().filter(|_| matches!(next.kind, Kind::Stop | Kind::Reboot));
+    let windows = vm.and_then(|vm| state.vms.get(&vm)).filter(|vm| vm.spec.os == Os::Windows);
+    let grace_ms = windows.map_or(0, |vm| state.stop_grace_ms(&vm.spec));
+    let deadline_ms = now_ms + grace_ms + state.setting(next.kind.definition().deadline_key);
     let next = Operation { status: Status::Running, deadline_ms, ..next };
     let next = step::with_current_step(state, next, draft.wall_ms());
     let stopping_vm = next.vm().filter(|_| next.kind == Kind::Stop);

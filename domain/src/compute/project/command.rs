@@ -6,6 +6,7 @@ use super::{Offers, Quota, decide};
 use crate::{
     Draft, Feature, Revision,
     advice::AdvicePolicy,
+    device::Counts,
     label::LabelKey,
     name::Name,
     patch::Patch,
@@ -51,6 +52,9 @@ pub enum ProjectCommand {
         /// See [`Project::requires_encryption`](super::Project::requires_encryption).
         #[serde(default, skip_serializing_if = "Option::is_none")]
         requires_encryption: Option<bool>,
+        /// The entries of [`Project::device_quota`](super::Project::device_quota) that change; 0 removes one.
+        #[serde(default, skip_serializing_if = "Counts::is_empty")]
+        device_quota: Counts,
     },
     /// Delete an empty project.
     Delete {
@@ -71,6 +75,7 @@ impl ResourceCommand for ProjectCommand {
                 description,
                 advice,
                 requires_encryption,
+                device_quota,
                 ..
             } => {
                 let mut bridges = offers.iter().flat_map(|offers| &offers.bridges);
@@ -80,6 +85,7 @@ impl ResourceCommand for ProjectCommand {
                     .needs_if(description.is_some(), Feature::Descriptions)
                     .needs_if(advice.is_some(), Feature::Advice)
                     .needs_if(requires_encryption.is_some(), Feature::Encryption)
+                    .needs_if(!device_quota.is_empty(), Feature::AnyGuest)
                     .needs_if(bridges.any(BridgeName::needs_protocol_6), Feature::Bridges)
                     .needs_if(offers.iter().any(|it| !it.regions.is_empty()), Feature::PeerRights)
                     .needs_if(offers.iter().any(|it| it.ports.is_some()), Feature::MoreShares)

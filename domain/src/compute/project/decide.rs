@@ -2,7 +2,9 @@
 
 use super::{Project, ProjectCommand, create, find_project};
 use crate::{
-    Draft, hooks, limit,
+    Draft,
+    device::Counts,
+    hooks, limit,
     name::Name,
     provider::Provider,
     reconcile::Effect,
@@ -30,6 +32,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
             description,
             advice,
             requires_encryption,
+            device_quota,
         } => {
             let old = find_project(draft.state(), &name)?;
             Rejected::check_etag(Project::KIND, &name, old.revision, etag)?;
@@ -53,6 +56,7 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
             let new = Project {
                 advice: advice.unwrap_or_else(|| old.advice.clone()),
                 description,
+                device_quota: changed_quota(&old.device_quota, device_quota)?,
                 quota: quota.unwrap_or(old.quota),
                 offers: offers.map_or_else(|| old.offers.clone(), |offers| *offers),
                 isolated: isolated.unwrap_or(old.isolated),
@@ -76,6 +80,15 @@ pub(super) fn decide(draft: &mut Draft, command: ProjectCommand) -> Result<(), R
         }
         ProjectCommand::Delete { name } => delete(draft, name),
     }
+}
+
+/// Sets the numbers of these kinds of devices, and removes those with 0.
+fn changed_quota(old: &Counts, changes: Counts) -> Result<Counts, Rejected> {
+    let mut quota: Counts = old.clone().into_iter().chain(changes).collect();
+    quota.retain(|_, count| *count > 0);
+    let violation =
+        Violation::check_range("device_quota", quota.len(), 0..=limit::DEVICE_KINDS_MAX);
+    Rejected::check_violations(violation.into_iter().collect()).map(|()| quota)
 }
 
 fn delete(draft: &mut Draft, name: Name) -> Result<(), Rejected> {

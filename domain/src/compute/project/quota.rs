@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Usage;
 use crate::{
-    State,
+    State, device,
     name::Name,
     operation::Kind,
     rejected::{Reason, Rejected},
@@ -73,6 +73,7 @@ impl Quota {
 
 /// Refuses a new or changed VM that would exceed its project's quota.
 pub(crate) fn check_vm_quota(state: &State, vm: &Vm) -> Result<(), Rejected> {
+    device::check_quota(state, vm)?;
     let Some(quota) = quota_of(state, &vm.project) else { return Ok(()) };
     let (before, allocated) = (state.usage_of(&vm.project), state.allocated(vm.id));
     let old = state.vms.get(&vm.id).map(|old| Usage::of_vm(old, allocated)).unwrap_or_default();

@@ -7,7 +7,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use super::{Adoption, BatchAction, Failover, Nic, RunPolicy, UserData, VmSpec, decide, nic};
+use super::{Adoption, BatchAction, Failover, Nic, Os, RunPolicy, UserData, VmSpec, decide, nic};
 use crate::{
     Draft, Feature, Revision, State,
     id::{HostId, OperationId, VmId},
@@ -184,8 +184,15 @@ pub enum VmCommand {
         /// The operation's id.
         operation: OperationId,
     },
-    /// Create a VM from another system's images in a pool on Ceph. Since protocol 7.
+    /// Create a VM with the disks of another system's VM. Since protocol 7.
     Import(Box<super::Import>),
+    /// Start the guest from the CD in its first drive, once. Since protocol 7.
+    Rescue {
+        /// The VM.
+        vm: VmId,
+        /// The operation's id.
+        operation: OperationId,
+    },
 }
 
 impl ResourceCommand for VmCommand {
@@ -198,7 +205,11 @@ impl ResourceCommand for VmCommand {
             VmCommand::Adopt(adoption) => adoption
                 .spec
                 .add_required_features(Facts::OPERATOR.grows().needs(Feature::Adoption)),
-            VmCommand::Import(_) => Facts::ADMIN.grows().needs(Feature::PoolStates),
+            VmCommand::Import(import) if import.is_from_pool() => {
+                Facts::ADMIN.grows().needs(Feature::PoolStates)
+            }
+            VmCommand::Import(_) => Facts::OPERATOR.grows().needs(Feature::AnyGuest),
+            VmCommand::Rescue { .. } => Facts::OPERATOR.needs(Feature::AnyGuest),
             VmCommand::Update { patch, .. } => {
                 let labels = patch.labels.iter().flat_map(Labels::keys);
                 let facts = Facts::OPERATOR
@@ -236,8 +247,12 @@ impl ResourceCommand for VmCommand {
             VmCommand::Create { project, .. }
             | VmCommand::Clone { project, .. }
             | VmCommand::Batch { project: Some(project), .. } => CommandScope::project(project),
+            VmCommand::Import(import) if !import.is_from_pool() => {
+                CommandScope::project(&import.project)
+            }
             VmCommand::Update { vm, .. }
             | VmCommand::Start { vm, .. }
+            | VmCommand::Rescue { vm, .. }
             | VmCommand::Stop { vm, .. }
             | VmCommand::Reboot { vm, .. }
             | VmCommand::Pause { vm, .. }
@@ -321,6 +336,9 @@ impl SpecPatch {
         set(&mut new.failover_after, self.failover_after);
         set(&mut new.deletion_protection, self.deletion_protection);
         set(&mut new.labels, self.labels);
+        if new.os == Os::Windows && new.machine_type.is_empty() {
+            new.machine_type.clone_from(&old.machine_type);
+        }
         if self.keep_omitted {
             new.encrypt |= old.encrypt;
             new.until_wall_ms = new.until_wall_ms.or(old.until_wall_ms);

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     VmSpec,
     bridge::bridge_refusal,
-    hardware::{firmware_or_tpm_refusal, is_default},
+    hardware::{capability_refusal, is_default},
 };
 use crate::{Feature, host::Host};
 
@@ -18,6 +18,8 @@ use crate::{Feature, host::Host};
 pub const CPU_DEFAULT: &str = "x86-64-v2";
 /// Exposes all features of the host's CPU, which few other hosts may match.
 pub const CPU_HOST: &str = "host";
+/// Has the features that all hosts of one vendor share on which the VM may run.
+pub const CPU_BASELINE: &str = "baseline";
 
 /// The CPUs that a host can give its guests, and the limits of its hypervisor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,6 +38,9 @@ pub struct Cpus {
     /// The memory that the hypervisor needs for each guest in addition to the guest's own, MiB. Since protocol 7.
     #[serde(skip_serializing_if = "is_default")]
     pub overhead_mib: u32,
+    /// The machine types that its hypervisor has. Since protocol 7.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub machine_types: BTreeSet<String>,
 }
 
 impl Cpus {
@@ -46,6 +51,7 @@ impl Cpus {
         features: BTreeSet::new(),
         vcpus_max: 0,
         overhead_mib: 0,
+        machine_types: BTreeSet::new(),
     };
 
     /// Whether the host reported nothing, as an older driver does.
@@ -56,22 +62,32 @@ impl Cpus {
 
     /// The feature that a report of these values needs.
     pub(crate) fn required_feature(&self) -> Feature {
-        match self.features.is_empty() && self.vcpus_max == 0 && self.overhead_mib == 0 {
+        let has_no_lists = self.features.is_empty() && self.machine_types.is_empty();
+        match has_no_lists && self.vcpus_max == 0 && self.overhead_mib == 0 {
             true => Feature::Capabilities,
             false => Feature::KvmGuests,
         }
     }
 
-    /// Returns why a guest that has every feature of `source` cannot continue here. Further features do no harm: updates
-    /// of microcode and kernels add them.
-    fn own_refusal(&self, source: &Cpus) -> Option<String> {
+    /// The vendor, which is the only feature that begins with a capital letter.
+    pub(super) fn vendor(&self) -> Option<&String> {
+        self.features.iter().find(|feature| feature.starts_with(char::is_uppercase))
+    }
+
+    /// Returns why a guest from `source` cannot continue here. `is_used` says which features of `source` it has.
+    /// Further features do no harm: updates of microcode and kernels add them.
+    pub(super) fn feature_refusal(
+        &self,
+        source: &Cpus,
+        is_used: impl Fn(&str) -> bool,
+    ) -> Option<String> {
         if self.own == source.own {
             return None;
         }
         if self.features.is_empty() || source.features.is_empty() {
             return Some("with a different CPU".to_owned());
         }
-        let missing = source.features.difference(&self.features).next()?;
+        let missing = source.features.difference(&self.features).find(|it| is_used(it))?;
         Some(format!("without CPU feature {missing}"))
     }
 }
@@ -85,19 +101,23 @@ pub fn hardware_refusal(spec: &VmSpec, from: Option<&Host>, host: &Host) -> Opti
         .or_else(|| bridge_refusal(&spec.nics, host))
 }
 
-/// Like [`hardware_refusal`], for the CPU model, the firmware and the TPM only.
+/// Like [`hardware_refusal`], without the number of vCPUs and the bridges.
 pub(super) fn model_refusal(spec: &VmSpec, from: Option<&Host>, host: &Host) -> Option<String> {
-    if let Some(reason) = firmware_or_tpm_refusal(spec, host) {
+    if let Some(reason) = capability_refusal(spec, host) {
         return Some(reason);
     }
     let cpus = host.cpus();
+    if !spec.machine_type.is_empty() && !cpus.machine_types.contains(&spec.machine_type) {
+        return Some(format!("without machine type {}", spec.machine_type));
+    }
     let missing_model =
         |model: &str| (!cpus.models.contains(model)).then(|| format!("without CPU {model}"));
     match spec.cpu.as_str() {
         "" if cpus.is_unknown() => None,
         "" => missing_model(CPU_DEFAULT),
         CPU_HOST if cpus.own.is_empty() => Some("of unknown CPU type".to_owned()),
-        CPU_HOST => cpus.own_refusal(from?.cpus()),
+        CPU_HOST => cpus.feature_refusal(from?.cpus(), |_| true),
+        CPU_BASELINE => None,
         model => missing_model(model),
     }
 }

@@ -10,8 +10,8 @@ pub(crate) use create::{NewVm, Origin, Predecessor};
 pub use import::Import;
 
 use super::{
-    Desired, Vm, VmCommand, adopt, awaits_failover, batch, delete, evacuate, expiry, rebuild,
-    relocate, update::update,
+    Desired, Vm, VmCommand, adopt, awaits_failover, batch, delete, evacuate, expiry, hardware,
+    rebuild, relocate, update::update,
 };
 use crate::{
     Draft, Feature, Revision,
@@ -28,7 +28,7 @@ use crate::{
 pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Rejected> {
     match command {
         VmCommand::Create { vm, project, name, spec, start, operation } => {
-            let origin = Origin::Image;
+            let origin = Origin::of_spec(draft, &project, &spec);
             NewVm { id: vm, project, name, spec, start, operation, origin }.create(draft).map(drop)
         }
         VmCommand::Clone { vm, snapshot, project, name, spec, start, operation } => {
@@ -37,9 +37,8 @@ pub(crate) fn decide(draft: &mut Draft, command: VmCommand) -> Result<(), Reject
         VmCommand::Adopt(adoption) => adopt::adopt(draft, *adoption),
         VmCommand::Import(import) => import::import(draft, *import),
         VmCommand::Update { vm, patch, etag } => update(draft, vm, *patch, etag),
-        VmCommand::Start { vm, operation } => {
-            set_power_state(draft, vm, operation, Kind::Start, Desired::Running)
-        }
+        VmCommand::Start { vm, operation } => start(draft, vm, operation, false),
+        VmCommand::Rescue { vm, operation } => start(draft, vm, operation, true),
         VmCommand::Stop { vm, force: false, operation } => {
             set_power_state(draft, vm, operation, Kind::Stop, Desired::Stopped)
         }
@@ -88,6 +87,21 @@ pub(crate) fn find_vm(draft: &Draft, id: VmId, etag: Option<Revision>) -> Result
         return Err(Rejected::new(Reason::VmDeleting, format!("VM {} is being deleted", vm.name)));
     }
     Ok(Vm::clone(vm))
+}
+
+fn start(
+    draft: &mut Draft,
+    id: VmId,
+    operation: OperationId,
+    from_cdrom: bool,
+) -> Result<(), Rejected> {
+    if from_cdrom {
+        hardware::ensure_rescuable(draft.state(), &find_vm(draft, id, None)?)?;
+    }
+    if draft.state().instance_of(id).is_some_and(|it| it.boots_from_cdrom != from_cdrom) {
+        draft.add_effect(Effect::BootFromCdrom(id, from_cdrom));
+    }
+    set_power_state(draft, id, operation, Kind::Start, Desired::Running)
 }
 
 fn set_power_state(

@@ -9,7 +9,7 @@ pub enum TakesEffect {
     /// At once, whatever the guest does.
     Live,
     /// At once, applied by the instance's host; see [`Reconfigure`](crate::instance::Action::Reconfigure). If the host
-    /// cannot do that, NICs change at the next start, and disks cannot change.
+    /// cannot do that, disks cannot change, and everything else changes at the next start.
     Reconfigure,
     /// At the instance's next start.
     NextStart,
@@ -56,7 +56,26 @@ pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
     ("until_wall_ms", TakesEffect::Live, |a, b| a.until_wall_ms != b.until_wall_ms),
     ("description", TakesEffect::Live, |a, b| a.description != b.description),
     ("publish", TakesEffect::Live, |a, b| a.publish != b.publish),
+    ("hardware_version", TakesEffect::NextStart, |a, b| a.hardware_version != b.hardware_version),
+    ("machine_type", TakesEffect::NextStart, |a, b| a.machine_type != b.machine_type),
+    ("cdroms", TakesEffect::Reconfigure, |a, b| a.cdroms != b.cdroms),
+    ("os", TakesEffect::NextStart, |a, b| a.os != b.os),
+    ("time_zone", TakesEffect::NextStart, |a, b| a.time_zone != b.time_zone),
+    ("unattend", TakesEffect::NextStart, |a, b| a.unattend != b.unattend),
+    ("devices", TakesEffect::Reconfigure, |a, b| a.devices != b.devices),
 ];
+
+/// Whether a guest needs a restart to match a spec. A change that was reverted needs none.
+#[must_use]
+pub fn needs_restart(guest: &VmSpec, desired: &VmSpec) -> bool {
+    let mut next_start = FIELDS.iter().filter(|(_, when, _)| *when == TakesEffect::NextStart);
+    next_start.any(|(.., differs)| differs(guest, desired)) || may_need_restart(guest, desired)
+}
+
+/// Whether a change has parts that no running guest can get: CD drives, or devices other than those on USB.
+fn may_need_restart(old: &VmSpec, new: &VmSpec) -> bool {
+    old.cdroms.is_empty() != new.cdroms.is_empty() || old.devices != new.devices
+}
 
 /// When the parts of a change take effect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -77,11 +96,13 @@ pub(crate) fn check(
     new: &VmSpec,
     can_reconfigure: bool,
 ) -> Result<ChangeTiming, Rejected> {
-    let mut change = ChangeTiming::default();
+    let mut change = ChangeTiming { next_start: may_need_restart(old, new), reconfigure: false };
     for (field, takes_effect, differs) in FIELDS {
         let takes_effect = match takes_effect {
             TakesEffect::Reconfigure if can_reconfigure => TakesEffect::Reconfigure,
-            TakesEffect::Reconfigure if *field == "nics" => TakesEffect::NextStart,
+            TakesEffect::Reconfigure if ["nics", "cdroms", "devices"].contains(field) => {
+                TakesEffect::NextStart
+            }
             TakesEffect::Reconfigure | TakesEffect::Never => TakesEffect::Never,
             TakesEffect::Live | TakesEffect::NextStart => *takes_effect,
         };

@@ -186,7 +186,7 @@ fn ensure_rebuildable(state: &State, vm: &Vm) -> Result<(), Rejected> {
         return refuse(Reason::DeletionProtected, why);
     }
     if vm.adopted {
-        return refuse(Reason::VmState, "its disks were adopted; create a new VM");
+        return refuse(Reason::VmState, "its disks are not from an image; create a new VM");
     }
     state.host_of(vm).map_or(Ok(()), |host| host.require(Capability::Rebuild))?;
     state.ensure_allowed(vm, Act::Snapshot)?;
@@ -207,7 +207,10 @@ fn check_image(state: &State, vm: &Vm, image: &Image) -> Result<(), Rejected> {
         format!("VM {} boots a kernel, and has no root disk; create a new VM", vm.name)
     } else if base.is_some_and(|base| base.disk().is_none()) && has_disk {
         format!("VM {} has no root disk; create a new VM", vm.name)
-    } else if image.is_kernel() || base.is_some_and(|base| base.disk().is_some() != has_disk) {
+    } else if image.is_kernel()
+        || image.is_iso()
+        || base.is_some_and(|base| base.disk().is_some() != has_disk)
+    {
         format!("image {} has no disk; choose another one", image.name)
     } else if !image.files.is_empty() && image.holders.is_empty() {
         format!("no node has the files of image {}; create the image again", image.name)

@@ -6,7 +6,7 @@ use crate::{label::LabelKey, name::Name};
 /// An object that a spec names and that needs an access check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reference<'a> {
-    /// The image that it boots from.
+    /// The image that it boots from, or a CD.
     Image(&'a Name),
     /// The pool that holds its disks.
     Pool(&'a Name),
@@ -31,6 +31,9 @@ impl VmSpec {
             host,
             placement,
             rent,
+            cdroms,
+            // A quota limits them.
+            devices: _,
             // VMs of the same project.
             failover_after: _,
             // These refer to nothing outside the VM.
@@ -53,31 +56,14 @@ impl VmSpec {
             disk_bus: _,
             until_wall_ms: _,
             description: _,
+            hardware_version: _,
+            machine_type: _,
+            os: _,
+            time_zone: _,
+            unattend: _,
             // Every project may publish free ports.
             publish: _,
         } = self;
-        let PlacementRules {
-            host_labels,
-            domain,
-            // Labels of VMs of the same project.
-            near: _,
-            apart_from: _,
-            prefer_apart_from: _,
-            // It names nothing.
-            scoring: _,
-            // Every project may name these.
-            countries: _,
-            attested: _,
-            latency_ms: _,
-        } = placement;
-        let labels = host_labels.iter().map(|(key, value)| {
-            let label = Reference::HostLabel(key, Some(value.as_str()));
-            (format!("spec.placement.host_labels.{key}"), label)
-        });
-        let domain = domain.iter().map(|key| {
-            let label = Reference::HostLabel(key, None);
-            ("spec.placement.domain".to_owned(), label)
-        });
         let bridges = nics.iter().enumerate().filter_map(|(index, nic)| match &nic.network {
             Network::Nat | Network::Named(_) => None,
             Network::Bridge(name) => {
@@ -90,7 +76,35 @@ impl VmSpec {
         let provider =
             provider.map(|name| ("spec.rent.provider".to_owned(), Reference::Provider(name)));
         let image = ("spec.image".to_owned(), Reference::Image(image));
-        let others = pool.chain(bridges).chain(host).chain(labels).chain(domain).chain(provider);
-        std::iter::once(image).chain(others)
+        let others = pool.chain(bridges).chain(host).chain(host_labels(placement)).chain(provider);
+        let cdroms = cdroms.iter().flatten();
+        let cdroms = cdroms.map(|name| ("spec.cdroms".to_owned(), Reference::Image(name)));
+        std::iter::once(image).chain(others).chain(cdroms)
     }
+}
+
+fn host_labels(rules: &PlacementRules) -> impl Iterator<Item = (String, Reference<'_>)> {
+    let PlacementRules {
+        host_labels,
+        domain,
+        // Labels of VMs of the same project.
+        near: _,
+        apart_from: _,
+        prefer_apart_from: _,
+        // It names nothing.
+        scoring: _,
+        // Every project may name these.
+        countries: _,
+        attested: _,
+        latency_ms: _,
+    } = rules;
+    let labels = host_labels.iter().map(|(key, value)| {
+        let label = Reference::HostLabel(key, Some(value.as_str()));
+        (format!("spec.placement.host_labels.{key}"), label)
+    });
+    let domain = domain.iter().map(|key| {
+        let label = Reference::HostLabel(key, None);
+        ("spec.placement.domain".to_owned(), label)
+    });
+    labels.chain(domain)
 }

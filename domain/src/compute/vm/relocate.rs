@@ -66,6 +66,8 @@ fn ensure_movable(state: &State, vm: &Vm) -> Result<(), Rejected> {
         format!("VM {} is still being cloned from them; try again later", clone.name)
     } else if vm.spec.firmware != Firmware::Bios && may_run {
         "its UEFI firmware writes settings beside them while it runs; stop the VM first".to_owned()
+    } else if vm.spec.has_firmware_disk() && may_run {
+        "the state of its TPM is written beside them while it runs; stop the VM first".to_owned()
     } else {
         return Ok(());
     };

@@ -10,7 +10,6 @@ use crate::{
     Draft, Feature, State, limit,
     operation::{Kind, Operation, Status},
     rejected::Rejected,
-    setting::Key,
 };
 
 /// Refuses to cancel or abandon the creation of a VM that must not be deleted.
@@ -44,7 +43,7 @@ pub(crate) fn restore_desired(draft: &mut Draft, operation: &Operation) {
             if operation.kind == Kind::Stop && operation.status != Status::Queued {
                 // A shutdown request that was sent, or is in flight, cannot be recalled. If the guest shuts down, it is
                 // started again.
-                let late_ms = limit::DRIVER_CALL_MS_MAX + state.setting(Key::StopGraceMs);
+                let late_ms = limit::DRIVER_CALL_MS_MAX + state.stop_grace_ms(&vm.spec);
                 vm.restart_if_shut_down_until_ms = state.now_ms + late_ms;
             }
         }

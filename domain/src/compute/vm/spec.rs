@@ -4,13 +4,13 @@ mod defaults;
 
 pub use defaults::VmDefaults;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use super::{
     Nic, PlacementRules, UserData,
-    hardware::{DiskBus, Firmware, is_default},
+    hardware::{DiskBus, Firmware, HardwareVersion, Os, is_default},
     nic,
 };
 use crate::{
@@ -109,8 +109,8 @@ pub struct VmSpec {
     /// Appended to the kernel command line; only for images that are a kernel with an initrd.
     #[serde(default)]
     pub cmdline: String,
-    /// The CPU that the guest sees: empty for [`CPU_DEFAULT`](super::CPU_DEFAULT), `host` for all features of its
-    /// host's CPU, or the name of a level or model.
+    /// The CPU that the guest sees: empty for [`CPU_DEFAULT`](super::CPU_DEFAULT), `baseline` for the features that
+    /// all its hosts have, `host` for all features of its host's CPU, or the name of a level or model.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub cpu: String,
     /// The firmware that boots it.
@@ -164,6 +164,27 @@ pub struct VmSpec {
     /// The ports of every host that lead to it. Drivers never get them. Since protocol 6.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub publish: BTreeSet<Publish>,
+    /// The generation of its virtual hardware. This and the following fields exist since protocol 7.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub hardware_version: HardwareVersion,
+    /// QEMU's machine type, such as `pc-q35-7.2`. Empty: chosen at each start, or once for Windows.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub machine_type: String,
+    /// The image in each CD drive; `None` for an empty drive.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub cdroms: Vec<Option<Name>>,
+    /// The family of its operating system.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub os: Os,
+    /// The time zone of its hardware clock, such as `Europe/Berlin`; only for Windows. Empty: UTC.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub time_zone: String,
+    /// The answer file for Windows Setup.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub unattend: String,
+    /// The number of its host's devices that it gets, by kind.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub devices: BTreeMap<Name, u32>,
 }
 
 impl VmSpec {
@@ -204,6 +225,13 @@ impl VmSpec {
             until_wall_ms: None,
             description: String::new(),
             publish: BTreeSet::new(),
+            hardware_version: HardwareVersion::default(),
+            machine_type: String::new(),
+            cdroms: Vec::new(),
+            os: Os::default(),
+            time_zone: String::new(),
+            unattend: String::new(),
+            devices: BTreeMap::new(),
         }
     }
 
@@ -222,7 +250,8 @@ impl VmSpec {
         let rules = [&self.placement.host_labels, &self.placement.near, &self.placement.apart_from];
         let rules = rules.into_iter().chain([&self.placement.prefer_apart_from]).flatten();
         let rules = rules.map(|(label, value)| label.as_str().len() + value.len());
-        let seed = self.user_data.as_bytes().len() + self.network_config.len();
+        let seed =
+            self.user_data.as_bytes().len() + self.network_config.len() + self.unattend.len();
         seed + self.cmdline.len()
             + self.description.len()
             + self.nics.iter().map(|nic| nic.allowed.len() * size_of::<Prefix>()).sum::<usize>()
@@ -240,6 +269,7 @@ impl VmSpec {
         facts
             .needs_if(has_hardware, Feature::GuestHardware)
             .needs_if(self.encrypt, Feature::Encryption)
+            .needs_if(self.needs_new_hardware(), Feature::AnyGuest)
             .needs_if(self.rent.is_some(), Feature::Renting)
             .needs_if(self.until_wall_ms.is_some(), Feature::Costs)
             .needs_if(self.placement.has_demands(), Feature::PlaceRules)

@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use super::{
     Failover, SpecPatch, Vm, VmSpec, bridge::bridge_refusal, cpu::model_refusal, decide::find_vm,
-    mac, mutability,
+    mac, mutability, pin_machine_type,
 };
 use crate::{
     Draft, Feature, Revision, State,
     admission::{self, Admitted},
     conflicts::Act,
     cost,
+    device::device_refusal,
     host::Capability,
     id::VmId,
     instance::next_rental,
@@ -30,7 +31,8 @@ pub(super) fn update(
     let old = find_vm(draft, id, etag)?;
     draft.state().ensure_allowed(&old, Act::Update)?;
     let mut vm = old.clone();
-    let spec = patch.apply(&vm.spec);
+    let mut spec = patch.apply(&vm.spec);
+    pin_machine_type(draft.state(), &vm, &mut spec);
     check_spec_change(draft.state(), &vm, &spec)?;
     let change = mutability::check(&vm.spec, &spec, can_reconfigure(draft.state(), &vm, &spec))?;
     if change.reconfigure {
@@ -130,11 +132,13 @@ fn check_new_end(state: &State, vm: &Vm, may_resize: bool) -> Result<(), Rejecte
     rental.map_or(Ok(()), |rental| cost::check_extension(state, vm, &rental))
 }
 
-/// Whether the VM's host can change its disks and NICs at once. If the VM is busy, a change of only its NICs waits for
-/// the next start.
+/// Whether the VM's host can change its disks, CDs and NICs at once. If the VM is busy, a change of only its NICs waits
+/// for the next start.
 fn can_reconfigure(state: &State, vm: &Vm, spec: &VmSpec) -> bool {
     let disks = |spec: &VmSpec| (spec.root_disk_mib, spec.disks.clone());
-    let is_free = vm.operation.is_none() || disks(spec) != disks(&vm.spec);
+    let is_free = vm.operation.is_none()
+        || disks(spec) != disks(&vm.spec)
+        || (&spec.cdroms, &spec.devices) != (&vm.spec.cdroms, &vm.spec.devices);
     let is_supported = || state.host_of(vm).is_some_and(|host| host.supports(Capability::Disks));
     is_free && state.has(Feature::DiskChanges) && is_supported()
 }
@@ -153,6 +157,9 @@ fn check_failover_mode(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Reje
         }
         (Failover::Rebuild | Failover::Restart, None) if vm.copies.is_moving_to_host() => {
             "its disks are being moved to its host; cancel the move first".to_owned()
+        }
+        (Failover::Restart, None) if state.instance_of(vm.id).is_some_and(|it| it.spec.has_local_tpm()) => {
+            "the state of its TPM is only on its host; start it with hardware version 2 first".to_owned()
         }
         // Allowed once the host is lost, since nothing else can bring the VM back.
         (Failover::Rebuild, None)
@@ -177,7 +184,7 @@ fn check_failover_mode(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Reje
             "it is a clone, and its image does not have its data".to_owned()
         }
         (Failover::Rebuild, None) if vm.adopted => {
-            "it was adopted, and no image has its data".to_owned()
+            "no image has the data of its disks".to_owned()
         }
         (Failover::Rebuild | Failover::Restart, None) => return Ok(()),
     };
@@ -192,16 +199,22 @@ fn is_replica_last_copy(state: &State, vm: &Vm) -> bool {
         || state.replicas.get(&vm.id).is_some_and(|row| row.promoted.is_some())
 }
 
-/// Refuses a CPU, firmware, TPM or bridge that the VM's host cannot give it. Only what changes is checked.
+/// Refuses hardware, a device or a bridge that the VM's host cannot give it. Only what changes is checked.
 fn check_hardware(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
     let Some(host) = state.host_of(vm) else { return Ok(()) };
     let old = &vm.spec;
-    let is_new_model = (&spec.cpu, spec.firmware, spec.tpm) != (&old.cpu, old.firmware, old.tpm);
+    let is_new_model = (&spec.cpu, spec.firmware, spec.tpm) != (&old.cpu, old.firmware, old.tpm)
+        || spec.machine_type != old.machine_type
+        || spec.needs_new_hardware() != old.needs_new_hardware();
+    let with_devices = || Vm { spec: Arc::new(spec.clone()), ..vm.clone() };
+    let needs_devices =
+        spec.devices.iter().any(|(kind, count)| Some(count) > old.devices.get(kind));
     let new_nics = spec.nics.iter().filter(|nic| !old.nics.contains(nic));
     let missing = model_refusal(spec, None, host)
         .filter(|_| is_new_model)
         .or_else(|| host.vcpu_refusal(spec.vcpus).filter(|_| spec.vcpus > old.vcpus))
-        .or_else(|| bridge_refusal(new_nics, host));
+        .or_else(|| bridge_refusal(new_nics, host))
+        .or_else(|| device_refusal(state, &needs_devices.then(with_devices)?, host, &[]));
     let Some(missing) = missing else { return Ok(()) };
     let message = format!("the VM is on host {}, which is {missing}", host.name);
     Err(Rejected::new(Reason::HostUnfit, message))

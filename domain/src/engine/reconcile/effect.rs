@@ -158,6 +158,8 @@ pub(crate) enum Effect {
 
     /// The cause of a VM's failed instance may have been fixed, so the instance is retried.
     RetryInstance(VmId),
+    /// Whether the next start of a VM's guest boots from its CD.
+    BootFromCdrom(VmId, bool),
     /// A change to a VM's disks was requested, possibly a rollback.
     Reconfigure(VmId, Option<Rollback>),
     /// The spec for a VM's next start has changed.
@@ -298,6 +300,7 @@ impl Effect {
                 operation::record_notification(draft, operation, result)
             }
             Effect::RetryInstance(vm) => instance::retry_failed(draft, vm),
+            Effect::BootFromCdrom(vm, is_set) => instance::set_boot_device(draft, vm, is_set),
             Effect::Reconfigure(vm, rollback) => disk::request_change(draft, vm, rollback),
             Effect::SpecChanged(vm) => instance::allocate(draft, vm),
             Effect::NoTarget(vm, reason) => migration::record_no_target(draft, vm, &reason),

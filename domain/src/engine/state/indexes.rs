@@ -31,6 +31,8 @@ use crate::{
 pub(crate) struct Indexes {
     pub(crate) vm_names: ByName<(Name, Name), VmId>,
     pub(crate) vms_by_image: OrdSet<(ImageId, VmId)>,
+    /// The VMs that use an image besides their own, by its name.
+    pub(crate) vms_by_medium: OrdSet<(Name, VmId)>,
     pub(crate) unplaced: OrdSet<VmId>,
     pub(crate) vm_labels: LabelIndex,
     pub(crate) vm_group_names: ByName<(Name, Name), VmGroupId>,

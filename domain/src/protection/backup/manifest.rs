@@ -177,7 +177,7 @@ impl Manifest {
         let volumes = volumes.collect();
         Manifest {
             volumes,
-            spec: Arc::new(VmSpec { encrypt: false, ..VmSpec::clone(&self.spec) }),
+            spec: Arc::new(VmSpec { encrypt: false, ..self.spec.with_old_hardware() }),
             first_id: None,
             first_name: None,
             rebuilt_from: None,

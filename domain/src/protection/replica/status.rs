@@ -3,6 +3,7 @@
 use super::{Checkpoint, Moment, failover_obstacle};
 use crate::{
     Feature, State,
+    device::device_refusal,
     host::Host,
     id::HostId,
     network::network_refusal,
@@ -142,6 +143,7 @@ impl State {
             .or_else(|| label_refusal(&vm.spec.placement, host))
             .or_else(|| vm_demand_refusal(self, vm, host))
             .or_else(|| hardware_refusal(&vm.spec, None, host))
+            .or_else(|| device_refusal(self, vm, host, &[]))
             .or_else(|| network_refusal(self, vm, host))
             .or_else(|| Affinity::of(self, vm, &[]).anti_affinity_refusal(host))
             .or_else(|| Some(format!("without enough {}", shortage?)))

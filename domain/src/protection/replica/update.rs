@@ -102,8 +102,11 @@ impl State {
             "VMs that may be rented are not replicated"
         } else if self.replica_policy_of(vm).is_none() {
             "no policy replicates it; see `novacron backup-policy set --replica`"
-        } else if vm.spec.tpm {
-            "the state of a TPM is not replicated; use backups"
+        } else if vm.spec.has_local_tpm() {
+            match self.has(Feature::AnyGuest) {
+                true => "the state of its TPM is not replicated; use hardware version 2",
+                false => "the state of a TPM is not replicated; use backups",
+            }
         } else if self.instance_of(vm.id)?.is_freshly_adopted() {
             "it was not started since it was adopted; start or reboot it"
         } else {
@@ -145,6 +148,7 @@ impl State {
             && label_refusal(&vm.spec.placement, host).is_none()
             && vm_demand_refusal(self, vm, host).is_none()
             && hardware_refusal(&vm.spec, None, host).is_none()
+            && vm.spec.devices.keys().all(|kind| host.devices().contains_key(kind))
     }
 
     /// Whether the VM's host can begin or merge a layer now. A queued migration waits for that.

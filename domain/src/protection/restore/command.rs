@@ -121,9 +121,11 @@ impl ResourceCommand for RestoreCommand {
     fn facts(&self) -> Facts {
         match self {
             RestoreCommand::Begin(request) => {
-                let encrypts =
-                    matches!(&request.target, RestoreTarget::NewVm { spec, .. } if spec.encrypt);
-                Facts::OPERATOR.grows().needs_if(encrypts, crate::Feature::Encryption)
+                let facts = Facts::OPERATOR.grows();
+                let RestoreTarget::NewVm { spec, .. } = &request.target else { return facts };
+                facts
+                    .needs_if(spec.encrypt, crate::Feature::Encryption)
+                    .needs_if(spec.needs_new_hardware(), crate::Feature::AnyGuest)
             }
             RestoreCommand::BeginDueTest(_) => Facts::NODE.grows(),
             RestoreCommand::Done { .. } => Facts::NODE,

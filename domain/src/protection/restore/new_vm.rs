@@ -29,6 +29,7 @@ pub(super) fn create_for_test(draft: &mut Draft, source: &Source) -> Result<(), 
         LabelKey::new(EXEMPT_LABEL).into_iter().map(|key| (key, reason.clone())).collect();
     (spec.run_policy, spec.failover) = (RunPolicy::Manual, Failover::Stay);
     spec.failover_after.clear();
+    spec.devices.clear();
     spec.placement.near.clear();
     spec.placement.apart_from.clear();
     spec.placement.prefer_apart_from.clear();
@@ -172,6 +173,7 @@ fn image_for(
         disk_mib: manifest.image.disk_mib,
         origin: format!("backup {}", manifest.id),
         holders: [].into(),
+        os: manifest.spec.os,
         revision: Revision::ZERO,
     });
     Ok(name)

@@ -274,6 +274,10 @@ impl State {
             (vm.spec.encrypt, "its disk is encrypted, and would not be at the provider"),
             (vm.spec.tpm, "its TPM cannot go along"),
             (
+                vm.spec.os == crate::vm::Os::Windows,
+                "only Linux guests can be prepared for a provider",
+            ),
+            (
                 instance.rental.as_ref().is_some_and(|it| it.spot.is_some()),
                 "its spot machine is lost when it stops",
             ),

@@ -104,6 +104,7 @@ impl ResourceCommand for RemoteCommand {
                         offer.spec.encrypt || offer.volumes.iter().any(|it| it.encrypt),
                         Feature::Encryption,
                     )
+                    .needs_if(offer.spec.needs_new_hardware(), Feature::AnyGuest)
                     .needs_if(offer.first_id.is_some(), Feature::GuestIdentity)
                     .needs_if(
                         offer.volumes.iter().any(|it| it.first_id.is_some()),

@@ -52,8 +52,18 @@ pub(super) fn obstacle(state: &State, vm: &Vm) -> Option<&'static str> {
     let instance = state.instance_of(vm.id).filter(|it| it.phase.is_in_memory())?;
     let machine =
         |it: &VmSpec| (it.vcpus, it.memory_mib, it.cpu.clone(), it.firmware, it.tpm, it.disk_bus);
-    if machine(&instance.spec) != machine(&vm.spec) {
+    let version = |it: &VmSpec| {
+        (it.hardware_version, it.os, it.time_zone.clone(), it.unattend.len(), it.cdroms.is_empty())
+    };
+    if (machine(&instance.spec), version(&instance.spec)) != (machine(&vm.spec), version(&vm.spec))
+    {
         return Some("a change of its hardware waits for a reboot");
+    }
+    if !(instance.spec.devices.is_empty() && vm.spec.devices.is_empty()) {
+        return Some("it has a device of its host");
+    }
+    if instance.spec.cdroms.iter().any(Option::is_some) {
+        return Some("it has a CD in a drive");
     }
     (vm.spec.cpu == "host").then_some("its CPU is that of its host")
 }

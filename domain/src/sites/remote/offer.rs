@@ -93,6 +93,7 @@ impl Receiver {
                     disk_mib: offer.image.disk_mib,
                     origin: String::new(),
                     holders: [].into(),
+                    os: offer.spec.os,
                     revision: Revision::ZERO,
                 });
                 Ok(())

@@ -164,6 +164,8 @@ impl State {
         let mut spec = VmSpec { image, pool, host: None, rent: None, ..VmSpec::clone(&vm.spec) };
         // The other cluster would refuse the VM, which something keeps here beyond its end.
         spec.until_wall_ms.take_if(|until| *until <= self.last_wall_ms && !vm.is_in_transit());
+        // An image with the same name may be another CD there.
+        spec.cdroms.fill(None);
         for nic in &mut spec.nics {
             if let Some((_, there)) = to.networks.iter().find(|(here, _)| *here == nic.network) {
                 nic.network = there.clone();

@@ -18,7 +18,6 @@ use crate::{
     operation::{self, Kind, Operation, Status, StepName},
     reconcile::Effect,
     rejected::{Reason, Rejected},
-    setting::Key,
     snapshot::{self, Purpose},
     standby::EXEMPT_LABEL,
     vm::{self, Desired, Vm},
@@ -342,7 +341,7 @@ fn roll_back(draft: &mut Draft, vm: &Vm, outgoing: Outgoing) {
     if outgoing.has_stopped_guest && vm.desired == Desired::Stopped {
         (vm.desired, vm.desired_since_ms) = (Desired::Running, state.now_ms);
         // A request to shut down cannot be recalled.
-        let late_ms = limit::DRIVER_CALL_MS_MAX + state.setting(Key::StopGraceMs);
+        let late_ms = limit::DRIVER_CALL_MS_MAX + state.stop_grace_ms(&vm.spec);
         vm.restart_if_shut_down_until_ms = state.now_ms + late_ms;
     }
     let row = state.operations.get(&operation).cloned();

@@ -24,7 +24,8 @@ impl Term {
     }
 
     /// The term of its latest takeover.
-    pub(crate) const fn takeover(self) -> Term {
+    #[must_use]
+    pub const fn takeover(self) -> Term {
         Term(self.0 & !Term::TRANSFERS)
     }
 

@@ -98,8 +98,9 @@ pub(super) fn begin(draft: &mut Draft, project: &Name) -> Result<(), Rejected> {
         return Err(refusal(problem.clone()));
     }
     let (peer, now_ms) = (state.peer_name(&outbound.to), state.now_ms);
-    let until_ms =
-        now_ms + state.setting(Key::StopGraceMs) + state.setting(Key::OperationDeadlineMs);
+    let grace_ms = vms.iter().map(|vm| state.stop_grace_ms(&vm.spec));
+    let grace_ms = grace_ms.fold(state.setting(Key::StopGraceMs), u64::max);
+    let until_ms = now_ms + grace_ms + state.setting(Key::OperationDeadlineMs);
     for vm in vms {
         snapshot::check_limits(draft, &vm)?;
         let was_running = matches!(vm.desired, Desired::Running | Desired::Paused);
@@ -164,11 +165,10 @@ pub(super) fn roll_back(draft: &mut Draft, row: &Standby, reason: &str) -> bool 
     if !matches!(row.switchover(), Some(Switchover::Sending(_))) {
         return false;
     }
-    let state = draft.state();
-    // A request to shut down cannot be recalled.
-    let (now_ms, late_ms) =
-        (state.now_ms, limit::DRIVER_CALL_MS_MAX + state.setting(Key::StopGraceMs));
-    for old in handed_over(state, &row.project) {
+    let now_ms = draft.state().now_ms;
+    for old in handed_over(draft.state(), &row.project) {
+        // A request to shut down cannot be recalled.
+        let late_ms = limit::DRIVER_CALL_MS_MAX + draft.state().stop_grace_ms(&old.spec);
         let mut vm = remote::make_active(draft, &old).with_replication(|it| it.handover = None);
         if old.handover().is_some_and(|it| it.was_running) {
             (vm.desired, vm.desired_since_ms) = (Desired::Running, now_ms);

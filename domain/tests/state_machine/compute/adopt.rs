@@ -54,6 +54,7 @@ fn adopt_with(change: impl FnOnce(&mut Adoption)) -> (World, Result<(), Rejected
         disk_mib: 0,
         origin: String::new(),
         holder: None,
+        os: Default::default(),
     };
     world.apply_as_admin(Command::Image(image)).unwrap();
     let mut adoption = adoption(id(7));

@@ -33,6 +33,7 @@ fn describe(text: &str) -> [Command; 3] {
         description: Some(text.to_owned()),
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     };
     [
         update(VmSpec { description: text.to_owned(), ..spec() }, false),

@@ -337,6 +337,7 @@ fn snapshot_cannot_be_deleted_until_its_clone_is_created() {
             disk_mib: 0,
             origin: String::new(),
             holder: None,
+            os: Default::default(),
         }))
         .unwrap();
     world.apply_as_admin(Command::Vm(clone(spec()))).unwrap();

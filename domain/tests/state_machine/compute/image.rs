@@ -27,6 +27,7 @@ fn world(disk_mib: u32) -> World {
         disk_mib,
         origin: String::new(),
         holder: Some(1),
+        os: Default::default(),
     };
     world.apply_as_admin(Command::Image(image)).unwrap();
     world

@@ -414,6 +414,7 @@ fn adoption_is_refused_on_a_host_that_does_not_fit() {
         disk_mib: 0,
         origin: String::new(),
         holder: None,
+        os: Default::default(),
     };
     world.apply_as_admin(Command::Image(image)).unwrap();
     let result = world.apply_as_admin(adoption(demanding("eu")));

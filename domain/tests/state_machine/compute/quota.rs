@@ -42,6 +42,7 @@ fn set_quota(quota: Quota) -> Command {
         description: None,
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     })
 }
 

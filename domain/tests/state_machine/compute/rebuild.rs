@@ -38,6 +38,7 @@ fn cluster(change: impl FnOnce(&mut VmSpec)) -> World {
             disk_mib,
             origin: String::new(),
             holder: Some(if image == "remote" { other } else { 1 }),
+            os: Default::default(),
         };
         world.apply_as_admin(Command::Image(create)).unwrap();
     }

@@ -138,6 +138,7 @@ fn one_project_fills_only_its_share_of_a_table() {
                 disk_mib: 0,
                 origin: String::new(),
                 holder: None,
+                os: Default::default(),
             })
         }),
     ];

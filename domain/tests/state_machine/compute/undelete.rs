@@ -356,6 +356,7 @@ fn undelete_is_admitted_like_a_new_vm() {
             description: None,
             advice: None,
             requires_encryption: None,
+            device_quota: Default::default(),
         };
         world.apply_as_admin(Command::Project(update)).unwrap();
     });

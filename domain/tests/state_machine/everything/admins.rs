@@ -5,13 +5,14 @@ use novacron_domain::{
     backup_policy::BackupPolicyCommand,
     cloud_migration::{CloudCommand, Options, Place},
     host::{HostCommand, Schedule},
-    image::ImageCommand,
+    id::Digest,
+    image::{File, FileKind, ImageCommand},
     operation::{OperationCommand, Status},
     provider::ProviderCommand,
     rental::RentalPolicy,
     replica::ReplicaCommand,
     standby::EXEMPT_LABEL,
-    vm::{Adoption, Desired, Failover, VmCommand, VmSpec},
+    vm::{Adoption, Desired, Failover, HardwareVersion, Os, VmCommand, VmSpec},
     vm_group::{Rules, VmGroupCommand},
 };
 
@@ -25,7 +26,7 @@ impl Walk {
         let provider = id(20 + to as u128);
         let command = match self.rng.below(12) {
             8 => Command::BackupPolicy(BackupPolicyCommand::Delete { name: name("snapshots") }),
-            10 => return self.migrate_to_cloud(at),
+            10 | 11 => return self.migrate_to_cloud(at),
             9 => return self.adopt(at, host),
             0 => Command::Provider(ProviderCommand::Delete { provider, abandon: true }),
             1 => add_peer(to),
@@ -91,6 +92,35 @@ impl Walk {
         );
     }
 
+    /// Boots a new VM with a TPM from a CD.
+    pub(super) fn rescue(&mut self, at: usize) {
+        let create = ImageCommand::Create {
+            image: self.new_id(),
+            name: name("cd"),
+            project: None,
+            files: vec![File { kind: FileKind::Iso, sha256: Digest::sha256(b"cd"), size_bytes: 1 }],
+            disk_mib: 0,
+            origin: String::new(),
+            holder: Some(1),
+            os: Os::Linux,
+        };
+        self.try_send(at, Command::Image(create));
+        let spec = VmSpec {
+            hardware_version: HardwareVersion::V2,
+            tpm: true,
+            cdroms: vec![Some(name("cd"))],
+            ..VmSpec::new(name("disk2"), 1, 64)
+        };
+        let (vm, operation, project, name) =
+            (self.new_id(), self.new_id(), project(), own_name(at, "rescued"));
+        let create =
+            VmCommand::Create { vm, project, name, spec: spec.into(), start: false, operation };
+        self.try_send(at, Command::Vm(create));
+        self.step(6);
+        let operation = self.new_id();
+        self.try_send(at, Command::Vm(VmCommand::Rescue { vm, operation }));
+    }
+
     fn adopt(&mut self, at: usize, host: HostId) {
         let (image, files, origin) = (self.new_id(), Vec::new(), String::new());
         let create = ImageCommand::Create {
@@ -101,6 +131,7 @@ impl Walk {
             disk_mib: 0,
             origin,
             holder: None,
+            os: Default::default(),
         };
         self.try_send(at, Command::Image(create));
         let (vm, instance, operation) = (self.new_id(), self.new_id(), self.new_id());

@@ -66,6 +66,7 @@ impl Walk {
                         disk_mib: state.images[&missing].disk_mib,
                         origin: String::new(),
                         holder: Some(1),
+                        os: Default::default(),
                     };
                     let refusal = self.send(1 - at, Command::Image(upload)).err();
                     return refusal.map(|it| Err(it.message));

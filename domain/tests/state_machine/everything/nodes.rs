@@ -99,8 +99,10 @@ impl Walk {
         let state = self.state(at);
         let fence = state.hosts[&host].fence;
         let is_known = |it: &Capability| {
-            !matches!(it, Capability::ReplicaVolumes | Capability::Encryption)
-                || state.protocol_version > 6
+            !matches!(
+                it,
+                Capability::ReplicaVolumes | Capability::Encryption | Capability::Hardware
+            ) || state.protocol_version > 6
         };
         let has =
             Capability::ALL.into_iter().filter(|it| it.is_opt_in()).filter(is_known).collect();

@@ -142,6 +142,9 @@ impl Walk {
         (0..3).for_each(|_| walk.create_vm(0));
         walk.create_group(usize::from(seed.is_multiple_of(3)));
         (0..4).for_each(|_| walk.step(6));
+        if seed % 4 == 3 && protocol >= novacron_domain::Feature::AnyGuest.protocol() {
+            walk.rescue(0);
+        }
         walk
     }
 }
@@ -157,6 +160,7 @@ fn placeholder() -> Command {
         disk_mib: 0,
         origin,
         holder: None,
+        os: Default::default(),
     })
 }
 
@@ -172,5 +176,6 @@ fn image(n: u8, text: &str) -> Command {
         disk_mib: 8,
         origin,
         holder,
+        os: Default::default(),
     })
 }

@@ -62,6 +62,7 @@ fn image(n: u128, object_name: &str, project_name: &str) -> Command {
         disk_mib: 0,
         origin: String::new(),
         holder: None,
+        os: Default::default(),
     })
 }
 
@@ -88,6 +89,7 @@ fn update_project(project_name: &str, isolated: Option<bool>, offers: Option<Off
         description: None,
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     })
 }
 

@@ -230,6 +230,7 @@ fn update_project(
         description: None,
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     })
 }
 

@@ -33,6 +33,7 @@ fn set_project_budget(world: &mut World, project: &str, budget_micros: Patch<u64
         description: None,
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     };
     world.apply_as_admin(Command::Project(update)).unwrap();
 }

@@ -33,6 +33,7 @@ fn world() -> World {
         disk_mib: 0,
         origin: String::new(),
         holder: None,
+        os: Default::default(),
     };
     world.apply_as_admin(Command::Image(image)).unwrap();
     world.tick(10 * MINUTE);

@@ -189,6 +189,7 @@ pub(crate) fn update_project(world: &mut World, quota: Option<Quota>, offers: Op
         description: None,
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     };
     send(world, Command::Project(update)).unwrap();
 }

@@ -75,6 +75,7 @@ impl RandomCluster {
             description: None,
             advice: None,
             requires_encryption: None,
+            device_quota: Default::default(),
         };
         ("project budget", Some(Command::Project(update)))
     }

@@ -43,6 +43,7 @@ impl RandomCluster {
                     disk_mib: 0,
                     origin: String::new(),
                     holder: None,
+                    os: Default::default(),
                 };
                 ("create image", Command::Image(create))
             }

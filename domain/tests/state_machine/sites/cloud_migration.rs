@@ -59,6 +59,7 @@ fn at_home() -> World {
         disk_mib: 8,
         origin,
         holder: Some(1),
+        os: Default::default(),
     };
     send(&mut world, Command::Image(create)).unwrap();
     add_running_vms(world, &[(1, 1)], &VmSpec::new(name("disk"), 1, 64))

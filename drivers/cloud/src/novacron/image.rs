@@ -43,6 +43,7 @@ impl Images for RemoteCluster {
             origin: format!("image {name} of another cluster"),
             holder,
             project: self.project.clone(),
+            os: String::new(),
         };
         match self.finish_change(images!(self, create_image, request)).await {
             // Another caller has uploaded it meanwhile.

@@ -306,6 +306,7 @@ impl PeerCluster {
             origin: format!("image {} of another cluster", image.name),
             holder,
             project: self.project.clone(),
+            os: String::new(),
         };
         let response = self.client.call(request, async |channel, request| {
             ImagesClient::new(channel).create_image(request).await

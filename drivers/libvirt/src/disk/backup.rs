@@ -77,7 +77,7 @@ impl CallContext {
             let since = since.filter(|since| disk.kept_layers(snapshots).contains(since));
             disks.insert(id, store.for_backup(&disk, snapshot, since)?);
         }
-        Ok(SnapshotFiles { disks, firmware: self.firmware_files(launch, &record)? })
+        Ok(SnapshotFiles { disks, firmware: self.firmware_files_at(launch, &record, snapshot)? })
     }
 
     fn restore_files(
@@ -88,7 +88,13 @@ impl CallContext {
         let disks =
             self.writable_disks(launch, wanted)?.into_iter().map(|(id, (file, _))| (id, file));
         let record = self.records.claim(launch.vm, launch.fence)?;
-        let firmware_directory = self.restored_firmware_directory(launch, &record)?;
+        // The snapshot before a restore in place keeps the present state.
+        let firmware_directory =
+            if launch.spec.has_firmware_disk() && wanted.contains(&DiskId::Root) {
+                Some(self.create_restored_directory(launch.vm)?)
+            } else {
+                self.restored_firmware_directory(launch, &record)?
+            };
         Ok(RestoreFiles { disks: disks.collect(), firmware_directory })
     }
 

@@ -37,7 +37,20 @@ impl CallContext {
         let source_files = self.files_directory(&source_files)?;
         let store = self.store_at(&directory)?;
         self.cancel_merges_of(origin.vm)?;
-        for disk in disk::own_disks(launch, &directory) {
+        let disks = disk::own_disks(launch, &directory);
+        if launch.spec.has_firmware_disk()
+            && !disks
+                .first()
+                .map_or_else(|| self.firmware_disk(&directory)?.exists(), |it| store.exists(it))?
+        {
+            self.volumes(&source_files, Access::Read)?;
+            let mut archive = self.firmware_disk(&source_files)?.read()?;
+            self.install_firmware(
+                launch,
+                &archive.snapshots.remove(&origin.to).unwrap_or_default(),
+            )?;
+        }
+        for disk in disks {
             if store.exists(&disk)? {
                 continue;
             }

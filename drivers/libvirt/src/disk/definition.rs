@@ -13,6 +13,7 @@ use crate::{
         encryption,
         layer::{self, Disk},
     },
+    guest::cdrom,
     store::{lvm, rbd},
 };
 
@@ -58,22 +59,19 @@ pub(crate) fn with_encrypted_layers(
     Ok(completed)
 }
 
-/// Removes the NICs.
-pub(crate) fn without_nics(definition: &str) -> Result<String, DriverError> {
-    let mut reader = Reader::from_str(definition);
-    let mut writer = Writer::new(Vec::new());
-    loop {
-        let event = reader.read_event().map_err(|error| xml_error(&error))?;
-        if let Event::Start(nic) = &event
-            && nic.name().as_ref() == "interface"
+/// Removes what one of the hosts may lack: NICs, whose networks may be gone, CD drives, devices, and the host's own CPU.
+pub(crate) fn for_offline_migration(definition: &str) -> Result<String, DriverError> {
+    let document = roxmltree::Document::parse(definition).map_err(|error| xml_error(&error))?;
+    let mut rest = definition.to_owned();
+    for node in document.descendants().rev() {
+        if matches!(node.tag_name().name(), "interface" | "hostdev")
+            || (node.has_tag_name("cpu") && node.attribute("mode") == Some("host-model"))
+            || cdrom::drive_number(node).is_some()
         {
-            reader.read_to_end(nic.name()).map_err(|error| xml_error(&error))?;
-        } else if event == Event::Eof {
-            return String::from_utf8(writer.into_inner()).map_err(|error| xml_error(&error));
-        } else {
-            writer.write_event(event).map_err(|error| xml_error(&error))?;
+            rest.replace_range(node.range(), "");
         }
     }
+    Ok(rest)
 }
 
 fn update_source<'a>(
@@ -146,8 +144,12 @@ mod tests {
     }
 
     #[test]
-    fn only_nics_are_removed() {
-        let old = "<devices><disk a='&amp;'/><interface type='bridge'><mac/></interface><video/></devices>";
-        assert_eq!(without_nics(old).unwrap(), "<devices><disk a='&amp;'/><video/></devices>");
+    fn offline_migration_needs_no_nics_drives_or_devices() {
+        let old = "<devices><disk a='&amp;'/><interface type='bridge'><mac/></interface><video/>\
+            <disk><alias name='ua-cdrom-1'/></disk><hostdev/><cpu mode='host-model'/></devices>";
+        assert_eq!(
+            for_offline_migration(old).unwrap(),
+            "<devices><disk a='&amp;'/><video/></devices>"
+        );
     }
 }

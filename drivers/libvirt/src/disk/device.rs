@@ -2,7 +2,11 @@
 
 mod source;
 
-use std::path::PathBuf;
+use std::{
+    fs::File,
+    os::unix::fs::OpenOptionsExt,
+    path::{Path, PathBuf},
+};
 
 use drivers::{DriverError, ErrorKind};
 use serde::Serialize;
@@ -18,6 +22,7 @@ pub(crate) struct DiskDevice {
     #[serde(rename = "@device")]
     device: &'static str,
     driver: Driver,
+    #[serde(skip_serializing_if = "Source::is_empty")]
     source: Source,
     #[serde(rename = "backingStore", skip_serializing_if = "Option::is_none")]
     backing: Option<Backing>,
@@ -26,6 +31,22 @@ pub(crate) struct DiskDevice {
     serial: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     readonly: Option<Empty>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    boot: Option<Boot>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    alias: Option<Alias>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Boot {
+    #[serde(rename = "@order")]
+    order: u8,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Alias {
+    #[serde(rename = "@name")]
+    name: String,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -44,6 +65,15 @@ struct Driver {
     /// libvirt applies it to reads too.
     #[serde(rename = "@error_policy", skip_serializing_if = "Option::is_none")]
     error_policy: Option<&'static str>,
+    #[serde(rename = "@io", skip_serializing_if = "Option::is_none")]
+    io: Option<&'static str>,
+    #[serde(rename = "@iothread", skip_serializing_if = "Option::is_none")]
+    io_thread: Option<u8>,
+}
+
+/// Whether the file system of a file lets QEMU bypass the page cache.
+pub(crate) fn has_direct_io(file: &Path) -> bool {
+    File::options().read(true).custom_flags(libc::O_DIRECT).open(file).is_ok()
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -67,12 +97,16 @@ impl DiskDevice {
                 cache: source.is_pooled.then_some("none"),
                 discard: Some("unmap"),
                 error_policy: source.is_pooled.then_some("stop"),
+                io: None,
+                io_thread: None,
             },
             backing: source.backing(source.path()),
             source,
             target: Target { device: target, bus: "virtio" },
             serial: None,
             readonly: None,
+            boot: None,
+            alias: None,
         }
     }
 
@@ -87,6 +121,31 @@ impl DiskDevice {
         let cache = (!is_cached).then_some("none");
         let driver = Driver { format: "raw", cache, discard: None, ..disk.driver };
         DiskDevice { device: if bus == "sata" { "cdrom" } else { "disk" }, driver, ..disk }
+    }
+
+    /// A CD drive, which may be empty.
+    pub(crate) fn cdrom(target: &str, medium: Option<PathBuf>, alias: String) -> DiskDevice {
+        let drive = DiskDevice::seed(target.to_owned(), medium.unwrap_or_default(), "sata", true);
+        DiskDevice { alias: Some(Alias { name: alias }), ..drive }
+    }
+
+    /// The disk as hardware version 2 has it: uncached if possible, on the guest's I/O thread, and an error pauses the
+    /// guest. Linux has native AIO only for direct I/O.
+    pub(crate) fn tuned(self, has_direct_io: bool) -> DiskDevice {
+        let is_direct = has_direct_io || self.source.is_pooled;
+        let driver = Driver {
+            cache: is_direct.then_some("none"),
+            error_policy: Some("stop"),
+            io: (is_direct && self.kind != "network").then_some("native"),
+            io_thread: self.is_virtio().then_some(1),
+            ..self.driver
+        };
+        DiskDevice { driver, ..self }
+    }
+
+    /// Sets its place in the boot order, from 1.
+    pub(crate) const fn boot_as(&mut self, order: u8) {
+        self.boot = Some(Boot { order });
     }
 
     pub(crate) fn on_bus(self, bus: &'static str) -> DiskDevice {

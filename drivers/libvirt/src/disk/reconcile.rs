@@ -164,7 +164,12 @@ impl CallContext {
             // An adopted guest needs an empty disk if it migrates here or is restored.
             None => (!is_pooled || launch.disks.restored).then_some(Origin::Empty(bytes(root_mib))),
         };
-        let data = launch.spec.disks.iter().map(|disk| Some(Origin::Empty(bytes(disk.size_mib))));
+        let data = launch.spec.disks.iter().enumerate().map(|(position, disk)| {
+            Some(match launch.hardware.fill_from.get(position) {
+                Some((file, kind)) => Origin::Copy((file, *kind), bytes(disk.size_mib)),
+                None => Origin::Empty(bytes(disk.size_mib)),
+            })
+        });
         let origins = disk::has_root_disk(launch).then_some(root).into_iter().chain(data);
         for (disk, origin) in disks.iter().zip(origins) {
             if let Some(origin) = origin
@@ -179,6 +184,7 @@ impl CallContext {
     /// Reconciles the disks of a stopped guest with `launch`: takes snapshots, rolls back and resizes.
     pub(crate) fn reconcile_offline(&self, launch: &LaunchSpec) -> Result<(), DriverError> {
         let (snapshots, rollback) = (&launch.disks.kept_layers, launch.disks.rollback);
+        self.sync_firmware(launch, true)?;
         for (position, DesiredDisk { disk, size_mib, .. }) in (0..).zip(self.desired_disks(launch)?)
         {
             let (store, kept) = (self.store(&disk)?, disk.kept_layers(snapshots));

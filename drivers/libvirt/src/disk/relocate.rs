@@ -144,6 +144,11 @@ impl CallContext {
                 return Ok(MoveStep::Wait(job.progress()));
             }
             (Err(error), _) => Err(error),
+            (Ok(_), Some(MovingVm { launch, guest: Some(_), .. }))
+                if launch.spec.has_firmware_disk() && matches!(task.to.owner, DiskOwner::Vm(_)) =>
+            {
+                Err(DriverError::new(ErrorKind::Permanent, "the guest has started during the move"))
+            }
             (Ok(job), Some(MovingVm { record, guest: Some(domain), .. })) => {
                 let guest = ActiveGuest { record, domain, guest_state };
                 self.move_live(task, guest, disk_copies, job.as_deref())
@@ -267,6 +272,7 @@ impl CallContext {
         }
         if let (Some(moving_vm), DiskOwner::Vm(_)) = (moving_vm, task.to.owner) {
             self.copy_nvram(moving_vm.launch, task)?;
+            self.move_firmware_disk(moving_vm.launch, task)?;
         }
         disk_copies
             .iter()

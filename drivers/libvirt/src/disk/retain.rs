@@ -44,6 +44,9 @@ impl CallContext {
         // A domain that was not adopted yet keeps its own files.
         if !record.foreign && self.has_directory(vm)? {
             self.end_guest(vm, self.find_domain(vm)?.as_ref(), &mut record)?;
+            if let Err(error) = self.save_tpm(vm) {
+                tracing::warn!(%vm, %error, "cannot save the state of a deleted VM's TPM");
+            }
             let retained = self.retained_directory(vm);
             if self.is_retained(vm)? {
                 // The VM was brought back on another host, and has migrated here since.

@@ -165,6 +165,8 @@ pub(crate) struct VmMetadata {
     project: String,
     #[serde(rename = "@name")]
     name: String,
+    #[serde(rename = "@windows", default)]
+    pub(crate) is_windows: bool,
 }
 
 impl VmMetadata {

@@ -5,7 +5,7 @@ use drivers::{DriverError, ErrorKind};
 use serde::Deserialize;
 use virt::domain::Domain;
 
-use crate::host::CallContext;
+use crate::{disk::storage::VmMetadata, host::CallContext};
 
 /// The name of the port on which a guest's agent listens.
 pub(crate) const PORT: &str = "org.qemu.guest_agent.0";
@@ -46,6 +46,16 @@ impl CallContext {
             return Ok(None);
         }
         Ok(Some(domain.qemu_agent_command(PING, TIMEOUT_S, 0).is_ok()))
+    }
+
+    /// Asks the agent of a Windows guest to shut it down. Windows ignores the power button while its display is off.
+    pub(crate) fn shut_down_windows(&self, domain: &Domain) {
+        if VmMetadata::of(domain).is_some_and(|it| it.is_windows)
+            && self.has_agent(domain) == Ok(true)
+        {
+            // The agent sends no response.
+            let _ = domain.qemu_agent_command(r#"{"execute":"guest-shutdown"}"#, 1, 0);
+        }
     }
 
     /// Whether the guest has opened the agent's channel.

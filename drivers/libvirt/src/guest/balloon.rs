@@ -13,6 +13,9 @@ const AGE_MAX_S: u64 = 120;
 pub(super) struct Balloon {
     #[serde(rename = "@model")]
     model: String,
+    /// Lets the guest return its free pages to the host.
+    #[serde(rename = "@freePageReporting", skip_serializing_if = "Option::is_none")]
+    free_page_reporting: Option<String>,
     stats: Option<Stats>,
 }
 
@@ -23,8 +26,13 @@ struct Stats {
 }
 
 impl Balloon {
-    pub(super) fn virtio() -> Balloon {
-        Balloon { model: "virtio".to_owned(), stats: Some(Stats { period_s: PERIOD_S }) }
+    pub(super) fn virtio(reports_free_pages: bool) -> Balloon {
+        let free_page_reporting = reports_free_pages.then(|| "on".to_owned());
+        Balloon {
+            model: "virtio".to_owned(),
+            free_page_reporting,
+            stats: Some(Stats { period_s: PERIOD_S }),
+        }
     }
 
     /// Enables the reports of a running guest that was adopted, or started by an older release.

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use domain::vm::Firmware;
+use drivers::LaunchSpec;
 use serde::Serialize;
 
 use crate::{
@@ -36,7 +37,7 @@ struct OsType {
     #[serde(rename = "@arch")]
     arch: &'static str,
     #[serde(rename = "@machine")]
-    machine: &'static str,
+    machine: String,
     #[serde(rename = "$text")]
     kind: &'static str,
 }
@@ -77,16 +78,23 @@ struct Boot {
 }
 
 impl Os {
-    pub(crate) fn of(firmware: Firmware, files: &InstanceFiles, cmdline: Option<String>) -> Os {
-        let secure = match firmware {
+    pub(crate) fn of(launch: &LaunchSpec, files: &InstanceFiles, cmdline: Option<String>) -> Os {
+        let secure = match launch.spec.firmware {
             Firmware::Bios => None,
             Firmware::Uefi => Some("no"),
             Firmware::UefiSecure => Some("yes"),
         };
         let nvram = files.nvram.clone().map(|source| Nvram { kind: source.kind(), source });
+        let machine = Some(launch.hardware.machine_type.as_str()).filter(|it| !it.is_empty());
+        // With CD drives, each device has its own place in the order.
+        let boots_disk = files.kernel.is_none() && launch.spec.cdroms.is_empty();
         Os {
             efi: secure.map(|_| "efi"),
-            kind: OsType { arch: "x86_64", machine: MACHINE, kind: "hvm" },
+            kind: OsType {
+                arch: "x86_64",
+                machine: machine.unwrap_or(MACHINE).to_owned(),
+                kind: "hvm",
+            },
             firmware: secure.map(|enabled| Features {
                 feature: ["enrolled-keys", "secure-boot"].map(|name| Feature { enabled, name }),
             }),
@@ -95,7 +103,7 @@ impl Os {
             kernel: files.kernel.clone(),
             initrd: files.initrd.clone(),
             cmdline,
-            boot: files.kernel.is_none().then_some(Boot { device: "hd" }),
+            boot: boots_disk.then_some(Boot { device: "hd" }),
         }
     }
 }

@@ -39,15 +39,20 @@ impl Address {
 }
 
 impl Controller {
-    /// The controllers of a machine with `devices` virtio disks and NICs.
-    pub(crate) fn all(devices: usize) -> Vec<Controller> {
+    /// The number of ports for `devices` virtio disks and NICs, with the spare ones.
+    pub(crate) const fn ports(devices: usize) -> usize {
         // The agent's channel and the balloon.
         let builtin_devices = 2;
+        devices + builtin_devices + SPARE_PORTS
+    }
+
+    /// The controllers of a machine with this many ports.
+    pub(crate) fn all(ports: usize) -> Vec<Controller> {
         let port =
             |index| Controller { kind: "pci", model: "pcie-root-port", index, address: None };
         // Other kinds of USB controllers keep QEMU busy when the guest is idle.
         let address = Some(Address::at("0x1d"));
         let usb = Controller { kind: "usb", model: "qemu-xhci", index: 0, address };
-        (1..=devices + builtin_devices + SPARE_PORTS).map(port).chain([usb]).collect()
+        (1..=ports).map(port).chain([usb]).collect()
     }
 }

@@ -1,7 +1,7 @@
 //! UEFI and TPM: what the host must have installed, and where their state is stored.
 //!
 //! UEFI variables are stored with the VM's disks. libvirt keeps the TPM's state in its own directory until the domain
-//! is undefined, and migrates it with the guest.
+//! is undefined, and migrates it with the guest. With hardware version 2, the firmware disk has a copy.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -5,23 +5,28 @@
 use std::{
     collections::BTreeMap,
     fs::{DirBuilder, File, OpenOptions},
-    io::ErrorKind as Io,
+    io::{ErrorKind as Io, Write},
     os::unix::fs::{DirBuilderExt, OpenOptionsExt},
     path::{Path, PathBuf},
+    time::SystemTime,
 };
 
-use domain::id::VmId;
+use domain::{disk::Layer, id::VmId};
 use drivers::{DriverError, ErrorKind, LaunchSpec, Part};
 use serde::{Deserialize, de::IgnoredAny};
 use virt::{domain::Domain, sys};
 
-use super::firmware::{nvram_name, nvram_template};
+use super::{
+    firmware::{nvram_name, nvram_template},
+    firmware_disk::Files,
+};
 use crate::{
     disk::{layer, reconcile::sync},
-    host::CallContext,
+    host::{CallContext, Host},
     libvirt::{error::io, live::LiveSource},
     record::Record,
     store::has_files,
+    transfer::write_durably,
 };
 
 /// The file in which swtpm keeps all that a TPM 2.0 remembers across a power loss.
@@ -77,13 +82,33 @@ impl Definition {
     }
 }
 
+impl Host {
+    pub(super) fn tpm_file(&self, vm: VmId) -> PathBuf {
+        self.tpm_state_dir.join(vm.to_string()).join("tpm2").join(TPM_FILE)
+    }
+
+    pub(super) fn tpm_modification_times(&self) -> BTreeMap<VmId, SystemTime> {
+        let entries = self.tpm_state_dir.read_dir().into_iter().flatten().flatten();
+        let vms = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+        vms.filter_map(|vm| Some((vm, self.tpm_file(vm).metadata().ok()?.modified().ok()?)))
+            .collect()
+    }
+}
+
 impl CallContext {
     fn restored_directory(&self, vm: VmId) -> PathBuf {
         self.directory(vm).join("firmware")
     }
 
-    fn tpm_file(&self, vm: VmId) -> PathBuf {
-        self.tpm_state_dir.join(vm.to_string()).join("tpm2").join(TPM_FILE)
+    /// The TPM's state that the guest has, or gets at its next start.
+    pub(super) fn tpm_state(&self, vm: VmId) -> Result<Option<Vec<u8>>, DriverError> {
+        for file in [self.restored_directory(vm).join(TPM_FILE), self.tpm_file(vm)] {
+            match std::fs::read(file) {
+                Err(error) if error.kind() == Io::NotFound => {}
+                read => return read.map(Some).map_err(io(FIRMWARE_STATE)),
+            }
+        }
+        Ok(None)
     }
 
     fn firmware_definition(&self, domain: &Domain) -> Result<Definition, DriverError> {
@@ -158,6 +183,39 @@ impl CallContext {
         Ok(files)
     }
 
+    pub(crate) fn present_firmware(&self, launch: &LaunchSpec) -> Result<Files, DriverError> {
+        let files = self.firmware_files(launch, &Record::default())?.into_iter();
+        files
+            .map(|(name, file)| Ok((name, std::fs::read(file).map_err(io(FIRMWARE_STATE))?.into())))
+            .collect()
+    }
+
+    /// Like `firmware_files`, with the state at a snapshot if that was kept.
+    pub(crate) fn firmware_files_at(
+        &self,
+        launch: &LaunchSpec,
+        record: &Record,
+        snapshot: Layer,
+    ) -> Result<BTreeMap<String, PathBuf>, DriverError> {
+        match self.firmware_at(launch, snapshot)? {
+            Some(files) => write_files(launch, &files, &self.directory(launch.vm).join("exported")),
+            None => self.firmware_files(launch, record),
+        }
+    }
+
+    /// Replaces the state of a stopped guest's firmware, as far as `files` has one.
+    pub(crate) fn install_firmware(
+        &self,
+        launch: &LaunchSpec,
+        files: &Files,
+    ) -> Result<(), DriverError> {
+        if write_files(launch, files, &self.create_restored_directory(launch.vm)?)?.is_empty() {
+            return Ok(());
+        }
+        let nvram = self.nvram(launch, &self.directory(launch.vm))?;
+        self.install_restored(launch.vm, nvram.as_deref(), launch.spec.tpm)
+    }
+
     /// Creates the directory for restored files. `None` if the guest has run before.
     pub(crate) fn restored_firmware_directory(
         &self,
@@ -196,23 +254,32 @@ impl CallContext {
         vm: VmId,
         domain: &Domain,
     ) -> Result<(), DriverError> {
-        let (directory, definition) =
-            (self.restored_directory(vm), self.firmware_definition(domain)?);
-        if let Some(blob) = definition.nvram().filter(|path| !has_files(path))
-            && let Some(file) = self.next_nvram(vm, &blob)?
+        let definition = self.firmware_definition(domain)?;
+        self.install_restored(vm, definition.nvram().as_deref(), definition.has_tpm())
+    }
+
+    fn install_restored(
+        &self,
+        vm: VmId,
+        nvram: Option<&Path>,
+        has_tpm: bool,
+    ) -> Result<(), DriverError> {
+        let directory = self.restored_directory(vm);
+        if let Some(blob) = nvram.filter(|path| !has_files(path))
+            && let Some(file) = self.next_nvram(vm, blob)?
         {
-            self.write_blob(&file, &blob)?;
+            self.write_blob(&file, blob)?;
         }
         if !exists(&directory)? {
             return Ok(());
         }
-        if let Some(nvram) = definition.nvram().filter(|path| has_files(path))
-            && install(&directory, &nvram).map_err(io(FIRMWARE_STATE))?
+        if let Some(nvram) = nvram.filter(|path| has_files(path))
+            && install(&directory, nvram).map_err(io(FIRMWARE_STATE))?
         {
-            self.chown_to_qemu(&nvram)?;
+            self.chown_to_qemu(nvram)?;
         }
         // libvirt gives the TPM's files to swtpm's user at each start.
-        if definition.has_tpm() {
+        if has_tpm {
             install(&directory, &self.tpm_file(vm)).map_err(io(FIRMWARE_STATE))?;
         }
         // Durably, or a later start could overwrite what the guest has changed.
@@ -230,26 +297,43 @@ impl CallContext {
     }
 }
 
+/// Writes those of `files` that the spec's firmware uses, and returns their paths.
+fn write_files(
+    launch: &LaunchSpec,
+    files: &Files,
+    directory: &Path,
+) -> Result<BTreeMap<String, PathBuf>, DriverError> {
+    DirBuilder::new().recursive(true).mode(0o700).create(directory).map_err(io(FIRMWARE_STATE))?;
+    let names = [Part::Nvram, Part::Tpm].map(|part| CallContext::firmware_name(launch, part));
+    let files = names.into_iter().filter_map(|name| files.get_key_value(name?));
+    let write = |(name, content): (&String, &serde_bytes::ByteBuf)| {
+        write_durably(&directory.join(name), content).map(|()| (name.clone(), directory.join(name)))
+    };
+    files.map(write).collect()
+}
+
 fn exists(path: &Path) -> Result<bool, DriverError> {
     path.try_exists().map_err(io(FIRMWARE_STATE))
 }
 
 /// Durably copies the file in `directory` that has the name of `to`. Returns whether there is one.
 fn install(directory: &Path, to: &Path) -> std::io::Result<bool> {
-    let mut from = match File::open(directory.join(to.file_name().unwrap_or_default())) {
-        Err(error) if error.kind() == Io::NotFound => return Ok(false),
-        from => from?,
-    };
+    match std::fs::read(directory.join(to.file_name().unwrap_or_default())) {
+        Err(error) if error.kind() == Io::NotFound => Ok(false),
+        content => install_bytes(&content?, to).map(|()| true),
+    }
+}
+
+pub(super) fn install_bytes(content: &[u8], to: &Path) -> std::io::Result<()> {
     let parent = to.parent().unwrap_or(to);
     // libvirt's own mode for these directories: swtpm's user must get through them.
     DirBuilder::new().recursive(true).mode(0o711).create(parent)?;
     let mut copy =
         OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(to)?;
-    std::io::copy(&mut from, &mut copy)?;
+    copy.write_all(content)?;
     copy.sync_all()?;
     // The TPM's two directories are new as well.
-    parent.ancestors().take(3).try_for_each(|directory| File::open(directory)?.sync_all())?;
-    Ok(true)
+    parent.ancestors().take(3).try_for_each(|directory| File::open(directory)?.sync_all())
 }
 
 #[cfg(test)]

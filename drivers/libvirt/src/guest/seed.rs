@@ -1,10 +1,13 @@
-//! The cloud-init NoCloud seed: a small ISO image with up to four files.
+//! The seed: a small ISO image with a NoCloud source for cloud-init, or with a config drive for Windows.
+
+mod iso;
 
 use std::{
     fmt::Write as _,
     path::{Path, PathBuf},
 };
 
+use domain::vm::Os;
 use drivers::{DriverError, LaunchSpec};
 
 use crate::{disk, libvirt::error::io};
@@ -18,12 +21,17 @@ pub(crate) fn ensure(
     offline: bool,
 ) -> Result<Option<PathBuf>, DriverError> {
     let spec = &launch.spec;
-    let has_config = !spec.user_data.is_empty() || !spec.network_config.is_empty();
+    // Windows always has one, because its answer file may be removed while the guest runs.
+    let has_config =
+        !spec.user_data.is_empty() || !spec.network_config.is_empty() || spec.os == Os::Windows;
     if !(has_config || launch.always_seed && boots_disk) {
         return Ok(None);
     }
     let path = directory.join("seed.iso");
-    let content = iso_image("cidata", &files(launch));
+    let content = match spec.os {
+        Os::Linux => iso::image("cidata", &files(launch), false),
+        Os::Windows => iso::image("config-2", &windows_files(launch), true),
+    };
     if offline && std::fs::read(&path).is_ok_and(|stored| stored != content) {
         std::fs::remove_file(&path).map_err(io("the seed"))?;
     }
@@ -51,6 +59,18 @@ fn files(launch: &LaunchSpec) -> Vec<(&'static str, Vec<u8>)> {
     files.push(("USER-DATA", launch.spec.user_data.as_bytes().to_vec()));
     files.extend(new_nics_hook(launch).map(|hook| ("VENDOR-DATA", hook.into_bytes())));
     files
+}
+
+/// The answer file for Windows Setup, and OpenStack's layout for cloudbase-init.
+fn windows_files(launch: &LaunchSpec) -> Vec<(&'static str, Vec<u8>)> {
+    let (id, name) = (launch.first_id.unwrap_or(launch.vm), &launch.name);
+    let meta = serde_json::json!({ "uuid": id, "name": name, "hostname": name });
+    let files = [
+        ("autounattend.xml", launch.spec.unattend.clone().into_bytes()),
+        ("openstack/latest/meta_data.json", meta.to_string().into_bytes()),
+        ("openstack/latest/user_data", launch.spec.user_data.as_bytes().to_vec()),
+    ];
+    files.into_iter().filter(|(_, content)| !content.is_empty()).collect()
 }
 
 /// Returns the script that a restored guest needs if its NICs have other MAC addresses than in its backup.
@@ -86,94 +106,6 @@ fn network(launch: &LaunchSpec) -> String {
     text
 }
 
-/// ISO 9660 sector size, bytes.
-const SECTOR: usize = 2_048;
-/// Sectors of the path tables. They follow 16 reserved sectors, the volume descriptor and its terminator.
-const PATH_TABLES: [usize; 2] = [18, 19];
-const ROOT: usize = 20;
-
-/// Builds an ISO 9660 image with the files in its root directory.
-fn iso_image(label: &str, files: &[(&str, Vec<u8>)]) -> Vec<u8> {
-    let mut root = dir_record(&[0], ROOT, SECTOR, true);
-    root.extend(dir_record(&[1], ROOT, SECTOR, true));
-    let mut contents = Vec::new();
-    for (name, bytes) in files {
-        let at = ROOT + 1 + contents.len() / SECTOR;
-        root.extend(dir_record(format!("{name}.;1").as_bytes(), at, bytes.len(), false));
-        contents.extend(bytes);
-        contents.resize(contents.len().next_multiple_of(SECTOR), 0);
-    }
-    let size = ROOT + 1 + contents.len() / SECTOR;
-
-    let mut iso_image = vec![0; (ROOT + 1) * SECTOR];
-    let mut put = |sector: usize, at: usize, bytes: &[u8]| {
-        let at = sector * SECTOR + at;
-        iso_image[at..at + bytes.len()].copy_from_slice(bytes);
-    };
-    put(16, 0, b"\x01CD001\x01");
-    // Text fields are padded with spaces. Dates are left unspecified.
-    put(16, 8, &[b' '; 64]);
-    put(16, 40, label.as_bytes());
-    put(16, 80, &both_endian(size));
-    for (at, number) in [(120, 1), (124, 1), (128, SECTOR)] {
-        put(16, at, &both_endian_u16(number));
-    }
-    put(16, 132, &both_endian(10));
-    put(16, 140, &little_endian(PATH_TABLES[0]));
-    put(16, 148, &big_endian(PATH_TABLES[1]));
-    put(16, 156, &dir_record(&[0], ROOT, SECTOR, true));
-    put(16, 190, &[b' '; 623]);
-    for at in [813, 830, 847, 864] {
-        put(16, at, &[b'0'; 16]);
-    }
-    put(16, 881, &[1]);
-    put(17, 0, b"\xffCD001\x01");
-    // The path tables list only the root, which is its own parent.
-    put(PATH_TABLES[0], 0, &[&[1, 0][..], &little_endian(ROOT), &[1, 0, 0, 0]].concat());
-    put(PATH_TABLES[1], 0, &[&[1, 0][..], &big_endian(ROOT), &[0, 1, 0, 0]].concat());
-    put(ROOT, 0, &root);
-    iso_image.extend(contents);
-    iso_image
-}
-
-/// A directory record.
-fn dir_record(name: &[u8], at: usize, bytes: usize, is_directory: bool) -> Vec<u8> {
-    // 33 bytes plus the name, padded to an even length.
-    let length = (33 + name.len()).next_multiple_of(2);
-    let mut dir_record = vec![byte(length), 0];
-    dir_record.extend(both_endian(at));
-    dir_record.extend(both_endian(bytes));
-    dir_record.extend([0; 7]);
-    dir_record.extend([if is_directory { 2 } else { 0 }, 0, 0]);
-    dir_record.extend(both_endian_u16(1));
-    dir_record.push(byte(name.len()));
-    dir_record.extend(name);
-    dir_record.resize(length, 0);
-    dir_record
-}
-
-fn byte(number: usize) -> u8 {
-    u8::try_from(number).unwrap_or(u8::MAX)
-}
-
-fn little_endian(number: usize) -> [u8; 4] {
-    u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes()
-}
-
-fn big_endian(number: usize) -> [u8; 4] {
-    u32::try_from(number).unwrap_or(u32::MAX).to_be_bytes()
-}
-
-/// ISO 9660 stores numbers in both byte orders.
-fn both_endian(number: usize) -> Vec<u8> {
-    [little_endian(number), big_endian(number)].concat()
-}
-
-fn both_endian_u16(number: usize) -> Vec<u8> {
-    let number = u16::try_from(number).unwrap_or(u16::MAX);
-    [number.to_le_bytes(), number.to_be_bytes()].concat()
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
@@ -187,7 +119,7 @@ mod tests {
     };
     use newtype_uuid::GenericUuid;
 
-    use super::*;
+    use super::{iso::SECTOR, *};
 
     fn launch(vm_name: &str, always_seed: bool) -> LaunchSpec {
         let name = |text: &str| Name::new(text).unwrap();
@@ -200,6 +132,7 @@ mod tests {
             origin: String::new(),
             holders: Default::default(),
             revision: Revision::ZERO,
+            os: Default::default(),
         };
         LaunchSpec {
             vm: VmId::from_untyped_uuid(uuid::Uuid::from_u128(7)),
@@ -222,6 +155,7 @@ mod tests {
             first_id: None,
             image_paths: Default::default(),
             rebuild_from: None,
+            hardware: Default::default(),
         }
     }
 

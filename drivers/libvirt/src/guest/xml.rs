@@ -1,26 +1,26 @@
 //! Builds a domain's XML. It is serialised from types and never concatenated, so user input cannot inject markup.
 
+mod devices;
+
 use std::path::{Path, PathBuf};
 
-use domain::vm::{DiskBus, Failover};
+use domain::vm::{self, Failover, HardwareVersion};
 use drivers::{DriverError, ErrorKind, LaunchSpec};
 use serde::Serialize;
 
-use super::balloon::Balloon;
+use super::{
+    boot::Os,
+    clock::{Clock, HyperV},
+    cpu::Cpu,
+    devices::Unit,
+};
 use crate::{
     disk::device::{DiskDevice, Source},
-    guest::{
-        agent,
-        boot::Os,
-        controller::Controller,
-        cpu::Cpu,
-        display::{Graphics, Input, Video},
-        firmware::Tpm,
-    },
-    network::interface::{Interface, Nic},
+    network::interface::Nic,
 };
+use devices::Devices;
 
-/// QEMU's machine type for all guests.
+/// QEMU's name for the newest version of the machine that guests have.
 pub(crate) const MACHINE: &str = "q35";
 /// XML namespace prefix of the driver's metadata element.
 pub(crate) const PREFIX: &str = "novacron";
@@ -34,9 +34,13 @@ struct Domain<'a> {
     kind: &'a str,
     name: String,
     uuid: String,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    genid: &'a str,
     metadata: Metadata,
     memory: MemorySize,
     vcpu: u32,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    iothreads: Option<u8>,
     sysinfo: Sysinfo,
     os: Os,
     features: Features,
@@ -68,6 +72,8 @@ struct InstanceMetadata {
     name: String,
     #[serde(rename = "@fence")]
     fence: u64,
+    #[serde(rename = "@windows", skip_serializing_if = "std::ops::Not::not")]
+    is_windows: bool,
 }
 
 #[derive(Serialize)]
@@ -104,84 +110,12 @@ struct Entry {
 struct Features {
     acpi: Empty,
     apic: Empty,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hyperv: Option<HyperV>,
 }
 
 #[derive(Serialize)]
 struct Empty {}
-
-#[derive(Serialize)]
-struct Clock {
-    #[serde(rename = "@offset")]
-    offset: &'static str,
-}
-
-#[derive(Serialize)]
-struct Devices {
-    disk: Vec<DiskDevice>,
-    controller: Vec<Controller>,
-    interface: Vec<Interface>,
-    serial: Serial,
-    channel: Channel,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    tpm: Option<Tpm>,
-    graphics: Graphics,
-    video: Video,
-    input: Input,
-    panic: Model,
-    memballoon: Balloon,
-}
-
-#[derive(Serialize)]
-struct Model {
-    #[serde(rename = "@model")]
-    model: &'static str,
-}
-
-#[derive(Serialize)]
-struct Serial {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    source: SocketSource,
-    log: LogFile,
-    target: Port,
-}
-
-#[derive(Serialize)]
-struct Channel {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    target: ChannelTarget,
-}
-
-#[derive(Serialize)]
-struct ChannelTarget {
-    #[serde(rename = "@type")]
-    kind: &'static str,
-    #[serde(rename = "@name")]
-    name: &'static str,
-}
-
-#[derive(Serialize)]
-struct SocketSource {
-    #[serde(rename = "@mode")]
-    mode: &'static str,
-    #[serde(rename = "@path")]
-    path: PathBuf,
-}
-
-#[derive(Serialize)]
-struct LogFile {
-    #[serde(rename = "@file")]
-    file: PathBuf,
-    #[serde(rename = "@append")]
-    append: &'static str,
-}
-
-#[derive(Serialize)]
-struct Port {
-    #[serde(rename = "@port")]
-    port: u8,
-}
 
 /// The files of an instance on this host.
 pub(crate) struct InstanceFiles {
@@ -194,6 +128,10 @@ pub(crate) struct InstanceFiles {
     pub(crate) nvram: Option<Source>,
     /// The NoCloud seed.
     pub(crate) seed: Option<PathBuf>,
+    /// Whether the disks on the host can bypass the page cache.
+    pub(crate) has_direct_io: bool,
+    /// The devices of the host that the guest gets.
+    pub(crate) devices: Vec<Unit>,
     /// The instance's directory.
     pub(crate) directory: PathBuf,
 }
@@ -213,6 +151,7 @@ impl InstanceMetadata {
             vm: launch.vm.to_string(),
             name: launch.name.to_string(),
             fence: launch.fence.as_u64(),
+            is_windows: launch.spec.os == vm::Os::Windows,
         }
     }
 }
@@ -240,67 +179,34 @@ pub(crate) fn domain(
         .kernel
         .as_ref()
         .map(|_| format!("console=ttyS0 panic=-1 g.id={} {}", launch.vm, spec.cmdline));
+    let has_hyper_v = spec.os == vm::Os::Windows && virt_type == "kvm";
+    let has_pci_devices = files.devices.iter().any(|(device, _)| device.usb.is_none());
     let domain = Domain {
         kind: virt_type,
         name: name(launch),
         uuid: launch.vm.to_string(),
+        genid: &launch.hardware.generation_id,
         metadata: Metadata { instance: InstanceMetadata::of(launch, Some(NAMESPACE)) },
         memory: MemorySize { unit: "MiB", amount: spec.memory_mib },
         vcpu: spec.vcpus,
+        iothreads: (spec.hardware_version > HardwareVersion::V1).then_some(1),
         sysinfo: sysinfo(spec.failover),
-        os: Os::of(spec.firmware, files, cmdline.map(|text| text.trim().to_owned())),
-        features: Features { acpi: Empty {}, apic: Empty {} },
-        cpu: Cpu::from_model_name(&spec.cpu),
-        clock: Clock { offset: "utc" },
+        os: Os::of(launch, files, cmdline.map(|text| text.trim().to_owned())),
+        features: Features {
+            acpi: Empty {},
+            apic: Empty {},
+            hyperv: has_hyper_v.then_some(HyperV),
+        },
+        cpu: Cpu::of(launch, has_pci_devices),
+        clock: Clock::of(spec, has_hyper_v),
         on_poweroff: "destroy",
         on_reboot: "restart",
         on_crash: "destroy",
-        devices: devices(launch, files, nics),
+        devices: Devices::of(launch, files, nics),
     };
     quick_xml::se::to_string(&domain).map_err(|error| {
         DriverError::new(ErrorKind::Permanent, format!("the definition cannot be written: {error}"))
     })
-}
-
-fn devices(launch: &LaunchSpec, files: &InstanceFiles, nics: &[Nic]) -> Devices {
-    let (prefix, bus) = match launch.spec.disk_bus {
-        DiskBus::Virtio => ("vd", "virtio"),
-        DiskBus::Sata => ("sd", "sata"),
-    };
-    let mut names = ('a'..='z').map(|letter| format!("{prefix}{letter}"));
-    let own = files.disks.iter().zip(&mut names);
-    let mut disk: Vec<_> =
-        own.map(|(source, name)| DiskDevice::new(name, source.clone()).on_bus(bus)).collect();
-    let seed = files.seed.clone().zip(names.next());
-    disk.extend(
-        seed.map(|(file, name)| DiskDevice::seed(name, file, bus, launch.spec.pool.is_none())),
-    );
-    disk.extend_from_slice(&files.volumes);
-    let interface: Vec<Interface> = nics.iter().map(Interface::from).collect();
-    let pcie_devices = disk.iter().filter(|disk| disk.is_virtio()).count() + interface.len();
-    Devices {
-        disk,
-        controller: Controller::all(pcie_devices),
-        interface,
-        serial: Serial {
-            kind: "unix",
-            source: SocketSource { mode: "bind", path: console_socket(&files.directory) },
-            log: LogFile { file: console_log(&files.directory), append: "on" },
-            target: Port { port: 0 },
-        },
-        // libvirt chooses the socket's path on each host.
-        channel: Channel {
-            kind: "unix",
-            target: ChannelTarget { kind: "virtio", name: agent::PORT },
-        },
-        tpm: launch.spec.tpm.then(Tpm::emulated),
-        graphics: Graphics::vnc(Some(screen_socket(&files.directory))),
-        video: Video::vga(),
-        input: Input::tablet(),
-        // pvpanic, through which a guest reports a kernel panic.
-        panic: Model { model: "isa" },
-        memballoon: Balloon::virtio(),
-    }
 }
 
 /// The socket of a guest's serial console, for input and output.

@@ -3,7 +3,10 @@
 use std::{iter::successors, path::PathBuf};
 
 use drivers::{DriverError, ErrorKind};
-use serde::{Deserialize, de::IgnoredAny};
+use serde::{
+    Deserialize,
+    de::{DeserializeOwned, IgnoredAny},
+};
 use virt::domain::Domain;
 
 use crate::{
@@ -14,6 +17,26 @@ use crate::{
 #[derive(Deserialize)]
 struct LiveDomain {
     devices: LiveDevices,
+}
+
+/// The parts of a running guest's machine that a hotplugged device must match.
+#[derive(Deserialize)]
+pub(crate) struct Machine {
+    #[serde(rename = "vcpu")]
+    pub(crate) vcpus: u32,
+    #[serde(default)]
+    iothreads: u32,
+}
+
+impl Machine {
+    /// True since hardware version 2.
+    pub(crate) const fn has_io_thread(&self) -> bool {
+        self.iothreads > 0
+    }
+}
+
+pub(crate) fn machine(domain: &Domain) -> Result<Machine, DriverError> {
+    parse(&domain.xml_desc(0).map_err(|error| crate::libvirt::error::from_libvirt(&error))?)
 }
 
 #[derive(Deserialize)]
@@ -111,11 +134,16 @@ impl LiveMirror {
     }
 }
 
-fn parse_devices(definition: &str) -> Result<LiveDevices, DriverError> {
-    let live: LiveDomain = quick_xml::de::from_str(definition).map_err(|error| {
+fn parse<T: DeserializeOwned>(definition: &str) -> Result<T, DriverError> {
+    quick_xml::de::from_str(definition).map_err(|error| {
         DriverError::new(ErrorKind::Protocol, format!("libvirt's definition: {error}"))
-    })?;
-    Ok(live.devices)
+    })
+}
+
+fn parse_devices(definition: &str) -> Result<LiveDevices, DriverError> {
+    let mut devices = parse::<LiveDomain>(definition)?.devices;
+    devices.interface.retain(|interface| !interface.is_host_device());
+    Ok(devices)
 }
 
 fn live(domain: &Domain) -> Result<LiveDevices, DriverError> {
@@ -205,6 +233,7 @@ mod tests {
             mac: domain::vm::Mac::from_bytes([0x52, 0x54, 0, 0xaa, 0, last]),
             attachment,
             is_link_down: false,
+            model: Default::default(),
         };
         assert_eq!(
             parse_devices(live).unwrap().nics(),

@@ -20,6 +20,7 @@ use domain::{
     id::VmId,
     image::FileKind,
     instance::{MigrationEndpoint, ObservedState},
+    vm::Firmware,
 };
 use drivers::{Connection, DriverError, ErrorKind, LaunchSpec};
 use tokio::task::JoinHandle;
@@ -35,6 +36,7 @@ use super::{
 use crate::{
     calls::CallKind,
     disk::{self, layer::Disk, volume},
+    guest::firmware_disk,
     host::{CallContext, Host, LibvirtHost},
     libvirt::error::io,
     network::{interface::Attachment, vlan},
@@ -107,12 +109,14 @@ impl CallContext {
             self.volumes(&directory?, Access::Incoming)?;
         }
         let files = self.instance_files(&launch, false)?;
+        self.claim_firmware(&launch)?;
         self.record_merge_work(&launch, &mut record)?;
         self.records.write(launch.vm, &record)?;
         create_mailbox(&directory, &expected).map_err(io("the directory for incoming layers"))?;
-        let volumes = local_disks.filter(|first| volume::is_volume(first));
-        let paths =
-            TargetPaths::of(&launch, &files, volumes, directory.join(MAILBOX), open_vswitch);
+        let is_firmware =
+            |first: &Path| first.file_stem().is_some_and(|it| it == firmware_disk::NAME);
+        let sent = local_disks.filter(|first| volume::is_volume(first) || is_firmware(first));
+        let paths = TargetPaths::of(&launch, &files, sent, directory.join(MAILBOX), open_vswitch);
         Ok(MigrationEndpoint { address, definition: paths.to_json()? })
     }
 
@@ -136,7 +140,12 @@ impl CallContext {
             |first: &Path| first.strip_prefix(self.state_directory()).ok().map(Path::to_owned);
         let (mut all, mut required) = (Vec::new(), Vec::new());
         if launch.spec.pool.is_none() {
-            let own = disk::own_disks(launch, &self.own_directory(launch.vm, launch.disks.copy));
+            let directory = self.own_directory(launch.vm, launch.disks.copy);
+            let mut own = disk::own_disks(launch, &directory);
+            // A guest of version 1 has a firmware disk too if its VM has got version 2 meanwhile.
+            if launch.spec.tpm || launch.spec.firmware != Firmware::Bios {
+                own.push(Disk::named(&directory, firmware_disk::NAME));
+            }
             all.extend(own.iter().filter_map(|disk| relative(&disk.first)));
         }
         for attachment in launch.disks.volumes.iter().filter(|it| it.pool.is_none()) {

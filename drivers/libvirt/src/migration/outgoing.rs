@@ -26,12 +26,11 @@ impl CallContext {
         Ok(())
     }
 
-    /// Starts a paused QEMU for a stopped instance, only to send its disks. It has no NICs, because the definition's
-    /// networks may no longer exist; the next start defines them again.
+    /// Starts a paused QEMU for a stopped instance, only to send its disks. The next start defines the rest again.
     pub(crate) fn start_for_offline_migration(&self, domain: &Domain) -> Result<(), DriverError> {
         let flags = sys::VIR_DOMAIN_XML_INACTIVE | sys::VIR_DOMAIN_XML_SECURE;
         let definition = domain.xml_desc(flags).map_err(|error| self.failed(&error))?;
-        let definition = definition::without_nics(&definition)?;
+        let definition = definition::for_offline_migration(&definition)?;
         // Building the source gives libvirt its keys, which it forgets when it restarts.
         let written = |disk: &Disk| Ok(self.source(self.written(disk)?)?.path().clone());
         let newest = definition::with_top_layers(&definition, &written)?;

@@ -33,7 +33,7 @@ pub(crate) struct TargetPaths {
     fence: u64,
     kernel: Option<PathBuf>,
     initrd: Option<PathBuf>,
-    /// Disks by name, then the seed, the volumes, the VNC socket and the mailbox for layers. The last two are in this
+    /// Disks by name, then the seed, the volumes, the CDs, the VNC socket and the mailbox for layers. The last two are in this
     /// list because an older driver would reject a new field, but ignores an extra disk.
     disks: Vec<PathBuf>,
     console_socket: PathBuf,
@@ -47,11 +47,11 @@ pub(crate) struct TargetPaths {
 }
 
 impl TargetPaths {
-    /// `local_volumes` are the first files of the volumes that the source sends.
+    /// `sent` are the first files of the volumes and the firmware disk that the source sends.
     pub(crate) fn of(
         launch: &LaunchSpec,
         files: &InstanceFiles,
-        local_volumes: impl Iterator<Item = PathBuf>,
+        sent: impl Iterator<Item = PathBuf>,
         mailbox: PathBuf,
         open_vswitch: Vec<String>,
     ) -> TargetPaths {
@@ -61,8 +61,9 @@ impl TargetPaths {
             initrd: files.initrd.clone(),
             disks: (files.disks.iter().map(Source::path).chain(&files.seed))
                 .chain(files.volumes.iter().map(DiskDevice::file))
+                .chain(launch.hardware.cdroms.iter().flatten())
                 .cloned()
-                .chain(local_volumes)
+                .chain(sent)
                 .chain([xml::screen_socket(&files.directory), mailbox])
                 .collect(),
             console_socket: xml::console_socket(&files.directory),
@@ -183,6 +184,10 @@ impl TargetPaths {
         element: BytesStart<'a>,
     ) -> Result<BytesStart<'a>, DriverError> {
         let (key, value) = if is_at(path, &["domain", "devices", "disk", "source"]) {
+            // An empty CD drive.
+            if element.attributes().flatten().all(|it| it.key.as_ref() == "index") {
+                return Ok(element);
+            }
             let target = self.target_disk_path(&source_path(&element)?.unwrap_or_default());
             let target = target.ok_or_else(|| {
                 protocol_error(&"the guest has more disks than the target host expects")

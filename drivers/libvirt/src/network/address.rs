@@ -260,7 +260,12 @@ mod tests {
         let (mac, ipv4) = (domain::vm::Mac::from_bytes([2; 6]), [10, 200, 0, 5].into());
         for (namespace, expected) in [(SHARED, Some(IpAddr::V4(ipv4))), (7, None)] {
             let attachment = Attachment::Routed(drivers::RoutedNic { mtu: 1370, ipv4, namespace });
-            let nic = crate::network::interface::Nic { mac, attachment, is_link_down: false };
+            let nic = crate::network::interface::Nic {
+                mac,
+                attachment,
+                is_link_down: false,
+                model: Default::default(),
+            };
             let nic = Interface::from(&nic);
             assert_eq!(nic.routed_endpoint().map(|endpoint| endpoint.address), expected);
             assert_eq!(endpoints(&[nic], vec![(mac.to_string(), [10, 200, 0, 6].into())]), []);

@@ -5,7 +5,10 @@
 
 use std::net::Ipv4Addr;
 
-use domain::{network::Vlan, vm::Mac};
+use domain::{
+    network::Vlan,
+    vm::{DiskBus, Mac, Os, VmSpec},
+};
 use drivers::{DriverError, ErrorKind, RoutedNic};
 use serde::{Deserialize, Serialize};
 
@@ -15,6 +18,33 @@ pub(crate) struct Nic {
     pub(crate) mac: Mac,
     pub(crate) attachment: Attachment,
     pub(crate) is_link_down: bool,
+    pub(crate) model: Model,
+}
+
+/// The guest's side of a NIC.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Model {
+    #[default]
+    Virtio,
+    /// virtio with this number of queues.
+    Multiqueue(u32),
+    /// An Intel card, for a guest without virtio drivers.
+    E1000e,
+}
+
+impl Model {
+    /// Most queues of a NIC. Each takes a thread on the host.
+    const QUEUES_MAX: u32 = 8;
+
+    pub(crate) fn of(spec: &VmSpec, vcpus: u32, is_version_2: bool) -> Model {
+        match spec.disk_bus {
+            DiskBus::Sata if is_version_2 || spec.os == Os::Windows => Model::E1000e,
+            DiskBus::Virtio if is_version_2 && vcpus > 1 => {
+                Model::Multiqueue(vcpus.min(Model::QUEUES_MAX))
+            }
+            DiskBus::Sata | DiskBus::Virtio => Model::Virtio,
+        }
+    }
 }
 
 /// The host's side of a NIC.
@@ -79,6 +109,8 @@ pub(crate) struct Interface {
     target: Option<Target>,
     model: Kind,
     #[serde(skip_serializing_if = "Option::is_none")]
+    driver: Option<Queues>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     link: Option<Link>,
     #[serde(skip_serializing_if = "Option::is_none")]
     mtu: Option<Mtu>,
@@ -126,6 +158,12 @@ struct Target {
 }
 
 #[derive(Serialize, Deserialize)]
+struct Queues {
+    #[serde(rename = "@queues")]
+    count: Option<u32>,
+}
+
+#[derive(Serialize, Deserialize)]
 struct Link {
     #[serde(rename = "@state")]
     state: String,
@@ -144,13 +182,20 @@ struct Alias {
 }
 
 const OPEN_VSWITCH: &str = "openvswitch";
+const E1000E: &str = "e1000e";
 
 impl From<&Nic> for Interface {
     fn from(nic: &Nic) -> Interface {
         let of_kind = |kind: &str| Interface {
             kind: kind.to_owned(),
             mac: Address { address: nic.mac.to_string() },
-            model: Kind { kind: "virtio".to_owned() },
+            model: Kind {
+                kind: if nic.model == Model::E1000e { E1000E } else { "virtio" }.to_owned(),
+            },
+            driver: match nic.model {
+                Model::Multiqueue(count) => Some(Queues { count: Some(count) }),
+                Model::Virtio | Model::E1000e => None,
+            },
             link: nic.is_link_down.then(|| Link { state: "down".to_owned() }),
             ..Interface::default()
         };
@@ -212,7 +257,16 @@ impl Interface {
             (None, None) => self.parse_alias(mac).unwrap_or(Attachment::Other),
         };
         let is_link_down = self.link.as_ref().is_some_and(|link| link.state == "down");
-        Some(Nic { mac, attachment, is_link_down })
+        let model = match self.driver.as_ref().and_then(|queues| queues.count) {
+            _ if self.model.kind == E1000E => Model::E1000e,
+            queues => queues.map_or(Model::Virtio, Model::Multiqueue),
+        };
+        Some(Nic { mac, attachment, is_link_down, model })
+    }
+
+    /// Whether it is a virtual function of the host's NIC, and so none of the spec's NICs.
+    pub(crate) fn is_host_device(&self) -> bool {
+        self.kind == "hostdev"
     }
 
     /// The bridge to which libvirt has connected the tap.
@@ -250,7 +304,12 @@ mod tests {
     use super::*;
 
     fn nic(attachment: Attachment) -> Nic {
-        Nic { mac: Mac::from_bytes([0x52, 0x54, 0, 0xaa, 0, 1]), attachment, is_link_down: false }
+        Nic {
+            mac: Mac::from_bytes([0x52, 0x54, 0, 0xaa, 0, 1]),
+            attachment,
+            is_link_down: false,
+            model: Model::Virtio,
+        }
     }
 
     fn routed(mtu: u16, last: u8, namespace: u32) -> Attachment {
@@ -264,8 +323,10 @@ mod tests {
     #[test]
     fn every_attachment_is_read_back_from_its_xml() {
         let check = |attachment: Attachment, parts: &[&str]| {
-            for is_link_down in [false, true] {
-                let nic = Nic { is_link_down, ..nic(attachment.clone()) };
+            for (is_link_down, model) in
+                [(false, Model::Virtio), (true, Model::Multiqueue(4)), (true, Model::E1000e)]
+            {
+                let nic = Nic { is_link_down, model, ..nic(attachment.clone()) };
                 let xml = nic.to_xml().unwrap();
                 assert!(parts.iter().all(|part| xml.contains(part)), "{xml}");
                 let read = quick_xml::de::from_str::<Interface>(&xml).unwrap();

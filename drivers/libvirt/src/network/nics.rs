@@ -1,5 +1,6 @@
 //! The NICs that a guest should have, and hotplug. A NIC is identified by its MAC address.
 
+use domain::vm::HardwareVersion;
 use drivers::{Connection, DriverError, LaunchSpec};
 use virt::domain::Domain;
 
@@ -8,7 +9,7 @@ use crate::{
     host::CallContext,
     libvirt::live,
     network::{
-        interface::{Attachment, Nic},
+        interface::{Attachment, Model, Nic},
         nat, vlan,
     },
     record::Record,
@@ -16,6 +17,8 @@ use crate::{
 
 /// The NICs that a guest should have. Fails if a bridge cannot carry its VLAN.
 pub(crate) fn desired(launch: &LaunchSpec) -> Result<Vec<Nic>, DriverError> {
+    let spec = &launch.spec;
+    let model = Model::of(spec, spec.vcpus, spec.hardware_version > HardwareVersion::V1);
     let nic = |(position, _)| {
         let attachment = match launch.connection(position)? {
             Connection::HostNat => Attachment::Network(nat::network_of(launch)),
@@ -23,7 +26,7 @@ pub(crate) fn desired(launch: &LaunchSpec) -> Result<Vec<Nic>, DriverError> {
             Connection::Vlan(vlan) => vlan::tagged(&vlan)?,
             Connection::Routed(routed) => Attachment::Routed(routed),
         };
-        Ok(Nic { mac: launch.mac(position), attachment, is_link_down: false })
+        Ok(Nic { mac: launch.mac(position), attachment, is_link_down: false, model })
     };
     (0..).zip(&launch.spec.nics).map(nic).collect()
 }
@@ -70,7 +73,9 @@ impl CallContext {
                 self.create_network(launch, record)?;
             }
             let is_link_down = nic.attachment.is_connected_by_driver();
-            self.plug(domain, &Nic { is_link_down, ..nic.clone() }.to_xml()?)?;
+            let machine = live::machine(domain)?;
+            let model = Model::of(&launch.spec, machine.vcpus, machine.has_io_thread());
+            self.plug(domain, &Nic { is_link_down, model, ..nic.clone() }.to_xml()?)?;
         }
         for nic in live::nics(domain)?.into_iter().filter(awaits_connection) {
             self.connect_new_tap(launch.vm, &nic)?;

@@ -73,17 +73,17 @@ impl Layers {
         self.medium.make_room(base, Room { data_bytes, disk_bytes })
     }
 
-    /// A disk in a pool is a full copy of its image, because other hosts cannot read this host's image file.
     fn create_from_image(
         &self,
         file: &Path,
         ((image, kind), bytes): (ImageFile, u64),
+        is_copy: bool,
         key: Option<DiskKeyId>,
         fence: Fence,
     ) -> Result<(), DriverError> {
         let image_bytes = u64::from(disk::size_mib(image, kind)?) << 20;
         self.medium.add(file, Room::full(bytes.max(image_bytes)), fence, &|partial| {
-            if !self.is_pooled {
+            if !is_copy {
                 let bytes = (bytes > image_bytes).then_some(bytes);
                 return qemu_img::create(partial, Some((image, kind)), bytes, key);
             }
@@ -181,8 +181,10 @@ impl DiskStore for Layers {
                     qemu_img::create(partial, None, Some(bytes), key)
                 })
             }
-            Origin::Image(image, bytes) => {
-                self.create_from_image(&disk.first, (image, bytes), key, fence)
+            Origin::Image(image, bytes) | Origin::Copy(image, bytes) => {
+                // Other hosts cannot read this host's image file.
+                let is_copy = self.is_pooled || matches!(origin, Origin::Copy(..));
+                self.create_from_image(&disk.first, (image, bytes), is_copy, key, fence)
             }
             Origin::Clone { of, to, layer } => self.medium.add_clone(of, to, (disk, layer), fence),
         }?;

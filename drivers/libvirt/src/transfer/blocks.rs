@@ -49,7 +49,9 @@ impl LibvirtHost {
         offset: u64,
     ) -> Result<Blocks, DriverError> {
         let Part::Disk(disk) = part else {
-            return self.run_read_only(move |ctx| ctx.read_firmware_part(&launch, part)).await;
+            let read =
+                move |ctx: &CallContext, launch: &_| ctx.read_firmware_part(launch, part, until);
+            return self.with_disks(&launch, read).await;
         };
         let old = if since == until && since != Layer::FIRST { Since::Empty } else { below(since) };
         let states = States { disk, old, new: New::Below(until) };
@@ -66,12 +68,18 @@ impl LibvirtHost {
 
 impl CallContext {
     /// Returns no extent if the guest has never run.
-    fn read_firmware_part(&self, launch: &LaunchSpec, part: Part) -> Result<Blocks, DriverError> {
+    fn read_firmware_part(
+        &self,
+        launch: &LaunchSpec,
+        part: Part,
+        snapshot: Layer,
+    ) -> Result<Blocks, DriverError> {
         let name = CallContext::firmware_name(launch, part).ok_or_else(|| missing(launch, part))?;
-        let Some(file) = self.firmware_files(launch, &Default::default())?.remove(name) else {
+        let files = self.firmware_at(launch, snapshot)?;
+        let mut files = files.map_or_else(|| self.present_firmware(launch), Ok)?;
+        let Some(data) = files.remove(name).map(|data| data.into_vec()) else {
             return Ok(Blocks::default());
         };
-        let data = std::fs::read(file).map_err(io("the state of the VM's firmware"))?;
         let length = u32::try_from(data.len()).map_err(|_| invalid("the file is too large"))?;
         let extents = vec![drivers::Extent { offset: 0, length, is_zero: false }];
         Ok(Blocks { extents, data, next: None })

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Cursor {
-    /// The position among the transfer's disks. The one after the last means the UEFI variables.
+    /// The position among the transfer's disks. The one after the last means the firmware's state.
     pub(super) disk: usize,
     pub(super) offset: u64,
     /// The checksum of the UEFI variables that the receiver has.

@@ -37,7 +37,9 @@ use crate::{
         qcow2, qemu_img,
         reconcile::{remove_synced, sync},
     },
+    guest::firmware_disk::{Archive, FirmwareDisk},
     libvirt::error::io,
+    store::layers::Layers,
 };
 
 const PROGRESS_FILE: &str = "transfer.json";
@@ -274,7 +276,14 @@ impl Receiver<'_> {
     }
 
     fn finish(&self, progress: Progress, firmware: &[u8]) -> Result<Progress, DriverError> {
-        if let Some(file) = self.firmware_file().filter(|_| !firmware.is_empty()) {
+        if let Some((_, archive)) = Archive::from_slot(firmware) {
+            let disk = FirmwareDisk::new(
+                Box::new(Layers::default()),
+                &self.directory,
+                self.sockets.clone(),
+            );
+            disk.replace(archive, self.launch.disks.key, self.launch.fence)?;
+        } else if let Some(file) = self.firmware_file().filter(|_| !firmware.is_empty()) {
             write_durably(&file, firmware)?;
         }
         if let Err(error) = disk::link_base_image(&self.directory) {

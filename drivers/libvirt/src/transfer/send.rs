@@ -10,7 +10,7 @@ use drivers::{DriverError, LaunchSpec};
 
 use super::{
     differences::{Differences, Range},
-    firmware_name, image_of,
+    firmware_name, has_firmware, image_of,
     message::{self, Chunk, Cursor},
     orphans::replace_with_digests,
 };
@@ -18,7 +18,6 @@ use crate::{
     calls::CallKind,
     disk::{self, layer::Disk},
     host::{CallContext, LibvirtHost, lock},
-    libvirt::error::io,
     store::{DiskStore, Since, State},
 };
 
@@ -120,9 +119,9 @@ impl LibvirtHost {
         cursor: Cursor,
     ) -> Result<Vec<u8>, DriverError> {
         let Some(disk) = disk_ids(&launch, transfer).get(cursor.disk).copied() else {
-            return self
-                .run_read_only(move |ctx| ctx.read_firmware(&launch, transfer, &cursor))
-                .await;
+            let read =
+                move |ctx: &CallContext, launch: &_| ctx.read_firmware(launch, transfer, &cursor);
+            return self.with_disks(&launch, read).await;
         };
         let states = States::for_replica(transfer, disk);
         chunk(
@@ -166,12 +165,14 @@ impl CallContext {
         transfer: Transfer,
         cursor: &Cursor,
     ) -> Result<Vec<u8>, DriverError> {
-        let name = firmware_name(launch, transfer);
-        let file = match name {
-            Some(name) => self.firmware_files(launch, &Default::default())?.remove(name),
+        let data = match firmware_name(launch, transfer) {
+            _ if has_firmware(transfer) && launch.spec.has_firmware_disk() => {
+                Some(self.archive_for_replica(launch, transfer.until)?.to_slot(1)?)
+            }
+            Some(name) => self.present_firmware(launch)?.remove(name).map(|data| data.into_vec()),
             None => None,
         };
-        firmware_chunk(file.as_deref(), transfer, cursor)
+        firmware_chunk(data, transfer, cursor)
     }
 }
 
@@ -188,13 +189,13 @@ pub(super) fn chunk(
     message::encode(&chunk, &data)
 }
 
-/// The last chunk of a transfer. It has the UEFI variables in `file`, unless the receiver has the same.
+/// The last chunk of a transfer. It has the firmware disk's archive, or else the UEFI variables unless the receiver has
+/// the same.
 pub(super) fn firmware_chunk(
-    file: Option<&Path>,
+    data: Option<Vec<u8>>,
     transfer: Transfer,
     cursor: &Cursor,
 ) -> Result<Vec<u8>, DriverError> {
-    let data = file.map(std::fs::read).transpose().map_err(io("the VM's UEFI variables"))?;
     let data =
         data.filter(|data| Some(message::checksum(data)) != cursor.firmware).unwrap_or_default();
     let size = data.len() as u64;

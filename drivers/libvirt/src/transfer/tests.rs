@@ -94,14 +94,14 @@ impl Fixture {
             (&store::layers::Layers::default(), &disk),
             &self.path("nbd"),
         )?;
-        let firmware = Some(self.path("from/uefi.nvram")).filter(|file| file.exists());
+        let firmware = std::fs::read(self.path("from/uefi.nvram")).ok();
         for _ in 0..chunks {
             let chunk = match &next {
                 None => break,
                 Some(cursor @ Cursor { disk: 0, offset, .. }) => {
                     send::chunk(differences.read(*offset, send::CHUNK_BYTES)?, transfer, cursor)?
                 }
-                Some(cursor) => send::firmware_chunk(firmware.as_deref(), transfer, cursor)?,
+                Some(cursor) => send::firmware_chunk(firmware.clone(), transfer, cursor)?,
             };
             bytes += chunk.len();
             next = receiver.receive(&chunk)?;

@@ -15,8 +15,8 @@ use proto::driver as pb;
 
 use super::RemoteDriver;
 use crate::{
-    Backup, Blocks, Console, DriverError, LaunchSpec, Migration, OutgoingMigration, Part, Pause,
-    Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Transfers, Undelete,
+    Backup, Blocks, Console, Driver, DriverError, LaunchSpec, Migration, OutgoingMigration, Part,
+    Pause, Reconfigure, ReleaseRequest, RestoreFiles, Screen, SnapshotFiles, Transfers, Undelete,
     guest_access::{AgentAction, AgentResult, GuestAccess, SshSocket},
     protocol::{
         backup::{read_restore_files, read_snapshot_files},

@@ -98,6 +98,7 @@ pub(crate) fn build_state(hosts: u64, vms: u64) -> Result<State> {
         disk_mib: 0,
         origin: String::new(),
         holder: None,
+        os: Default::default(),
     };
     apply(&mut state, admin.clone(), Command::Image(create))?;
     let spec = serde_json::json!({ "vcpus": 1, "memory_mib": 128, "image": image.as_str() });

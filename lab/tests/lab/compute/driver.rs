@@ -90,6 +90,7 @@ impl<H> LibvirtFixture<H> {
             origin: String::new(),
             holders: Default::default(),
             revision: Revision::ZERO,
+            os: Default::default(),
         };
         let driver = RemoteDriver::new(socket);
         while driver.inventory().await.is_err() {

@@ -15,13 +15,13 @@ const FIELDS: &[(&str, &str, &str)] = &[
     ("drivers/cloud", "cloud disk error force kept kind machine region vm zone node why", ""),
     (
         "drivers/libvirt",
-        "body directory disk disks error file name path pid uri vm what why files reused_bytes total_bytes",
+        "body directory disk disks error file name path pid uri vm what why files reused_bytes total_bytes layer",
         "",
     ),
     (
         "node",
         "credential duration_ms ended error file host name node_id orphan phase reason secret_of signal state to vm_id \
-         provider vm why",
+         provider vm why address",
         "",
     ),
     ("raft-store", "address directory error file heard offset voters", ""),

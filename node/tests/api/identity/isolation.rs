@@ -160,6 +160,7 @@ pub async fn vm(client: &Client, project: &str) -> v1::Outcome {
         stopped: false,
         from: None,
         import_disks: Vec::new(),
+        disk_images: Vec::new(),
     };
     let created = client
         .call(request, async |channel, request| VmsClient::new(channel).create_vm(request).await);

@@ -183,6 +183,7 @@ async fn set_price_and_budget(lab: &Lab) {
         description: None,
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     };
     propose_as_admin(lab, envelope::Command::Project(update)).await;
 }

@@ -64,6 +64,7 @@ const fn column(condition: Condition) -> (&'static str, &'static str) {
         Condition::Unplaced => ("no host", "It has no host yet."),
         Condition::UnableHost => ("driver", "Its host's driver cannot do this."),
         Condition::Replicated => ("replicated", "It has a replica or a standby copy."),
+        Condition::Devices => ("devices", "Its guest has a device of its host."),
         Condition::Member => ("member", "It belongs to a VM group."),
         Condition::Replaceable => {
             ("unprotected", "It belongs to a VM group, and is not protected.")

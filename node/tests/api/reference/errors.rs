@@ -11,12 +11,18 @@ use super::check_part;
 
 /// Reasons that come from the responding node, not from the state machine.
 /// Columns: reason, gRPC code, meaning, remedy.
-const NODE_REASONS: [(&str, Code, &str, &str); 20] = [
+const NODE_REASONS: [(&str, Code, &str, &str); 21] = [
     (
         "COMPACTED",
         Code::OutOfRange,
         "The watch starts at a revision whose events are no longer kept.",
         "List again, and watch from the revision of the list.",
+    ),
+    (
+        "DEVICE_IN_USE",
+        Code::FailedPrecondition,
+        "A VM has the device, or it is being cleaned.",
+        "Take it from the VM first, or wait.",
     ),
     (
         "GUEST_REFUSED",

@@ -157,6 +157,10 @@ fn rows() -> Vec<(&'static str, String)> {
             "time that a rollback keeps what it replaces",
             format_time(limit::REPLACED_DISKS_RETENTION_MS),
         ),
+        ("CD drives", format_count(limit::CDROMS_MAX)),
+        ("devices", format_count(limit::DEVICES_MAX)),
+        ("kinds of devices, also of a host", format_count(limit::DEVICE_KINDS_MAX)),
+        ("answer file", format_size(limit::UNATTEND_BYTES_MAX)),
         ("network cards", format_count(limit::NICS_MAX)),
         ("labels", format_count(limit::LABELS_MAX)),
         ("a label's value", format_size(limit::LABEL_VALUE_BYTES_MAX)),
@@ -170,6 +174,7 @@ fn rows() -> Vec<(&'static str, String)> {
         ("pause before a crashed guest is restarted", format_time(limit::RESTART_DELAY_MS_MAX)),
         ("running time that resets the pause", format_time(limit::RESTART_BACKOFF_RESET_MS)),
         ("time to shut down", format_setting(Key::StopGraceMs)),
+        ("the same for Windows", format_setting(Key::WindowsStopGraceMs)),
         // Backups.
         ("stores", format_count(limit::BACKUP_STORES_MAX)),
         ("backup policies", format_count(limit::BACKUP_POLICIES_MAX)),

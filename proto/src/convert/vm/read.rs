@@ -48,6 +48,9 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
     };
     check_protocol(state, &spec)?;
     let image = problems.name("spec.image", &spec.image);
+    let mut base = image.map(|image| VmSpec::new(image, spec.vcpus, spec.memory_mib));
+    let refusals = base.iter_mut().flat_map(|base| super::hardware::read(&spec, base));
+    problems.0.extend(refusals.flat_map(|refusal| refusal.violations));
     let host = problems.optional_name("spec.host", &spec.host);
     let pool = problems.optional_name("spec.pool", &spec.pool);
     let run_policy = problems.choice("spec.run_policy", &spec.run_policy, RUN_POLICIES);
@@ -59,10 +62,8 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         problems.add("spec.failover_priority", &format!("must be 0 to {PRIORITY_MAX}"));
         0
     });
-    let mut failover_after = Vec::new();
-    for name in &spec.failover_after {
-        failover_after.extend(problems.name("spec.failover_after", name));
-    }
+    let before = spec.failover_after.iter();
+    let failover_after = before.filter_map(|it| problems.name("spec.failover_after", it)).collect();
     let nics = read_nics(&mut problems, &spec.nics);
     let publish = problems.or_default(read_publish(&spec.publish));
     let user_data = read_user_data(&mut problems, spec.user_data, &spec.user_data_bytes);
@@ -70,13 +71,10 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
     let placement = read_rules(&mut problems, state, spec.placement.unwrap_or_default());
     let rent = spec.rent.map(|rent| read_rent(&mut problems, rent));
     let until_wall_ms = problems.or_default(read_time("spec.until", &spec.until));
-    let Some(image) = image.filter(|_| problems.0.is_empty()) else {
+    let Some(base) = base.filter(|_| problems.0.is_empty()) else {
         return Err(problems.into_rejected());
     };
     Ok(VmSpec {
-        vcpus: spec.vcpus,
-        memory_mib: spec.memory_mib,
-        image,
         root_disk_mib: spec.root_disk_mib,
         disks: spec.disks.iter().map(|disk| Disk { size_mib: disk.size_mib }).collect(),
         pool,
@@ -101,6 +99,7 @@ pub fn read_spec(state: &State, spec: Option<v1::VmSpec>) -> Result<VmSpec, Reje
         until_wall_ms,
         description: spec.description,
         publish,
+        ..base
     })
 }
 

@@ -2,15 +2,19 @@
 import type { Host, Image, Network, Project, Provider, VmDefaults, VmSpec } from "../../api/schema";
 import { text } from "../../text/more";
 import type { Values } from "../../ui/draft";
+import type { FieldSpec } from "../../ui/field";
 import type { Group } from "../../ui/groups";
 import { toMs } from "../../ui/time";
 import { sizeInput, toMib } from "../../ui/units";
-import { deviceFields, toDevices } from "../vm/devices";
+import { toDevices } from "../vm/devices";
+import { EMPTY_IMAGE, hardwareDefaults, hardwareFields, isIso, toHardware } from "./hardware";
 import { NICS, toNics } from "./nics";
 import { MILLISECONDS, fromLines, fromNumberPairs, words } from "./pairs";
 
 const f = text.create.fields;
 const HINTED_NETWORKS_MAX = 8;
+/** The least that Windows 11 installs on. */
+const EMPTY_DISK_SIZE = "64G";
 
 export interface FormOptions {
   projects?: Pick<Project, "name">[];
@@ -27,12 +31,18 @@ export interface FormOptions {
 }
 
 /** The cluster's defaults as values of the form. Failover depends on what else was typed. */
-export const defaultValues = ({ vcpus, memoryMib, nics, failoverInPool }: VmDefaults, { pool, host, tpm }: Values): Values => ({
-  vcpus: String(vcpus),
-  memory: sizeInput(memoryMib),
-  network: nics?.map(({ network }) => network).join(" ") ?? "",
-  failover: pool && !host && !tpm ? failoverInPool : "stay",
-});
+export function defaultValues(defaults: VmDefaults, typed: Values, images: Image[]): Values {
+  const hardware = hardwareDefaults(defaults, typed, images);
+  const { pool, host, tpm, hardwareVersion } = { ...hardware, ...typed };
+  return {
+    ...hardware,
+    vcpus: String(defaults.vcpus),
+    memory: sizeInput(defaults.memoryMib),
+    rootDisk: typed.image === EMPTY_IMAGE ? EMPTY_DISK_SIZE : "",
+    network: defaults.nics?.map(({ network }) => network).join(" ") ?? "",
+    failover: pool && !host && (!tpm || hardwareVersion !== "1") ? defaults.failoverInPool : "stay",
+  };
+}
 
 const named = (rows: { name?: string }[]) => rows.map(({ name = "" }): [string, string] => [name, name]);
 const any: [string, string] = ["", text.create.any];
@@ -42,6 +52,10 @@ export function groups({ projects = [], images = [], hosts = [], providers = [],
   const pools = [...new Set(hosts.flatMap((host) => host.pools ?? []))].sort();
   const names = [...new Set(["nat", ...networks.map(({ name }) => name)])];
   const suggestions = [...names, ...[...new Set([...bridges, ...hosts.flatMap((host) => host.bridges ?? [])])].sort().map((bridge) => `bridge:${bridge}`)];
+  const isos = named(images.filter(isIso));
+  const disks = named(images.filter((image) => !isIso(image)));
+  if (isos.length) disks.push([EMPTY_IMAGE, text.devices.emptyDisk]);
+  const cdrom: FieldSpec = { name: "cdrom", label: text.devices.cdrom, kind: "select", options: [["", text.devices.noCd], ...isos], path: "cdroms" };
   return [
     {
       id: "what",
@@ -49,10 +63,11 @@ export function groups({ projects = [], images = [], hosts = [], providers = [],
       fields: [
         { name: "name", label: text.columns.name, required: true, placeholder: "web" },
         { name: "project", label: text.columns.project, kind: "select", options: named(projects), value: initial.project },
-        { name: "image", label: f.image, kind: "select", options: [["", text.create.choose], ...named(images)], required: true, value: initial.image },
+        { name: "image", label: f.image, kind: "select", options: [["", text.create.choose], ...disks], required: true, value: initial.image },
+        ...(isos.length ? [cdrom] : []),
         { name: "vcpus", label: f.vcpus, kind: "number", required: true, value: initial.vcpus },
         { name: "memory", label: f.memory, kind: "size", required: true, value: initial.memory, path: "memoryMib" },
-        { name: "rootDisk", label: f.rootDisk, kind: "size", placeholder: f.rootDiskHint, path: "rootDiskMib" },
+        { name: "rootDisk", label: f.rootDisk, kind: "size", placeholder: f.rootDiskHint, value: initial.rootDisk, path: "rootDiskMib" },
         { name: "sshKeys", label: f.sshKeys, kind: "keys", hint: f.sshKeysHint, value: initial.sshKeys, path: "userData" },
         { name: "until", label: f.until, hint: f.untilHint, format: [/^(\d{1,6}(\.\d+)?[smhd]|\d{4}-.+)$/, text.form.noEnd] },
       ],
@@ -65,7 +80,7 @@ export function groups({ projects = [], images = [], hosts = [], providers = [],
         { name: "publish", label: f.publish, hint: f.publishHint },
         { name: "disks", label: f.disks, hint: f.disksHint, placeholder: "100G" },
         { name: "encrypt", label: f.encrypt, kind: "check", path: "spec.encrypt" },
-        ...deviceFields(),
+        ...hardwareFields(initial),
         { name: "labels", label: f.labels, kind: "area", hint: f.labelsHint, path: "spec.labels" },
         { name: "description", label: text.notes.title, kind: "prose" },
         { name: "userData", label: f.userData, kind: "area", hint: f.userDataHint },
@@ -138,6 +153,8 @@ export function toSpec(v: Values): VmSpec {
     nics: ifFilled(toNics(v.network), v.network),
     publish: ifFilled(words(v.publish), v.publish),
     ...toDevices(v),
+    ...toHardware(v),
+    cdroms: ifFilled([v.cdrom], v.cdrom),
     labels: fromLines(v.labels),
     userData: userData(v),
     description: v.description?.trim() || undefined,

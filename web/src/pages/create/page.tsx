@@ -18,6 +18,7 @@ import { useBlocker } from "../../ui/outdated";
 import { stored } from "../../ui/stored";
 import { createOptions } from "./command";
 import { defaultValues, groups, toSpec } from "./fields";
+import { EMPTY_IMAGE, isIso } from "./hardware";
 import { useFormOptions } from "./options";
 import { PlanPanel, usePlan } from "./plan";
 
@@ -71,15 +72,16 @@ function useForm({ arrange }: Creation) {
   const [defaultImage, setDefaultImage] = useState("");
   const defaults = useFetch<VmDefaults>(urlPath`/v1/projects/${project}/vmDefaults`, { kinds: ["project", "setting"] }).value;
   const sshKeys = stored("ssh-keys", "");
-  const initial = { project: first, image: defaultImage, sshKeys: sshKeys.get(), ...(defaults && defaultValues(defaults, typed)) };
+  const image = typed.cdrom ? EMPTY_IMAGE : defaultImage;
+  const initial = { project: first, image, sshKeys: sshKeys.get(), ...(defaults && defaultValues(defaults, { image, ...typed }, own)) };
   const chosen = projects?.find(({ name }) => name === project);
   const all = arrange(groups({ ...options, projects: projects ?? [{ name: first }], bridges: chosen?.offers?.bridges, initial }));
   const fields = all.flatMap((group) => group.fields);
   const values = filled(fields, typed);
-  const mostUsed = own.reduce<Image | undefined>((a, b) => ((a?.vms ?? -1) >= (b.vms ?? 0) ? a : b), undefined)?.name;
+  const mostUsed = own.filter((it) => !isIso(it)).reduce<Image | undefined>((a, b) => ((a?.vms ?? -1) >= (b.vms ?? 0) ? a : b), undefined)?.name;
   // Preselect the most used image, so that the placement preview appears at once.
   useEffect(() => {
-    if (!options.images || own.some(({ name }) => name === values.image)) return;
+    if (!options.images || values.image === EMPTY_IMAGE || own.some(({ name }) => name === values.image)) return;
     setDefaultImage(mostUsed ?? "");
     set({ name: "image" }, "");
   }, [mostUsed, project]);

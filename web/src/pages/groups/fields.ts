@@ -98,7 +98,7 @@ const templateValues = (spec: VmSpec): Values => ({
 /** The fields of an existing template. Its SSH keys are part of its user data. */
 export function templateGroups(spec: VmSpec, options: FormOptions = {}): Group[] {
   const values = templateValues(spec);
-  const fields = without(forTemplate(groups(options)), ["name", "project", "sshKeys", "description"]);
+  const fields = without(forTemplate(groups(options)), ["name", "project", "cdrom", "sshKeys", "description"]);
   const chosenByCluster = ({ name, options = [] }: FieldSpec): Partial<FieldSpec> => (name === "failover" && !spec.failover ? { options: [["", t.usualFailover], ...options] } : {});
   return mapFields(fields, (field) => ({ ...chosenByCluster(field), value: values[field.name] }));
 }

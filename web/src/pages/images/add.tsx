@@ -1,7 +1,7 @@
-// Adds an image by uploading a local disk. Only the CLI can also download, unpack and convert disks.
+// Adds an image by uploading a local disk or ISO file. Only the CLI can also download, unpack and convert disks.
 import { useEffect, useId, useRef, useState } from "preact/hooks";
 import { change, post } from "../../api/call";
-import { uploadDisk } from "../../api/upload";
+import { isIsoFile, uploadDisk } from "../../api/upload";
 import { text } from "../../text/more";
 import { ActionDialog } from "../../ui/action-dialog";
 import { novacron } from "../../ui/command";
@@ -24,13 +24,14 @@ export function AddImage() {
       fields={[
         { name: "name", label: text.columns.name, required: true, placeholder: "debian" },
         { name: "project", label: text.columns.project, hint: t.projectHint },
+        { name: "os", label: text.devices.os, kind: "select", options: text.devices.systems, value: "linux" },
       ]}
-      command={({ name, project }) => novacron("image create", [name], { ...(disk ? { disk: disk.name } : { from: "debian:13" }), project })}
-      run={async ({ name, project }) => {
+      command={({ name, project, os }) => novacron("image create", [name], { ...(disk ? { [isIsoFile(disk) ? "iso" : "disk"]: disk.name, os: os === "windows" && os } : { from: "debian:13" }), project })}
+      run={async ({ name, project, os }) => {
         // Validate the name before uploading.
         await post("/v1/images", { name, project, mutation: { validateOnly: true } });
         const uploaded = disk && (await uploadDisk(disk, setSent, end.current.signal));
-        await change("POST", "/v1/images", { name, project, origin: disk?.name ?? t.empty, ...uploaded });
+        await change("POST", "/v1/images", { name, project, os: os === "windows" ? os : undefined, origin: disk?.name ?? t.empty, ...uploaded });
       }}
     >
       <p>{t.addHint}</p>

@@ -16,12 +16,13 @@ import type { Group } from "../../ui/groups";
 import { saveWithMerge } from "../../ui/merge";
 import { toMib, sizeInput } from "../../ui/units";
 import { type FormOptions, groups, toSpec } from "../create/fields";
+import { hardwareValues } from "../create/hardware";
 import { nicText, toNics } from "../create/nics";
 import { fromLines, toLines, words } from "../create/pairs";
 import { useNetworks } from "../networks/data";
 
 /** Fields that are immutable, or are changed elsewhere. */
-const FIXED = ["name", "project", "image", "sshKeys", "disks", "userData", "stopped", "pool", "encrypt", "description"];
+const FIXED = ["name", "project", "image", "cdrom", "sshKeys", "disks", "userData", "stopped", "pool", "encrypt", "description"];
 
 export const valuesOf = (spec: Partial<VmSpec>): Values => ({
   vcpus: String(spec.vcpus ?? 1),
@@ -32,6 +33,7 @@ export const valuesOf = (spec: Partial<VmSpec>): Values => ({
   firmware: spec.firmware || "bios",
   diskBus: spec.diskBus || "virtio",
   tpm: spec.tpm ? "true" : "",
+  ...hardwareValues(spec),
   labels: toLines(spec.labels),
   protected: spec.deletionProtection ? "true" : "",
   failover: spec.failover || "stay",
@@ -71,8 +73,10 @@ export const fieldsOf = (spec: Partial<VmSpec>) => groupsOf({}, spec).flatMap(({
 
 /** Merges the form into the spec. An update sends the whole spec, so fields that the form lacks must be kept. */
 export function changed(spec: Partial<VmSpec>, values: Values): Partial<VmSpec> {
-  const { image: _, pool: __, disks: ___, userData: ____, description: _____, encrypt: ______, nics, rent, ...own } = toSpec(values);
-  return { ...spec, ...own, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
+  const { image: _, pool: __, disks: ___, userData: ____, description: _____, encrypt: ______, cdroms: _______, nics, rent, ...own } = toSpec(values);
+  // Without a version, the cluster would keep the present hardware.
+  const hardwareVersion = own.hardwareVersion ?? (spec.hardwareVersion && 1);
+  return { ...spec, ...own, hardwareVersion, nics: nics ?? [], rent: rent && { ...spec.rent, ...rent } };
 }
 
 /** Whether the spec has fields that an update removes only with `exact`. Older nodes refuse that flag. */
@@ -103,6 +107,10 @@ export function updateOptions(spec: Partial<VmSpec>, v: Values) {
     firmware: option("firmware"),
     "disk-bus": option("diskBus"),
     tpm: option("tpm", "false"),
+    os: option("os"),
+    "hardware-version": option("hardwareVersion"),
+    cpu: option("cpu"),
+    device: labels(fromLines(words(before.devices).join()), words(v.devices).join()).map((change) => change.replace(/-$/, "=0")),
     label: labels(spec.labels, v.labels),
     "deletion-protection": option("protected", "false"),
     failover: option("failover"),

@@ -11,6 +11,7 @@ import { Facts, Labels } from "../../ui/facts";
 import { Notes } from "../../ui/notes";
 import { Time } from "../../ui/time";
 import { mib, monthly, perHour, roundTrips } from "../../ui/units";
+import { hardwareValues } from "../create/hardware";
 import { VmReplica } from "../backups/replicas";
 import { Health } from "../groups/members";
 import { OperationLine } from "../operations/line";
@@ -47,6 +48,11 @@ export function Summary({ vm }: { vm: Vm }) {
               [text.devices.firmware, text.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text.devices.diskBus, spec.diskBus],
               [text.devices.tpm, spec.tpm && t.yes],
+              [text.devices.os, spec.os === "windows" && "Windows"],
+              [text.devices.version, spec.hardwareVersion],
+              [text.devices.model, spec.cpu],
+              [text.devices.cdrom, spec.cdroms?.join(", ")],
+              [text.devices.passed, hardwareValues(spec).devices],
               [t.addresses, vm.addresses?.join(", ")],
               [t.dnsName, vm.dnsName],
               [f.publish, spec.publish?.join(", ")],

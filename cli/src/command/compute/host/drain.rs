@@ -5,15 +5,18 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::Result;
-use client::v1::{self, hosts_client::HostsClient};
+use anyhow::{Context, Result};
+use client::v1::{self, hosts_client::HostsClient, vms_client::VmsClient};
 use indicatif::ProgressBar;
 
 use crate::{
-    Session, call,
+    Session, call, change,
+    command::compute::vm,
     exit::Exit,
     output::{Column, at, column, count, plain},
 };
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 const COLUMNS: &[Column] = &[
     column("PROJECT", |row| at(row, "project")),
@@ -33,9 +36,19 @@ async fn preview(session: &Session, host: &str) -> Result<Vec<v1::DrainRow>> {
     Ok(call!(session, HostsClient, preview_drain, request).await?.vms)
 }
 
-/// Drains a host, waits until all VMs that can leave have left, and lists the others.
-pub(super) async fn run(session: &Session, name: &str) -> Result<()> {
-    const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// Drains a host, and waits until all VMs that can leave have left.
+pub(super) async fn run(session: &Session, name: &str, restart_unmovable: bool) -> Result<()> {
+    if restart_unmovable && session.no_wait {
+        return Err(Exit::Usage(
+            "--restart-unmovable must wait to start the VMs; leave out --async".to_owned(),
+        )
+        .into());
+    }
+    let mut unmovable = preview(session, name).await?;
+    unmovable.retain(|row| row.fate == "stays");
+    for row in unmovable.iter().filter(|_| !session.output.is_structured()) {
+        eprintln!("VM {}/{} cannot leave: {}", row.project, row.vm, plain(&row.reason));
+    }
     let mutation = session.client.new_mutation().await?;
     let request = v1::ScheduleHostRequest { mutation, host: name.to_owned() };
     let outcome = call!(session, HostsClient, drain_host, request).await?;
@@ -43,6 +56,47 @@ pub(super) async fn run(session: &Session, name: &str) -> Result<()> {
     if session.no_wait {
         return session.print_accepted(&outcome.operation, &outcome);
     }
+    for row in unmovable.iter().filter(|_| restart_unmovable) {
+        restart_elsewhere(session, name, row).await?;
+    }
+    follow(session, name, &outcome).await
+}
+
+/// Stops a VM with devices, so that the drain can move it, and starts it again. It keeps running if no host has room.
+async fn restart_elsewhere(session: &Session, host: &str, row: &v1::DrainRow) -> Result<()> {
+    let (project, vm) = (row.project.clone(), row.vm.clone());
+    let found = vm::get(session, &project, &vm).await?;
+    let request =
+        v1::ExplainVmRequest { project: project.clone(), vm: vm.clone(), ..Default::default() };
+    let hosts = call!(session, VmsClient, explain_vm, request).await?.hosts;
+    let has_devices = found.spec.is_some_and(|spec| !spec.devices.is_empty());
+    if !(has_devices && found.phase == "running" && hosts.iter().any(|it| it.fits && !it.here)) {
+        return Ok(());
+    }
+    if !session.output.is_structured() {
+        eprintln!("stopping VM {project}/{vm}; if this command is interrupted, start it yourself");
+    }
+    let request =
+        v1::StopVmRequest { project: project.clone(), vm: vm.clone(), ..Default::default() };
+    let stopped = change!(session, VmsClient, stop_vm, request).await?;
+    session.watch_operation(&format!("VM {vm} stopped"), &stopped.operation).await?;
+    let started = Instant::now();
+    let is_leaving =
+        |it: &v1::DrainRow| (&it.project, &it.vm) == (&project, &vm) && it.fate != "stays";
+    while started.elapsed() < session.timeout
+        && (preview(session, host).await?.iter().any(is_leaving)
+            || !vm::get(session, &project, &vm).await?.operation.is_empty())
+    {
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    let request = v1::VmActionRequest { mutation: None, project, vm: vm.clone() };
+    let start = change!(session, VmsClient, start_vm, request).await;
+    let start = start.with_context(|| format!("VM {vm} is stopped; start it once it has moved"))?;
+    session.watch_operation(&format!("VM {vm} started"), &start.operation).await.map(drop)
+}
+
+/// Waits for a drain, and lists the VMs that stay.
+async fn follow(session: &Session, name: &str, outcome: &v1::Outcome) -> Result<()> {
     let hint = format!(
         "The drain continues: `novacron host drain {name}` follows it, `novacron host uncordon {name}` stops it"
     );
@@ -73,7 +127,7 @@ pub(super) async fn run(session: &Session, name: &str) -> Result<()> {
             bar.finish_and_clear();
             if unmovable.is_empty() {
                 let took = started.elapsed().as_secs_f64();
-                let mut result = serde_json::to_value(&outcome)?;
+                let mut result = serde_json::to_value(outcome)?;
                 result["status"] = "done".into();
                 return session.report(&format!("host {name} drained in {took:.1} s"), result);
             }

@@ -40,9 +40,16 @@ pub(super) async fn create(
             Exit::Usage(format!("{origin} boots from a kernel, which is not on its disk")).into()
         );
     }
+    let request = v1::CreateImageRequest {
+        project: vm.project.clone(),
+        name,
+        origin: origin.clone(),
+        os: spec.os,
+        ..Default::default()
+    };
     // An adopted VM has a disk, although its image has no files.
     if parts.is_some_and(|files| files.is_empty()) && !vm.adopted {
-        return upload_and_create(session, vm.project, name, &[], origin).await;
+        return upload_and_create(session, request, &[]).await;
     }
     if vm.phase != "stopped" {
         eprintln!(
@@ -59,7 +66,7 @@ pub(super) async fn create(
     let snapshot = Temporary::new(&vm.project, &vm.name, "image");
     let raw = snapshot.with(session, download(session, &snapshot)).await?;
     let source = Source { shrink: true, ..Source::new(None, raw.path().display().to_string()) };
-    upload_and_create(session, vm.project, name, &[source.fetch(None).await?], origin).await
+    upload_and_create(session, request, &[source.fetch(None).await?]).await
 }
 
 /// Returns the root disk as a sparse file.

@@ -12,6 +12,7 @@ use crate::{Session, call, exit::Exit, progress::still_running_text, report};
 #[derive(Clone, Copy)]
 pub(super) enum Action<'a> {
     Start,
+    Rescue,
     Stop { force: bool },
     Reboot { force: bool },
     Pause,
@@ -23,7 +24,7 @@ pub(super) enum Action<'a> {
 impl Action<'_> {
     const fn past_tense(self) -> &'static str {
         match self {
-            Action::Start => "started",
+            Action::Start | Action::Rescue => "started",
             Action::Stop { .. } => "stopped",
             Action::Reboot { .. } => "rebooted",
             Action::Pause => "paused",
@@ -139,6 +140,7 @@ async fn send_action(
     let request = v1::VmActionRequest { mutation, project: project.clone(), vm: vm.clone() };
     match action {
         Action::Start => call!(session, VmsClient, start_vm, request).await,
+        Action::Rescue => call!(session, VmsClient, rescue_vm, request).await,
         Action::Pause => call!(session, VmsClient, pause_vm, request).await,
         Action::Resume => call!(session, VmsClient, resume_vm, request).await,
         Action::Stop { force } => {

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use client::v1::{self, vms_client::VmsClient};
+use client::v1::{self, images_client::ImagesClient, vms_client::VmsClient};
+use domain::vm::EMPTY_IMAGE;
 use tonic::Code;
 
 use super::{Project, clone, identity, placement};
@@ -105,7 +106,11 @@ pub(super) async fn run(session: &Session, options: Create) -> Result<()> {
         Some((vm, snapshot)) => clone::spec(session, &project, vm, snapshot, *flags).await?,
         None => new_spec(session, &project, *flags).await?,
     };
-    let missing_keys = if wants_keys { keys.add_to(session, &mut spec).await? } else { None };
+    // Neither an installer nor Windows reads such keys.
+    let reads_keys =
+        (spec.os != "windows" && spec.image != EMPTY_IMAGE) || !keys.ssh_keys.is_empty();
+    let missing_keys =
+        if wants_keys && reads_keys { keys.add_to(session, &mut spec).await? } else { None };
     identity::warn_of_duplicates(session, &[(&project, &name, &spec)]).await?;
     if dry_run {
         return placement::dry_run(session, project, name, spec, from).await;
@@ -146,19 +151,29 @@ async fn spec_with_image(
     flags: SpecFlags,
     image: &str,
 ) -> Result<v1::VmSpec> {
-    let request = v1::GetVmDefaultsRequest { project: project.to_owned() };
-    let defaults = match call!(session, VmsClient, get_vm_defaults, request).await {
-        Err(error) if error.code() == Some(Code::Unimplemented) => defaults_of_older_nodes(),
-        defaults => defaults?,
-    };
-    let wants_restart = defaults.failover_in_pool == "restart" && !flags.sets_failover();
-    let v1::VmDefaults { vcpus, memory_mib, nics, failover_in_pool } = defaults;
+    let v1::VmDefaults { vcpus, memory_mib, nics, failover_in_pool, hardware_version, cpu } =
+        defaults(session, project).await?;
+    let wants_restart = failover_in_pool == "restart" && !flags.sets_failover();
+    let image = image.to_owned();
     let mut spec =
-        v1::VmSpec { vcpus, memory_mib, nics, image: image.to_owned(), ..Default::default() };
-    flags.apply_to(&mut spec)?;
+        v1::VmSpec { vcpus, memory_mib, nics, image, hardware_version, cpu, ..Default::default() };
+    flags.clone().apply_to(&mut spec)?;
     if spec.image.is_empty() {
-        let text = "a VM needs an image: name one with --image; `novacron image list` shows all";
-        return Err(Exit::Usage(text.to_owned()).into());
+        let problem = match (spec.cdroms.is_empty(), spec.root_disk_mib) {
+            (true, _) => {
+                Some("a VM needs an image: name one with --image; `novacron image list` shows all")
+            }
+            (false, 0) => Some("the system on the CD needs a disk: give its size with --root-disk"),
+            (false, _) => None,
+        };
+        problem.map_or(Ok(()), |text| Err(Exit::Usage(text.to_owned())))?;
+        EMPTY_IMAGE.clone_into(&mut spec.image);
+    }
+    if spec.os.is_empty() && hardware_version > 1 && has_windows(session, project, &spec).await {
+        "windows".clone_into(&mut spec.os);
+    }
+    if spec.os == "windows" {
+        flags.complete_for_windows(&mut spec);
     }
     if wants_restart {
         match failover_obstacle(&spec) {
@@ -169,10 +184,29 @@ async fn spec_with_image(
     Ok(spec)
 }
 
-/// Returns the defaults for a node that does not have `GetVmDefaults`.
-fn defaults_of_older_nodes() -> v1::VmDefaults {
-    let nics = vec![nic::on("nat")];
-    v1::VmDefaults { vcpus: 1, memory_mib: 1024, nics, failover_in_pool: "stay".to_owned() }
+/// Whether the image or the CD that a new VM boots from has Windows. The cluster reports a missing one.
+async fn has_windows(session: &Session, project: &str, spec: &v1::VmSpec) -> bool {
+    let image = spec.cdroms.first().filter(|_| spec.image == EMPTY_IMAGE).unwrap_or(&spec.image);
+    let request =
+        v1::GetImageRequest { image: image.clone(), project: project.to_owned(), freshness: None };
+    call!(session, ImagesClient, get_image, request).await.is_ok_and(|image| image.os == "windows")
+}
+
+pub(super) async fn defaults(session: &Session, project: &str) -> Result<v1::VmDefaults> {
+    let request = v1::GetVmDefaultsRequest { project: project.to_owned() };
+    match call!(session, VmsClient, get_vm_defaults, request).await {
+        Err(error) if error.code() == Some(Code::Unimplemented) => {
+            let (nics, failover_in_pool) = (vec![nic::on("nat")], "stay".to_owned());
+            Ok(v1::VmDefaults {
+                vcpus: 1,
+                memory_mib: 1024,
+                nics,
+                failover_in_pool,
+                ..Default::default()
+            })
+        }
+        defaults => Ok(defaults?),
+    }
 }
 
 /// Returns why a VM cannot restart on another host with its disks.
@@ -187,7 +221,10 @@ fn failover_obstacle(spec: &v1::VmSpec) -> Option<&'static str> {
             spec.pool.is_empty(),
             "its disks are on its host; put them in a pool with --pool, or accept new ones with --failover rebuild",
         ),
-        (spec.tpm, "the keys of its TPM are on its host"),
+        (
+            spec.tpm && spec.hardware_version < 2,
+            "with hardware version 1, the keys of its TPM are on its host",
+        ),
     ];
     obstacles.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
 }

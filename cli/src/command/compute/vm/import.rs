@@ -1,9 +1,10 @@
 //! `vm import`: creates a VM from the files of Proxmox VE, VMware or VirtualBox. The configuration becomes the spec,
-//! and the boot disk an image. Disks on Ceph can be cloned there instead.
+//! and the boot disk an image, and the other disks are copied. Disks on Ceph can be cloned there instead.
 
 mod machine;
 mod ovf;
 mod proxmox;
+mod upload;
 
 use std::{
     fs::File,
@@ -13,15 +14,15 @@ use std::{
 
 use anyhow::{Context, Result};
 use clap::Args;
-use client::v1::{self, projects_client::ProjectsClient, vms_client::VmsClient};
+use client::v1::{self, networks_client::NetworksClient};
 
 use super::Project;
 pub(crate) use machine::sanitize_name;
 use machine::{Disk, ImportedVm};
 
 use crate::{
-    Session, call,
-    command::compute::{image, vm},
+    Session, all_pages, change,
+    command::compute::vm,
     exit::Exit,
     output::{Column, Output, at, column, plain},
     source::{Source, foreign},
@@ -38,8 +39,8 @@ pub struct Import {
     /// The VM's configuration: ID.conf of Proxmox VE, an .ovf or an .ova file.
     #[arg(value_name = "FILE")]
     configuration: PathBuf,
-    /// The file or block device of the boot disk. Default: the one that the configuration names, in the same folder or
-    /// in the .ova file.
+    /// The files or block devices of the disks. Default: those that the configuration names, in the same folder or in
+    /// the .ova file. Files with other names are taken in the order of the dry run.
     #[arg(value_name = "DISK")]
     files: Vec<PathBuf>,
     /// The name of the VM and of its image. Default: the VM's name there, with '-' for what names cannot have.
@@ -47,9 +48,15 @@ pub struct Import {
     name: Option<String>,
     #[command(flatten)]
     project: Project,
-    /// Leave the data of further disks behind. Without this, VMs with several disks are refused.
+    /// Leave the data of further disks behind.
     #[arg(long)]
     boot_disk_only: bool,
+    /// Keep the MAC addresses of the NICs. The original must then not run any more.
+    #[arg(long, conflicts_with = "nics")]
+    keep_macs: bool,
+    /// Keep NICs in their VLANs. The project gets a network for each VLAN that it lacks.
+    #[arg(long, conflicts_with = "nics")]
+    keep_vlans: bool,
     /// The disks are RBD images in --pool. Clone all of them there, which copies nothing. The VM must be stopped.
     #[arg(long, requires = "pool", conflicts_with_all = ["files", "boot_disk_only", "image", "disks"])]
     in_pool: bool,
@@ -79,10 +86,11 @@ fn truncate(text: &str) -> String {
     }
 }
 
-/// The parsed configuration and the source of its boot disk.
+/// The parsed configuration and the sources of its disks.
 struct ImportPlan {
     machine: ImportedVm,
-    boot_disk: Result<Source>,
+    /// The boot disk, unless --image names it, and the further disks that are imported.
+    sources: Result<Vec<Source>>,
 }
 
 impl ImportPlan {
@@ -100,6 +108,7 @@ impl ImportPlan {
             );
             return Err(Exit::Usage(text).into());
         }
+        machine.keep_nics(import.keep_macs, import.keep_vlans);
         let original = machine.spec.clone();
         import.spec.clone().apply_to(&mut machine.spec)?;
         machine.record_overrides(&original);
@@ -113,41 +122,65 @@ impl ImportPlan {
                     machine.record_imported(&disk.key, &disk.location, "a clone in the same pool")
                 }
                 0 => machine.record_imported(&disk.key, &disk.location, image.as_str()),
-                _ => machine.record_skipped(
+                _ if import.boot_disk_only => {
+                    machine.record_skipped(&disk.key, &disk.location, "the data stays where it is")
+                }
+                _ => machine.record_imported(
                     &disk.key,
                     &disk.location,
-                    "not taken over yet: the data stays where it is",
+                    format!("a copy as further disk {number}"),
                 ),
             }
         }
         machine.settings.sort_by_key(|setting| setting.taken_over);
-        let boot_disk = match machine.disks.first() {
-            Some(disk) if is_archive && import.files.is_empty() => Ok(Source {
-                member: Some(disk.location.clone()),
-                ..Source::new(None, path.display().to_string())
-            }),
-            Some(disk) => find_disk_file(disk, path, &import.files).map(|path| Source {
-                shrink: true,
-                ..Source::new(None, path.display().to_string())
-            }),
-            None => Err(Exit::Usage(format!("{} has no disk with data", path.display())).into()),
-        };
-        Ok(ImportPlan { machine, boot_disk })
+        let sources = sources(&machine, import, is_archive);
+        Ok(ImportPlan { machine, sources })
     }
+}
 
-    /// Refuses to leave data disks behind without `--boot-disk-only`.
-    fn ensure_no_disk_skipped(&self, import: &Import) -> Result<()> {
-        let other_disks = self.machine.disks.iter().skip(1).map(|disk| disk.key.as_str());
-        let other_disks = other_disks.collect::<Vec<_>>().join(", ");
-        if other_disks.is_empty() || import.boot_disk_only || import.in_pool {
-            return Ok(());
-        }
-        let text = format!(
-            "only the boot disk can be imported, and the VM has data on others too: {other_disks}; add --boot-disk-only to \
-             leave them behind, and --disk SIZE for an empty disk to copy the data to"
-        );
-        Err(Exit::Usage(text).into())
+fn sources(machine: &ImportedVm, import: &Import, is_archive: bool) -> Result<Vec<Source>> {
+    let path = &import.configuration;
+    let has_image = !machine.spec.image.is_empty();
+    if machine.disks.is_empty() && !has_image {
+        return Err(Exit::Usage(format!("{} has no disk with data", path.display())).into());
     }
+    let disks = machine.disks.iter().take(if import.boot_disk_only { 1 } else { usize::MAX });
+    // Files that match no disk by name go to the disks that have no file, if there are as many.
+    let mut unnamed: Vec<_> = import
+        .files
+        .iter()
+        .filter(|file| !machine.disks.iter().any(|disk| is_file_of(disk, file)))
+        .collect();
+    if unnamed.len()
+        != disks
+            .clone()
+            .filter(|disk| !import.files.iter().any(|file| is_file_of(disk, file)))
+            .count()
+    {
+        unnamed.clear();
+    }
+    let mut unnamed = unnamed.into_iter();
+    let sources = disks.enumerate().map(|(number, disk)| {
+        let given =
+            import.files.iter().find(|file| is_file_of(disk, file)).or_else(|| unnamed.next());
+        let source = |file: &Path| Source {
+            is_data: number > 0,
+            ..Source::new(None, file.display().to_string())
+        };
+        Ok(match given {
+            Some(file) => Source { shrink: true, ..source(file) },
+            None if is_archive && import.files.is_empty() => {
+                Source { member: Some(disk.location.clone()), ..source(path) }
+            }
+            None => Source { shrink: true, ..source(&find_disk_file(disk, path, &import.files)?) },
+        })
+    });
+    sources.collect::<Vec<_>>().into_iter().skip(has_image.into()).collect()
+}
+
+fn is_file_of(disk: &Disk, path: &Path) -> bool {
+    let stem = |path: &Path| path.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
+    disk.files.iter().any(|file| stem(Path::new(file)) == stem(path))
 }
 
 /// Gives the spec all disks of the configuration, with their sizes.
@@ -188,21 +221,13 @@ fn read_configuration(path: &Path) -> Result<(ImportedVm, bool)> {
     Ok((machine, is_archive))
 }
 
-/// Finds a disk's file among those given, or beside the configuration. A configuration cannot name a file elsewhere.
+/// Finds a disk's file beside the configuration, unless files were given. A configuration cannot name a file elsewhere.
 fn find_disk_file(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Result<PathBuf> {
-    let stem = |path: &Path| path.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
-    let is_match =
-        |path: &&PathBuf| disk.files.iter().any(|file| stem(Path::new(file)) == stem(path));
-    match (given, given.iter().find(is_match)) {
-        (_, Some(path)) | ([path], None) => return Ok(path.clone()),
-        ([], None) => {}
-        (_, None) => {
-            let text = format!(
-                "none of the files is the boot disk {} ({}); give that one alone",
-                disk.key, disk.location
-            );
-            return Err(Exit::Usage(text).into());
-        }
+    const REMEDY: &str = "give one file for each disk, or add --boot-disk-only";
+    if !given.is_empty() {
+        let text =
+            format!("none of the files is the disk {} ({}); {REMEDY}", disk.key, disk.location);
+        return Err(Exit::Usage(text).into());
     }
     let folder = configuration.parent().unwrap_or(Path::new(""));
     let names = disk.files.iter().map(Path::new).filter(|file| file.components().count() == 1);
@@ -212,9 +237,7 @@ fn find_disk_file(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Resul
     }
     let Disk { key, location, .. } = disk;
     let configuration = configuration.display();
-    let mut text = format!(
-        "the boot disk {key} ({location}) is not beside {configuration}; give its file too"
-    );
+    let mut text = format!("the disk {key} ({location}) is not beside {configuration}; {REMEDY}");
     // A Proxmox VE volume, such as local-lvm:vm-100-disk-0.
     if location.contains(':') {
         text.push_str(&format!(
@@ -228,8 +251,7 @@ fn find_disk_file(disk: &Disk, configuration: &Path, given: &[PathBuf]) -> Resul
 pub(crate) fn show_dry_run(import: &Import, output: &Output) -> Result<()> {
     let plan = ImportPlan::of(import)?;
     output.rows(&plan.machine.settings, COLUMNS)?;
-    plan.ensure_no_disk_skipped(import)?;
-    if import.in_pool { Ok(()) } else { plan.boot_disk.map(drop) }
+    if import.in_pool { Ok(()) } else { plan.sources.map(drop) }
 }
 
 pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
@@ -238,89 +260,67 @@ pub(crate) async fn run(session: &Session, import: Import) -> Result<()> {
         let prefix = if setting.taken_over { "" } else { "not the same: " };
         eprintln!("{prefix}{}: {}", plain(&setting.key), plain(&setting.becomes));
     }
-    plan.ensure_no_disk_skipped(&import)?;
+    let sources = if import.in_pool { Vec::new() } else { plan.sources? };
     let project = import.project.resolve(session);
-    let ImportedVm { name, mut spec, disks, .. } = plan.machine;
+    let ImportedVm { name, mut spec, disks, nics, .. } = plan.machine;
     vm::ensure_name_free(session, &project, &name, " with --name").await?;
-    if import.in_pool {
-        let import_disks =
-            disks.into_iter().filter_map(|disk| disk.files.into_iter().next()).collect();
-        let request = v1::CreateVmRequest {
-            project,
-            name,
-            spec: Some(spec),
-            stopped: import.stopped,
-            import_disks,
-            ..Default::default()
-        };
-        return vm::send_create(session, request).await;
+    let defaults = vm::create::defaults(session, &project).await?;
+    if defaults.hardware_version < 2 {
+        fit_old_hosts(&mut spec);
+        import.spec.apply_hardware_to(&mut spec)?;
     }
-    if spec.image.is_empty() {
-        ensure_admitted(session, &project, &name, &spec).await?;
-        add_image(session, &project, &name, plan.boot_disk?).await?;
-        name.clone_into(&mut spec.image);
+    if spec.hardware_version == 0 {
+        spec.hardware_version = defaults.hardware_version;
     }
-    let image = spec.image.clone();
-    let created = vm::create(session, name, project, spec, None, import.stopped).await;
-    created.map_err(|error| match error.is::<client::Error>() {
-        true => error.context(format!(
-            "image {image} is in the cluster; add --image {image} to try again without the upload"
-        )),
-        false => error,
-    })
+    if spec.cpu.is_empty() {
+        spec.cpu = defaults.cpu;
+    }
+    for (nic, old) in spec.nics.iter_mut().zip(nics).filter(|_| import.keep_vlans) {
+        if let Some(vlan) = old.vlan {
+            nic.network = vlan_network(session, &project, &nic.network, vlan).await?;
+        }
+    }
+    let request =
+        v1::CreateVmRequest { project, name, stopped: import.stopped, ..Default::default() };
+    if !import.in_pool {
+        return upload::create(session, request, spec, sources).await;
+    }
+    let import_disks = disks.into_iter().filter_map(|disk| disk.files.into_iter().next()).collect();
+    vm::send_create(session, v1::CreateVmRequest { spec: Some(spec), import_disks, ..request })
+        .await
 }
 
-/// Refuses what the cluster would refuse after the upload. The plan stops at the missing image, so it checks no quota.
-async fn ensure_admitted(
+/// Drops the settings of a configuration that hosts without hardware version 2 lack.
+fn fit_old_hosts(spec: &mut v1::VmSpec) {
+    if let Some(cpu) = spec.cpu.strip_suffix("-aes") {
+        spec.cpu = cpu.to_owned();
+        eprintln!("not the same: cpu {}, because a host is not upgraded", spec.cpu);
+    }
+    if !std::mem::take(&mut spec.os).is_empty() {
+        eprintln!("not the same: os linux, because a host is not upgraded");
+    }
+}
+
+/// Returns the name of the project's network on a VLAN. Creates it under `name` if there is none.
+async fn vlan_network(
     session: &Session,
     project: &str,
     name: &str,
-    spec: &v1::VmSpec,
-) -> Result<()> {
-    session.ensure_spec_options(&[spec]).await?;
-    let (project, name) = (project.to_owned(), name.to_owned());
-    let spec = v1::VmSpec { image: name.clone(), ..spec.clone() };
-    let needed = [1, spec.vcpus, spec.memory_mib].map(u64::from);
-    let vms = vec![v1::WantedVm { project: project.clone(), name, spec: Some(spec), from: None }];
-    let request = v1::PlanVmsRequest { vms, exact: true, ..Default::default() };
-    let planned = call!(session, VmsClient, plan_vms, request).await?.vms;
-    let violations = planned.iter().flat_map(|row| &row.violations);
-    let violations = violations.filter(|it| it.field != "spec.image");
-    let mut problems: Vec<String> =
-        violations.map(|it| plain(&format!("{}: {}", it.field, it.description))).collect();
-    let request = v1::GetProjectRequest { project, freshness: None };
-    let found = call!(session, ProjectsClient, get_project, request).await?;
-    let (quota, used) = (found.quota.unwrap_or_default(), found.usage.unwrap_or_default());
-    let limits = [
-        ("VMs", quota.vms, used.vms),
-        ("vCPUs", quota.vcpus, used.vcpus),
-        ("memory", quota.memory_mib, used.memory_mib),
-    ];
-    for ((what, limit, used), needed) in limits.into_iter().zip(needed) {
-        if limit.is_some_and(|limit| used.saturating_add(needed) > limit) {
-            let name = &found.name;
-            problems.push(format!(
-                "the VM exceeds the quota of {what}; see `novacron project get {name}`"
-            ));
-        }
+    vlan: v1::Vlan,
+) -> Result<String> {
+    let (project, name, vlan) = (project.to_owned(), name.to_owned(), Some(vlan));
+    let request = v1::ListNetworksRequest { project: project.clone(), ..Default::default() };
+    let (networks, _) = all_pages!(session, NetworksClient, list_networks, request, networks);
+    if let Some(network) = networks.into_iter().find(|network| network.vlan == vlan) {
+        return Ok(network.name);
     }
-    if problems.is_empty() {
-        return Ok(());
-    }
-    Err(Exit::Usage(format!("nothing was uploaded: {}", problems.join("\n       "))).into())
-}
-
-/// Creates an image from a disk. Only the VM's project may use it, since it has all the VM's data.
-async fn add_image(session: &Session, project: &str, name: &str, disk: Source) -> Result<()> {
-    session.ensure_project_option(project).await?;
-    image::ensure_name_free(session, project, name).await?;
-    let origin = disk.from.clone();
-    let files = [disk.fetch(None).await?];
-    let outcome =
-        image::upload_and_create(session, project.to_owned(), name.to_owned(), &files, origin)
-            .await?;
-    session.client.record_revision(outcome.revision);
-    Ok(())
+    let request =
+        v1::CreateNetworkRequest { project, name: name.clone(), vlan, ..Default::default() };
+    let outcome = change!(session, NetworksClient, create_network, request).await;
+    session.client.record_revision(
+        outcome.with_context(|| format!("cannot create network {name}"))?.revision,
+    );
+    Ok(name)
 }
 
 #[cfg(test)]

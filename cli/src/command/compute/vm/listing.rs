@@ -7,7 +7,9 @@ use clap::Args;
 use client::v1::{self, vms_client::VmsClient};
 use domain::name::Name;
 
-use super::{COLUMNS, DNS_HEADER, Project, deleted, filter::from_selector, list, show_manifest};
+use super::{
+    COLUMNS, Project, columns::DNS_HEADER, deleted, filter::from_selector, list, show_manifest,
+};
 use crate::{
     Session, all_pages,
     output::{Format, showing},

@@ -3,7 +3,7 @@
 use clap::{Args, Subcommand};
 
 use super::{
-    Adopt,
+    Adopt, MigrateFlags,
     clone::CloneVm,
     create::Create,
     delete::Delete,
@@ -19,8 +19,6 @@ use crate::{
     command::compute::{snapshot, volume::Destination},
     metrics,
     spec::SpecFlags,
-    unit::parse_bandwidth,
-    when,
 };
 
 /// The `--project` option.
@@ -53,40 +51,6 @@ pub struct Selection {
     pub(super) project: Project,
 }
 
-/// How VMs are migrated.
-#[derive(Clone, Debug, Args)]
-pub struct MigrateFlags {
-    /// The target host, or a provider: a cloud or another cluster. `cloud:NAME` and `cluster:NAME` always mean a
-    /// provider. Default: the cluster chooses a host for each VM.
-    #[arg(long, value_name = "HOST", default_value = "")]
-    pub(super) to: String,
-    /// The bandwidth limit per second: MiB, or with a unit as in 1G. 0 takes the limit of the VM's migration policy, if
-    /// it has one.
-    #[arg(long, value_name = "MIB", default_value_t = 0, value_parser = parse_bandwidth)]
-    pub(super) bandwidth: u32,
-    /// How long the guest may be paused for the switch: milliseconds, or with a unit as in 2s. 0 takes the limit of the
-    /// VM's migration policy, or 300ms without one. To or from a cloud: how long the last round may take, by default 10m.
-    #[arg(long, value_name = "MS", default_value_t = 0, value_parser = when::milliseconds)]
-    pub(super) downtime: u32,
-    /// Do not throttle the guest's CPUs when it writes memory faster than it can be copied.
-    #[arg(long)]
-    pub(super) never_slow_down: bool,
-    /// Migrations with a higher priority start first.
-    #[arg(long, value_name = "0-100", default_value_t = 0)]
-    pub(super) priority: u32,
-    /// Keep the guest running on its way to another cluster, which needs the setting live-from-clusters. Between hosts a
-    /// migration is always live.
-    #[arg(long)]
-    pub(super) live: bool,
-    /// Only check whether the VMs can migrate.
-    #[arg(long)]
-    pub(super) dry_run: bool,
-    #[command(flatten)]
-    pub(super) remote: super::remote::RemoteFlags,
-    #[command(flatten)]
-    pub(crate) cloud: Box<super::cloud::CloudFlags>,
-}
-
 /// Subcommands for VMs.
 #[derive(Clone, Debug, Subcommand)]
 pub enum Verb {
@@ -96,7 +60,7 @@ pub enum Verb {
     /// public keys. It has no password. If its host is lost it waits for it, unless the setting failover-by-default is 1
     /// and its disks are in a pool.
     #[command(
-        after_help = "Examples:\n  novacron vm create web --image debian-13\n  novacron vm create web --image tiny --vcpus 2 --memory 2G --label tier=gold\n  novacron vm create web --image debian-12 --rent 0.10/h --dry-run\n  novacron vm create job --image debian-12 --rent 0.10/h --until 8h\n  novacron vm create db --image debian-12 --where eu --attested hipaa --latency frankfurt=30\n  novacron vm create web-copy --from web/before-upgrade"
+        after_help = "Examples:\n  novacron vm create web --image debian-13\n  novacron vm create web --image tiny --vcpus 2 --memory 2G --label tier=gold\n  novacron vm create web --image debian-12 --rent 0.10/h --dry-run\n  novacron vm create job --image debian-12 --rent 0.10/h --until 8h\n  novacron vm create db --image debian-12 --where eu --attested hipaa --latency frankfurt=30\n  novacron vm create web-copy --from web/before-upgrade\n  novacron vm create dc1 --os windows --root-disk 80G --cdrom win2025 --cdrom virtio"
     )]
     Create(Create),
     /// Copy a VM with its disks, even while its guest runs. Volumes are not copied.
@@ -120,12 +84,12 @@ pub enum Verb {
         #[command(flatten)]
         project: Project,
     },
-    /// Import a VM from Proxmox VE, VMware or VirtualBox, from its configuration and its boot disk.
+    /// Import a VM from Proxmox VE, VMware or VirtualBox, from its configuration and its disks.
     ///
     /// Shut the VM down there first. Unsupported settings are listed first. Options for the new VM, such as
     /// --nic, override what the configuration says.
     #[command(
-        after_help = "Examples:\n  novacron vm import web.ova --dry-run\n  novacron vm import 100.conf vm-100-disk-0.qcow2 --nic bridge:br0"
+        after_help = "Examples:\n  novacron vm import web.ova --dry-run\n  novacron vm import 100.conf vm-100-disk-*.qcow2 --keep-macs --keep-vlans"
     )]
     Import(Import),
     /// Adopt a VM that is on a libvirt host already, or at a provider. It keeps running, and nothing is copied.
@@ -261,7 +225,13 @@ pub enum Verb {
     /// It is started when a period begins, and shut down when it ends. A manual start or stop holds until then.
     Schedule(super::schedule::Schedule),
     /// Start VMs.
-    Start(Selection),
+    Start {
+        #[command(flatten)]
+        selection: Selection,
+        /// Boot from the CD in the first drive, until the VM is stopped again.
+        #[arg(long, value_name = "DEVICE", value_parser = ["cdrom"])]
+        boot: Option<String>,
+    },
     /// Shut VMs down.
     ///
     /// A guest that does not shut down within the grace period is powered off.
@@ -375,7 +345,7 @@ impl Verb {
     pub(crate) const fn changes_many(&self) -> bool {
         matches!(
             self,
-            Verb::Start(_)
+            Verb::Start { .. }
                 | Verb::Stop { .. }
                 | Verb::Reboot { .. }
                 | Verb::Pause(_)

@@ -7,6 +7,7 @@ use crate::{
     admission::{self, Admitted},
     disk::{CloneSource, Copies, Layer},
     id::{ImageId, OperationId, VmId},
+    image::Image,
     limit,
     name::Name,
     network::{self, Previous},
@@ -15,7 +16,7 @@ use crate::{
     project,
     reconcile::Effect,
     rejected::{Reason, Rejected, Violation},
-    vm::{Desired, Mac, Nic, Restarts, Restored, Vm, VmSpec, mac},
+    vm::{Desired, Failover, Mac, Nic, Restarts, Restored, Vm, VmSpec, hardware, mac},
     vm_group::Membership,
 };
 
@@ -34,6 +35,10 @@ pub(crate) struct NewVm<'a> {
 pub(crate) enum Origin<'a> {
     /// The image in its spec.
     Image,
+    /// Nothing: its root disk begins empty.
+    Empty,
+    /// The image in its spec, and these images for the first further disks.
+    Images(Vec<Name>),
     /// The template of a VM group.
     Member(Membership),
     /// Another VM's snapshot, which has this layer.
@@ -69,6 +74,11 @@ impl NewVm<'_> {
         let is_copy = matches!(self.origin, Origin::Backup(_) | Origin::Cluster(_));
         if is_copy && draft.state().requires_encryption(&self.project) {
             Arc::make_mut(&mut self.spec).encrypt = true;
+        }
+        let has_predecessor =
+            is_copy || matches!(self.origin, Origin::Clone(..) | Origin::Undeleted(_));
+        if has_predecessor && !self.spec.cdroms.is_empty() {
+            hardware::eject_missing(draft.state(), &self.project, Arc::make_mut(&mut self.spec));
         }
         let mut vm = self.row(draft, self.admit(draft)?);
         project::check_vm_quota(draft.state(), &vm)?;
@@ -112,6 +122,10 @@ impl NewVm<'_> {
         if spec.encrypt && matches!(self.origin, Origin::Adopted(..) | Origin::Imported(_)) {
             let message = "cannot be set for disks that exist; use `novacron vm move-disks --encrypt` afterwards";
             Rejected::check_violations(vec![Violation::new("spec.encrypt", message)])?;
+        }
+        if spec.failover == Failover::Rebuild && matches!(self.origin, Origin::Empty) {
+            let message = "cannot be rebuild, because no image has the VM's data";
+            Rejected::check_violations(vec![Violation::new("spec.failover", message)])?;
         }
         if self.undeleted().is_none() {
             state.check_encryption(project, "spec.encrypt", spec.encrypt)?;
@@ -185,11 +199,30 @@ impl NewVm<'_> {
     }
 }
 
+impl Origin<'static> {
+    /// The origin of a VM that is created from nothing but its spec. Creates the image of an empty root disk.
+    pub(super) fn of_spec(draft: &mut Draft, project: &Name, spec: &VmSpec) -> Origin<'static> {
+        if !hardware::has_empty_root(draft.state(), project, spec) {
+            return Origin::Image;
+        }
+        if draft.state().image_in(project, &spec.image).is_none() {
+            let origin = "no bytes: for VMs whose root disk begins empty".to_owned();
+            draft.put(Image { origin, ..Image::new(hardware::EMPTY_IMAGE_ID, spec.image.clone()) });
+        }
+        Origin::Empty
+    }
+}
+
 impl Origin<'_> {
     /// Returns an admitted VM with the fields that follow from its origin.
     fn complete(self, draft: &mut Draft, vm: Vm) -> Result<Vm, Rejected> {
         Ok(match self {
             Origin::Image | Origin::Undeleted(_) => vm,
+            // No seed: the installed system would take it for the request to set itself up again.
+            Origin::Empty => {
+                Vm { adopted: true, restored: Restored::Flag(true), seeded: false, ..vm }
+            }
+            Origin::Images(fill_from) => Vm { copies: Copies { fill_from, ..vm.copies }, ..vm },
             Origin::Member(member) => Vm { group: Some(Box::new(member)), ..vm },
             Origin::Clone(source, to) => {
                 let (layer, copy) = (Layer::for_revision(draft.revision()), source.copies.current);

@@ -1,5 +1,5 @@
-//! Creates a VM from the images that another system has in a pool on Ceph. The VM's disks are clones of them, so
-//! nothing is copied, and the originals stay as they are.
+//! Creates a VM with the disks of another system's VM. They are either in a pool on Ceph and are cloned there, or were
+//! uploaded as images.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -26,25 +26,56 @@ pub struct Import {
     pub project: Name,
     /// Its name, unique in the project.
     pub name: Name,
-    /// Its spec. The image must have no files.
+    /// Its spec. With `disks`, the image must have no files.
     pub spec: Arc<VmSpec>,
     /// The names of the RBD images: that of the root disk, then one for each further disk.
     pub disks: Vec<String>,
+    /// Without `disks`: the images for the first further disks. These become copies, so the images can be deleted afterwards.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub images: Vec<Name>,
     /// Whether to start it.
     pub start: bool,
     /// The operation's id.
     pub operation: OperationId,
 }
 
-pub(super) fn import(draft: &mut Draft, import: Import) -> Result<(), Rejected> {
-    check(draft, &import)?;
-    let Import { vm: id, project, name, spec, disks, start, operation } = import;
-    NewVm { id, project, name, spec, start, operation, origin: Origin::Imported(disks) }
-        .create(draft)
-        .map(drop)
+impl Import {
+    pub(crate) const fn is_from_pool(&self) -> bool {
+        !self.disks.is_empty()
+    }
 }
 
-fn check(draft: &Draft, Import { project, spec, disks, .. }: &Import) -> Result<(), Rejected> {
+pub(super) fn import(draft: &mut Draft, import: Import) -> Result<(), Rejected> {
+    let is_from_pool = import.is_from_pool();
+    if is_from_pool { check_pool(draft, &import) } else { check_images(draft, &import) }?;
+    let Import { vm: id, project, name, spec, disks, images, start, operation } = import;
+    let origin = if is_from_pool { Origin::Imported(disks) } else { Origin::Images(images) };
+    NewVm { id, project, name, spec, start, operation, origin }.create(draft).map(drop)
+}
+
+fn check_images(
+    draft: &Draft,
+    Import { project, spec, images, .. }: &Import,
+) -> Result<(), Rejected> {
+    let mut problems = Vec::new();
+    if images.len() > spec.disks.len() {
+        problems.push("must name at most one image for each of spec.disks".to_owned());
+    }
+    for (name, disk) in images.iter().zip(&spec.disks) {
+        problems.extend(match draft.state().image_in(project, name) {
+            None => {
+                Some(format!("there is no image {name}; create it with `novacron image create`"))
+            }
+            Some(image) if image.disk().is_none() => Some(format!("image {name} is no disk")),
+            Some(image) => (image.disk_mib > disk.size_mib)
+                .then(|| format!("image {name} has {} MiB, and its disk has less", image.disk_mib)),
+        });
+    }
+    let violations = problems.into_iter().map(|message| Violation::new("disk_images", message));
+    Rejected::check_violations(violations.collect())
+}
+
+fn check_pool(draft: &Draft, Import { project, spec, disks, .. }: &Import) -> Result<(), Rejected> {
     let state = draft.state();
     let is_ceph =
         |name: &Name| state.pools().iter().any(|it| it.name == *name && it.kind == PoolKind::Ceph);

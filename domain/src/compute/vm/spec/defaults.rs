@@ -1,10 +1,11 @@
 //! The values that the command line and the dashboard propose for a new VM. API calls and manifests do not get them.
 
 use crate::{
-    State,
+    Feature, State,
+    host::Capability,
     name::Name,
     setting::Key,
-    vm::{Failover, Network, Nic},
+    vm::{CPU_BASELINE, Failover, HardwareVersion, Network, Nic},
 };
 
 /// The values for a new VM that its user has not chosen.
@@ -16,8 +17,12 @@ pub struct VmDefaults {
     pub memory_mib: u32,
     /// The NICs, on networks that every member of the project may use.
     pub nics: Vec<Nic>,
-    /// The failover of a VM whose disks are in a pool, unless it is pinned to a host or has a TPM.
+    /// The failover of a VM whose disks are in a pool, unless it is pinned to a host.
     pub failover_in_pool: Failover,
+    /// The newest version that all own hosts support.
+    pub hardware_version: HardwareVersion,
+    /// The CPU model.
+    pub cpu: &'static str,
 }
 
 impl State {
@@ -25,7 +30,12 @@ impl State {
     #[must_use]
     pub fn vm_defaults(&self, _project: &Name) -> VmDefaults {
         let fails_over = self.setting(Key::FailoverByDefault) == 1;
+        let mut machines = self.hosts.values().filter(|host| host.machine().is_some());
+        let is_new =
+            self.has(Feature::AnyGuest) && machines.all(|it| it.supports(Capability::Hardware));
         VmDefaults {
+            hardware_version: if is_new { HardwareVersion::V2 } else { HardwareVersion::V1 },
+            cpu: if is_new { CPU_BASELINE } else { "" },
             vcpus: 1,
             memory_mib: 1_024,
             nics: vec![Nic::on(Network::Nat)],

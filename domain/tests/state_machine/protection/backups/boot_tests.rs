@@ -144,6 +144,7 @@ fn project_runs_only_its_share_of_the_tests() {
         description: None,
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     };
     send(&mut world, Command::Project(isolate)).unwrap();
     let tests = [1, 2].map(|vm| {

@@ -157,6 +157,11 @@ impl Source {
             .unwrap_or_default())
     }
 
+    /// Whether it is that of an empty CD drive.
+    pub(super) fn is_empty(&self) -> bool {
+        self.path.as_os_str().is_empty()
+    }
+
     pub(crate) const fn path(&self) -> &PathBuf {
         &self.path
     }

@@ -71,9 +71,11 @@ impl DiskStore for Rbd {
             (Origin::Empty(bytes), None) => {
                 self.create_image(name, |partial| self.create_empty(partial, bytes))
             }
-            (Origin::Image(image, bytes), None) => self.create_from_image(name, image, bytes),
+            (Origin::Image(image, bytes) | Origin::Copy(image, bytes), None) => {
+                self.create_from_image(name, image, bytes)
+            }
             (Origin::Empty(bytes), Some(key)) => self.create_encrypted(name, None, bytes, key),
-            (Origin::Image(image, bytes), Some(key)) => {
+            (Origin::Image(image, bytes) | Origin::Copy(image, bytes), Some(key)) => {
                 self.create_encrypted(name, Some(image), bytes, key)
             }
             (Origin::Clone { of, to, .. }, _) => {

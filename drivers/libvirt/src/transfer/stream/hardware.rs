@@ -1,5 +1,5 @@
 //! The properties of a running guest's machine that its spec does not determine, such as the addresses of hotplugged
-//! devices. The target takes only numbers and the machine's version from the source, and never any XML.
+//! devices. The target takes only numbers and names from the source, and never any XML.
 
 use std::{collections::BTreeMap, ops::Range};
 
@@ -20,6 +20,36 @@ pub(super) struct Hardware {
     devices: BTreeMap<String, u8>,
     /// Values that both sides must have arrived at by themselves.
     fixed: BTreeMap<String, String>,
+    /// The CPU that `baseline` has meant at the guest's start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cpu: Option<Cpu>,
+}
+
+/// A CPU model, and the features that the guest has (true) or lacks in contrast to it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Cpu(String, BTreeMap<String, bool>);
+
+impl Cpu {
+    /// The start of a `<cpu>` element.
+    fn to_xml(&self) -> Result<String, DriverError> {
+        let Cpu(model, features) = self;
+        let is_name =
+            |it: &String| it.bytes().all(|it| it.is_ascii_alphanumeric() || b"._-".contains(&it));
+        if !features.keys().chain([model]).all(is_name) {
+            return Err(conflict("the guest's CPU has an invalid name"));
+        }
+        let feature = |(name, has): (&String, &bool)| {
+            format!(
+                "<feature policy='{}' name='{name}'/>",
+                if *has { "require" } else { "disable" }
+            )
+        };
+        let features: String = features.iter().map(feature).collect();
+        Ok(format!(
+            "<cpu mode='custom' match='exact' check='full'><model fallback='forbid'>{model}</model>{features}"
+        ))
+    }
 }
 
 fn child<'a>(node: Node<'a, 'a>, name: &str) -> Option<Node<'a, 'a>> {
@@ -57,7 +87,7 @@ fn port_of(node: Node) -> Option<u8> {
 
 impl Hardware {
     /// Reads a definition that libvirt has completed.
-    pub(super) fn of(definition: &str) -> Result<Hardware, DriverError> {
+    pub(super) fn of(definition: &str, has_baseline_cpu: bool) -> Result<Hardware, DriverError> {
         let document = Document::parse(definition).map_err(broken)?;
         let root = document.root_element();
         let text = |name| child(root, name).and_then(|it| it.text());
@@ -67,7 +97,17 @@ impl Hardware {
             ("vCPUs", text("vcpu")),
         ];
         let machine = child(root, "os").and_then(|os| child(os, "type")?.attribute("machine"));
+        let feature = |it: Node| {
+            Some((it.attribute("name")?.to_owned(), it.attribute("policy")? != "disable"))
+        };
+        let cpu = child(root, "cpu").filter(|_| has_baseline_cpu).and_then(|cpu| {
+            Some(Cpu(
+                child(cpu, "model")?.text()?.to_owned(),
+                cpu.children().filter_map(feature).collect(),
+            ))
+        });
         Ok(Hardware {
+            cpu,
             machine: machine.unwrap_or_default().to_owned(),
             ports: devices(&document).filter(is_port).count().try_into().map_err(broken)?,
             devices: devices(&document)
@@ -93,6 +133,12 @@ impl Hardware {
             .and_then(|os| child(os, "type")?.attribute_node("machine"));
         let mut edits: Vec<(Range<usize>, String)> =
             machine.map(|it| (it.range_value(), self.machine.clone())).into_iter().collect();
+        let own = child(document.root_element(), "cpu")
+            .filter(|it| it.attribute("mode") == Some("host-model"));
+        if let Some((cpu, own)) = self.cpu.as_ref().zip(own) {
+            let topology = child(own, "topology").map_or("", |it| &definition[it.range()]);
+            edits.push((own.range(), format!("{}{topology}</cpu>", cpu.to_xml()?)));
+        }
 
         let port =
             |index| format!("<controller type='pci' model='pcie-root-port' index='{index}'/>");
@@ -124,7 +170,11 @@ impl Hardware {
         let what = differing.map_or("devices", |(name, _)| name);
         let message =
             format!("the guest and its machine at the target differ in their {what}; omit --live");
-        if self == target { Ok(()) } else { Err(conflict(message)) }
+        if (Hardware { cpu: None, ..self.clone() }) == *target {
+            Ok(())
+        } else {
+            Err(conflict(message))
+        }
     }
 }
 
@@ -140,8 +190,13 @@ mod tests {
         let devices = [("vda", 7), ("balloon", 2), ("<hostdev/>", 3)]
             .map(|(key, port)| (key.to_owned(), port))
             .into();
-        let mut hardware =
-            Hardware { machine: "pc-q35-7.2".to_owned(), ports: 1, devices, fixed: [].into() };
+        let mut hardware = Hardware {
+            machine: "pc-q35-7.2".to_owned(),
+            ports: 1,
+            devices,
+            fixed: [].into(),
+            cpu: None,
+        };
         let expected = "<domain><os><type machine='pc-q35-7.2'/></os><devices>\
             <disk><target dev='vda'/><address type='pci' bus='7' slot='0' function='0'/></disk>\
             <controller type='pci' model='pcie-root-port' index='1'/>\
@@ -151,5 +206,17 @@ mod tests {
             hardware.machine = machine.to_owned();
             assert!(hardware.apply(OWN).is_err(), "{machine}");
         }
+    }
+
+    #[test]
+    fn baseline_cpu_is_that_of_the_source() {
+        let domain =
+            |cpu: &str| format!("<domain><os><type machine='pc-q35-7.2'/></os>{cpu}</domain>");
+        let source = "<cpu mode='custom' match='exact' check='full'><model fallback='forbid'>EPYC</model>\
+            <feature policy='require' name='aes'/><feature policy='disable' name='svm'/><topology cores='2'/></cpu>";
+        let own = domain("<cpu mode='host-model'><topology cores='2'/><feature name='avx'/></cpu>");
+        let apply = |cpu: &str| Hardware::of(&domain(cpu), true).unwrap().apply(&own);
+        assert_eq!(apply(source).unwrap(), domain(source));
+        assert!(apply(&source.replace("EPYC", "&lt;a/>")).is_err());
     }
 }

@@ -138,7 +138,7 @@ impl CallContext {
         self.rename_domain(launch)?;
         let domain = self.connect()?.define_domain_xml(&hardware.apply(&own)?).map_err(failed)?;
         let mut definition = domain.xml_desc(sys::VIR_DOMAIN_XML_SECURE).map_err(failed)?;
-        hardware.ensure_same(&Hardware::of(&definition)?)?;
+        hardware.ensure_same(&Hardware::of(&definition, false)?)?;
         self.install_restored_firmware(vm, &domain)?;
         if launch.spec.firmware != Firmware::Bios {
             // libvirt 9.0 selects the firmware's files for a start, but not for a restore.

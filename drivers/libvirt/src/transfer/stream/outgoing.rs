@@ -92,7 +92,8 @@ impl CallContext {
                 node.ok_or_else(|| conflict("a disk has changed its layers since the checkpoint"))?,
             );
         }
-        let hardware = Hardware::of(&domain.xml_desc(0).map_err(|error| self.failed(&error))?)?;
+        let definition = domain.xml_desc(0).map_err(|error| self.failed(&error))?;
+        let hardware = Hardware::of(&definition, launch.spec.cpu == domain::vm::CPU_BASELINE)?;
         record.held = Some(HoldReason::Stream);
         self.records.write(launch.vm, &record)?;
         Ok((hardware, disks))

@@ -162,6 +162,7 @@ fn allow_provider() -> Result<Command> {
         description: None,
         advice: None,
         requires_encryption: None,
+        device_quota: Default::default(),
     }))
 }
 

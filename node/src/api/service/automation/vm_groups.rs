@@ -70,7 +70,11 @@ impl VmGroups for Api {
             unchanged,
             |message, view| {
                 let row = view.vm_group(&message.project, &message.vm_group)?;
-                let (template, rules) = view.read_group_spec(message.spec.as_ref())?;
+                let mut spec = message.spec.clone();
+                if let Some(template) = spec.as_mut().and_then(|it| it.template.as_mut()) {
+                    convert::vm::keep_hardware(template, &row.template.spec);
+                }
+                let (template, rules) = view.read_group_spec(spec.as_ref())?;
                 // The current template would dismiss a rollback.
                 let keeps_rollback = row.rolled_back.is_some()
                     && !message.dismiss_rollback

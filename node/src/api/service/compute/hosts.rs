@@ -1,5 +1,6 @@
 //! Hosts.
 
+mod devices;
 mod orphans;
 mod power;
 
@@ -174,6 +175,36 @@ impl Hosts for Api {
                 Ok(Response::new(v1::ListForeignVmsResponse { vms: vms.collect() }))
             }
             HostLocation::Remote(node) => forward!(node, HostsClient, list_foreign_vms, request),
+        }
+    }
+
+    async fn list_host_devices(
+        &self,
+        request: Request<v1::ListHostDevicesRequest>,
+    ) -> Reply<v1::ListHostDevicesResponse> {
+        let view = self.view(None).await?;
+        let row = find_host(&view, &request.get_ref().host)?;
+        devices::ensure_supported(row)?;
+        match self.locate_host(&view, row.id, request.metadata())? {
+            HostLocation::Local(host) => {
+                devices::list(view.full_state()?, &host).await.map(Response::new)
+            }
+            HostLocation::Remote(node) => forward!(node, HostsClient, list_host_devices, request),
+        }
+    }
+
+    async fn mark_device_cleaned(
+        &self,
+        request: Request<v1::MarkDeviceCleanedRequest>,
+    ) -> Reply<v1::MarkDeviceCleanedResponse> {
+        let view = self.view(None).await?;
+        let row = find_host(&view, &request.get_ref().host)?;
+        devices::ensure_supported(row)?;
+        match self.locate_host(&view, row.id, request.metadata())? {
+            HostLocation::Local(host) => {
+                devices::mark_cleaned(&host, &request.get_ref().address).await.map(Response::new)
+            }
+            HostLocation::Remote(node) => forward!(node, HostsClient, mark_device_cleaned, request),
         }
     }
 

@@ -25,7 +25,7 @@ const MESSAGE: &str = "novacron.v1.Image";
 
 impl Api {
     /// Checks that `holder`, the node to which the files were uploaded, has them, and that each header matches the
-    /// declared kind (qcow2, raw, kernel or initrd). Returns the disk's size, MiB.
+    /// declared kind (such as qcow2). Returns the disk's size, MiB.
     async fn check_image_files(&self, holder: &str, files: &[File]) -> Result<u32, Status> {
         let view = self.view(None).await?;
         let node = view.nodes().find(|node| node.name.as_str() == holder);
@@ -130,6 +130,7 @@ impl Images for Api {
                 disk_mib: if view.protocol_version() >= 5 { disk_mib } else { 0 },
                 origin: without_secrets(&message.origin),
                 holder: holder.map(|node| node.id),
+                os: convert::vm::read_os("os", &message.os)?,
             }))
         })
         .await

@@ -21,11 +21,13 @@ fn unchanged(
     let state = view.full_state()?;
     let row = state.projects.get(&convert::name("project", &message.project)?);
     let row = row.ok_or_else(|| not_found("project", &message.project))?;
-    let v1::Project { quota, offers, advice, etag, .. } = convert::project::project(state, row);
+    let v1::Project { quota, offers, advice, device_quota, etag, .. } =
+        convert::project::project(state, row);
     Ok(v1::UpdateProjectRequest {
         quota: quota.filter(|_| message.quota.is_some()),
         offers: offers.filter(|_| message.offers.is_some()),
         advice: advice.filter(|_| message.advice.is_some()),
+        device_quota: device_quota.filter(|_| message.device_quota.is_some()),
         etag,
         ..Default::default()
     })
@@ -68,7 +70,10 @@ impl Projects for Api {
             let read_policy =
                 |policy| convert::advice::read_policy(policy, crate::clock::wall_ms());
             let advice = message.advice.as_ref().map(read_policy).transpose()?;
-            let old = view.full_state()?.projects.get(&name).map(|project| &project.offers);
+            let project = view.full_state()?.projects.get(&name);
+            let device_quota = (message.device_quota.as_ref().zip(project))
+                .map(|(quota, old)| convert::project::read_device_quota(quota, &old.device_quota));
+            let old = project.map(|project| &project.offers);
             let offers = message.offers.as_ref().map(|it| convert::project::read_offers(it, old));
             Ok(Command::Project(ProjectCommand::Update {
                 name,
@@ -81,6 +86,7 @@ impl Projects for Api {
                 description: message.description.clone(),
                 advice,
                 requires_encryption: message.requires_encryption,
+                device_quota: device_quota.transpose()?.unwrap_or_default(),
             }))
         })
         .await

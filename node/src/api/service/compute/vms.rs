@@ -3,6 +3,7 @@
 mod act;
 mod adopt;
 mod console;
+mod create;
 mod explain;
 mod guest;
 mod list;
@@ -17,7 +18,7 @@ use domain::{
     id::{OperationId, VmId},
     rejected::{Reason, Rejected},
     schedule::{Schedule, VmScheduleCommand},
-    vm::{Vm, VmCommand, VmSpec, ensure_migratable},
+    vm::{Vm, VmCommand, ensure_migratable},
 };
 use proto::{
     convert, v1,
@@ -34,6 +35,7 @@ use crate::api::{
     relay::{HostLocation, call_driver, forward},
     visible::CallerView,
 };
+use create::create_command;
 
 const MESSAGE: &str = "novacron.v1.Vm";
 
@@ -128,6 +130,10 @@ impl Vms for Api {
 
     async fn start_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
         self.act_on_vm(request, "start", |vm, operation| VmCommand::Start { vm, operation }).await
+    }
+
+    async fn rescue_vm(&self, request: Request<v1::VmActionRequest>) -> Reply {
+        self.act_on_vm(request, "rescue", |vm, operation| VmCommand::Rescue { vm, operation }).await
     }
 
     async fn stop_vm(&self, request: Request<v1::StopVmRequest>) -> Reply {
@@ -311,63 +317,6 @@ impl Api {
         )
         .await
     }
-}
-
-/// Builds the command that creates a VM from an image, a snapshot or another system's disks.
-fn create_command(
-    message: &v1::CreateVmRequest,
-    view: &CallerView,
-    vm: VmId,
-    operation: OperationId,
-) -> Result<VmCommand, Rejected> {
-    let (project, start) = (view.project(&message.project)?, !message.stopped);
-    if !message.import_disks.is_empty() {
-        if message.from.is_some() {
-            return Err(convert::invalid(
-                "import_disks",
-                "cannot be combined with `from`; leave out one of them",
-            ));
-        }
-        let mut spec = message.spec.clone().unwrap_or_default();
-        if spec.image.is_empty() {
-            drivers::ADOPTED_IMAGE.clone_into(&mut spec.image);
-        }
-        let (name, spec) = view.read_name_and_spec(&project, &message.name, Some(spec))?;
-        let (spec, disks) = (spec.into(), message.import_disks.clone());
-        return Ok(VmCommand::Import(Box::new(domain::vm::Import {
-            vm,
-            project,
-            name,
-            spec,
-            disks,
-            start,
-            operation,
-        })));
-    }
-    let Some(from) = &message.from else {
-        let (name, spec) =
-            view.read_name_and_spec(&project, &message.name, message.spec.clone())?;
-        return Ok(VmCommand::Create { vm, project, name, spec: spec.into(), start, operation });
-    };
-    let source = view.vm(&message.project, &from.vm)?;
-    let snapshot = view.snapshot(source, &from.snapshot)?;
-    let desired = message.spec.clone().unwrap_or_else(|| clone_spec(&snapshot.spec));
-    let (name, mut spec) = view.read_name_and_spec(&project, &message.name, Some(desired))?;
-    // The clone has the source's data, so the source's current rules for places apply.
-    spec.placement.inherit_demands(&source.spec.placement);
-    let snapshot = (source.id, snapshot.name.clone());
-    Ok(VmCommand::Clone { vm, snapshot, project, name, spec: spec.into(), start, operation })
-}
-
-/// The spec that a clone inherits from a snapshot, without the end, the original's addresses and ports, and the rules
-/// for places of that time.
-fn clone_spec(snapshot: &VmSpec) -> v1::VmSpec {
-    let mut spec = VmSpec { until_wall_ms: None, ..snapshot.clone() };
-    spec.remove_unique_addresses();
-    spec.placement.countries.clear();
-    spec.placement.attested.clear();
-    spec.placement.latency_ms.clear();
-    convert::vm::spec(&spec)
 }
 
 /// Refuses a target host that cannot take the VM, since the migration would wait until an admin intervenes. Hosts that

@@ -180,7 +180,8 @@ fn read_new_vm(
             }
             spec
         }
-        Some(spec) => {
+        Some(mut spec) => {
+            convert::vm::keep_hardware(&mut spec, &manifest.spec);
             let image = manifest.spec.image.to_string();
             let mut spec = view.read_spec(Some(v1::VmSpec { image, ..spec }))?;
             // The new VM has the original's data, so the original's rules for places apply.

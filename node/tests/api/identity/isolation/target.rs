@@ -19,7 +19,7 @@ const PLAIN_TEXTS: &str = "\
     unset until update_mask upload url user_data when_silent \
     description group_by order_by parts receiver \
     first from_prefixes ip ipv6 last port ports prefix publish routed \
-    health_check import_disks only schedule target when";
+    health_check import_disks machine_type only os unattend schedule target when";
 
 /// The project and objects that a request names.
 #[derive(Clone, Debug)]
@@ -43,6 +43,8 @@ impl Target {
             "project" | "from_project" | "to_project" => text(self.project),
             "vm" => text(vm),
             "image" | "rebuilt_from" => text(image),
+            // The target's image is neither a CD nor a disk. The state machine's any_guest.rs tests those of another project.
+            "cdroms" | "disk_images" => None,
             "operation" => text(operation),
             "credential" => text(credential),
             "name" | "lock" | "rule" | "volume" | "snapshot" | "alert_rule"

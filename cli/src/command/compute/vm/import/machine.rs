@@ -1,7 +1,7 @@
 //! The result of parsing another hypervisor's VM configuration: a spec, and how each setting was imported.
 
 use client::v1;
-use domain::name::Name;
+use domain::{name::Name, vm::Mac};
 use serde::Serialize;
 
 /// A VM as its configuration describes it.
@@ -12,6 +12,8 @@ pub(super) struct ImportedVm {
     pub(super) spec: v1::VmSpec,
     /// The disks with data. The guest boots from the first one.
     pub(super) disks: Vec<Disk>,
+    /// One for each NIC of the spec.
+    pub(super) nics: Vec<Nic>,
     /// One entry for each setting of the configuration.
     pub(super) settings: Vec<SettingResult>,
 }
@@ -26,6 +28,14 @@ pub(super) struct Disk {
     pub(super) files: Vec<String>,
     /// Its size, MiB, if the configuration has it.
     pub(super) size_mib: Option<u32>,
+}
+
+/// A NIC, with what it keeps only on request.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Nic {
+    pub(super) key: String,
+    pub(super) mac: Option<Mac>,
+    pub(super) vlan: Option<v1::Vlan>,
 }
 
 /// The result of importing one setting.
@@ -48,6 +58,7 @@ pub(super) enum Device {
     Tpm,
     /// The boot disk is not a virtio disk.
     SataDisk,
+    Windows,
 }
 
 impl ImportedVm {
@@ -85,6 +96,10 @@ impl ImportedVm {
                 "sata".clone_into(&mut self.spec.disk_bus);
                 "disks on SATA"
             }
+            Device::Windows => {
+                "windows".clone_into(&mut self.spec.os);
+                "os windows; give its time zone with --clock-zone"
+            }
         };
         self.record_imported(key, value, becomes);
     }
@@ -109,8 +124,9 @@ impl ImportedVm {
                 ("--vcpus", spec.vcpus.to_string(), &["vcpus "][..]),
                 ("--memory", format!("{} MiB", spec.memory_mib), &["memory "]),
                 ("--nic", nics.join(","), &["a NIC on ", "the NIC is on "]),
-                ("--cpu", spec.cpu.clone(), &["cpu ", "the VM gets x86"]),
+                ("--cpu", spec.cpu.clone(), &["cpu ", "the VM gets the default CPU"]),
                 ("--firmware", spec.firmware.clone(), &["firmware ", "BIOS"]),
+                ("--os", spec.os.clone(), &["os "]),
                 ("--tpm", spec.tpm.to_string(), &["a new TPM"]),
                 ("--disk-bus", spec.disk_bus.clone(), &["disks on "]),
                 ("--deletion-protection", spec.deletion_protection.to_string(), &["deletion "]),
@@ -138,9 +154,45 @@ impl ImportedVm {
         }
     }
 
-    pub(super) fn add_nic(&mut self, network: String) {
+    pub(super) fn add_nic(&mut self, network: String, nic: Nic) {
         self.spec.nics.push(v1::Nic { network, ..Default::default() });
+        self.nics.push(nic);
     }
+
+    /// Gives the NICs their MAC addresses and VLANs if that is requested, and says what each keeps.
+    pub(super) fn keep_nics(&mut self, keeps_macs: bool, keeps_vlans: bool) {
+        for (nic, old) in self.spec.nics.iter_mut().zip(&self.nics) {
+            let Some(setting) = self.settings.iter_mut().find(|it| it.key == old.key) else {
+                continue;
+            };
+            if let Some(v1::Vlan { bridge, id }) = old.vlan.as_ref().filter(|_| keeps_vlans) {
+                nic.network = sanitize_name(&format!("{bridge}-vlan-{id}"));
+                setting.taken_over = true;
+                setting.becomes = format!(
+                    "a NIC on VLAN {id} of {bridge}: the project's network for it, or the new network {}",
+                    nic.network
+                );
+            }
+            setting.becomes += &match (old.mac, keeps_macs) {
+                (Some(mac), true) => {
+                    nic.mac = mac.to_string();
+                    format!(". It keeps the MAC address {mac}")
+                }
+                (Some(_), false) => {
+                    ". It gets a new MAC address, unless you add --keep-macs".to_owned()
+                }
+                (None, _) => ". It gets a new MAC address".to_owned(),
+            };
+        }
+    }
+}
+
+/// Parses a MAC address, with or without separators.
+pub(super) fn parse_mac(text: &str) -> Option<Mac> {
+    let digits: Vec<_> =
+        text.trim().to_lowercase().chars().filter(|it| !":-".contains(*it)).collect();
+    let pairs: Vec<String> = digits.chunks(2).map(String::from_iter).collect();
+    pairs.join(":").parse().ok()
 }
 
 /// Turns a text into a valid name; empty if nothing is left.

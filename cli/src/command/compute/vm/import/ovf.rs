@@ -4,7 +4,7 @@
 use percent_encoding::percent_decode_str;
 use roxmltree::{Document, Node};
 
-use super::machine::{Device, Disk, ImportedVm};
+use super::machine::{Device, Disk, ImportedVm, Nic, parse_mac};
 
 /// Returns the value of an attribute.
 fn attribute<'a>(node: Node<'a, '_>, name: &str) -> Option<&'a str> {
@@ -70,8 +70,22 @@ pub(super) fn read(file: &str) -> Result<ImportedVm, String> {
         );
     }
     import_firmware(&mut machine, system);
+    let names = descendants_named(system, "OperatingSystemSection").flat_map(|section| {
+        [
+            attribute(section, "osType").unwrap_or_default(),
+            text(section, "OSType"),
+            text(section, "Description"),
+        ]
+    });
+    let windows = names
+        .into_iter()
+        .find(|name| name.to_lowercase().trim_start_matches("microsoft ").starts_with("win"));
+    if let Some(name) = windows {
+        machine.add_device("OperatingSystemSection", name, Device::Windows);
+    }
+    // Windows has no virtio drivers there.
     if let Some(Disk { key, location, .. }) = machine.disks.first().cloned()
-        && boot_disk.is_some_and(|disk| is_ide_or_sata(&items, disk))
+        && (windows.is_some() || boot_disk.is_some_and(|disk| is_ide_or_sata(&items, disk)))
     {
         machine.add_device(&key, &location, Device::SataDisk);
     }
@@ -119,11 +133,17 @@ fn import_item(
         }
         "10" => {
             let network = text(item, "Connection");
-            machine.add_nic("nat".to_owned());
+            // VirtualBox has the addresses in a section of its own.
+            let adapters = descendants_named(root, "Adapter")
+                .filter(|it| attribute(*it, "enabled") == Some("true"));
+            let own = adapters.filter_map(|it| attribute(it, "MACAddress")).nth(machine.nics.len());
+            let mac = parse_mac(own.unwrap_or(text(item, "Address")));
+            // Its NICs may have the same name.
+            let is_taken = machine.nics.iter().any(|nic| nic.key == key);
+            let key = if is_taken { format!("{key} ({})", machine.nics.len() + 1) } else { key };
+            machine.add_nic("nat".to_owned(), Nic { key: key.clone(), mac, vlan: None });
             match network.eq_ignore_ascii_case("nat") {
-                true => {
-                    machine.record_imported(&key, network, "a NIC on nat, with a new MAC address")
-                }
+                true => machine.record_imported(&key, network, "a NIC on nat"),
                 false => machine.record_skipped(
                     &key,
                     network,

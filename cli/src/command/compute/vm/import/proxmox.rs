@@ -1,9 +1,10 @@
 //! VMs of Proxmox VE: the files in `/etc/pve/qemu-server`, and what `qm config` prints. qm.conf(5) describes them.
 
+use client::v1;
 use domain::{limit::DESCRIPTION_BYTES_MAX, vm::BridgeName};
 use percent_encoding::percent_decode_str;
 
-use super::machine::{Device, Disk, ImportedVm};
+use super::machine::{Device, Disk, ImportedVm, Nic, parse_mac};
 
 /// Settings to ignore: every NovaCron VM has an equivalent, or does not need one.
 const IGNORED: &[&str] = &[
@@ -164,8 +165,12 @@ pub(super) fn read(text: &str, id: &str) -> Result<ImportedVm, String> {
     if let Some(boot) = config.boot_disk(&machine.disks) {
         machine.disks[..=boot].rotate_right(1);
     }
+    // Windows boots from virtio only if it has done so before, and VirtIO SCSI has another driver.
+    let is_windows = machine.spec.os == "windows";
     if let Some(Disk { key, location, .. }) = machine.disks.first().cloned()
-        && (key.starts_with("ide") || key.starts_with("sata"))
+        && (key.starts_with("ide")
+            || key.starts_with("sata")
+            || is_windows && key.starts_with("scsi"))
     {
         machine.add_device(&key, &location, Device::SataDisk);
     }
@@ -214,11 +219,10 @@ fn import_setting(machine: &mut ImportedVm, config: &Config<'_>, key: &str, valu
             machine.record_imported(key, value, format!("deletion protection {}", value == "1"));
         }
         "ostype" if value.to_lowercase().starts_with('w') => {
-            machine.record_skipped(
-                key,
-                value,
-                "only Linux guests were tested; install virtio drivers in Windows first",
-            );
+            machine.add_device(key, value, Device::Windows)
+        }
+        "hostpci" | "usb" => {
+            machine.record_skipped(key, value, "offer the device on a host, and add --device")
         }
         name if IGNORED.contains(&name) => machine.record_imported(key, value, "nothing to do"),
         name => {
@@ -253,17 +257,19 @@ fn record_lost_parts(machine: &mut ImportedVm, key: &str, value: &str, parts: &[
 fn import_cpu(machine: &mut ImportedVm, key: &str, value: &str) {
     let model = property(value, "cputype").or(value.split(',').next()).unwrap_or_default();
     let model = model.to_lowercase();
-    let known = ["host", "x86-64-v2", "x86-64-v3"]
+    let known = ["host", "x86-64-v2", "x86-64-v2-aes", "x86-64-v3", "x86-64-v3-aes"]
         .into_iter()
-        .find(|known| *known == model.trim_end_matches("-aes"));
+        .find(|known| *known == model);
     match known {
         Some(known) => {
             known.clone_into(&mut machine.spec.cpu);
             machine.record_imported(key, value, format!("cpu {known}"));
         }
-        None => {
-            machine.record_skipped(key, value, "the VM gets x86-64-v2; use --cpu for another model")
-        }
+        None => machine.record_skipped(
+            key,
+            value,
+            "the VM gets the default CPU; use --cpu for another model",
+        ),
     }
     record_lost_parts(machine, key, value, &[("flags", "CPUs have only the flags of their model")]);
 }
@@ -271,6 +277,12 @@ fn import_cpu(machine: &mut ImportedVm, key: &str, value: &str) {
 fn import_nic(machine: &mut ImportedVm, key: &str, value: &str) {
     let bridge = property(value, "bridge");
     let is_off = property(value, "link_down") == Some("1");
+    // The address follows the model's name, or `macaddr`.
+    let mac = value.split(',').find_map(|part| parse_mac(part.split_once('=')?.1));
+    let vlan = bridge.zip(property(value, "tag").and_then(|tag| tag.parse().ok()));
+    let vlan = vlan.map(|(bridge, id)| v1::Vlan { bridge: bridge.to_owned(), id });
+    let remedy = if vlan.is_some() { "add --keep-vlans" } else { "use --nic bridge:NAME" };
+    let nic = Nic { key: key.to_owned(), mac, vlan };
     match (bridge, property(value, "tag")) {
         _ if is_off => {
             return machine.record_skipped(
@@ -280,26 +292,24 @@ fn import_nic(machine: &mut ImportedVm, key: &str, value: &str) {
             );
         }
         (Some(bridge), None) if BridgeName::new(bridge).is_ok() => {
-            machine.add_nic(format!("bridge:{bridge}"));
-            let becomes = format!(
-                "a NIC on bridge:{bridge}, which hosts need under this name. It gets a new MAC address"
-            );
+            machine.add_nic(format!("bridge:{bridge}"), nic);
+            let becomes = format!("a NIC on bridge:{bridge}, which hosts need under this name");
             machine.record_imported(key, value, becomes);
         }
         (None, _) => {
-            machine.add_nic("nat".to_owned());
-            machine.record_imported(key, value, "a NIC on nat, with a new MAC address");
+            machine.add_nic("nat".to_owned(), nic);
+            machine.record_imported(key, value, "a NIC on nat");
         }
         // A NIC with a VLAN tag or an invalid bridge name goes on NAT: on the untagged bridge, it would be in a
         // different network than before.
         (Some(bridge), tag) => {
-            machine.add_nic("nat".to_owned());
+            machine.add_nic("nat".to_owned(), nic);
             let network =
                 tag.map_or_else(|| bridge.to_owned(), |tag| format!("VLAN {tag} of {bridge}"));
             machine.record_skipped(
                 key,
                 value,
-                format!("the NIC is on nat instead of {network}; use --nic bridge:NAME"),
+                format!("the NIC is on nat instead of {network}; {remedy}"),
             );
         }
     }
@@ -333,7 +343,11 @@ fn import_drive(machine: &mut ImportedVm, key: &str, value: &str) {
     } else if location == "none" {
         machine.record_imported(key, value, "nothing to do");
     } else {
-        machine.record_skipped(key, value, "VMs have no CD drive");
+        machine.record_skipped(
+            key,
+            value,
+            "import the CD with `novacron image create --iso`, and add --cdrom",
+        );
     }
 }
 

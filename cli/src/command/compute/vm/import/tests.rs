@@ -13,7 +13,7 @@ struct Flags {
 }
 
 #[test]
-fn boot_disk_is_found_and_skipping_disks_needs_a_flag() {
+fn files_of_all_disks_are_found() {
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).display().to_string();
     let one = "name: web\nscsi0: local:100/vm-100-disk-0.qcow2,size=1G\n";
@@ -26,14 +26,16 @@ fn boot_disk_is_found_and_skipping_disks_needs_a_flag() {
     for disk in ["vm-100-disk-0.qcow2", "copied.raw", "vm-101-disk-0.qcow2"] {
         write(path(disk), "data").unwrap();
     }
-    // The arguments, and the expected boot disk or error.
-    let table: [(&[&str], Result<&str, &str>); 11] = [
+    // The arguments, and the expected file of the last disk or the error.
+    let table: [(&[&str], Result<&str, &str>); 13] = [
         (&["100.conf"], Ok("vm-100-disk-0.qcow2")),
         (&["100.conf", "copied.raw"], Ok("copied.raw")),
         (&["101.conf", "copied.raw", "vm-101-disk-0.qcow2"], Ok("vm-101-disk-0.qcow2")),
-        (&["100.conf", "a.raw", "b.raw"], Err("none of the files is the boot disk scsi0")),
+        (&["100.conf", "a.raw", "b.raw"], Err("none of the files is the disk scsi0")),
         (&["101.conf"], Err("`pvesm path local:100/vm-101-disk-0.raw` shows")),
-        (&["102.conf"], Err("has data on others too: virtio1; add --boot-disk-only")),
+        (&["102.conf"], Err("virtio1 (/etc/passwd) is not beside")),
+        (&["102.conf", "copied.raw", "vm-100-disk-0.qcow2"], Ok("copied.raw")),
+        (&["102.conf", "copied.raw"], Err("or add --boot-disk-only")),
         (&["102.conf", "--boot-disk-only"], Ok("vm-100-disk-0.qcow2")),
         (&["103.conf"], Err("(/etc/passwd) is not beside")),
         (&["104.conf"], Err("choose one with --name")),
@@ -47,10 +49,7 @@ fn boot_disk_is_found_and_skipping_disks_needs_a_flag() {
         });
         let import =
             Flags::parse_from(std::iter::once("import".to_owned()).chain(arguments)).import;
-        let found = ImportPlan::of(&import).and_then(|plan| {
-            plan.ensure_no_disk_skipped(&import)?;
-            plan.boot_disk
-        });
+        let found = ImportPlan::of(&import).and_then(|plan| Ok(plan.sources?.pop().unwrap()));
         match (found, expected) {
             (Ok(found), Ok(expected)) => assert_eq!(found.from, path(expected)),
             (Ok(found), Err(expected)) => panic!("{}, not {expected}", found.from),

@@ -34,6 +34,10 @@ fn create_or_update(
         let command = create_command(view, project, name, spec.as_ref())?;
         return view.preview(None, command).map(|outcome| row.losses = outcome.losses);
     };
+    let mut spec = spec.clone();
+    if let Some(template) = spec.as_mut().and_then(|it| it.template.as_mut()) {
+        convert::vm::keep_hardware(template, &old.template.spec);
+    }
     let (template, rules) = view.read_group_spec(spec.as_ref())?;
     row.changes = changes(
         convert::vm_group::spec(&old.template.spec, &old.rules),

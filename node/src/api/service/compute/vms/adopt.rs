@@ -181,6 +181,7 @@ fn placeholder_image(name: Name) -> Command {
         disk_mib: 0,
         origin: format!("{ADOPTED_IMAGE} VMs: their disks come from no image"),
         holder: None,
+        os: Default::default(),
     })
 }
 

@@ -8,7 +8,7 @@ use domain::{
     id::VmId,
     limit,
     rejected::{Reason, Rejected, Violation},
-    vm::{FIELDS, TakesEffect, VmCommand, VmSpec},
+    vm::{FIELDS, TakesEffect, VmCommand, VmSpec, needs_restart},
 };
 use proto::{
     convert::{self, vm::SECRET_FIELDS},
@@ -123,9 +123,7 @@ fn describe_update(row: &mut v1::PlannedVm, old: &VmSpec, new: &VmSpec) {
     let fields = changed.iter().map(|(field, ..)| field.trim_end_matches("_wall_ms").to_owned());
     row.fields = fields.collect();
     row.changes = field_changes(&row.fields, old, new);
-    let needs_restart =
-        changed.iter().any(|(_, takes_effect, _)| *takes_effect == TakesEffect::NextStart);
-    row.takes = match (changed.is_empty(), needs_restart) {
+    row.takes = match (changed.is_empty(), needs_restart(old, new)) {
         (true, _) => String::new(),
         (false, true) => "next_start".to_owned(),
         (false, false) => "live".to_owned(),
@@ -148,7 +146,10 @@ fn with_immutable_fields(mut rejected: Rejected, old: &VmSpec, new: &VmSpec) -> 
 
 impl Plan {
     fn add_vm(&mut self, index: usize, desired: v1::WantedVm, is_exact: bool) {
-        let v1::WantedVm { project, name, spec, from } = desired;
+        let v1::WantedVm { project, name, mut spec, from } = desired;
+        if let (Ok(vm), Some(spec), None) = (self.view.vm(&project, &name), &mut spec, &from) {
+            convert::vm::keep_hardware(spec, &vm.spec);
+        }
         let mut row = v1::PlannedVm {
             project: self.view.project(&project).map_or(project.clone(), |it| it.to_string()),
             name: name.clone(),

@@ -46,8 +46,11 @@ pub(super) fn command(
     message: &v1::UpdateVmRequest,
     view: &CallerView,
 ) -> Result<Command, Rejected> {
-    let spec = view.read_spec(message.spec.clone())?;
-    let vm = view.vm(&message.project, &message.vm)?;
+    let (vm, mut spec) = (view.vm(&message.project, &message.vm), message.spec.clone());
+    if let (Ok(vm), Some(spec)) = (&vm, &mut spec) {
+        convert::vm::keep_hardware(spec, &vm.spec);
+    }
+    let (spec, vm) = (view.read_spec(spec)?, vm?);
     if message.spec_etag != 0 && message.spec_etag != spec_etag(&vm.spec) {
         let message =
             format!("the spec of VM {} has changed since you read it; read it again", vm.name);

@@ -88,7 +88,7 @@ fn configurations_become_specs_and_disks() {
             text: LINUX,
             name: "web-01",
             size: (4, 4096),
-            cpu: "x86-64-v2",
+            cpu: "x86-64-v2-aes",
             nics: &["bridge:vmbr0.100", "nat"],
             disks: &["scsi0 local-lvm:vm-100-disk-0", "scsi1 local:100/vm-100-disk-1.qcow2"],
             skipped: &[
@@ -109,7 +109,7 @@ fn configurations_become_specs_and_disks() {
             cpu: "host",
             nics: &[],
             disks: &["sata0 local-lvm:vm-201-disk-1"],
-            skipped: &["cpu flags", "efidisk0", "net0", "ostype"],
+            skipped: &["cpu flags", "efidisk0", "net0"],
         },
         Case {
             text: OLD,
@@ -134,6 +134,7 @@ fn configurations_become_specs_and_disks() {
         let devices =
             if case.text == WINDOWS { ("uefi-secure", true, "sata") } else { ("", false, "") };
         assert_eq!((spec.firmware.as_str(), spec.tpm, spec.disk_bus.as_str()), devices);
+        assert_eq!(spec.os == "windows", case.text == WINDOWS);
         let nics: Vec<&str> = spec.nics.iter().map(|nic| nic.network.as_str()).collect();
         assert_eq!(nics, case.nics, "{}", case.name);
         let disks = machine.disks.iter().map(|disk| format!("{} {}", disk.key, disk.location));
@@ -150,6 +151,24 @@ fn description_and_disk_file_names_are_parsed() {
     assert_eq!(machine.spec.description, "Web server: *production*\ncall +49 30 1234 first");
     assert_eq!(machine.disks[0].files, ["vm-100-disk-0", "disk-drive-scsi0.raw"]);
     assert_eq!(machine.disks[1].files, ["vm-100-disk-1.qcow2", "disk-drive-scsi1.raw"]);
+}
+
+#[test]
+fn macs_and_vlans_are_kept_on_request() {
+    #[track_caller]
+    fn check(text: &str, (macs, vlans): (bool, bool), expected: &[&str]) {
+        let mut machine = read(text, "100").unwrap();
+        machine.keep_nics(macs, vlans);
+        let nics = machine.spec.nics.iter().map(|nic| format!("{} {}", nic.network, nic.mac));
+        assert_eq!(nics.collect::<Vec<_>>(), expected);
+    }
+    check(LINUX, (false, false), &["bridge:vmbr0.100 ", "nat "]);
+    check(
+        LINUX,
+        (true, true),
+        &["bridge:vmbr0.100 bc:24:11:2e:9d:01", "vmbr1-vlan-5 bc:24:11:2e:9d:02"],
+    );
+    check(OLD, (true, false), &["nat 52:54:00:12:34:56"]);
 }
 
 #[test]

@@ -1,0 +1,71 @@
+//! The columns of projects.
+
+use indicatif::BinaryBytes;
+use serde_json::Value;
+
+use crate::{
+    budget,
+    command::automation::advice::policy,
+    output::{Column, at, column, counts, list, number, wide, yes_no},
+    price,
+};
+
+/// Formats the usage, with the quota if there is one.
+fn used(row: &Value, of: &str, format: fn(u64) -> String) -> String {
+    let amount = |field: &str| number(row, field).parse::<u64>().unwrap_or(0);
+    let used = format(amount(&format!("usage.{of}")));
+    if row["quota"][of].is_null() {
+        return used;
+    }
+    format!("{used} of {}", format(amount(&format!("quota.{of}"))))
+}
+
+fn mib(mib: u64) -> String {
+    BinaryBytes(mib << 20).to_string()
+}
+
+const COLUMNS: &[Column] = &[
+    column("NAME", |row| at(row, "name")),
+    column("VMS", |row| used(row, "vms", |vms| vms.to_string())),
+    column("VCPUS", |row| used(row, "vcpus", |vcpus| vcpus.to_string())),
+    column("MEMORY", |row| used(row, "memoryMib", mib)),
+    column("DISK", |row| used(row, "diskMib", mib)),
+    wide("OPERATIONS", |row| used(row, "operations", |count| count.to_string())),
+    wide("SNAPSHOTS", |row| used(row, "snapshots", |count| count.to_string())),
+    wide("DEVICES", |row| {
+        counts(&row["deviceQuota"]["kinds"], |kind| {
+            format!("{} of ", number(&row["deviceUsage"], kind))
+        })
+    }),
+    wide("PORTS", |row| at(row, "offers.ports")),
+    wide("BRIDGES", |row| list(&row["offers"], "bridges")),
+    wide("POOLS", |row| list(&row["offers"], "pools")),
+    wide("HOST LABELS", |row| list(&row["offers"], "hostLabels")),
+    wide("RENT", |row| {
+        let offers = row["offers"]["providers"].as_array().into_iter().flatten();
+        let offers = offers.map(|offer| {
+            let [vm, all] = ["vmPriceMaxMicrosPerHour", "priceMaxMicrosPerHour"];
+            let regions = offer["regions"]["names"].as_array().into_iter().flatten();
+            let regions: Vec<_> = regions.filter_map(Value::as_str).collect();
+            format!(
+                "{}{}{}={},{}",
+                at(offer, "provider"),
+                if regions.is_empty() { "" } else { "/" },
+                regions.join(","),
+                price::format_at(offer, vm),
+                price::format_at(offer, all)
+            )
+        });
+        Some(offers.collect::<Vec<_>>().join(" ")).filter(|it| !it.is_empty()).unwrap_or("-".into())
+    }),
+    wide("ISOLATED", |row| if row["isolated"] == true { "yes" } else { "no" }.to_owned()),
+];
+
+/// Returns all columns. With `show_budget`, those of the budget are shown without `-o wide`.
+pub(super) fn columns(show_budget: bool) -> Vec<Column> {
+    let label = wide("COST LABEL", |row| at(row, "costLabel"));
+    let nat = wide("NAT SPANS HOSTS", |row| yes_no(row, "natSpansHosts"));
+    let budget =
+        budget::COLUMNS.iter().chain([&label]).map(|it| Column { wide: !show_budget, ..*it });
+    COLUMNS.iter().copied().chain(budget).chain([nat, policy::COLUMN]).collect()
+}

@@ -1,0 +1,83 @@
+//! A guest that the previous release has started.
+
+use novacron_lab::{Cluster, ClusterOptions, Hosts};
+
+use crate::{
+    harness::{guest, options, programs, start},
+    protection::replicas::until,
+    ticking_guest::can_run,
+};
+
+fn run(cluster: &Cluster, node: usize, line: &str) -> Result<String, String> {
+    let words: Vec<String> = line.split(' ').map(|word| word.replace('~', " ")).collect();
+    let output = cluster.novacron(node, &words.iter().map(|it| &**it).collect::<Vec<_>>());
+    output.map_err(|error| format!("{line}: {error:#}"))
+}
+
+/// The options of the only guest's QEMU that describe its hardware.
+fn hardware(cluster: &Cluster) -> Vec<String> {
+    let pid =
+        until(|| match &(0..3).flat_map(|node| cluster.guest_pids(node)).collect::<Vec<_>>()[..] {
+            [pid] => Ok(*pid),
+            pids => Err(format!("{pids:?}")),
+        });
+    let text = std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap();
+    let words: Vec<&str> = text.split('\0').collect();
+    let options = ["-machine", "-cpu", "-smp", "-m", "-rtc", "-device", "-global"];
+    words.windows(2).filter(|it| options.contains(&it[0])).map(|it| it.join(" ")).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn guest_of_the_previous_release_keeps_its_hardware() {
+    if !can_run("a guest of the previous release") {
+        return;
+    }
+    let previous = programs().with_file_name("previous");
+    if !previous.join("novacron-driver-libvirt").exists() {
+        println!("SKIPPED a guest of the previous release: scripts/previous builds that");
+        return;
+    }
+    let previous_binary = Some(previous.join("novacron"));
+    let mut cluster = start(ClusterOptions { previous_binary, ..options(Hosts::Real) }).await;
+    cluster.await_voters(3).await.unwrap();
+    let wrapper = cluster.data_directory(0).with_file_name("novacron-driver");
+    let script = std::fs::read_to_string(&wrapper).unwrap();
+    let old = script.replace(programs().to_str().unwrap(), previous.to_str().unwrap());
+    assert_ne!(old, script);
+    std::fs::write(&wrapper, old).unwrap();
+    cluster.kill_driver(0).unwrap();
+    guest().import(&cluster, "tiny").unwrap();
+    let flags = "--image tiny --vcpus 2 --memory 128 --disk 16 --cmdline g.noshell=1~g.unaligned=1";
+    for line in
+        ["host cordon h2", "host cordon h3", &format!("vm create db {flags}"), "host uncordon h2"]
+    {
+        run(&cluster, 0, line).unwrap();
+    }
+    let before = hardware(&cluster);
+
+    // The source keeps the old driver until the guest has left.
+    for node in [1, 2] {
+        cluster.kill(node).unwrap();
+        cluster.upgrade_binary(node);
+        cluster.start_node(node).unwrap();
+        cluster.await_ready(node).await.unwrap();
+    }
+    until(|| run(&cluster, 1, "vm migrate db --to h2"));
+    assert_eq!(hardware(&cluster), before);
+
+    cluster.kill(0).unwrap();
+    std::fs::write(&wrapper, script).unwrap();
+    cluster.kill_driver(0).unwrap();
+    cluster.upgrade_binary(0);
+    cluster.start_node(0).unwrap();
+    cluster.await_ready(0).await.unwrap();
+    let raised = format!("\"protocolVersion\": {}", domain::cluster::PROTOCOL_VERSION);
+    until(|| {
+        run(&cluster, 1, "cluster status -o json")
+            .and_then(|it| it.contains(&raised).then_some(()).ok_or(it))
+    });
+    for line in ["vm stop db --force", "vm start db"] {
+        run(&cluster, 1, line).unwrap();
+    }
+    assert_eq!(hardware(&cluster), before);
+}

@@ -1,0 +1,52 @@
+//! Devices on simulated hosts, with the commands that a user types.
+
+use domain::name::Name;
+use drivers::device::Offer;
+
+use crate::{harness::Lab, shell::Shell};
+
+/// Repeats a command until its output has `expected`.
+fn await_output(shell: &Shell, line: &str, expected: &str) {
+    let has_it = |_: &u32| {
+        std::thread::sleep(std::time::Duration::from_millis(200));
+        shell.run(line).out.contains(expected)
+    };
+    assert!((0..300).find(has_it).is_some(), "{line}: {}", shell.run(line).out);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn vm_waits_for_a_device_that_is_free_and_clean() {
+    let offer = Offer { pci: Some("10de:26b9".to_owned()), ..Offer::default() };
+    let devices = [(Name::new("gpu").unwrap(), offer)].into();
+    let lab = Lab::launch(1, 2, |options| options.simulator.devices = devices).await;
+    lab.create_image("tiny").await;
+    let shell = Shell::new(&lab);
+    let create = |name: &str| format!("vm create {name} --image tiny --device gpu");
+    shell.check(&[
+        (&create("a"), 1, "--device gpu=1"),
+        ("project update default --device gpu=3", 0, ""),
+        ("project create blue --device gpu=1", 0, ""),
+        (&create("a"), 0, ""),
+        (&create("b"), 0, ""),
+        (&create("c --async"), 0, ""),
+        ("vm why c", 0, "without a free device gpu"),
+        ("vm delete c --now", 0, ""),
+        ("vm migrate a", 1, "only while it is stopped"),
+    ]);
+    let host = |vm| {
+        shell.ok(&format!("vm get {vm} -o csv --no-headers --columns host")).out.trim().to_owned()
+    };
+    let (first, second) = (host("a"), host("b"));
+    shell.check(&[
+        (&format!("host devices {first}"), 0, "default/a"),
+        (&format!("host devices {first} --cleaned gpu-0"), 1, "DEVICE_IN_USE"),
+        ("vm delete b --now", 0, ""),
+        (&format!("host drain {first} --restart-unmovable"), 0, "VM default/a cannot leave"),
+        (&format!("host uncordon {first}"), 0, ""),
+        (&create("d --project blue --async"), 0, ""),
+    ]);
+    assert_eq!(host("a"), second);
+    await_output(&shell, "vm why d --project blue", "must be cleaned first");
+    shell.ok(&format!("host devices {first} --cleaned gpu-0"));
+    await_output(&shell, "vm get d --project blue", "running");
+}

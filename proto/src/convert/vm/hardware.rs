@@ -1,0 +1,79 @@
+//! Reads the fields of a spec that protocol 7 has added for a guest's hardware.
+
+use domain::{
+    rejected::Rejected,
+    vm::{HardwareVersion, Os, VmSpec},
+};
+
+use crate::{
+    convert::{invalid, name, read_counts},
+    v1,
+};
+
+/// Stands for an empty CD drive in a spec.
+pub const EMPTY_DRIVE: &str = "none";
+
+/// Completes a spec without a hardware version from the one that it replaces or copies. An older client drops all of
+/// these fields from a spec that it reads and writes back.
+pub fn keep_hardware(spec: &mut v1::VmSpec, old: &VmSpec) {
+    if spec.hardware_version != 0 {
+        return;
+    }
+    let texts = [&spec.machine_type, &spec.os, &spec.time_zone, &spec.unattend];
+    let has_none =
+        texts.iter().all(|it| it.is_empty()) && spec.cdroms.is_empty() && spec.devices.is_empty();
+    let old = super::spec(old);
+    spec.hardware_version = old.hardware_version;
+    if has_none {
+        let v1::VmSpec { machine_type, cdroms, os, time_zone, unattend, devices, .. } = old;
+        *spec = v1::VmSpec {
+            machine_type,
+            cdroms,
+            os,
+            time_zone,
+            unattend,
+            devices,
+            ..std::mem::take(spec)
+        };
+    }
+}
+
+/// Reads the family of an operating system.
+///
+/// # Errors
+/// If it is unknown; reported for `field`.
+pub fn read_os(field: &str, text: &str) -> Result<Os, Rejected> {
+    match text {
+        "" | "linux" => Ok(Os::Linux),
+        "windows" => Ok(Os::Windows),
+        _ => Err(invalid(field, "use linux or windows")),
+    }
+}
+
+/// Sets the fields in `spec` that are valid, and returns the problems of the others.
+pub(super) fn read(from: &v1::VmSpec, spec: &mut VmSpec) -> Vec<Rejected> {
+    let version = match from.hardware_version {
+        0 | 1 => Ok(HardwareVersion::V1),
+        2 => Ok(HardwareVersion::V2),
+        _ => Err(invalid("spec.hardware_version", "use 1 or 2")),
+    };
+    let drive =
+        |text: &String| (text != EMPTY_DRIVE).then(|| name("spec.cdroms", text)).transpose();
+    // The database knows the spelling of a name, and the host's files need it.
+    let time_zone = match from.time_zone.as_str() {
+        "" => Ok(String::new()),
+        text => (jiff::tz::TimeZone::get(text)
+            .ok()
+            .and_then(|it| Some(it.iana_name()?.to_owned())))
+        .ok_or_else(|| invalid("spec.time_zone", "is not a time zone such as Europe/Berlin")),
+    };
+    (spec.machine_type, spec.unattend) = (from.machine_type.clone(), from.unattend.clone());
+    let results = [
+        version.map(|it| spec.hardware_version = it),
+        from.cdroms.iter().map(drive).collect::<Result<_, _>>().map(|it| spec.cdroms = it),
+        read_os("spec.os", &from.os).map(|it| spec.os = it),
+        time_zone.map(|it| spec.time_zone = it),
+        read_counts("spec.devices", &from.devices).map(|it| spec.devices = it),
+    ];
+    results.into_iter().filter_map(Result::err).collect()
+}

@@ -1,0 +1,45 @@
+// Form fields for a guest's operating system, hardware version, CPU model and devices.
+import type { Image, VmDefaults, VmSpec } from "../../api/schema";
+import { text } from "../../text";
+import type { Values } from "../../ui/draft";
+import type { FieldSpec } from "../../ui/field";
+import { deviceFields } from "../vm/devices";
+import { NUMBER_PAIRS, fromNumberPairs, toLines } from "./pairs";
+
+const t = text.devices;
+
+/** The image of a VM whose root disk begins empty. */
+export const EMPTY_IMAGE = "empty";
+
+export const isIso = ({ files }: Image) => files?.[0]?.part === "iso";
+
+/** The defaults that depend on the image or CD that the VM boots from. The CLI has the same. */
+export function hardwareDefaults({ hardwareVersion, cpu = "" }: VmDefaults, typed: Values, images: Image[]): Values {
+  const source = typed.image === EMPTY_IMAGE ? typed.cdrom : typed.image;
+  const os = images.find(({ name }) => name === source)?.os || "linux";
+  const isWindows = (typed.os ?? os) === "windows";
+  return { hardwareVersion: String(hardwareVersion), cpu, os, firmware: isWindows ? "uefi-secure" : "bios", tpm: isWindows ? "true" : "" };
+}
+
+export const hardwareFields = (initial: Values): FieldSpec[] => [
+  { name: "os", label: t.os, kind: "select", options: t.systems, value: initial.os },
+  ...deviceFields().map((field) => ({ ...field, value: initial[field.name] ?? field.value })),
+  { name: "hardwareVersion", label: t.version, kind: "select", options: t.versions, value: initial.hardwareVersion },
+  { name: "cpu", label: t.model, suggestions: ["baseline", "host", "x86-64-v2-aes", "x86-64-v3-aes"], value: initial.cpu, path: "spec.cpu" },
+  { name: "devices", label: t.passed, hint: t.passedHint, format: [NUMBER_PAIRS, t.noCounts] },
+];
+
+export const hardwareValues = ({ os, hardwareVersion, cpu, devices }: Partial<VmSpec>): Values => ({
+  os: os || "linux",
+  hardwareVersion: String(hardwareVersion || 1),
+  cpu: cpu ?? "",
+  devices: toLines(devices).replaceAll("\n", " "),
+});
+
+/** Converts those values to their part of a spec. It omits defaults, because an older node refuses the fields. */
+export const toHardware = ({ os, hardwareVersion, cpu, devices }: Values): Partial<VmSpec> => ({
+  os: os === "windows" ? os : undefined,
+  hardwareVersion: hardwareVersion === "2" ? 2 : undefined,
+  cpu: cpu?.trim(),
+  devices: devices?.trim() ? fromNumberPairs(devices) : undefined,
+});
