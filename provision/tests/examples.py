@@ -8,6 +8,8 @@ from datetime import UTC, datetime, timedelta
 SECRET = "hunter2"
 IMAGE = "${novacron_image.os.name}"
 SMALL = {"image": IMAGE, "vcpus": 1, "memory_mib": 64}
+# An import of a group shows its hardware version, so a template without one would get an update that changes nothing.
+MEMBER = {**SMALL, "hardware_version": 1}
 DATA = f"#cloud-config\npassword: {SECRET}\n"
 
 
@@ -61,14 +63,12 @@ VMS = {
     "vm.desk": {
         **SMALL,
         "name": "desk",
-        "project": ref("project.red"),
         "hardware_version": stays(1, 2),
         "machine_type": stays(None, "pc-q35-7.2"),
         "cdroms": (["none"], [ref("image.cd")]),
         "os": ("linux", "windows"),
         "time_zone": (None, "Europe/Berlin"),
         "unattend_wo": (None, f"<unattend>{SECRET}</unattend>"),
-        "devices": (None, {"gpu": 1}),
     },
     "vm.kernel": {**SMALL, "name": "kernel", "image": "linux", "cmdline_wo": ("quiet", f"password={SECRET}")},
     "vm.pinned": {
@@ -111,7 +111,7 @@ VMS = {
     "volume.moved": {"name": "moved", "size_mib": 16, "pool": (None, "shared"), "vm": ref("vm.clone", "id")},
     "vm_group.api": {
         "name": "api",
-        "template": ({**SMALL, "user_data_wo": DATA}, {**SMALL, "pool": "shared", "user_data_wo": DATA + "#"}, SMALL),
+        "template": ({**SMALL, "user_data_wo": DATA}, {**SMALL, "pool": "shared", "user_data_wo": DATA + "#"}, MEMBER),
         "min": (0, 1),
         "max": stays(2, 3),
         "target": ("cpu=90", "load=5"),
@@ -124,7 +124,7 @@ VMS = {
     "vm_group.spot": {
         "name": "spot",
         "project": ref("project.blue"),
-        "template": {**SMALL, "rent": {"price_max_micros_per_hour": 1000, "spot": True}},
+        "template": {**MEMBER, "rent": {"price_max_micros_per_hour": 1000, "spot": True}},
         "max": 2,
         "not_spot": (0, 1),
     },
@@ -172,7 +172,6 @@ def others(issuer, peer_access, stores):
     return {
         "project.red": {
             "name": "red",
-        "device_quota": stays({"kinds": {"gpu": 1}}, {"kinds": {"gpu": 2}}),
             "quota": ({"vms": 0}, {"vcpus": 8, "memory_mib": 4096}),
             "offers": ({"pools": ["shared"], "ports": "443, 80"}, {"bridges": ["br1", "br0"], "ports": "none"}),
             "budget": ({"budget_micros": 0}, {"budget_micros": 5000000}),
@@ -181,7 +180,12 @@ def others(issuer, peer_access, stores):
             "description": ("one", "two"),
             "advice": ({"mode": "off"}, {"mode": "apply", "window": "sat 02:00-05:00"}),
         },
-        "project.blue": {"name": "blue", "isolated": (True, False), "offers": {"providers": [OFFER]}},
+        "project.blue": {
+            "name": "blue",
+            "isolated": (True, False),
+            "offers": {"providers": [OFFER]},
+            "device_quota": ({"kinds": {"gpu": 1}}, {"kinds": {"gpu": 2}}),
+        },
         "project.green": {
             "name": "green",
             "offers": {"providers": [{**OFFER, "provider": ref(f"provider.{it}")} for it in ("muc", "ham")]},
@@ -332,10 +336,11 @@ def others(issuer, peer_access, stores):
     }
 
 
-# The inputs that need the API of a real cloud, or a download from a distribution.
+# The inputs that need the API of a real cloud, a download from a distribution, or a host with devices.
 NEED_OTHER_SERVERS = {
     "image": {"from"},
     "provider": {"endpoint", "options", "profile", "proxy_password", "node_role"},
     # Another password must be added to the repository first.
     "store": {"secret"},
+    "vm": {"devices"},
 }
