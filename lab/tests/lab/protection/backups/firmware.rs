@@ -16,6 +16,8 @@ async fn firmware_state(lab: &Lab, vm: &str) -> [Vec<u8>; 2] {
     ["uefi.nvram", "tpm2-00.permall"].map(|name| {
         let mut find = Command::new("find");
         find.arg(access.parent().unwrap()).args(["-path", &format!("*/{id}/*{name}")]);
+        // The copies that a backup has read.
+        find.args(["-not", "-path", "*/exported/*"]);
         let found = String::from_utf8(find.output().unwrap().stdout).unwrap();
         let [path] = found.lines().collect::<Vec<_>>()[..] else {
             panic!("{name} of {vm}: {found:?}")
