@@ -22,9 +22,24 @@ fn hardware(cluster: &Cluster) -> Vec<String> {
             pids => Err(format!("{pids:?}")),
         });
     let text = std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap();
+    // QEMU's default, which libvirt spells out in a migration.
+    let text = text.replace(",hypervisor=on", "");
     let words: Vec<&str> = text.split('\0').collect();
     let options = ["-machine", "-cpu", "-smp", "-m", "-rtc", "-device", "-global"];
     words.windows(2).filter(|it| options.contains(&it[0])).map(|it| it.join(" ")).collect()
+}
+
+/// Replaces a node's program and its driver.
+async fn upgrade(cluster: &mut Cluster, node: usize) {
+    let driver = cluster.driver_pid(node).unwrap();
+    let program = std::fs::read_link(format!("/proc/{}/exe", driver.as_raw_nonzero())).unwrap();
+    assert!(program.ends_with("previous/novacron-driver-libvirt"), "{}", program.display());
+    cluster.kill(node).unwrap();
+    // It may have ended with its node.
+    let _ = cluster.kill_driver(node);
+    cluster.upgrade_binary(node);
+    cluster.start_node(node).unwrap();
+    cluster.await_ready(node).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -40,12 +55,6 @@ async fn guest_of_the_previous_release_keeps_its_hardware() {
     let previous_binary = Some(previous.join("novacron"));
     let mut cluster = start(ClusterOptions { previous_binary, ..options(Hosts::Real) }).await;
     cluster.await_voters(3).await.unwrap();
-    let wrapper = cluster.data_directory(0).with_file_name("novacron-driver");
-    let script = std::fs::read_to_string(&wrapper).unwrap();
-    let old = script.replace(programs().to_str().unwrap(), previous.to_str().unwrap());
-    assert_ne!(old, script);
-    std::fs::write(&wrapper, old).unwrap();
-    cluster.kill_driver(0).unwrap();
     guest().import(&cluster, "tiny").unwrap();
     let flags = "--image tiny --vcpus 2 --memory 128 --disk 16 --cmdline g.noshell=1~g.unaligned=1";
     for line in
@@ -57,20 +66,12 @@ async fn guest_of_the_previous_release_keeps_its_hardware() {
 
     // The source keeps the old driver until the guest has left.
     for node in [1, 2] {
-        cluster.kill(node).unwrap();
-        cluster.upgrade_binary(node);
-        cluster.start_node(node).unwrap();
-        cluster.await_ready(node).await.unwrap();
+        upgrade(&mut cluster, node).await;
     }
     until(|| run(&cluster, 1, "vm migrate db --to h2"));
     assert_eq!(hardware(&cluster), before);
 
-    cluster.kill(0).unwrap();
-    std::fs::write(&wrapper, script).unwrap();
-    cluster.kill_driver(0).unwrap();
-    cluster.upgrade_binary(0);
-    cluster.start_node(0).unwrap();
-    cluster.await_ready(0).await.unwrap();
+    upgrade(&mut cluster, 0).await;
     let raised = format!("\"protocolVersion\": {}", domain::cluster::PROTOCOL_VERSION);
     until(|| {
         run(&cluster, 1, "cluster status -o json")
