@@ -188,7 +188,7 @@ pub trait Driver: Send + Sync + 'static {
         Ok(Vec::new())
     }
 
-    /// Lets every project have a device that no VM has now.
+    /// Marks a free device as cleaned, so that any project can get it.
     async fn mark_cleaned(&self, _address: &str) -> Result<(), DriverError> {
         Err(unsupported(Capability::Hardware))
     }
