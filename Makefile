@@ -40,7 +40,7 @@ bench: ## Compare NovaCron with etcd, Incus and virsh, in 40 minutes after the b
 check: ## Check formatting, systemd units and lints; changes nothing.
 	cargo fmt --all --check
 	packaging/tools/units
-	! command -v shellcheck >/dev/null || shellcheck -x .ci/{build-costs,run,timed-rustc} lab/{ceph,installer,machine} scripts/{cargo-all,offline,plan,suite,suite-table,test} provision/dev/run
+	! command -v shellcheck >/dev/null || shellcheck -x .ci/{build-costs,run,timed-rustc} lab/{ceph,installer,machine} packaging/upgrade-debian scripts/{cargo-all,offline,plan,suite,suite-table,test} provision/dev/run
 	! command -v shellcheck >/dev/null || shellcheck --shell=dash provision/dev/build-guest
 	scripts/cargo-all clippy --all-targets -- -D warnings
 

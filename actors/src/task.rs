@@ -37,6 +37,7 @@ mod automation {
     pub(super) mod busy_hosts;
     pub(super) mod cloud_usage;
     pub(super) mod health_checks;
+    pub(super) mod maintenance;
     pub(super) mod metering;
     pub(super) mod needs;
     pub(super) mod peaks;

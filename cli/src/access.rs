@@ -1,5 +1,6 @@
 //! Access files and contexts: the cluster that a command talks to, and its credential.
 
+mod authority;
 mod known_nodes;
 
 use std::{
@@ -44,6 +45,20 @@ impl Access {
     /// Returns this access with another credential, and with all known nodes as endpoints.
     pub(crate) fn with_bearer(self, bearer: &str, project: Option<String>) -> Access {
         Access { endpoints: self.all_endpoints(), bearer: bearer.to_owned(), project, ..self }
+    }
+
+    fn client(&self) -> Result<Client> {
+        let options = Options {
+            endpoints: self.all_endpoints(),
+            ca_pem: self.authority.clone(),
+            server_name: self.server_name.clone(),
+            bearer: self.bearer.clone(),
+            deadline: DEADLINE,
+            // Set by a caller that traces this command.
+            traceparent: std::env::var("TRACEPARENT").ok(),
+        };
+        let client = Client::new(options)?;
+        Ok(if self.fixed_endpoints { client.with_fixed_endpoints() } else { client })
     }
 
     /// Returns the endpoints in the file, and then the cached ones.
@@ -130,11 +145,17 @@ impl AccessOptions {
 
     /// Returns a client that has reached a node and learned all others. `timeout` is that of the whole command.
     pub(crate) async fn connect(&self, timeout: Duration) -> Result<Client> {
-        let client = self.client()?;
+        let mut client = self.client()?;
         let timeout = timeout.max(TIMEOUT_MIN);
         let contact = client.discover(CONTACT_TIMEOUT.min(timeout)).await?;
-        let access = self.read()?;
+        let mut access = self.read()?;
         known_nodes::store(&access.server_name, &contact.nodes);
+        if let Some(authority) = authority::updated(&access.authority, &contact.authorities) {
+            access.authority = authority;
+            client = access.client()?;
+            client.discover(CONTACT_TIMEOUT.min(timeout)).await?;
+            authority::store(&client, &self.path()?, &access, contact.authorities.len() > 1).await;
+        }
         if self.path()? == Path::new(Access::SYSTEM) {
             // This file is copied to other machines, so it should list all nodes. A failed write is harmless.
             let _ = update_endpoints(Path::new(Access::SYSTEM), access, contact.nodes);
@@ -147,18 +168,7 @@ impl AccessOptions {
 
     /// Returns a client for the endpoints in the access file and the cached ones.
     pub(crate) fn client(&self) -> Result<Client> {
-        let access = self.read()?;
-        let options = Options {
-            endpoints: access.all_endpoints(),
-            ca_pem: access.authority,
-            server_name: access.server_name,
-            bearer: access.bearer,
-            deadline: DEADLINE,
-            // Set by a caller that traces this command.
-            traceparent: std::env::var("TRACEPARENT").ok(),
-        };
-        let client = Client::new(options)?;
-        Ok(if access.fixed_endpoints { client.with_fixed_endpoints() } else { client })
+        self.read()?.client()
     }
 
     pub(crate) fn path(&self) -> Result<PathBuf> {
@@ -214,12 +224,19 @@ fn access_hint() -> String {
     )
 }
 
-/// Replaces the endpoints in an access file atomically: another command may be reading it.
+/// Replaces the endpoints in an access file.
 fn update_endpoints(file: &Path, access: Access, nodes: Vec<String>) -> Result<()> {
     if access.fixed_endpoints || nodes.is_empty() || access.endpoints == nodes {
         return Ok(());
     }
-    let temp_file = temporary(file, &Access { endpoints: nodes, ..access })?;
+    rewrite(file, &Access { endpoints: nodes, ..access })
+}
+
+/// Replaces an access file atomically: another command may be reading it.
+fn rewrite(file: &Path, access: &Access) -> Result<()> {
+    // Replace the target of a symbolic link, not the link.
+    let file = &std::fs::canonicalize(file).unwrap_or_else(|_| file.to_owned());
+    let temp_file = temporary(file, access)?;
     // Keep the file's owner, group and mode.
     if let Ok(old) = std::fs::metadata(file) {
         std::os::unix::fs::fchown(temp_file.as_file(), Some(old.uid()), Some(old.gid()))?;

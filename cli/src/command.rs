@@ -26,7 +26,7 @@ use compute::{
     host, image, location, migration_policy, operation, pool, project, provider, setting, snapshot,
     territory, vm, volume,
 };
-use identity::{credential, issuer, lock, login, member, secret, token};
+use identity::{audit, credential, issuer, lock, login, member, secret, token};
 use money::{cost, price};
 use monitoring::{alert, top};
 use networking::network;
@@ -160,6 +160,9 @@ pub enum Command {
     /// Show what happened in the cluster, when, and who requested it.
     #[command(subcommand)]
     Event(event::Verb),
+    /// List, export and verify the audit trail: changes, refusals, and accesses to guests.
+    #[command(subcommand)]
+    Audit(audit::Verb),
     /// Show, wait for and cancel operations, the long-running tasks of the cluster.
     #[command(subcommand)]
     Operation(operation::Verb),
@@ -181,6 +184,9 @@ impl Command {
     pub(crate) fn run_offline(&self, output: &Output) -> Option<Result<()>> {
         if let Command::Context(verb) = self {
             return Some(context::run(verb.clone(), output));
+        }
+        if let Command::Audit(audit::Verb::Verify(options)) = self {
+            return Some(audit::verify::run(options, output));
         }
         if let Command::Image(image::ImageVerb::Catalogue(mirrors)) = self {
             return Some(catalogue::show(output, mirrors));
@@ -205,6 +211,7 @@ impl Command {
             || matches!(self, Command::Vm(vm::Verb::Migrate { flags, .. }) if flags.cloud.is_used())
             || matches!(self, Command::Standby(verb) if verb.starts_vms())
             || matches!(self, Command::Cluster(cluster::Verb::Backup { store: Some(_), .. }))
+            || matches!(self, Command::Cluster(cluster::Verb::Maintain(_)))
     }
 
     /// The exit code that the user has chosen for all failures of this program.
@@ -250,6 +257,7 @@ pub(crate) async fn dispatch(session: &Session, command: Command) -> Result<()> 
         Command::Lock(verb) => lock::run(session, verb).await,
         Command::Operation(verb) => operation::run(session, verb).await,
         Command::Event(verb) => event::run(session, verb).await,
+        Command::Audit(verb) => audit::run(session, verb).await,
         Command::Project(verb) => project::run(session, verb).await,
         Command::MigrationPolicy(verb) => migration_policy::run(session, verb).await,
         Command::Alert(alerts) => alert::run(session, alerts).await,

@@ -43,7 +43,7 @@ fn add_flag(command: clap::Command) -> clap::Command {
 }
 
 /// Whether `--everywhere` was typed. A program must declare it after its subcommands, to which it adds the flag.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Everywhere(pub(crate) bool);
 
 impl FromArgMatches for Everywhere {

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::{
     GlobalOptions,
-    output::{Column, at, column, lines},
+    output::{Column, Output, at, column, lines},
 };
 
 /// The result of a check, from best to worst.
@@ -80,7 +80,11 @@ const COLUMNS: &[Column] = &[
 /// # Errors
 /// If any check failed.
 pub fn report(findings: &[Finding], common: &GlobalOptions) -> Result<()> {
-    common.output.rows(findings, COLUMNS)?;
+    print(findings, &common.output)
+}
+
+pub(crate) fn print(findings: &[Finding], output: &Output) -> Result<()> {
+    output.rows(findings, COLUMNS)?;
     let bad = findings.iter().filter(|finding| finding.verdict == CheckStatus::Bad).count();
     match bad {
         0 => Ok(()),

@@ -49,7 +49,7 @@ pub const TOPICS: &[(&str, &[(&str, &str)])] = &[
     (
         "Monitoring",
         &[
-            ("event, operation", "See what happened, and what is running"),
+            ("event, operation, audit", "See what happened, and what is running"),
             ("alert, alert-rule, silence", "Raise and mute alerts"),
             ("doctor, debug", "Find problems, and report them"),
         ],

@@ -72,7 +72,7 @@ pub struct GlobalOptions {
     #[command(flatten)]
     access: AccessOptions,
     /// How long to wait for operations: seconds, or with a unit as in 10m. For a node that does not respond, at most
-    /// 5s. Default: 5m, and a day for backups, restores and the jobs of stores.
+    /// 5s. Default: 5m, and a day for backups, restores, the jobs of stores and maintenance.
     #[arg(long, global = true, value_name = "TIME", value_parser = when::duration)]
     timeout: Option<Duration>,
     /// Let any node answer lists with the data it has, which may be outdated. This works without a quorum.
@@ -191,6 +191,19 @@ impl Session {
             pending: PendingOperations::default(),
             results: Mutex::default(),
         })
+    }
+
+    /// Connects again, which reads the access file again. The new session prints no results.
+    async fn reconnect(&self) -> Result<Session> {
+        let (output, access, timeout) =
+            (self.output.clone(), self.access.clone(), Some(self.timeout));
+        let (stale, no_wait, yes, everywhere) =
+            (false, false, self.confirm.yes, Default::default());
+        Session::connect(
+            GlobalOptions { output, access, timeout, stale, no_wait, yes, everywhere },
+            self.timeout,
+        )
+        .await
     }
 
     /// Returns the default project.

@@ -16,6 +16,8 @@ pub(crate) const STORE_RECORDS: u32 = domain::Feature::StoreRecords.protocol();
 pub(crate) const ENCRYPTION: u32 = domain::Feature::Encryption.protocol();
 /// The protocol that brought hardware version 2, CDs, Windows and devices.
 pub(crate) const ANY_GUEST: u32 = domain::Feature::AnyGuest.protocol();
+/// The first protocol with maintenance, the audit trail and grants.
+pub(crate) const UPKEEP: u32 = domain::Feature::Upkeep.protocol();
 
 impl Session {
     /// Fails if the cluster's protocol is older than `since`. `option` names what needs it.

@@ -17,6 +17,8 @@ pub struct Discovery {
     pub nodes: Vec<String>,
     /// Whether that node knows a leader. Changes and linearizable reads need one.
     pub has_leader: bool,
+    /// The CA certificates that a client should trust, PEM, the oldest first. Empty for an older release.
+    pub authorities: Vec<String>,
 }
 
 /// Time to wait for a node before the next one is asked too.
@@ -112,11 +114,15 @@ impl Client {
             Ok(Ok(response)) => {
                 let cluster = response.into_inner();
                 let nodes = cluster.nodes.into_iter().map(|node| node.api_address).collect();
-                Ok(Discovery { nodes, has_leader: !cluster.leader.is_empty() })
+                Ok(Discovery {
+                    nodes,
+                    has_leader: !cluster.leader.is_empty(),
+                    authorities: cluster.authorities,
+                })
             }
             Ok(Err(status)) if error::is_retryable(&status) => Err(status),
             // The node is reachable. The caller's own request will report why it refuses.
-            Ok(Err(_)) => Ok(Discovery { nodes: Vec::new(), has_leader: true }),
+            Ok(Err(_)) => Ok(Discovery { has_leader: true, ..Discovery::default() }),
             Err(_) => Err(Status::deadline_exceeded(format!("no answer in {time_limit:?}"))),
         };
         (index, result)

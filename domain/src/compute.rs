@@ -18,6 +18,7 @@ pub mod provider;
 pub mod region;
 pub mod rental;
 pub mod setting;
+pub mod shutdown;
 pub mod snapshot;
 pub mod territory;
 pub mod vm;

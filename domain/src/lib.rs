@@ -39,7 +39,7 @@ pub use monitoring::*;
 pub use networking::*;
 pub use protection::*;
 pub use protocol::Feature;
-pub use resource::Tables;
+pub use resource::{Registered, Tables};
 pub use revision::{Fence, Revision};
 pub use sites::*;
 pub use state::State;

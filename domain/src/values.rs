@@ -3,6 +3,7 @@
 pub mod codec;
 #[doc(hidden)]
 pub mod fingerprint;
+pub mod grant;
 pub(crate) mod health_check;
 pub mod id;
 pub mod label;

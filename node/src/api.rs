@@ -12,6 +12,10 @@ mod auth;
 mod measure;
 mod middleware;
 
+// The audit trail.
+mod call;
+mod recorder;
+
 // HTTP beside gRPC: REST, the dashboard's files, service discovery and disk agents.
 mod discovery;
 mod disk_agents;
@@ -50,6 +54,7 @@ pub use errors::rejected as refusal;
 pub use filter::fuzz as try_filter;
 pub use pages::serve as serve_pages;
 pub(crate) use permits::PermitPool;
+pub(crate) use recorder::Recorder;
 pub use secret::{JoinSecret, format_bearer, random_secret};
 
 use std::{collections::BTreeSet, path::PathBuf, sync::Arc, time::Duration};
@@ -112,10 +117,14 @@ pub struct Api {
     pub(crate) monitor: Arc<actors::Monitor>,
     /// The loads of VM groups, and their history.
     pub(crate) group_loads: Arc<actors::GroupLoads>,
-    /// Limits concurrent reads of many VMs' samples.
+    /// Limits concurrent reads of many VMs' samples, and searches in the audit trail.
     pub(crate) usage_permits: Arc<tokio::sync::Semaphore>,
     /// The receivers of alerts in this node's configuration.
     pub(crate) receivers: Arc<[actors::AlertReceiver]>,
+    /// The receivers of the audit trail in this node's configuration.
+    pub(crate) audit_receivers: Arc<[actors::AlertReceiver]>,
+    /// Records accesses and refusals.
+    pub(crate) recorder: Arc<Recorder>,
     /// The identity providers with which users sign in.
     pub(crate) sign_ins: Arc<SignInFlows>,
     /// The data directory.
@@ -171,7 +180,7 @@ pub(crate) fn router(api: Api, store: Store) -> axum::Router {
         Err(error) => tracing::error!(%error, "gRPC reflection is unavailable"),
     }
     let plain = rest::plain_routes(&api, &store);
-    let middleware = Middleware::new(store, api.rate_limits.clone());
+    let middleware = Middleware::new(store, api.rate_limits.clone(), api.recorder.clone());
     let api: Arc<dyn AnyApi> = Arc::new(api);
     let router = with_grpc(grpc.into_axum_router().reset_fallback().merge(plain), &api);
     let layer = axum::middleware::from_fn_with_state(Arc::new(middleware), middleware::handle);

@@ -63,8 +63,8 @@ pub(crate) fn open_peer(
 
 /// Creates the registry of disk agents. Their keys follow from the cluster's CA, so every node accepts them.
 pub(crate) fn disk_agents(files: &IdentityFiles) -> DiskAgents {
-    let (sealer, ca_pem) =
-        (Sealer::new(&files.authority), files.authority.certificate_pem().to_owned());
+    let (sealer, keyring) = (Sealer::new(&files.authority), files.authority.clone());
+    let ca_pem = Box::new(move || keyring.client_pem());
     let server_name = raft_store::identity::cluster_name(files.node.cluster);
     DiskAgents::new(server_name, ca_pem, Box::new(move |text| sealer.sign_agent_key(text)))
 }

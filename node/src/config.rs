@@ -7,8 +7,10 @@ pub mod draft;
 pub mod location;
 pub(crate) mod problems;
 mod programs;
+mod receivers;
 
-pub use programs::{FencingSection, PowerSection, StandbySection};
+pub use programs::{FencingSection, MaintenanceSection, PowerSection, StandbySection};
+pub use receivers::{AuditReceiverSection, ReceiverKind, ReceiverSection};
 
 use std::{
     collections::BTreeMap,
@@ -16,7 +18,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use domain::{alert::Severity, name::Name};
+use domain::name::Name;
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -46,6 +48,13 @@ pub struct Config {
     /// Where notifications about alerts are sent. The leader sends them, so every node needs all of them.
     #[serde(default)]
     pub receiver: Vec<ReceiverSection>,
+    /// Where the audit trail is sent. Each node sends its own accesses, and the leader the changes, so every node needs
+    /// all of them.
+    #[serde(default)]
+    pub audit_receiver: Vec<AuditReceiverSection>,
+    /// The programs for `cluster maintain` and `cluster shutdown` on this machine.
+    #[serde(default)]
+    pub maintenance: MaintenanceSection,
     /// Log format and level.
     #[serde(default)]
     pub log: LogSection,
@@ -213,43 +222,6 @@ impl VirtType {
     }
 }
 
-/// Where notifications about alerts are sent.
-#[derive(Clone, Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct ReceiverSection {
-    /// The receiver's name: 1 to 63 of a-z, 0-9 and '-'.
-    pub name: Spanned<String>,
-    /// `alertmanager` for Prometheus' Alertmanager (API v2), or `webhook` for any service that accepts JSON.
-    pub kind: ReceiverKind,
-    /// URL of the receiver, `http://…` or `https://…`. For an Alertmanager without `/api/v2/alerts`, for a webhook
-    /// in full.
-    pub url: Spanned<String>,
-    /// File with the credential to send as `Authorization: Bearer`.
-    #[serde(default)]
-    pub bearer_file: Option<PathBuf>,
-    /// PEM file with the CA certificates that the receiver's certificate is checked against. Default: those that
-    /// the machine trusts.
-    #[serde(default)]
-    pub authority: Option<PathBuf>,
-    /// Lowest severity to send: `info`, `warning` or `critical`. Default: `info`.
-    #[serde(default = "default_least")]
-    pub least: Severity,
-}
-
-fn default_least() -> Severity {
-    Severity::Info
-}
-
-/// The type of a receiver.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ReceiverKind {
-    /// Prometheus' Alertmanager.
-    Alertmanager,
-    /// Anything that takes JSON.
-    Webhook,
-}
-
 /// Log format and level.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -297,7 +269,7 @@ fn default_sample_percent() -> f64 {
     5.0
 }
 
-/// Limits of the API.
+/// Limits of the API, and its certificate for browsers.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ApiSection {
@@ -306,12 +278,17 @@ pub struct ApiSection {
     /// Maximum number of requests per second from one address. Those with the credentials of a project are counted by
     /// project instead, which gets a quarter of this.
     pub requests_per_second: NonZeroU32,
+    /// PEM file with a certificate of your own and its chain, for clients that ask for one of its names. It is read
+    /// again when it changes.
+    pub certificate: Option<PathBuf>,
+    /// PEM file with that certificate's key.
+    pub key: Option<PathBuf>,
 }
 
 impl Default for ApiSection {
     fn default() -> ApiSection {
         let requests_per_second = NonZeroU32::new(20_000).unwrap_or(NonZeroU32::MIN);
-        ApiSection { connections: 4_096, requests_per_second }
+        ApiSection { connections: 4_096, requests_per_second, certificate: None, key: None }
     }
 }
 
@@ -347,6 +324,14 @@ impl Config {
         let (config, text) = Config::read_with_text(path)?;
         let checked = problems::check_addresses(&config, &text);
         checked.map_err(|error| ConfigError(format!("{}: \n{error}", path.display())))?;
+        if let Some((certificate, key)) =
+            config.api.certificate.as_ref().zip(config.api.key.as_ref())
+        {
+            let read = crate::upkeep::read_certificate(certificate, key);
+            read.map_err(|error| {
+                ConfigError(format!("{}: api.certificate: {error:#}", path.display()))
+            })?;
+        }
         Ok(config)
     }
 

@@ -16,12 +16,12 @@ use raft_store::{
 use tokio::{
     net::TcpListener,
     sync::{Semaphore, watch},
-    task::JoinHandle,
+    task::{JoinHandle, JoinSet},
 };
 use tower::ServiceExt;
 
 use crate::{
-    api::{self, Api, CallerStore, PermitPool},
+    api::{self, Api, CallerStore, PermitPool, Recorder},
     backup_program,
     clouds::Clouds,
     config::ApiSection,
@@ -29,6 +29,7 @@ use crate::{
     links::PeerLinks,
     metrics,
     sealing::Sealer,
+    upkeep::{ApiCertificates, Upkeep, UpkeepOptions},
 };
 
 /// The configuration of a running node.
@@ -63,6 +64,8 @@ pub struct DaemonOptions {
     pub standby_program: Option<(actors::ProgramCall, Duration)>,
     /// The receivers of alert notifications.
     pub receivers: Arc<[AlertReceiver]>,
+    /// Its maintenance programs, and the receivers of the audit trail.
+    pub upkeep: UpkeepOptions,
 }
 
 /// Most instances of one host that are reconciled concurrently.
@@ -78,7 +81,8 @@ pub struct Daemon {
     links: Arc<PeerLinks>,
     stop: watch::Sender<bool>,
     api_task: JoinHandle<()>,
-    renewal_task: JoinHandle<()>,
+    upkeep_tasks: std::sync::Mutex<JoinSet<()>>,
+    recorder: Arc<Recorder>,
 }
 
 impl Daemon {
@@ -104,7 +108,7 @@ impl Daemon {
                 timing: options.timing,
                 wal: options.wal,
             },
-            &files.identity,
+            &files.peer_identity,
         )
         .await?;
         // Only now that the store holds the directory's lock, so that another process's files are not touched.
@@ -123,7 +127,10 @@ impl Daemon {
         let zones = Zones::default();
         let backup_program = Arc::new(backup_program::open(&options.directory.join("jobs")));
         let disk_agents = Arc::new(crate::clouds::disk_agents(&files));
+        let recorder = Arc::new(Recorder::new(store.clone()));
         let api = Api {
+            recorder: recorder.clone(),
+            audit_receivers: options.upkeep.audit_receivers.clone(),
             disk_agents: disk_agents.clone(),
             store: CallerStore::new(store.clone()),
             files: files.clone(),
@@ -153,9 +160,11 @@ impl Daemon {
         let service = router.map_request(|request: http::Request<hyper::body::Incoming>| {
             request.map(axum::body::Body::new)
         });
-        let tls = files.identity.server_config(false)?;
+        let certificates = Arc::new(ApiCertificates::new(files.clone(), &options.api));
+        let mut tls = files.identity.server_config(false)?;
+        tls.cert_resolver = certificates.clone();
+        let (_, tls) = watch::channel(Arc::new(tls));
         let api_task = tokio::spawn(listener::serve(listener, tls, service, limits, stopped));
-        let addresses = vec![options.peer_address.clone(), options.api_address.clone()];
         let clouds = options.drives_zones.then(|| {
             let clouds = Clouds::new(Sealer::new(&files.authority), files.node.cluster);
             Arc::new(clouds) as Arc<dyn actors::Clouds>
@@ -166,12 +175,18 @@ impl Daemon {
             host.driver
                 .set_key_source(Arc::new(move |id| secrets.disk_key(&views.borrow().state, id)));
         }
-        let node_files = files.clone();
-        let certificate_until_wall_ms = Arc::new(move || {
-            let (_, expiry_s) = node_files.certificate_validity_s().unwrap_or_default();
-            u64::try_from(expiry_s).unwrap_or_default().saturating_mul(1_000)
-        });
-        let renewal_task = tokio::spawn(renew_certificate(files, addresses));
+        let upkeep = Upkeep {
+            store: store.clone(),
+            files,
+            options: options.upkeep,
+            directory: options.directory.clone(),
+            addresses: vec![options.peer_address.clone(), options.api_address.clone()],
+            hosts: options.hosts.clone(),
+            certificates: certificates.clone(),
+            recorder: recorder.clone(),
+        };
+        let upkeep_tasks = upkeep.start().into();
+        let certificate_until_wall_ms = Arc::new(move || certificates.until_wall_ms());
         let hosts = options.hosts.clone();
         let actors = ActorSystem::start(NodeContext {
             store: store.clone(),
@@ -204,7 +219,8 @@ impl Daemon {
             links: options.links,
             stop,
             api_task,
-            renewal_task,
+            upkeep_tasks,
+            recorder,
         })
     }
 
@@ -249,9 +265,9 @@ impl Daemon {
         future::join_all(daemons.into_iter().map(Daemon::stop_api_and_store)).await;
     }
 
-    /// Stops the actors and the renewal of the certificate.
+    /// Stops the actors and the tasks of the upkeep.
     async fn stop_actors(&self) {
-        self.renewal_task.abort();
+        self.upkeep_tasks.lock().unwrap_or_else(std::sync::PoisonError::into_inner).abort_all();
         self.actors.stop().await;
     }
 
@@ -263,6 +279,7 @@ impl Daemon {
         self.stop.send_replace(true);
         self.links.close();
         let _ = tokio::time::timeout(TIMEOUT, self.api_task).await;
+        let _ = self.recorder.record_repeats().await;
         self.store.shutdown().await;
     }
 }
@@ -282,20 +299,5 @@ fn raise_file_limit() {
 fn disable_huge_pages() {
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
         tracing::debug!(%error, "cannot disable transparent huge pages");
-    }
-}
-
-/// Checks periodically whether the node's certificate is due, and renews it.
-async fn renew_certificate(files: Arc<IdentityFiles>, addresses: Vec<String>) {
-    /// Check often: a wrong clock may be corrected at any time.
-    const INTERVAL: Duration = Duration::from_secs(60);
-    loop {
-        let now_s = i64::try_from(crate::clock::wall_ms() / 1_000).unwrap_or(i64::MAX);
-        match files.renew_if_due(addresses.clone(), now_s) {
-            Ok(true) => tracing::info!("the node's certificate was renewed"),
-            Ok(false) => {}
-            Err(error) => tracing::error!(%error, "cannot renew the node's certificate; retrying"),
-        }
-        tokio::time::sleep(INTERVAL).await;
     }
 }

@@ -35,6 +35,7 @@ use crate::{
     hosts,
     links::PeerLinks,
     node_setup::{self, NodeSetup},
+    upkeep::UpkeepOptions,
 };
 
 /// The size and behaviour of a development cluster.
@@ -64,6 +65,10 @@ pub struct DevOptions {
     pub power_programs: Arc<[actors::PowerPrograms]>,
     /// The program that follows a failover to this cluster, and its timeout.
     pub standby_program: Option<(actors::ProgramCall, Duration)>,
+    /// The maintenance programs of all nodes, and the receivers of the audit trail.
+    pub upkeep: UpkeepOptions,
+    /// The limits and the certificate of all nodes' API.
+    pub api: ApiSection,
 }
 
 /// Modifies a simulated host, for example to wrap its driver.
@@ -136,8 +141,12 @@ impl DevCluster {
     pub async fn start(options: DevOptions) -> Result<DevCluster> {
         let saved_file = options.directory.join(SAVED_FILE);
         if let Ok(text) = std::fs::read_to_string(&saved_file) {
-            let SavedCluster { access, members } =
+            let SavedCluster { mut access, members } =
                 serde_json::from_str(&text).with_context(|| format!("{}", saved_file.display()))?;
+            if let Some(first) = members.first() {
+                // The CA may have been rotated.
+                access.authority = IdentityFiles::load(&first.directory)?.authority.client_pem();
+            }
             let mut cluster = DevCluster { daemons: Vec::new(), access, options, members };
             for number in 0..cluster.members.len() {
                 let daemon = cluster.start_daemon(number).await?;
@@ -246,7 +255,8 @@ impl DevCluster {
             api_address: member.api.to_string(),
             timing: self.options.timing,
             wal: WalOptions::default(),
-            api: ApiSection::default(),
+            api: self.options.api.clone(),
+            upkeep: self.options.upkeep.clone(),
             hosts: self.hosts_of(number, &links),
             links,
             drives_zones: true,

@@ -2,11 +2,13 @@
 
 use anyhow::{Context, Result, ensure};
 use client::{Client, Options, v1, v1::credentials_client::CredentialsClient};
-use raft_store::identity::{CertAuthority, cluster_name};
+use raft_store::identity::cluster_name;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-use crate::{clock::wall_ms, config::Config, files::IdentityFiles, sealing::Sealer};
+use crate::{
+    clock::wall_ms, config::Config, files::IdentityFiles, keyring::Keyring, sealing::Sealer,
+};
 
 const PURPOSE: &str = "emergency";
 /// Lifetime of a proof, ms. Long enough to tolerate clock skew between two nodes.
@@ -25,7 +27,7 @@ struct Proof {
 ///
 /// # Errors
 /// If the proof is invalid or has expired.
-pub(crate) fn reason(authority: &CertAuthority, proof: &str) -> Result<String, &'static str> {
+pub(crate) fn reason(authority: &Keyring, proof: &str) -> Result<String, &'static str> {
     let text = Sealer::new(authority).open_token(proof, PURPOSE);
     let proof = text.and_then(|text| serde_json::from_slice::<Proof>(&text).ok());
     let proof = proof.ok_or("the proof was not created by root on a node of this cluster")?;
@@ -44,7 +46,7 @@ pub async fn access(config: &Config, reason: &str) -> Result<cli::Access> {
     let access = cli::Access {
         endpoints: vec![config.node.api_address.get_ref().clone()],
         fixed_endpoints: false,
-        authority: files.authority.certificate_pem().to_owned(),
+        authority: files.authority.client_pem(),
         server_name: cluster_name(files.node.cluster),
         bearer: String::new(),
         project: None,

@@ -12,11 +12,14 @@ use std::{
 
 use anyhow::{Context, Result, bail};
 use domain::{
+    authority::Step,
     id::{ClusterId, NodeId, StoreId},
     name::Name,
 };
 use raft_store::identity::{self, CertAuthority, Identity, Subject};
 use serde::{Deserialize, Serialize};
+
+use crate::keyring::{Keyring, Keys};
 
 /// A node's identity, in `node.json`. It is written last and marks the directory as set up.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,9 +43,19 @@ pub struct IdentityFiles {
     /// The node's ids and names.
     pub node: NodeFile,
     /// The cluster's CA: certificate and key.
-    pub authority: CertAuthority,
-    /// The node's certificate and key.
+    pub authority: Keyring,
+    /// The certificate and key that the node shows to clients.
     pub identity: Arc<Identity>,
+    /// Those that it shows to nodes. They differ only during a rotation of the CA.
+    pub peer_identity: Arc<Identity>,
+}
+
+/// The new CA during a rotation. It is one file, so that a crash cannot separate its parts.
+#[derive(Serialize, Deserialize)]
+struct NextFile {
+    certificate: String,
+    key: String,
+    step: Step,
 }
 
 const NODE_FILE: &str = "node.json";
@@ -50,6 +63,7 @@ const CERTIFICATE_FILE: &str = "node.crt";
 const KEY_FILE: &str = "node.key";
 const CA_FILE: &str = "ca.crt";
 const CA_KEY_FILE: &str = "ca.key";
+const NEXT_CA_FILE: &str = "ca-next.json";
 
 fn identity_directory(data: &Path) -> PathBuf {
     data.join("identity")
@@ -64,6 +78,17 @@ pub(crate) fn images_directory(data: &Path) -> PathBuf {
 #[must_use]
 pub fn is_set_up(data: &Path) -> bool {
     identity_directory(data).join(NODE_FILE).exists()
+}
+
+/// Stores the new CA of a rotation, with the step that the node has reached.
+pub(crate) fn write_next_authority(data: &Path, next: &CertAuthority, step: Step) -> Result<()> {
+    let (certificate, key) = (next.certificate_pem().to_owned(), next.key_pem().to_owned());
+    let directory = identity_directory(data);
+    make_directory(&directory)?;
+    write(
+        &directory.join(NEXT_CA_FILE),
+        &serde_json::to_string(&NextFile { certificate, key, step })?,
+    )
 }
 
 impl IdentityFiles {
@@ -107,22 +132,68 @@ impl IdentityFiles {
         };
         let node: NodeFile = serde_json::from_str(&read(NODE_FILE)?)
             .with_context(|| format!("{} is damaged", directory.join(NODE_FILE).display()))?;
-        let authority = CertAuthority::load(&read(CA_FILE)?, &read(CA_KEY_FILE)?)?;
-        let key = read(KEY_FILE)?;
-        let identity = match Identity::load(
-            &read(CERTIFICATE_FILE).unwrap_or_default(),
-            &key,
-            authority.certificate_pem(),
-        ) {
-            Ok(identity) => identity,
-            // The certificate is missing or does not match the key, so sign the key again. The running node writes a
-            // new one.
-            Err(_) => {
-                let certificate = issue_certificate(&authority, &node, &key, Vec::new())?;
-                Identity::load(&certificate, &key, authority.certificate_pem())?
-            }
+        let mut next = None;
+        if directory.join(NEXT_CA_FILE).exists() {
+            let file: NextFile = serde_json::from_str(&read(NEXT_CA_FILE)?).with_context(|| {
+                format!("{} is damaged", directory.join(NEXT_CA_FILE).display())
+            })?;
+            next = Some((Arc::new(CertAuthority::load(&file.certificate, &file.key)?), file.step));
+        }
+        let current = match &next {
+            // A crash may have left the two files of the CA half replaced.
+            Some((next, Step::Retire)) => next.clone(),
+            Some(_) | None => CertAuthority::load(&read(CA_FILE)?, &read(CA_KEY_FILE)?)?.into(),
         };
-        Ok(IdentityFiles { directory, node, authority, identity })
+        let key = read(KEY_FILE)?;
+        let mut certificate = read(CERTIFICATE_FILE).unwrap_or_default();
+        if !is_intact(&certificate, &key, &current) {
+            // Sign the key again. The running node writes a new certificate.
+            certificate = issue_certificate(&current, &node, &key, Vec::new())?;
+        }
+        let load = || Identity::load(&certificate, &key, current.certificate_pem());
+        let (identity, peer_identity) = (load()?, load()?);
+        let authority = Keys { current, next }.into();
+        let files = IdentityFiles { directory, node, authority, identity, peer_identity };
+        files.update_peer_identity(&certificate, &key)?;
+        Ok(files)
+    }
+
+    /// Makes the certificate and the trust among nodes follow the keyring.
+    fn update_peer_identity(&self, certificate: &str, key: &str) -> Result<()> {
+        let keys = self.authority.keys();
+        self.peer_identity
+            .trust(&keys.trusted().map(|it| it.certificate_pem()).collect::<Vec<_>>())?;
+        let issuer = keys.issuing();
+        let certificate = match is_intact(certificate, key, issuer) {
+            true => certificate.to_owned(),
+            false => issue_certificate(issuer, &self.node, key, Vec::new())?,
+        };
+        Ok(self.peer_identity.replace(&certificate, key, issuer.certificate_pem())?)
+    }
+
+    /// Takes a step of a rotation, on disk first. `None` forgets the new CA. After [`Step::Retire`] it is the only one.
+    ///
+    /// # Errors
+    /// If a file cannot be written. The call can be repeated.
+    pub(crate) fn rotate(&self, next: Option<(Arc<CertAuthority>, Step)>) -> Result<()> {
+        let mut keys = Keys { current: self.authority.keys().current.clone(), next };
+        if let Some((next, step)) = &keys.next {
+            write_next_authority(parent_of(&self.directory), next, *step)?;
+        }
+        if let Some((next, _)) = keys.next.take_if(|(_, step)| *step == Step::Retire) {
+            write(&self.directory.join(CA_KEY_FILE), next.key_pem())?;
+            write(&self.directory.join(CA_FILE), next.certificate_pem())?;
+            keys.current = next;
+        }
+        let path = self.directory.join(NEXT_CA_FILE);
+        if keys.next.is_none() && path.exists() {
+            std::fs::remove_file(&path)
+                .with_context(|| format!("cannot delete {}", path.display()))?;
+        }
+        let key = std::fs::read_to_string(self.directory.join(KEY_FILE))?;
+        let certificate = std::fs::read_to_string(self.directory.join(CERTIFICATE_FILE));
+        self.authority.set(keys);
+        self.update_peer_identity(&certificate.unwrap_or_default(), &key)
     }
 
     /// Returns the start and end of the certificate's validity, Unix seconds.
@@ -134,7 +205,7 @@ impl IdentityFiles {
         Ok(identity::validity(&std::fs::read_to_string(&path)?)?)
     }
 
-    /// Renews the certificate if it is damaged, has a third of its validity left, or is not valid yet because a fast
+    /// Renews the certificate if it is damaged or from another CA, has a third of its validity left, or is not valid yet because a fast
     /// clock issued it. The new one is used at once. Returns whether it was renewed.
     ///
     /// # Errors
@@ -144,17 +215,26 @@ impl IdentityFiles {
         let key = std::fs::read_to_string(self.directory.join(KEY_FILE))?;
         let path = self.directory.join(CERTIFICATE_FILE);
         let current = std::fs::read_to_string(&path).unwrap_or_default();
-        let is_intact = Identity::load(&current, &key, self.authority.certificate_pem()).is_ok();
+        let authority = &self.authority.keys().current;
         let is_fresh = |(begins_s, ends_s)| begins_s <= now_s && ends_s - now_s > third_s;
-        if is_intact && self.certificate_validity_s().is_ok_and(is_fresh) {
+        if is_intact(&current, &key, authority) && self.certificate_validity_s().is_ok_and(is_fresh)
+        {
             return Ok(false);
         }
         // Keep the key: with two files to replace, a crash or a full disk could leave a mismatched pair.
-        let certificate = issue_certificate(&self.authority, &self.node, &key, addresses)?;
+        let certificate = issue_certificate(authority, &self.node, &key, addresses)?;
         write(&path, &certificate)?;
-        self.identity.replace(&certificate, &key)?;
+        self.identity.replace(&certificate, &key, authority.certificate_pem())?;
+        self.update_peer_identity(&certificate, &key)?;
         Ok(true)
     }
+}
+
+/// Whether a certificate is for this key, and from this CA.
+fn is_intact(certificate: &str, key: &str, authority: &CertAuthority) -> bool {
+    let authority = authority.certificate_pem();
+    identity::is_issued_by(certificate, authority)
+        && Identity::load(certificate, key, authority).is_ok()
 }
 
 /// Issues a certificate for a node's key.
@@ -262,8 +342,33 @@ mod tests {
         let (begins_s, ends_s) = files.certificate_validity_s().unwrap();
         assert!(begins_s <= now_s() && ends_s > now_s() + 89 * DAY_S);
         // The authority is backdated, so it is valid even if a fast clock created it.
-        let authority = files.authority.certificate_pem();
+        let authority = &files.authority.client_pem();
         assert!(identity::validity(authority).unwrap().0 < now_s() - 365 * DAY_S);
+    }
+
+    #[test]
+    fn restart_continues_a_rotation_at_its_step() {
+        let directory = tempfile::tempdir().unwrap();
+        let old = node(directory.path()).authority.client_pem();
+        let new = Arc::new(CertAuthority::create("c 1").unwrap());
+        let name =
+            |it: &Arc<CertAuthority>| if it.certificate_pem() == old { "old" } else { "new" };
+        // The CAs for clients and for nodes, and the trusted ones.
+        for (step, expected) in [
+            (Some(Step::Trust), "old old old new"),
+            (None, "old old old"),
+            (Some(Step::Issue), "old new old new"),
+            (Some(Step::Wait), "old new new"),
+            (Some(Step::Retire), "new new new"),
+        ] {
+            let load = || IdentityFiles::load(directory.path()).unwrap();
+            load().rotate(step.map(|step| (new.clone(), step))).unwrap();
+            let keys = load().authority.keys();
+            let all = [&keys.current, keys.issuing()].into_iter().chain(keys.trusted());
+            assert_eq!(all.map(name).collect::<Vec<_>>().join(" "), expected, "{step:?}");
+            let is_renewed = load().renew_if_due(Vec::new(), now_s()).unwrap();
+            assert_eq!(is_renewed, step == Some(Step::Retire));
+        }
     }
 
     #[test]

@@ -8,7 +8,10 @@ mod etc;
 #[cfg(test)]
 mod tests;
 
-use std::time::{Duration, Instant};
+use std::{
+    sync::{Arc, Weak},
+    time::{Duration, Instant},
+};
 
 use anyhow::{Context, Result, ensure};
 use domain::id::NodeId;
@@ -18,6 +21,7 @@ use crate::{
     clock::wall_ms,
     config::Config,
     files::IdentityFiles,
+    keyring::{Keyring, Keys},
     systemd::{self, systemctl},
 };
 use certificates::Issuer;
@@ -28,7 +32,10 @@ pub(crate) const TLS_SOCKET: &str = "libvirtd-tls.socket";
 
 /// Keeps this machine's certificates current and its port open.
 pub struct ManagedTls {
-    issuer: Issuer,
+    keyring: Keyring,
+    node: NodeId,
+    /// The name or IP address at which other hosts reach this one.
+    address: String,
     etc: Etc,
 }
 
@@ -36,13 +43,14 @@ impl ManagedTls {
     /// Returns `None` unless a host of this configuration has `managed_tls`.
     ///
     /// # Errors
-    /// If the key of the cluster's CA is damaged, or the host's `migration_uri` names no machine.
+    /// If the host's `migration_uri` names no machine.
     pub fn of(config: &Config, files: &IdentityFiles) -> Result<Option<ManagedTls>> {
         let Some(host) = config.host.iter().find(|host| host.managed_tls) else { return Ok(None) };
         let uri = host.migration_uri.as_deref().unwrap_or_default();
         let address = host_of(uri).with_context(|| format!("{uri} has no host name or address"))?;
-        let issuer = Issuer::new(&files.authority, files.node.node, address)?;
-        Ok(Some(ManagedTls { issuer, etc: Etc::system() }))
+        let (keyring, node) = (files.authority.clone(), files.node.node);
+        keyring.set_in_libvirt(Weak::new());
+        Ok(Some(ManagedTls { keyring, node, address, etc: Etc::system() }))
     }
 
     /// Writes the certificates and opens the port before the node runs. Only this node is trusted until then.
@@ -50,11 +58,11 @@ impl ManagedTls {
     /// # Errors
     /// If an admin has set up libvirt's TLS, a file cannot be written, or libvirtd does not start.
     pub async fn prepare(&self) -> Result<()> {
-        self.write(&[])?;
+        self.write(&self.keyring.keys(), &[])?;
         activate().await
     }
 
-    /// Follows the cluster's members and renews the certificates, until the task is dropped.
+    /// Follows the cluster's members and its CA, and renews the certificates, until the task is dropped.
     pub async fn maintain(self, store: Store) {
         const POLL_INTERVAL: Duration = Duration::from_millis(500);
         const CHECK_INTERVAL: Duration = Duration::from_secs(60);
@@ -64,20 +72,23 @@ impl ManagedTls {
         let (mut trusted, mut due, mut delay) = (Vec::new(), Instant::now(), RETRY_DELAY);
         // An earlier process may have ended between writing the files and loading them.
         let mut is_loaded = false;
+        let mut used = self.keyring.keys();
         loop {
             let members: Vec<NodeId> = store.view().state.nodes.keys().copied().collect();
-            if members != trusted || due <= Instant::now() {
-                let applied = match self.write(&members) {
+            let keys = self.keyring.keys();
+            if members != trusted || !Arc::ptr_eq(&keys, &used) || due <= Instant::now() {
+                let applied = match self.write(&keys, &members) {
                     Ok(false) if is_loaded => Ok(()),
                     Ok(_) => activate().await,
                     Err(error) => Err(error),
                 };
-                (trusted, is_loaded) = (members, applied.is_ok());
+                (trusted, used, is_loaded) = (members, keys, applied.is_ok());
                 if let Err(error) = applied {
                     let error = format!("{error:#}");
                     tracing::error!(%error, "cannot set up TLS for live migration; retrying");
                     (due, delay) = (Instant::now() + delay, (delay * 2).min(RETRY_DELAY_MAX));
                 } else {
+                    self.keyring.set_in_libvirt(Arc::downgrade(&used));
                     (due, delay) = (Instant::now() + CHECK_INTERVAL, RETRY_DELAY);
                 }
             }
@@ -86,8 +97,12 @@ impl ManagedTls {
     }
 
     /// Returns whether a file has changed.
-    fn write(&self, members: &[NodeId]) -> Result<bool> {
-        tokio::task::block_in_place(|| self.etc.write(&self.issuer, members, wall_ms() / 1_000))
+    fn write(&self, keys: &Keys, members: &[NodeId]) -> Result<bool> {
+        let mut issuer = Issuer::new(keys.issuing(), self.node, self.address.clone())?;
+        for other in keys.trusted().filter(|it| !Arc::ptr_eq(it, keys.issuing())) {
+            issuer.other = Some(Issuer::new(other, self.node, String::new())?.into());
+        }
+        tokio::task::block_in_place(|| self.etc.write(&issuer, members, wall_ms() / 1_000))
     }
 }
 

@@ -303,6 +303,13 @@ pub(crate) fn lock_directory(data: &Path) -> Result<Option<std::fs::File>> {
 /// If the directory is in use or cannot be emptied.
 pub fn reset(data: &Path) -> Result<()> {
     let _lock = lock_directory(data)?;
+    // No other node has its records of accesses, and the next node may belong to another cluster.
+    let (audit, kept) =
+        (data.join("audit"), data.join(format!("audit-{}", crate::clock::wall_ms() / 1_000)));
+    if audit.exists() {
+        std::fs::rename(&audit, kept)
+            .with_context(|| format!("cannot rename {}", audit.display()))?;
+    }
     // Host ids and disks stay, so that the next node can take the hosts over.
     for name in ["identity", "log", "snapshot", "state", "marker", "lock"] {
         remove_if_exists(&data.join(name))?;

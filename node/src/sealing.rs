@@ -40,31 +40,41 @@ use ring::{
     rand::{SecureRandom, SystemRandom},
 };
 
+use crate::keyring::Keyring;
+
 /// HKDF label of the key that is derived from the data key and seals secrets.
 const SECRET_LABEL: &str = "secret";
 /// HKDF label of the keys that wrap the data key, derived from the authority's key or the recovery key.
 const DATA_KEY_LABEL: &str = "data key";
+/// HKDF label of the key that seals what clients keep.
+const TOKEN_LABEL: &str = "lent";
 
 /// Seals (encrypts) and opens (decrypts) secrets, with keys derived from the key of the cluster's CA, the authority.
-pub struct Sealer {
-    wrapping_key: LessSafeKey,
-    digest_key: hmac::Key,
-    agent_key: hmac::Key,
-    token_key: LessSafeKey,
+pub struct Sealer(Keyring);
+
+/// The secret from which an authority's keys are derived. It is only the PEM body, so that headers and line lengths do
+/// not matter.
+fn secret_of(authority: &CertAuthority) -> Vec<u8> {
+    let lines = authority.key_pem().lines().map(str::trim);
+    lines.filter(|line| !line.starts_with('-')).flat_map(str::bytes).collect()
 }
 
 impl Sealer {
-    /// Derives the keys from the cluster's authority.
+    /// Returns a sealer that follows the cluster's authority through rotations.
     #[must_use]
-    pub fn new(authority: &CertAuthority) -> Sealer {
-        // Use only the PEM body, so that headers and line lengths do not matter.
-        let lines = authority.key_pem().lines().map(str::trim);
-        let key: String = lines.filter(|line| !line.starts_with('-')).collect();
-        let digest_key = derive_key(key.as_bytes(), "request", hmac::HMAC_SHA256);
-        let [wrapping_key, token_key] =
-            [DATA_KEY_LABEL, "lent"].map(|purpose| derive_aead_key(key.as_bytes(), purpose));
-        let agent_key = derive_key(key.as_bytes(), "disk agent", hmac::HMAC_SHA256);
-        Sealer { wrapping_key, digest_key, agent_key, token_key }
+    pub fn new(authority: &Keyring) -> Sealer {
+        Sealer(authority.clone())
+    }
+
+    fn aead_key(&self, purpose: &str) -> LessSafeKey {
+        derive_aead_key(&secret_of(self.0.keys().issuing()), purpose)
+    }
+
+    fn sign(&self, purpose: &str, text: &[u8]) -> hmac::Tag {
+        hmac::sign(
+            &derive_key(&secret_of(self.0.keys().issuing()), purpose, hmac::HMAC_SHA256),
+            text,
+        )
     }
 
     /// Seals a secret for the object `bound_to`. It cannot be opened for another object.
@@ -113,25 +123,27 @@ impl Sealer {
     /// Returns an HMAC that replaces a secret in request digests. It reveals nothing without the authority's key.
     #[must_use]
     pub fn keyed_hash(&self, text: &[u8]) -> Vec<u8> {
-        hmac::sign(&self.digest_key, text).as_ref().to_vec()
+        self.sign("request", text).as_ref().to_vec()
     }
 
     /// Returns the secret part of a disk agent's key.
     pub(crate) fn sign_agent_key(&self, text: &str) -> String {
-        URL_SAFE_NO_PAD.encode(hmac::sign(&self.agent_key, text.as_bytes()))
+        URL_SAFE_NO_PAD.encode(self.sign("disk agent", text.as_bytes()))
     }
 
     /// Encrypts data that a client stores and returns to any node. The client can neither read nor change it.
     #[must_use]
     pub fn seal_token(&self, text: &[u8], purpose: &str) -> String {
-        URL_SAFE_NO_PAD.encode(seal(&self.token_key, 0, text, purpose).bytes)
+        URL_SAFE_NO_PAD.encode(seal(&self.aead_key(TOKEN_LABEL), 0, text, purpose).bytes)
     }
 
     /// Decrypts the result of [`Sealer::seal_token`]. `None` if it was altered or has another purpose.
     #[must_use]
     pub fn open_token(&self, text: &str, purpose: &str) -> Option<Vec<u8>> {
-        let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
-        open(&self.token_key, &Sealed { key: 0, bytes }, purpose)
+        let (keys, sealed) =
+            (self.0.keys(), Sealed { key: 0, bytes: URL_SAFE_NO_PAD.decode(text).ok()? });
+        keys.trusted()
+            .find_map(|it| open(&derive_aead_key(&secret_of(it), TOKEN_LABEL), &sealed, purpose))
     }
 
     /// Returns the data key's row, and the derived key that seals secrets.
@@ -144,7 +156,8 @@ impl Sealer {
         let row: &DataKey = state.data_key().ok_or(
             "the cluster has no data key yet to encrypt secrets with; run `novacron secret init`",
         )?;
-        let bytes = unwrap_key(&self.wrapping_key, row.version, &row.by_authority).ok_or(
+        let keys = self.0.keys();
+        let bytes = keys.all().find_map(|authority| unwrap_with(authority, row)).ok_or(
             "secrets are locked, since the cluster was restored from a backup; run `novacron secret unlock` with the recovery key",
         )?;
         Ok((row, bytes))
@@ -217,4 +230,12 @@ fn wrap_key(key: &LessSafeKey, version: u32, data_key: &[u8]) -> Vec<u8> {
 
 fn unwrap_key(key: &LessSafeKey, version: u32, bytes: &[u8]) -> Option<Vec<u8>> {
     open(key, &Sealed { key: version, bytes: bytes.to_vec() }, DATA_KEY_LABEL)
+}
+
+fn unwrap_with(authority: &CertAuthority, row: &DataKey) -> Option<Vec<u8>> {
+    unwrap_key(
+        &derive_aead_key(&secret_of(authority), DATA_KEY_LABEL),
+        row.version,
+        &row.by_authority,
+    )
 }

@@ -26,6 +26,24 @@ pub async fn systemctl(arguments: &[&str]) -> Result<()> {
     run("systemctl", &[&["--no-ask-password"], arguments].concat(), TIMEOUT).await
 }
 
+/// Whether `systemctl` reports that the machine is shutting down or rebooting. False without systemd.
+pub async fn is_shutting_down(mut systemctl: Command) -> bool {
+    // The timeout is long because systemd is slow during a shutdown, and without its response the node would not shut
+    // its guests down. It must stay below the unit's stop timeout of 120 s.
+    const TIMEOUT: Duration = Duration::from_secs(20);
+    systemctl.arg("is-system-running").stdin(Stdio::null()).kill_on_drop(true);
+    match tokio::time::timeout(TIMEOUT, systemctl.output()).await {
+        Ok(Ok(output)) => output.stdout.trim_ascii() == b"stopping",
+        Ok(Err(_)) | Err(_) => false,
+    }
+}
+
+/// Whether this process runs in the packaged unit.
+pub(crate) fn is_in_unit() -> bool {
+    std::fs::read_to_string("/proc/self/cgroup")
+        .is_ok_and(|groups| groups.contains("/novacron.service"))
+}
+
 /// Runs a program. The error has its command line and its standard error.
 pub(crate) async fn run(program: &str, arguments: &[&str], timeout: Duration) -> Result<()> {
     output(program, arguments, timeout).await.map(drop)
@@ -46,4 +64,20 @@ pub(crate) async fn output(program: &str, arguments: &[&str], timeout: Duration)
     let stderr = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "`{command_line}` failed: {}", stderr.trim());
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn machine_shutdown_is_detected_through_systemctl() {
+        for (state, expected) in [("stopping", true), ("running", false), ("degraded", false)] {
+            let mut systemctl = Command::new("sh");
+            let script = format!("test $0 = is-system-running && echo {state}; exit 1");
+            systemctl.args(["-c", &script]);
+            assert_eq!(is_shutting_down(systemctl).await, expected, "{state}");
+        }
+        assert!(!is_shutting_down(Command::new("/nobody/has/this")).await);
+    }
 }

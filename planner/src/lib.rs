@@ -7,6 +7,7 @@ pub mod capacity;
 pub mod compare;
 pub mod forecast;
 pub mod improve;
+pub mod maintenance;
 pub mod place;
 pub mod rebalance;
 pub mod scaling;

@@ -15,7 +15,7 @@ mod wake;
 pub use failover::failover;
 pub use host_fit::{HostFit, host_fits};
 pub use replica::replica_host;
-pub use target::{DrainOutcome, next_evacuations, plan_drain, plan_migration_targets};
+pub use target::{DrainOutcome, next_evacuations, plan_drain, plan_migration_targets, plan_return};
 pub use wake::{can_wake_for_migration, host_to_wake_for, hosts_to_wake};
 
 use std::{

@@ -220,8 +220,15 @@ fn open_zones(state: &mut State, zones: &[(u64, Offer)]) {
 }
 
 fn apply(state: &mut State, principal: Principal, command: Command) {
-    let envelope =
-        Envelope { at_ms: 1, wall_ms: 1, principal, request: None, trace: None, command };
+    let envelope = Envelope {
+        at_ms: 1,
+        wall_ms: 1,
+        principal,
+        request: None,
+        origin: None,
+        trace: None,
+        command,
+    };
     let applied = state.apply(state.index + 1, envelope);
     // Admission refuses a VM that is pinned to a missing host, so scenarios must not have one.
     applied.reply.unwrap();

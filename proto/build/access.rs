@@ -17,19 +17,19 @@ pub fn name(method: &MethodDescriptor) -> String {
     format!("{}/{}", method.parent_service().name(), method.name())
 }
 
-/// The role and scope that a call declares, as the enum names of access.proto.
-pub fn declared(method: &MethodDescriptor) -> Result<(String, String), Box<dyn Error>> {
-    let extension = method.parent_pool().get_extension_by_name("novacron.access");
-    let extension = extension.ok_or("novacron/access.proto declares no option `access`")?;
+/// A field of a call's access rule, as the enum name of access.proto.
+fn enum_name(method: &MethodDescriptor, field: &str) -> Option<String> {
+    let extension = method.parent_pool().get_extension_by_name("novacron.access")?;
     let options = method.options();
     let access = options.get_extension(&extension);
-    let enum_name = |field: &str| {
-        let value = access.as_message()?.get_field_by_name(field)?.as_enum_number()?;
-        let kind = access.as_message()?.descriptor().get_field_by_name(field)?.kind();
-        Some(kind.as_enum()?.get_value(value)?.name().to_owned())
-    };
-    let (role, scope) =
-        (enum_name("role").unwrap_or_default(), enum_name("scope").unwrap_or_default());
+    let value = access.as_message()?.get_field_by_name(field)?.as_enum_number()?;
+    let kind = access.as_message()?.descriptor().get_field_by_name(field)?.kind();
+    Some(kind.as_enum()?.get_value(value)?.name().to_owned())
+}
+
+/// The role and scope that a call declares.
+pub fn declared(method: &MethodDescriptor) -> Result<(String, String), Box<dyn Error>> {
+    let [role, scope] = ["role", "scope"].map(|it| enum_name(method, it).unwrap_or_default());
     let needs_credential = ["VIEWER", "OPERATOR", "ADMIN"].contains(&role.as_str());
     let is_complete = match scope.as_str() {
         "CLUSTER" | "PROJECT" => needs_credential,
@@ -54,7 +54,14 @@ pub fn methods(pool: &DescriptorPool) -> Result<String, Box<dyn Error>> {
             "SIGN_IN" => "Needs::SignIn".to_owned(),
             _ => format!("Needs::Role(Role::{}, Reach::{})", camel_case(&role), camel_case(&scope)),
         };
-        writeln!(table, "Method {{ name: {:?}, needs: {needs} }},", name(&method))?;
+        let action = enum_name(&method, "grant").filter(|action| action != "CLOSED");
+        let action =
+            action.map_or("None".to_owned(), |it| format!("Some(Action::{})", camel_case(&it)));
+        writeln!(
+            table,
+            "Method {{ name: {:?}, needs: {needs}, action: {action} }},",
+            name(&method)
+        )?;
     }
     Ok(table + "]")
 }

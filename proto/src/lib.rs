@@ -77,6 +77,9 @@ pub trait ChangeRequest: prost::Message + Clone {
 
     /// Removes the mutation, which the digest does not cover.
     fn take_mutation(&mut self) -> Option<v1::Mutation>;
+
+    /// The project and the object that it names. Either may be empty.
+    fn subject(&self) -> [&str; 2];
 }
 
 /// A request message with an `update_mask`.

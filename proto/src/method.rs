@@ -1,6 +1,6 @@
 //! The calls of the public API and their access rules, as the .proto files declare them.
 
-use domain::principal::Role;
+use domain::{grant::Action, principal::Role};
 
 /// An RPC of the public API.
 #[derive(Debug, PartialEq, Eq)]
@@ -9,6 +9,8 @@ pub struct Method {
     pub name: &'static str,
     /// The access rule that callers must satisfy.
     pub needs: Needs,
+    /// The action that a grant needs for it. `None`: no grant allows it.
+    pub action: Option<Action>,
 }
 
 /// The access rule of a call.

@@ -140,7 +140,7 @@ pub(crate) trait Dial: Send + Sync {
 /// Over TCP with mutual TLS.
 pub(crate) struct TlsDialer {
     pub(crate) cluster: ClusterId,
-    pub(crate) connector: TlsConnector,
+    pub(crate) identity: Arc<identity::Identity>,
 }
 
 impl Dial for TlsDialer {
@@ -149,8 +149,9 @@ impl Dial for TlsDialer {
         node: NodeId,
         address: String,
     ) -> BoxFuture<'static, io::Result<Box<dyn ByteStream>>> {
-        let (connector, cluster) = (self.connector.clone(), self.cluster);
+        let (config, cluster) = (self.identity.client_config(), self.cluster);
         Box::pin(async move {
+            let connector = TlsConnector::from(Arc::new(config.map_err(io::Error::other)?));
             let name = identity::server_name(cluster, node).map_err(io::Error::other)?;
             let tcp = TcpStream::connect(&address).await?;
             tcp.set_nodelay(true)?;

@@ -5,8 +5,10 @@
 
 mod certificate;
 
-pub(crate) use certificate::peer_node;
-pub use certificate::{cluster_of, pin, request_key_digest, to_pem, validity};
+pub use certificate::{
+    cluster_of, common_name, is_issued_by, pin, request_key_digest, to_pem, validity,
+};
+pub(crate) use certificate::{key_digest, peer_node};
 
 use std::{
     net::IpAddr,
@@ -28,6 +30,7 @@ use rustls::{
     server::{ClientHello, ResolvesServerCert, WebPkiClientVerifier},
     sign::CertifiedKey,
 };
+use tokio::sync::watch;
 
 /// Lifetime of a node's certificate. The node renews it when a third is left.
 pub const NODE_VALIDITY: Duration = Duration::from_secs(90 * 24 * 3600);
@@ -232,7 +235,7 @@ pub fn request_for(key_pem: &str) -> Result<String, IdentityError> {
 #[derive(Debug)]
 pub struct Identity {
     current: RwLock<Arc<CertifiedKey>>,
-    authority: CertificateDer<'static>,
+    roots: watch::Sender<Arc<RootCertStore>>,
 }
 
 impl Identity {
@@ -245,17 +248,22 @@ impl Identity {
         key_pem: &str,
         authority_pem: &str,
     ) -> Result<Arc<Identity>, IdentityError> {
-        let authority = certificate(authority_pem)?;
-        let key = certified_key(certificate_pem, key_pem, &authority)?;
-        Ok(Arc::new(Identity { current: RwLock::new(Arc::new(key)), authority }))
+        let current =
+            RwLock::new(Arc::new(certified_key(certificate_pem, key_pem, authority_pem)?));
+        Ok(Arc::new(Identity { current, roots: watch::Sender::new(roots(&[authority_pem])?) }))
     }
 
-    /// Replaces certificate and key.
+    /// Replaces certificate and key, and the CA that is shown with them.
     ///
     /// # Errors
     /// As [`Identity::load`]; the old ones then stay.
-    pub fn replace(&self, certificate_pem: &str, key_pem: &str) -> Result<(), IdentityError> {
-        let key = certified_key(certificate_pem, key_pem, &self.authority)?;
+    pub fn replace(
+        &self,
+        certificate_pem: &str,
+        key_pem: &str,
+        authority_pem: &str,
+    ) -> Result<(), IdentityError> {
+        let key = certified_key(certificate_pem, key_pem, authority_pem)?;
         *self.current.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(key);
         Ok(())
     }
@@ -264,10 +272,18 @@ impl Identity {
         self.current.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    fn roots(&self) -> Result<Arc<RootCertStore>, IdentityError> {
-        let mut roots = RootCertStore::empty();
-        roots.add(self.authority.clone())?;
-        Ok(Arc::new(roots))
+    /// Replaces the CAs that peers' certificates must have.
+    ///
+    /// # Errors
+    /// If a PEM is invalid; the old ones then stay.
+    pub fn trust(&self, authority_pems: &[&str]) -> Result<(), IdentityError> {
+        let new = roots(authority_pems)?;
+        self.roots.send_if_modified(|old| std::mem::replace(old, new.clone()).roots != new.roots);
+        Ok(())
+    }
+
+    pub(crate) fn watch_roots(&self) -> watch::Receiver<Arc<RootCertStore>> {
+        self.roots.subscribe()
     }
 
     /// Returns the TLS configuration for a listener. With `peers_only`, clients need a certificate from the cluster's
@@ -282,8 +298,10 @@ impl Identity {
         let builder = ServerConfig::builder_with_provider(crypto_provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?;
         let builder = if peers_only {
-            let verifier =
-                WebPkiClientVerifier::builder_with_provider(self.roots()?, crypto_provider());
+            let verifier = WebPkiClientVerifier::builder_with_provider(
+                self.roots.borrow().clone(),
+                crypto_provider(),
+            );
             builder.with_client_cert_verifier(verifier.build().map_err(read_error)?)
         } else {
             builder.with_no_client_auth()
@@ -305,7 +323,7 @@ impl Identity {
     pub fn client_config(self: &Arc<Self>) -> Result<ClientConfig, IdentityError> {
         let mut config = ClientConfig::builder_with_provider(crypto_provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
-            .with_root_certificates(self.roots()?)
+            .with_root_certificates(self.roots.borrow().clone())
             .with_client_cert_resolver(self.clone());
         config.alpn_protocols = vec![b"h2".to_vec()];
         // A resumed session would keep the old certificate after a renewal.
@@ -318,13 +336,21 @@ fn certificate(pem: &str) -> Result<CertificateDer<'static>, IdentityError> {
     CertificateDer::from_pem_slice(pem.as_bytes()).map_err(read_error)
 }
 
+fn roots(authority_pems: &[&str]) -> Result<Arc<RootCertStore>, IdentityError> {
+    let mut roots = RootCertStore::empty();
+    for pem in authority_pems {
+        roots.add(certificate(pem)?)?;
+    }
+    Ok(Arc::new(roots))
+}
+
 fn certified_key(
     certificate_pem: &str,
     key_pem: &str,
-    authority: &CertificateDer<'static>,
+    authority_pem: &str,
 ) -> Result<CertifiedKey, IdentityError> {
     // Include the CA certificate, so that a joining node can compare it with the pin in its token.
-    let chain = vec![certificate(certificate_pem)?, authority.clone()];
+    let chain = vec![certificate(certificate_pem)?, certificate(authority_pem)?];
     let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).map_err(read_error)?;
     Ok(CertifiedKey::from_der(chain, key, &crypto_provider())?)
 }

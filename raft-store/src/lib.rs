@@ -6,10 +6,12 @@
 //! | `log/` | entries and the vote, synced before they are acknowledged | the node stops |
 //! | `snapshot/` | the whole state at some entry | an older one or `state/` is used, else the node stops |
 //! | `state/` | a copy of the state and its history in sled | it is rebuilt |
+//! | `audit/` | the audit trail | peers supply the changes; `audit verify` reports the rest |
 //! | `marker` | the directory's identity, and that it has been used | the node stops |
 //!
 //! No other crate uses openraft or sled.
 
+pub mod audit;
 #[doc(hidden)]
 pub mod fuzzed;
 pub mod identity;

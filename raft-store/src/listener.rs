@@ -65,10 +65,10 @@ impl Default for Limits {
 }
 
 /// Serves `service` on `listener` until `stop` becomes true. A handler finds the caller's
-/// certificates in its request, as tonic puts them there.
+/// certificates in its request, as tonic puts them there. A new value of `tls` closes all connections.
 pub async fn serve<S, B>(
     listener: TcpListener,
-    tls: rustls::ServerConfig,
+    mut tls: watch::Receiver<Arc<rustls::ServerConfig>>,
     service: S,
     limits: Limits,
     mut stop: watch::Receiver<bool>,
@@ -79,7 +79,6 @@ pub async fn serve<S, B>(
     B: Body<Data: Send, Error: Into<Box<dyn std::error::Error + Send + Sync>>>,
     B: Send + Unpin + 'static,
 {
-    let tls = TlsAcceptor::from(Arc::new(tls));
     let slots = Arc::new(Semaphore::new(limits.connections));
     let counts = Arc::new(ConnectionCounts::default());
     let builder = builder(&limits);
@@ -93,6 +92,10 @@ pub async fn serve<S, B>(
         let accepted = tokio::select! {
             _ = stop.wait_for(|stop| *stop) => break,
             Some(_) = connections.join_next() => continue,
+            Ok(()) = tls.changed() => {
+                connections.abort_all();
+                continue;
+            }
             accepted = accept(&listener, &slots) => accepted,
         };
         let Some((tcp, address, slot)) = accepted else { continue };
@@ -102,7 +105,8 @@ pub async fn serve<S, B>(
             tracing::debug!(%address, "a caller has too many connections");
             continue;
         };
-        let (tls, service, builder) = (tls.clone(), service.clone(), builder.clone());
+        let (tls, service) = (TlsAcceptor::from(tls.borrow().clone()), service.clone());
+        let builder = builder.clone();
         let watcher = graceful.watcher();
         connections.spawn(async move {
             let _held = (slot, permit);

@@ -11,12 +11,14 @@ use std::{
 
 use domain::{
     State,
+    audit::Line,
     id::{NodeId, StoreId},
     node::Node,
     state::NewEpoch,
 };
 
 use crate::{
+    audit::Trail,
     directory::{Directory, Integrity},
     error::DataDirError,
     recovery,
@@ -34,6 +36,8 @@ pub struct OfflineDirectory {
     directory: Directory,
     wal: Box<dyn Journal>,
     view: View,
+    /// The records of the entries that were replayed.
+    audit_lines: Vec<Line>,
 }
 
 impl OfflineDirectory {
@@ -64,7 +68,8 @@ impl OfflineDirectory {
             let failed = |source| DataDirError::io(root)(source);
             builder.apply(entry).map_err(failed)?;
         }
-        Ok(OfflineDirectory { directory, wal: Box::new(wal), view: builder.view() })
+        let audit_lines = builder.take_audit_lines();
+        Ok(OfflineDirectory { directory, wal: Box::new(wal), view: builder.view(), audit_lines })
     }
 
     /// The state after the last log entry.
@@ -104,6 +109,10 @@ impl OfflineDirectory {
         let peer = Peer { address: node.peer_address.clone() };
         let members = Members { voters: vec![[node.id].into()], peers: [(node.id, peer)].into() };
         let header = Header { at: Some(at), members, members_at: Some(at) };
+        let root = self.directory.root();
+        let trail = Trail::open(root, node.id).map_err(DataDirError::io(root))?;
+        trail.add_changes(self.audit_lines);
+        trail.sync();
         snapshot::write(&self.directory.snapshots(), header, &state)?;
         let ballot = Ballot { term: at.term, node: node.id, committed: false };
         let records = vec![Record::Ballot(ballot), Record::Purge(at), Record::Committed(at)];

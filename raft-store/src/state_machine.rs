@@ -22,6 +22,7 @@ use tokio::sync::watch;
 
 use crate::{
     InjectedBug,
+    audit::Trail,
     environment::BlockingWork,
     metrics,
     snapshot::{self, Header, SnapshotFile},
@@ -50,6 +51,7 @@ pub struct StateMachine {
     views: watch::Sender<Arc<View>>,
     directory: PathBuf,
     current: NewestSnapshot,
+    trail: Arc<Trail>,
     blocking: BlockingWork,
 }
 
@@ -58,12 +60,13 @@ impl StateMachine {
     pub(crate) fn new(
         view: View,
         current: Option<SnapshotFile>,
+        trail: Arc<Trail>,
         directory: PathBuf,
         blocking: BlockingWork,
     ) -> (StateMachine, watch::Receiver<Arc<View>>) {
         let (views, receiver) = watch::channel(Arc::new(view));
         let current = Arc::new(Mutex::new(current));
-        (StateMachine { views, directory, current, blocking }, receiver)
+        (StateMachine { views, directory, current, trail, blocking }, receiver)
     }
 }
 
@@ -102,6 +105,11 @@ impl ViewBuilder {
         };
         self.at = Some(entry.at);
         Ok(response)
+    }
+
+    /// Takes the audit records of the applied entries.
+    pub(crate) fn take_audit_lines(&mut self) -> Vec<domain::audit::Line> {
+        self.applier.take_audit_lines()
     }
 
     /// Returns the view after the last applied entry.
@@ -186,6 +194,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 responses.extend(responder.map(|responder| (responder, response)));
             }
         }
+        self.trail.add_changes(next_view.take_audit_lines());
         let view = next_view.view();
         debug_check(&view.state);
         // Publish the view before responding, so that clients read their own writes.
@@ -208,6 +217,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             view: self.views.borrow().clone(),
             directory: self.directory.clone(),
             current: self.current.clone(),
+            trail: self.trail.clone(),
             blocking: self.blocking,
         }
     }
@@ -257,6 +267,7 @@ pub struct SnapshotWriter {
     view: Arc<View>,
     directory: PathBuf,
     current: NewestSnapshot,
+    trail: Arc<Trail>,
     blocking: BlockingWork,
 }
 
@@ -265,8 +276,10 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotWriter {
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let begun = std::time::Instant::now();
-        let (view, directory) = (self.view.clone(), self.directory.clone());
+        let (view, directory, trail) =
+            (self.view.clone(), self.directory.clone(), self.trail.clone());
         let written = self.blocking.run_low_priority(move || {
+            trail.sync();
             let header = Header {
                 at: view.last_applied,
                 members: view.members.clone(),

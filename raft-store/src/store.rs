@@ -24,6 +24,7 @@ use std::{
 };
 
 use domain::{
+    audit::Origin,
     cluster::{ClusterCommand, ClusterInit},
     envelope::{Command, Outcome, Request},
     id::{Digest, NodeId},
@@ -36,10 +37,10 @@ use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,
 };
-use tokio_rustls::TlsConnector;
 
 use crate::{
     ack_tracker::AckTracker,
+    audit::Trail,
     copy::{self, Copier},
     directory::Directory,
     environment::{BlockingWork, Clocks, Environment, TlsDialer},
@@ -135,26 +136,25 @@ impl Store {
             });
             let (directory, wal, base) =
                 opened.await.map_err(|error| StoreError::Raft(error.to_string()))??;
-            let connector = TlsConnector::from(Arc::new(identity.client_config()?));
             let environment = Environment {
                 clocks: Clocks::REAL,
                 blocking: BlockingWork::Thread,
-                dial: Arc::new(TlsDialer { cluster: options.cluster, connector }),
+                dial: Arc::new(TlsDialer { cluster: options.cluster, identity: identity.clone() }),
             };
             let (listener, tls) =
                 (listen(options.peer_address).await?, identity.server_config(true)?);
             let copy = (directory.state_copy(), base.copy.clone());
             let mut store =
                 Store::assemble(options, directory, Arc::new(wal), base, environment).await?;
-            let copier =
-                Copier::start(copy.0.clone(), store.core.views.clone(), copy.1, copy::BATCH_WAIT);
+            let source = (store.core.views.clone(), store.core.directories.trail.clone());
+            let copier = Copier::start(copy.0.clone(), source, copy.1, copy::BATCH_WAIT);
             let (core, stopped) = (store.core.clone(), store.resources.stop.subscribe());
             let purging = log_size::purge_by_size(core.clone(), stopped.clone());
             let sealing =
                 core.clone().seal(Arc::downgrade(&store.resources.directory), stopped.clone());
             let resources = Arc::get_mut(&mut store.resources).expect("it is not shared yet");
             resources.copier = Some(copier.map_err(DataDirError::io(&copy.0))?);
-            let serving = transport::serve(listener, tls, core, stopped);
+            let serving = transport::serve(listener, tls, identity.clone(), core, stopped);
             resources.serve(async {
                 tokio::join!(serving, purging, sealing);
             });
@@ -179,9 +179,13 @@ impl Store {
             store: marker.store,
             boots: marker.boots,
         };
+        let (root, node) = (directory.root().to_owned(), options.node);
+        let trail = environment.blocking.run(move || Trail::open(&root, node)).await;
+        let trail = Arc::new(trail.and_then(|it| it).map_err(DataDirError::io(directory.root()))?);
         let (machine, views) = StateMachine::new(
             base.view,
             base.snapshot,
+            trail.clone(),
             directory.snapshots(),
             environment.blocking,
         );
@@ -195,6 +199,7 @@ impl Store {
             root: directory.root().to_owned(),
             snapshots: directory.snapshots(),
             shared: options.shared_files_dir,
+            trail,
         };
         let core = Core::new(me, raft, views, pool, directories, options.timing, log.clone());
         let resources = Resources {
@@ -250,7 +255,21 @@ impl Store {
         request: Option<Request>,
         command: Command,
     ) -> BoxFuture<'_, Result<Outcome, ProposeError>> {
-        Box::pin(self.core.propose(principal, request, command))
+        self.propose_from(None, principal, request, command)
+    }
+
+    /// Like [`Store::propose`], with the call that the audit trail should name.
+    ///
+    /// # Errors
+    /// As [`Store::propose`].
+    pub fn propose_from(
+        &self,
+        origin: Option<Arc<Origin>>,
+        principal: Principal,
+        request: Option<Request>,
+        command: Command,
+    ) -> BoxFuture<'_, Result<Outcome, ProposeError>> {
+        Box::pin(self.core.propose(origin, principal, request, command))
     }
 
     /// Proposes a command with this node as the principal.
@@ -344,8 +363,9 @@ impl Store {
                 let _ = tokio::time::timeout(TIMEOUT, serving).await;
             }
             self.core.flush_acks().await;
-            let resources = self.resources.clone();
+            let (resources, trail) = (self.resources.clone(), self.core.directories.trail.clone());
             let closed = tokio::task::spawn_blocking(move || {
+                trail.sync();
                 resources.log.close();
                 if let Some(copier) = &resources.copier {
                     copier.stop();

@@ -62,7 +62,15 @@ fn command(index: u64) -> Envelope {
     let principal = if index == 1 { Principal::Founder } else { Principal::Credential(id(1)) };
     let request =
         (index > 1).then(|| Request { id: id(index.into()), digest: Digest::ZERO, since: None });
-    Envelope { at_ms: index, wall_ms: index, principal, request, trace: None, command }
+    Envelope {
+        at_ms: index,
+        wall_ms: index,
+        principal,
+        request,
+        origin: None,
+        trace: None,
+        command,
+    }
 }
 
 /// The view after `count` commands.
@@ -75,4 +83,9 @@ fn view(count: u64) -> View {
         state = applied.state;
     }
     View { state, last_applied: (count > 0).then(|| at(count)), ..View::default() }
+}
+
+/// A trail for tests that record nothing.
+fn trail() -> std::sync::Arc<crate::audit::Trail> {
+    crate::audit::Trail::open(tempfile::tempdir().unwrap().path(), 1).unwrap().into()
 }

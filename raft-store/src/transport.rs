@@ -1,5 +1,6 @@
 //! Transport between nodes: gRPC, always over mutual TLS.
 
+mod authority_key;
 mod client;
 mod commit_notice;
 mod file;
@@ -14,7 +15,7 @@ pub(crate) mod wire;
 
 pub(crate) use client::Network;
 pub use file::Download;
-pub(crate) use pool::PeerPool;
+pub(crate) use pool::{PeerPool, Traffic};
 #[cfg(feature = "simulation")]
 pub(crate) use server::routes;
 pub(crate) use server::serve;

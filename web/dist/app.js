@@ -33,15 +33,18 @@ import {
   followLinks,
   formatMessage,
   freshness,
+  hasGrant,
   hasRole,
   hostState,
   hosts,
   initSession,
+  isGranted,
   isZone,
   issuers,
   lazy,
   load,
   loadMore,
+  maySteer,
   mib,
   monthName,
   navEntries,
@@ -60,6 +63,7 @@ import {
   roundMoney,
   route,
   s,
+  seesCluster,
   session,
   sessionEnded,
   showExactTimes,
@@ -98,7 +102,7 @@ function Phases({ vms: vms2 }) {
       a(State, { state: phase })
     ] }) }, phase)) }),
     !vms2.length && hasRole("operator") && a("a", { href: "/vms/new", children: text.create.first }),
-    session.get()?.project && a(ExpectedCost, {})
+    !hasGrant() && session.get()?.project && a(ExpectedCost, {})
   ] });
 }
 var sum = (hosts2, field) => hosts2.reduce((total, host) => total + Number(host[field] ?? 0), 0);
@@ -171,9 +175,9 @@ function ProblemRow({ problem }) {
     ] }),
     a(ActionGroup, { children: [
       confirm && hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => withMore((more) => more.confirmDead(confirm)), children: text.hosts.confirm }),
-      Boolean(stuck?.length) && hasRole("operator") && a("button", { type: "button", onClick: () => withMore((more) => void more.retry(...stuck ?? [])), children: text.operations.retry }),
+      Boolean(stuck?.length) && stuck?.every(maySteer) && a("button", { type: "button", onClick: () => withMore((more) => void more.retry(...stuck ?? [])), children: text.operations.retry }),
       alert && hasRole("operator", "cluster") && a("button", { type: "button", onClick: () => withMore((more) => more.acknowledge(alert)), children: text.alerts.acknowledge }),
-      link && a("a", { class: "button", href: link[1], children: link[0] })
+      link && (isGranted(link[1]) || !link[1].startsWith("/")) && a("a", { class: "button", href: link[1], children: link[0] })
     ] }),
     copy && a("button", { type: "button", onClick: () => void navigator.clipboard.writeText(copy).then(() => setCopied(true)), children: copied ? text.command.copied : text.majority.copy })
   ] });
@@ -183,7 +187,7 @@ function ProblemRow({ problem }) {
 var t2 = text.overview;
 var RECENT_MAX = 6;
 function Overview() {
-  const clusterWide = !useCell(session)?.project;
+  const clusterWide = seesCluster();
   const clusterInfo = useCell(cluster);
   const machines = useHostsWithAllocation();
   const guests = useRows(vms);
@@ -281,6 +285,7 @@ var PAGES = [
   { path: "/projects", page: lazy("Projects") },
   { path: "/projects/*", page: lazy("ProjectPage") },
   { path: "/access", page: lazy("Access") },
+  { path: "/audit", page: lazy("Audit") },
   { path: "/settings", page: lazy("Settings") },
   { path: "/settings/*", page: lazy("Settings") }
 ];
@@ -443,6 +448,7 @@ function CurrentPage() {
   const project = session.get()?.project;
   const navEntry = NAV_ENTRIES.flat().find(({ path: at, clusterWide }) => clusterWide && (path === at || path.startsWith(`${at}/`)));
   if (project && navEntry) return a(Heading, { title: text.pages[navEntry.id] ?? "", children: text.nav.scope(project) });
+  if (found && !isGranted(path)) return a(Heading, { title: text.nav.closed, children: text.nav.granted });
   if (!found) return a(Heading, { title: text.missing.title, children: text.missing.what(path) });
   const Page = found.page.page;
   return a(Page, { names: found.names }, `${found.page.path} ${found.names.join(" ")}`);

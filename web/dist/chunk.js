@@ -631,9 +631,12 @@ async function initSession() {
   }
 }
 var RANKS = ["viewer", "operator", "admin"];
+var hasGrant = () => Boolean(session.get()?.only);
+var seesCluster = () => !session.get()?.project && !hasGrant();
+var may = (action) => hasRole("operator") || Boolean(session.get()?.only?.split(",").includes(action));
 function hasRole(role, where = "anywhere") {
   const user = session.get();
-  return RANKS.indexOf(user?.role ?? "") >= RANKS.indexOf(role) && (where === "anywhere" || !user?.project);
+  return !hasGrant() && RANKS.indexOf(user?.role ?? "") >= RANKS.indexOf(role) && (where === "anywhere" || !user?.project);
 }
 
 // src/nav/route.ts
@@ -734,6 +737,7 @@ var pages = {
   policies: "Policies",
   projects: "Projects",
   access: "Access",
+  audit: "Audit",
   settings: "Settings",
   nodes: "Nodes",
   secrets: "Secrets",
@@ -788,7 +792,10 @@ var kinds = {
   backup: "Back up",
   restore_backup: "Restore backup",
   store_job: "Job in store",
-  remote_migrate: "Migrate to another site"
+  remote_migrate: "Migrate to another site",
+  maintain: "Maintain hosts",
+  rotate_ca: "Replace the CA",
+  shut_down: "Shut down the cluster"
 };
 var shortcuts = [
   ["Ctrl K", "Find anything, or act on it: “reboot web-1”"],
@@ -808,7 +815,10 @@ var common = {
     find: "Search…",
     skip: "Skip to the page",
     signOut: "Sign out",
-    scope: (project) => `Your credential is for the project ${project} only.`
+    scope: (project) => `Your credential is for the project ${project} only.`,
+    closed: "This page is closed to you",
+    granted: "Your credential is limited to VMs, and to some actions on them.",
+    only: (actions2) => `only ${actions2.replaceAll(",", ", ")}`
   },
   signIn: {
     title: "Sign in to NovaCron",
@@ -1203,6 +1213,7 @@ var vmTexts = {
     filter: "Filter VMs",
     count: (shown2, all) => shown2 === all ? `${n2(all)} in total` : `${n2(shown2)} of ${n2(all)}`,
     truncated: (count2) => `The first ${n2(count2)}. Filter to look through all.`,
+    noneGranted: "There are no VMs that your credential may see.",
     loading: "Loading…",
     none: "Nothing matches the filter.",
     all: "Show all",
@@ -1662,12 +1673,12 @@ function invalidateAll() {
 }
 async function listAll() {
   const project = session.get()?.project;
-  const clusterWide = !project;
+  const clusterWide = seesCluster();
   const open = "page.filter=done!%3Dtrue";
   const recent = "page.orderBy=created_at%20desc";
   operations.retain(({ done }) => Boolean(done));
-  const currency = project ? get(`/v1/projects/${project}`).then(({ budget }) => budget?.currency) : get("/v1/currency").then(({ code }) => code);
-  void currency.then(setPriceCurrency, () => void 0);
+  const currency = project ? get(`/v1/projects/${project}`).then(({ budget }) => budget?.currency) : clusterWide ? get("/v1/currency").then(({ code }) => code) : void 0;
+  void currency?.then(setPriceCurrency, () => void 0);
   const revisions = await Promise.all([
     clusterWide ? list(hosts, "/v1/hosts", "hosts") : hosts.finish(false),
     list(alerts, "/v1/alerts", "alerts"),
@@ -1737,7 +1748,7 @@ function useHostsWithAllocation() {
   return all;
 }
 async function refreshAllocations() {
-  if (!outdated || document.hidden || session.get()?.project) return;
+  if (!outdated || document.hidden || !seesCluster()) return;
   outdated = false;
   const now2 = new Rows(hostId);
   await list(now2, "/v1/hosts", "hosts").catch(() => outdated = true);
@@ -2014,11 +2025,14 @@ var NAV_ENTRIES = [
   ],
   [
     { id: "projects", path: "/projects", key: "j" },
-    { id: "access", path: "/access", key: "c" },
+    { id: "access", path: "/access", also: "/audit", key: "c" },
     { id: "settings", path: "/settings", also: "/policies", key: "s", clusterWide: true }
   ]
 ];
-var navEntries = () => NAV_ENTRIES.map((group) => group.filter(({ clusterWide }) => !clusterWide || !session.get()?.project)).filter((group) => group.length);
+var GRANTED = /^\/(|vms(\/usage|\/[^/]+\/[^/]+(\/(?!placement)[^/]+)?)?|operations(\/[^/]+)?|alerts|events|backups(\/restores)?|access)(\?|$)/;
+var isGranted = (address) => !hasGrant() || GRANTED.test(address);
+var isOffered = ({ path, clusterWide }) => isGranted(path) && (!clusterWide || seesCluster());
+var navEntries = () => NAV_ENTRIES.map((group) => group.filter(isOffered)).filter((group) => group.length);
 function find(pages2, path) {
   const parts = path.split("/");
   for (const page of pages2) {
@@ -2182,7 +2196,7 @@ function Field({ name, label, hint, kind = "text", options = [], suggestions, va
 
 // src/ui/host-name.tsx
 var firstLine = (notes) => notes?.split("\n", 1)[0];
-var HostName = ({ name }) => session.get()?.project ? a3($, { children: name }) : a3("a", { href: urlPath`/hosts/${name}`, title: firstLine(hostNamed(name)?.description), children: name });
+var HostName = ({ name }) => !seesCluster() ? a3($, { children: name }) : a3("a", { href: urlPath`/hosts/${name}`, title: firstLine(hostNamed(name)?.description), children: name });
 
 // src/ui/state.tsx
 var API_STATES = {
@@ -2278,6 +2292,8 @@ function State({ state, word }) {
 // src/pages/operations/line.tsx
 var operationState = ({ status }) => status === "running" ? "underway" : status ?? "";
 var canRetry = ({ status, kind }) => status === "stuck" && !["batch", "drain", "restore"].includes(kind);
+var isClusterWide = ({ kind }) => ["maintain", "rotate_ca", "shut_down"].includes(kind);
+var maySteer = (operation) => isClusterWide(operation) ? hasRole("admin", "cluster") : hasRole("operator");
 function kindName({ id, kind }) {
   const part = kind === "batch" ? operations.list().find(({ parent }) => parent === id) : void 0;
   return part ? text.operations.batch(kindName(part)) : text.kinds[kind] ?? kind;
@@ -2545,12 +2561,12 @@ function useFindings(clusterWide) {
   const kinds2 = ["backup", "backup policy", "vm", "alert"];
   const backups = useFetch("/v1/projects/-/backup-statuses?page.pageSize=3", { kinds: kinds2, minIntervalMs: MIN_INTERVAL_MS3 });
   const capacity = useFetch(clusterWide ? "/v1/capacity" : void 0, { pollMs: POLL_MS });
-  const standbys = useFetch("/v1/standbys", { kinds: ["standby", "alert"], minIntervalMs: MIN_INTERVAL_MS3, pollMs: POLL_MS });
-  const isLoaded = [backups, standbys, ...clusterWide ? [capacity] : []].every(({ value, error }) => value || error);
+  const standbys = useFetch(hasGrant() ? void 0 : "/v1/standbys", { kinds: ["standby", "alert"], minIntervalMs: MIN_INTERVAL_MS3, pollMs: POLL_MS });
+  const isLoaded = [backups, ...hasGrant() ? [] : [standbys], ...clusterWide ? [capacity] : []].every(({ value, error }) => value || error);
   return { isLoaded, backups: backups.value, capacity: capacity.value, standbys: standbys.value?.standbys };
 }
 function useProblems() {
-  const clusterWide = !useCell(session)?.project;
+  const clusterWide = seesCluster();
   const clusterInfo = useCell(cluster);
   const state = useCell(freshness);
   const rows = { hosts: useRows(hosts), vms: useRows(vms2), operations: useRows(operations), alerts: useRows(alerts) };
@@ -2603,7 +2619,7 @@ function CurrentUser() {
   return a3("div", { class: "who", children: [
     a3("span", { title: user?.project ? text.nav.scope(user.project) : void 0, children: [
       user?.credential,
-      a3("small", { children: user?.project ? `${user.role} · ${user.project}` : user?.role })
+      a3("small", { children: [user?.only ? text.nav.only(user.only) : user?.role, user?.project].filter(Boolean).join(" · ") })
     ] }),
     a3("button", { type: "button", class: "quiet small", onClick: signOut, children: text.nav.signOut })
   ] });
@@ -2639,6 +2655,9 @@ export {
   recheckSession,
   signOut,
   initSession,
+  hasGrant,
+  seesCluster,
+  may,
   hasRole,
   setPriceCurrency,
   count,
@@ -2672,6 +2691,7 @@ export {
   start,
   useHostsWithAllocation,
   NAV_ENTRIES,
+  isGranted,
   navEntries,
   find,
   route,
@@ -2737,6 +2757,8 @@ export {
   State,
   operationState,
   canRetry,
+  isClusterWide,
+  maySteer,
   kindName,
   operationName,
   Subject,

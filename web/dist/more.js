@@ -54,18 +54,23 @@ import {
   formatMessage,
   get,
   groupBy,
+  hasGrant,
   hasRole,
   hostNamed,
   hostState,
   hosts,
   inProject,
   isAwake,
+  isClusterWide,
+  isGranted,
   isUnfenced,
   isZone,
   j,
   kindName,
   lastRehearsal,
   listed,
+  may,
+  maySteer,
   mib,
   money,
   monthName,
@@ -96,6 +101,7 @@ import {
   route,
   rowId,
   s,
+  seesCluster,
   send,
   session,
   setNotice,
@@ -922,7 +928,6 @@ var groupTexts = {
     unprotectEffect: "The group may delete or replace it at once.",
     only: "Only post the load of the group",
     onlyHint: "A VM group of the project. The credential can then do nothing else, whatever its role.",
-    onlyLoad: (limit) => `only ${limit}`,
     onlyCreated: "It is not shown again. It works only for “novacron vm-group load”, and for that call of the API."
   },
   vmSchedule: {
@@ -953,6 +958,21 @@ var historyTexts = {
     changeBack: "Change back",
     createAgain: "Create again"
   },
+  audit: {
+    by: "Credential or user",
+    object: "Object",
+    call: "Call",
+    result: "Result",
+    results: [["", "All results"], ["true", "Refused"]],
+    at: "Time",
+    address: "Client",
+    detail: "Detail",
+    refresh: "Refresh",
+    none: "No records match.",
+    repeats: (count2) => `${n(count2)} more`,
+    cut: (count2) => `The newest ${n(count2)} records. Filter to find older ones.`,
+    silent: (nodes) => `Accesses through ${nodes.join(", ")} are missing: no response.`
+  },
   charts: {
     title: "Usage",
     ofVms: "Usage of VMs",
@@ -964,7 +984,7 @@ var historyTexts = {
     help: "Drag to zoom · ← → to read",
     cursor: "Time in the charts; Enter zooms in",
     highest: (value, time2) => `highest ${value} at ${time2}`,
-    of: (whole) => `of ${whole}`,
+    of: (whole2) => `of ${whole2}`,
     cpus: "CPUs",
     memory: "Memory",
     disk: "Disk",
@@ -1301,18 +1321,28 @@ var verbTexts = {
   },
   maintenance: {
     verb: "Maintain",
-    title: (label3, count2) => `${label3}${count2 > 1 ? ", one after the other" : ""}?`,
-    effect: "A host is drained, and you update and reboot it. When it is ready again, its VMs come back and the next host is drained. The first failure stops everything.",
-    skipped: (count2) => `${n(count2)} of the selected hosts are skipped: only ready hosts of your own are maintained.`,
-    keepOpen: "This tab leads the steps, so keep it open. If you close it or cancel, the current host stays closed until you restore it.",
-    draining: (name) => `draining ${name}`,
-    drained: (name) => `${name} is drained; reboot it now`,
-    down: (name) => `waiting for ${name} to come back`,
-    restoring: (name) => `bringing the VMs back to ${name}`,
-    proceed: "Continue without a reboot",
-    unexpected: (state3) => `the host is ${state3}`,
-    timedOut: "it was not rebooted and ready within a day",
-    stopped: (name, done, all, reason2) => `${n(done)} of ${n(all)} done, stopped at ${name}: ${reason2}`
+    all: "Maintain all",
+    title: (hosts3) => `Maintain ${hosts3}?`,
+    allHosts: "all hosts",
+    effect: "The cluster takes one machine after the other, with all its hosts: it drains it, runs its maintenance program, checks it and brings its VMs back. The first failure stops everything.",
+    manual: "I reboot each machine myself",
+    manualHint: "No program runs. The cluster waits until the drained machine has booted again.",
+    stopPinned: "Shut down VMs that cannot leave",
+    stopPinnedHint: "They start again after their machine's turn.",
+    plan: "Plan",
+    planning: "Planning…",
+    blocked: "The maintenance cannot start until the obstacles in the plan are gone.",
+    machines: "Machines",
+    machine: "Machine",
+    step: "Step",
+    moves: (count2, memory2) => count2 ? `${vms2(count2)} to move, with ${memory2} of memory` : "No VMs to move",
+    stays: (vm, reason2 = "") => `${vm} cannot leave: ${reason2}`,
+    reboot: (node) => `${node} is drained. The maintenance continues when you have rebooted it.`,
+    skip: "Continue without a reboot",
+    stuck: "“Resume step” repeats the failed step, but not the program. “Retry” begins the machine's turn again.",
+    cancelEffect: "No further machine gets its turn, and the VMs that were shut down start again. The current machine's hosts stay cordoned, and a program that is running continues.",
+    underway: "A maintenance is in progress.",
+    stopped: "A maintenance has stopped after a failure."
   },
   results: {
     done: "done",
@@ -1417,6 +1447,13 @@ var own = {
     role: "Role",
     roles: [["viewer", "Viewer: reads everything except secrets"], ["operator", "Operator: also manages VMs and images"], ["admin", "Admin: everything"]],
     days: "Valid for, days",
+    actions: "Only these actions",
+    actionsHint: "Any of view, power, console, exec, snapshot, backup and restore. They replace the role, and the credential sees nothing but VMs.",
+    actionsOrLoad: "cannot be combined with the load of a group",
+    labels: "Only VMs with the labels",
+    labelsHint: "Such as team=shop, tier=web.",
+    needsActions: "needs a list of actions",
+    vmLabels: "Labels of its VMs",
     whole: "whole cluster",
     expires: "Expires",
     never: "never",
@@ -1645,7 +1682,7 @@ var Groups = ({ groups: groups3, values, input }) => a($, { children: groups3.ma
 ) });
 
 // src/ui/action-dialog.tsx
-function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups: groups3 = [], preset, preview, command: command6, run, children }) {
+function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, danger, confirm, large, disabled, fields: first = [], groups: groups3 = [], preset, preview, command: command7, run, children }) {
   const fields9 = [...first, ...groups3.flatMap((group) => group.fields)];
   const { typed, set: set3, discard } = useDraft(title3, preset);
   const values = filled(fields9, typed);
@@ -1695,9 +1732,9 @@ function ActionDialog({ title: title3, verb: verb2, dismiss = text.form.cancel, 
     run && blocker && a("p", { class: "wrong", children: blocker }),
     a("div", { class: "buttons", children: [
       a("button", { type: "button", onClick: cancel2, children: run ? dismiss : text.form.close }),
-      run && a("button", { class: danger ? "danger" : "main", autofocus: direct, disabled: busy2 || blocker !== void 0 || confirm !== void 0 && confirmation !== confirm, children: busy2 ? text.form.busy : verb2 })
+      run && a("button", { class: danger ? "danger" : "main", autofocus: direct, disabled: disabled || busy2 || blocker !== void 0 || confirm !== void 0 && confirmation !== confirm, children: busy2 ? text.form.busy : verb2 })
     ] }),
-    command6 && a(Command, { line: command6(values) })
+    command7 && a(Command, { line: command7(values) })
   ] }) });
 }
 
@@ -1719,7 +1756,7 @@ var useList = (path14, name, kinds, pollMs = 0) => useFetch(path14, { kinds, pol
 var useStatuses = (project = "-", filter = "") => useList(listPath(project, "backup-statuses", filter), "statuses", ["backup", "backup policy", "store", "vm"], STATUS_POLL_MS);
 var useBackups = (project, filter) => useList(listPath(project, "backups", filter), "backups", ["backup", "vm"]);
 function useSetup() {
-  const path14 = (list) => session.get()?.project ? void 0 : `/v1/${list}?page.pageSize=1000`;
+  const path14 = (list) => seesCluster() ? `/v1/${list}?page.pageSize=1000` : void 0;
   return {
     stores: useList(path14("stores"), "stores", ["store", "backup"]),
     policies: useList(path14("backup-policies"), "backupPolicies", ["backup policy", "vm"])
@@ -1798,8 +1835,8 @@ async function untilEnded({ operation: id2, revision }, onProgress) {
   return void 0;
 }
 var failureOf = ({ status: status2, message }) => t.failed(text2.states[status2] ?? status2, message);
-async function completion(outcome, onProgress) {
-  const operation = await untilEnded(outcome, onProgress);
+async function completion(outcome) {
+  const operation = await untilEnded(outcome);
   if (operation && operation.status !== "done") throw new Error(failureOf(operation));
 }
 var childrenOf = (ids2) => operations.list().filter(({ parent }) => parent && ids2.includes(parent));
@@ -1825,7 +1862,7 @@ function follow(label3, outcome, result, task = new Task(label3)) {
   task.progress("", { address: address2 });
   untilEnded(outcome, (operation) => task.progress(describe2(operation), { address: address2 })).then((operation) => {
     if (!operation || operation.status === "done") task.succeed(result?.(), { address: address2 });
-    else task.fail(failureOf(operation), { address: address2, buttons: canRetry(operation) ? [[t.again, () => again(operation)]] : [] });
+    else task.fail(failureOf(operation), { address: address2, buttons: canRetry(operation) && maySteer(operation) ? [[t.again, () => again(operation)]] : [] });
   }, fail);
 }
 var OBJECT_POLL_MS = 1500;
@@ -1963,6 +2000,7 @@ function forEach(label3, rows, act, task = new Task(label3)) {
 // src/act/vm.tsx
 var VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "migrate", "delete"];
 var t4 = text2.vmActions;
+var isAllowed = (action) => action === "migrate" || action === "delete" ? hasRole("operator") : may("power");
 var ALLOWED_PHASES = {
   start: ["stopped", "failed"],
   resume: ["paused"],
@@ -2043,7 +2081,7 @@ function actOn(action, vm) {
 }
 var CLUSTER = "cluster:";
 function Migrate({ vm }) {
-  const clusterWide = !session.get()?.project;
+  const clusterWide = seesCluster();
   const { value } = useFetch(clusterWide ? `${vmPath(vm)}:explain` : void 0);
   const hosts3 = value?.hosts?.filter(({ fits, here }) => fits && !here) ?? [];
   const options2 = hosts3.map(({ host = "", freePpm = 0 }) => [host, t4.load(host, percent(1e6 - freePpm, 1e6))]);
@@ -2100,7 +2138,7 @@ function repeat(action, vms3, options2, parts, task) {
   const partOf2 = ({ project, name }) => byName2.get(`${project}/${name}`);
   const act = async (vm) => {
     const part = partOf2(vm);
-    await completion(await (part?.status === "stuck" ? retried(part) : request(action, vms.get(vm.id) ?? vm, options2)));
+    await completion(await (part?.status === "stuck" && !hasGrant() ? retried(part) : request(action, vms.get(vm.id) ?? vm, options2)));
   };
   forEach(task.label, vms3.filter(partOf2), act, task);
 }
@@ -2147,9 +2185,9 @@ var probe = (hosts3) => void change("POST", "/v1/operations:probe", { hosts: hos
   (error) => showNotice(error.message)
 );
 function cordon(hosts3) {
-  const command6 = () => hosts3.map(({ name }) => novacron("host cordon", [name])).join("\n");
+  const command7 = () => hosts3.map(({ name }) => novacron("host cordon", [name])).join("\n");
   openDialog(
-    a(ActionDialog, { title: t5.cordonTitle(text2.verbs.hosts(hosts3)), verb: t5.cordon, command: hosts3.length > COMMANDS_MAX ? void 0 : command6, run: () => send3("cordon", hosts3), children: [
+    a(ActionDialog, { title: t5.cordonTitle(text2.verbs.hosts(hosts3)), verb: t5.cordon, command: hosts3.length > COMMANDS_MAX ? void 0 : command7, run: () => send3("cordon", hosts3), children: [
       a("p", { children: t5.cordonEffect }),
       hosts3.length > 1 && a(Names, { rows: hosts3 })
     ] })
@@ -2217,78 +2255,68 @@ function labelHost(host) {
 
 // src/act/maintain.tsx
 var t6 = text2.maintenance;
-var POLL_MS2 = 2e3;
-var WAIT_MAX_MS = 24 * 36e5;
-var isUp = ({ status: status2, awayMs }) => status2 === "ready" && !Number(awayMs ?? 0);
-var Maintenance = class {
-  constructor(names, label3) {
-    this.names = names;
-    this.task = new Task(label3);
-  }
-  names;
-  task;
-  done = 0;
-  cancelled = false;
-  async run() {
-    for (const name of this.names) {
-      try {
-        await this.maintain(name);
-        this.done++;
-      } catch (error) {
-        return this.task.fail(t6.stopped(name, this.done, this.names.length, errorMessage(error)), { address: urlPath`/hosts/${name}` });
-      }
+var PLAN = "/v1/maintenance:plan";
+var POLL_MS2 = 1e4;
+var maintain = (hosts3) => openDialog(a(Maintain, { hosts: hosts3 }));
+function Maintain({ hosts: hosts3 }) {
+  const [isPossible, setPossible] = s(false);
+  const names = hosts3.map(({ name }) => name);
+  const options2 = ({ manual, stopPinned }) => ({ hosts: names, manual: manual === "true", stopPinned: stopPinned === "true" });
+  const run = async (values) => {
+    const { operation } = await change("POST", "/v1/maintenance", { options: options2(values) });
+    navigate(urlPath`/operations/${operation}`);
+  };
+  return a(
+    ActionDialog,
+    {
+      title: t6.title(hosts3.length ? text2.verbs.hosts(hosts3) : t6.allHosts),
+      verb: t6.verb,
+      large: true,
+      disabled: !isPossible,
+      fields: [
+        { name: "manual", label: t6.manual, hint: t6.manualHint, kind: "check" },
+        { name: "stopPinned", label: t6.stopPinned, hint: t6.stopPinnedHint, kind: "check" }
+      ],
+      preview: (values) => a(Plan, { options: options2(values), setPossible }),
+      command: ({ manual, stopPinned }) => novacron("cluster maintain", names, { manual: manual === "true", "stop-pinned": stopPinned === "true" }),
+      run,
+      children: a("p", { children: t6.effect })
     }
-    this.task.succeed();
-  }
-  async maintain(name) {
-    const path14 = urlPath`/v1/hosts/${name}`;
-    this.report(t6.draining(name));
-    await this.expect(path14, "ready");
-    await this.operate(`${path14}:drain`, t6.draining(name));
-    await this.expect(path14, "drained");
-    await this.awaitReboot(name, path14);
-    this.report(t6.restoring(name));
-    await this.operate(`${path14}:restore`, t6.restoring(name));
-  }
-  async operate(path14, step) {
-    const describe2 = progressMeter();
-    await completion(await change("POST", path14), (operation) => this.report([step, describe2(operation)].filter(Boolean).join(", ")));
-  }
-  async expect(path14, wanted) {
-    const state3 = hostState(await get(path14));
-    if (state3 !== wanted) throw new Error(t6.unexpected(state3));
-  }
-  /** Waits until the host was down and is up again, or is up and the user continues. Polls, because a hidden tab gets no events. */
-  async awaitReboot(name, path14) {
-    let [wasDown, confirmed] = [false, false];
-    const proceed = () => void (confirmed = true);
-    for (const end = Date.now() + WAIT_MAX_MS; Date.now() < end; await new Promise((wake2) => setTimeout(wake2, POLL_MS2))) {
-      const host = await get(path14).catch(() => void 0);
-      wasDown ||= host !== void 0 && !isUp(host);
-      if (host && isUp(host) && (wasDown || confirmed)) return;
-      this.report(wasDown ? t6.down(name) : t6.drained(name), wasDown ? [] : [[t6.proceed, proceed]]);
-    }
-    throw new Error(t6.timedOut);
-  }
-  /** Shows the current step. Throws if the user has cancelled, so that no further step begins; a running operation continues. */
-  report(step, buttons = []) {
-    if (this.cancelled) throw new Error(text2.results.cancelled);
-    const cancel2 = () => void (this.cancelled = true);
-    this.task.progress(`${text2.results.of(this.done + 1, this.names.length)}: ${step}`, { buttons: [...buttons, [text2.form.cancel, cancel2]] });
-  }
-};
-function maintain(hosts3, selected) {
-  const sorted2 = [...hosts3].sort((a5, b) => a5.name.localeCompare(b.name, void 0, { numeric: true }));
-  const label3 = `${t6.verb} ${text2.verbs.hosts(hosts3)}`;
-  const run = async () => void keepTabOpen(() => new Maintenance(sorted2.map(({ name }) => name), label3).run());
-  openDialog(
-    a(ActionDialog, { title: t6.title(label3, hosts3.length), verb: t6.verb, run, children: [
-      a("p", { children: t6.effect }),
-      a(Names, { rows: sorted2 }),
-      selected > hosts3.length && a("p", { class: "hint", children: t6.skipped(selected - hosts3.length) }),
-      a("p", { class: "hint", children: t6.keepOpen })
-    ] })
   );
+}
+function Plan({ options: options2, setPossible }) {
+  const read2 = (_2, signal) => post(PLAN, { options: options2 }, signal);
+  const { value, error } = useFetch(`${PLAN}#${JSON.stringify(options2)}`, { read: read2, pollMs: POLL_MS2, showsError: true });
+  const turns = value?.turns ?? [];
+  const isBlocked = turns.some(({ message }) => message);
+  const isPossible = Boolean(value) && !isBlocked;
+  d(() => setPossible(isPossible), [isPossible]);
+  if (!value) return error === void 0 ? a("p", { class: "hint", children: t6.planning }) : a("p", { class: "wrong", children: errorMessage(error) });
+  return a($, { children: [
+    a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t6.plan, children: a("table", { class: "plain", children: [
+      a("thead", { children: a("tr", { children: [
+        a("th", { children: t6.machine }),
+        a("th", { children: t6.plan })
+      ] }) }),
+      a("tbody", { children: turns.map((turn) => a(PlannedTurn, { turn }, turn.node)) })
+    ] }) }),
+    isBlocked && a("p", { class: "wrong", children: t6.blocked })
+  ] });
+}
+function PlannedTurn({ turn: { node, hosts: hosts3 = [], message, vms: vms3 = [], warnings = [], memoryMib } }) {
+  const stay = vms3.filter(({ fate }) => fate === "stays");
+  return a("tr", { children: [
+    a("td", { children: [
+      node,
+      " ",
+      a("div", { class: "hint", children: hosts3.join(", ") })
+    ] }),
+    a("td", { children: [
+      message && a("div", { class: "wrong", children: message }),
+      a("div", { children: t6.moves(vms3.length - stay.length, mib(memoryMib)) }),
+      [...warnings, ...stay.map(({ project, vm, reason: reason2 }) => t6.stays(`${project}/${vm}`, reason2))].map((note) => a("div", { class: "hint", children: note }, note))
+    ] })
+  ] });
 }
 
 // src/ui/merge.ts
@@ -2373,20 +2401,19 @@ var isOpen = (host) => isAwake(host) && host.schedule === "open";
 var isClosed = (host) => isAwake(host) && host.schedule !== "open";
 var isDrained = (host) => isAwake(host) && (host.schedule === "drained" || host.schedule === "draining");
 var isLost = ({ status: status2 }) => status2 === "lost";
-var isUp2 = (host) => isAwake(host) && !isLost(host);
-var notSwitchable = (host) => host.hasOffProgram ? unless2(isUp2)(host) : text2.power.noProgram;
-var notMaintainable = (host) => isZone(host) ? why.zone : unless2((host2) => hostState(host2) === "ready")(host);
+var isUp = (host) => isAwake(host) && !isLost(host);
+var notSwitchable = (host) => host.hasOffProgram ? unless2(isUp)(host) : text2.power.noProgram;
 var HOST_VERBS = [
   { id: "confirm", label: t9.confirm, allowed, obstacle: unless2(isUnfenced), run: one(confirmDead) },
   { id: "uncordon", label: t9.uncordon, allowed, many: true, obstacle: unless2(isClosed), run: (hosts3) => reopen("uncordon", hosts3.filter(isClosed)) },
   { id: "restore", label: t9.restore, allowed, obstacle: unless2(isDrained), run: (hosts3) => reopen("restore", hosts3) },
   { id: "cordon", label: t9.cordon, allowed, many: true, obstacle: unless2(isOpen), run: (hosts3) => cordon(hosts3.filter(isOpen)) },
-  { id: "drain", label: t9.drain, allowed, obstacle: unless2((host) => isUp2(host) && !isDrained(host)), run: one(drain) },
-  { id: "maintain", label: text2.maintenance.verb, allowed, many: true, obstacle: notMaintainable, run: (hosts3) => maintain(hosts3.filter((host) => !notMaintainable(host)), hosts3.length) },
+  { id: "drain", label: t9.drain, allowed, obstacle: unless2((host) => isUp(host) && !isDrained(host)), run: one(drain) },
+  { id: "maintain", label: text2.maintenance.verb, allowed, many: true, obstacle: (host) => isZone(host) && why.zone, run: (hosts3) => maintain(hosts3.filter((host) => !isZone(host))) },
   { id: "sleep", label: text2.power.sleep, allowed, obstacle: notSwitchable, run: one(sleep) },
   { id: "wake", label: text2.power.wake, allowed, obstacle: unless2(({ power: power2 }) => power2 === "asleep" || power2 === "emptying"), run: one(wake) },
   { id: "test-wake", label: text2.power.test, allowed, obstacle: notSwitchable, run: one((host) => wake(host, true)) },
-  { id: "check", label: t9.probe, allowed, many: true, obstacle: unless2(isUp2), run: (hosts3) => probe(hosts3.filter(isUp2)) },
+  { id: "check", label: t9.probe, allowed, many: true, obstacle: unless2(isUp), run: (hosts3) => probe(hosts3.filter(isUp)) },
   { id: "label", label: text2.columns.labels, allowed, run: one(labelHost) },
   { id: "notes", label: text2.notes.title, allowed, run: one(editHostNotes) },
   { id: "silence", label: text2.alerts.silence, allowed: () => hasRole("operator", "cluster"), run: one(({ name }) => silence({ name })) },
@@ -2596,7 +2623,7 @@ function toSpec(v2) {
 }
 
 // src/pages/networks/data.ts
-var useNetworks = (project = "-") => useList(listPath(project, "networks"), "networks", ["network", "vm"]);
+var useNetworks = (project = "-") => useList(hasGrant() ? void 0 : listPath(project, "networks"), "networks", ["network", "vm"]);
 var useFirewalls = (project = "-") => useList(listPath(project, "firewalls"), "firewalls", ["firewall", "vm"]);
 var useAddresses = (project = "-") => useList(listPath(project, "addresses"), "addresses", ["address", "vm"]);
 var usePools = () => useList("/v1/address-pools?page.pageSize=1000", "pools", ["address pool", "address"]);
@@ -2879,14 +2906,14 @@ async function editSpec(shown2, edit2) {
     }
   }
 }
-function openEdit(vms3, { title: title3, verb: verb2 = text2.form.save, fields: fields9, command: command6, apply }) {
+function openEdit(vms3, { title: title3, verb: verb2 = text2.form.save, fields: fields9, command: command7, apply }) {
   const run = async (values) => {
     if (vms3.length > 1 || !vms3[0]) return forEach(title3, vms3, (vm) => apply(vm, values));
     await apply(vms3[0], values);
     new Task(title3).succeed();
   };
   openDialog(
-    a(ActionDialog, { title: title3, verb: verb2, fields: fields9, confirm: confirmationFor(vms3), command: vms3.length > COMMANDS_MAX ? void 0 : (values) => vms3.map((vm) => command6(vm, values)).join("\n"), run, children: vms3.length > 1 && a(Names, { rows: vms3 }) })
+    a(ActionDialog, { title: title3, verb: verb2, fields: fields9, confirm: confirmationFor(vms3), command: vms3.length > COMMANDS_MAX ? void 0 : (values) => vms3.map((vm) => command7(vm, values)).join("\n"), run, children: vms3.length > 1 && a(Names, { rows: vms3 }) })
   );
 }
 var update = (vm, options2) => novacron("vm update", [vm.name], { project: inProject(vm.project), ...options2 });
@@ -3084,7 +3111,7 @@ var allowed2 = () => hasRole("operator");
 var power = (id2) => ({
   id: id2,
   label: text2.vmActions.verbs[id2],
-  allowed: allowed2,
+  allowed: () => isAllowed(id2),
   many: true,
   danger: id2 === "delete",
   obstacle: (vm) => obstacle(id2, vm),
@@ -3096,7 +3123,7 @@ var inGroup = ({ group }) => Boolean(group) && text2.groups.inGroup;
 var noSnapshot = (vm) => needs("disks")(vm) || busy(vm);
 var VM_VERBS = [
   ...VM_ACTIONS.filter((id2) => id2 !== "delete").map(power),
-  { id: "console", label: text2.vm.console, allowed: allowed2, obstacle: ({ host }) => !host && why2.noHost, run: one((vm) => navigate(urlPath`/vms/${vm.project}/${vm.name}/console`)) },
+  { id: "console", label: text2.vm.console, allowed: () => may("console"), obstacle: ({ host }) => !host && why2.noHost, run: one((vm) => navigate(urlPath`/vms/${vm.project}/${vm.name}/console`)) },
   { id: "change", label: text2.vm.change, allowed: allowed2, run: one((vm) => changeVm(vm)) },
   { id: "cd", label: text2.devices.changeCd, allowed: allowed2, obstacle: (vm) => inGroup(vm) || needs("hardware")(vm), run: one(changeCd) },
   { id: "rescue", label: text2.devices.rescue, allowed: allowed2, obstacle: (vm) => obstacle("start", vm) || !hasCd(vm) && text2.devices.hasNoCd, run: one(rescue) },
@@ -3105,7 +3132,7 @@ var VM_VERBS = [
   { id: "protect", label: t16.protect, allowed: allowed2, many: true, obstacle: inGroup, run: editProtection },
   { id: "failover", label: text2.vm.failover, allowed: allowed2, many: true, obstacle: inGroup, run: editFailover },
   { id: "schedule", label: text2.vmSchedule.label, allowed: allowed2, many: true, obstacle: inGroup, run: editSchedule },
-  { id: "snapshot", label: t16.snapshot, allowed: allowed2, many: true, obstacle: noSnapshot, run: (vms3) => vms3.length === 1 && vms3[0] ? takeSnapshot(vms3[0]) : takeSnapshots(vms3) },
+  { id: "snapshot", label: t16.snapshot, allowed: () => may("snapshot"), many: true, obstacle: noSnapshot, run: (vms3) => vms3.length === 1 && vms3[0] ? takeSnapshot(vms3[0]) : takeSnapshots(vms3) },
   { id: "silence", label: text2.alerts.silence, allowed: () => hasRole("operator", "cluster"), run: one(({ name, project }) => silence({ name, project })) },
   { id: "rename", label: t16.rename, allowed: allowed2, obstacle: busy, run: one(rename) },
   { id: "clone", label: t16.clone, allowed: allowed2, obstacle: noSnapshot, run: one(clone) },
@@ -3130,6 +3157,7 @@ function VerbMenu({ title: title3, verbs: verbs2, rows: opened, cache: cache2, a
   return a(Menu, { title: title3, items, at });
 }
 var hasVmMenu = () => VM_VERBS.some(({ allowed: allowed3 }) => allowed3());
+var actsOnManyVms = () => VM_VERBS.some(({ allowed: allowed3, many }) => many && allowed3());
 var hasHostMenu = () => HOST_VERBS.some(({ allowed: allowed3 }) => allowed3());
 function openVmMenu(rows, at) {
   if (hasVmMenu()) openDialog(a(VerbMenu, { title: text2.verbs.vms(rows), verbs: VM_VERBS, rows, cache: vms, at }));
@@ -3189,26 +3217,59 @@ function recordVisits() {
   record();
 }
 
-// src/ui/facts.tsx
-function Facts({ of: of2 }) {
-  return a("dl", { class: "facts", children: of2.filter(([, value]) => value !== void 0 && value !== null && value !== "" && value !== false).map(([name, value]) => a("div", { children: [
-    a("dt", { children: name }),
-    a("dd", { children: value })
-  ] }, name)) });
+// src/ui/filter.tsx
+function Filter({ label: label3, suggest: suggest2 }) {
+  const filter = useQuery("q");
+  const id2 = j();
+  const [open2, setOpen] = s(false);
+  const [chosen, choose] = s();
+  const [, before = "", not = "", term2 = ""] = /^(.*\s|)([!-]?)(\S*)$/.exec(filter) ?? [];
+  const options2 = A(() => open2 && suggest2?.(term2, before).filter((option) => option.term !== term2) || [], [open2, filter, suggest2]);
+  const at = options2.findIndex((option) => option.term === chosen);
+  const type = (q, open3 = true) => {
+    setQuery({ q });
+    setOpen(open3);
+    choose(void 0);
+  };
+  const accept2 = ({ term: term3, rows }) => type(`${before}${not}${term3}${rows === void 0 ? "" : " "}`, rows === void 0);
+  const press = (event) => {
+    const next = { ArrowDown: (at + 1) % options2.length, ArrowUp: Math.max(0, at) - 1 }[event.key];
+    if (next !== void 0) open2 ? choose(options2.at(next)?.term) : setOpen(true);
+    else if (event.key === "Enter") options2[at] ? accept2(options2[at]) : setOpen(false);
+    else if (event.key === "Escape") options2.length ? setOpen(false) : type("", false);
+    else return;
+    event.preventDefault();
+  };
+  const combobox = suggest2 && { role: "combobox", "aria-expanded": options2.length > 0, "aria-controls": id2, "aria-activedescendant": at < 0 ? void 0 : `${id2}-${at}` };
+  return a("div", { class: "filter", children: [
+    a(
+      "input",
+      {
+        ...combobox,
+        type: "search",
+        autoComplete: "off",
+        spellcheck: false,
+        "aria-label": label3,
+        placeholder: text2.table.filter,
+        title: text2.table.filterHelp,
+        value: filter,
+        onInput: (event) => type(event.currentTarget.value, /\S$/.test(event.currentTarget.value)),
+        onKeyDown: press,
+        onClick: () => setOpen(true),
+        onBlur: () => setOpen(false)
+      }
+    ),
+    options2.length > 0 && // A press must not take the focus from the field, which would close the list before the click.
+    a("ul", { id: id2, role: "listbox", class: "hits", "aria-label": text2.filters.suggestions, onMouseDown: (event) => event.preventDefault(), children: options2.map((option, index) => a("li", { id: `${id2}-${index}`, role: "option", "aria-selected": index === at, onClick: () => accept2(option), children: [
+      a("span", { children: option.term }),
+      " ",
+      a("small", { children: option.rows === void 0 ? text2.filters.examples[option.term] : count(option.rows) })
+    ] }, option.term)) })
+  ] });
 }
-function Labels({ labels: labels2 = {} }) {
-  const pairs3 = Object.entries(labels2);
-  if (!pairs3.length) return null;
-  return a("span", { class: "labels", children: pairs3.map(([key, value]) => a("span", { children: value ? `${key}=${value}` : key }, key)) });
+function Choices({ name, choices, current, choose }) {
+  return a("div", { class: "choices", role: "group", "aria-label": name, children: choices.map(({ value, label: label3 }) => a("button", { type: "button", "aria-pressed": value === current, onClick: () => choose(value), children: label3 }, value)) });
 }
-
-// src/ui/secret.tsx
-var Secret = ({ title: title3, hint, secret, command: command6, file }) => a(Dialog, { title: title3, onClose: closeDialog, children: [
-  a("p", { children: hint }),
-  a(Command, { line: secret, plain: !command6 }),
-  file && a("div", { class: "file", children: a("a", { class: "button", download: file.name, href: `data:application/json,${encodeURIComponent(file.content)}`, children: text.form.download(file.name) }) }),
-  a("div", { class: "buttons", children: a("button", { type: "button", class: "main", onClick: closeDialog, children: text.form.kept }) })
-] });
 
 // src/ui/row-guard.ts
 var REACTION_MS = 250;
@@ -3407,8 +3468,77 @@ function moveFocus2(event) {
   row.children[index]?.querySelector("a, input, button")?.focus();
 }
 
+// src/ui/tabs.tsx
+var Tabs = ({ label: label3, base, tabs, current }) => a("nav", { class: "tabs", "aria-label": label3, children: tabs.map(([id2, name, address2], index) => a("a", { href: address2 ?? (index ? `${base}/${id2}` : base), "aria-current": id2 === current ? "page" : void 0, children: name }, id2)) });
+
+// src/pages/access/tabs.tsx
+var AccessTabs = ({ current }) => a(Tabs, { label: text2.pages.access ?? "", base: "/access", current, tabs: [["access", text2.access.credentials], ["audit", text2.pages.audit ?? "", "/audit"]] });
+
+// src/pages/access/audit.tsx
+var t17 = text2.audit;
+var TITLE = text2.pages.audit ?? "";
+var LIMIT = 1e3;
+var whole = (value) => a("span", { title: value, children: value });
+var isAccepted = ({ result }) => result === "OK" || result === "REPEATED";
+var COLUMNS = [
+  { id: "at", name: t17.at, cell: ({ at }) => a(Time, { at }) },
+  { id: "by", name: t17.by, share: 1.4, cell: ({ person, credential }) => whole(person || credential) },
+  { id: "address", name: t17.address, wide: true, cell: ({ address: address2 }) => whole(address2) },
+  { id: "call", name: t17.call, share: 2, cell: ({ call }) => whole(call) },
+  { id: "object", name: t17.object, share: 1.5, wide: true, cell: ({ project, object, objectId }) => whole([project, object || objectId].filter(Boolean).join("/")) },
+  { id: "detail", name: t17.detail, share: 1.3, wide: true, cell: ({ detail, repeats }) => whole([repeats && t17.repeats(repeats), detail].filter(Boolean).join(": ")) },
+  { id: "result", name: t17.result, share: 1.7, cell: (row) => a(State, { state: isAccepted(row) ? "done" : "refused", word: row.result?.toLowerCase().replaceAll("_", " ") }) }
+];
+var Audit = () => hasRole("admin") ? a(Records, {}) : a(Heading, { title: TITLE, children: text2.access.adminsOnly });
+function Records() {
+  const [by, object, call, refused, requested] = [useQuery("by"), useQuery("object"), useQuery("call"), useQuery("refused") && "true", useQuery("period")];
+  const { periods } = text2.history;
+  const period = periods.find(([value2]) => value2 === requested)?.[0] ?? "";
+  const since = A(() => period && new Date(Date.now() - toMs(period)).toISOString(), [period]);
+  const query = new URLSearchParams(Object.entries({ limit: String(LIMIT), by, object, call, refused, since }).filter(([, value2]) => value2));
+  const { value, error, refetch } = useFetch(`/v1/audit?${query}`, { showsError: true });
+  const rows = A(() => [...value?.records ?? []].reverse(), [value]);
+  const field = (id2, value2) => a("input", { type: "search", "aria-label": t17[id2], placeholder: t17[id2], value: value2, onChange: (event) => setQuery({ [id2]: event.currentTarget.value.trim() }) });
+  return a($, { children: [
+    a(Heading, { title: TITLE, children: rows.length === LIMIT && t17.cut(LIMIT) }),
+    a(AccessTabs, { current: "audit" }),
+    a("div", { class: "toolbar", children: [
+      field("by", by),
+      field("object", object),
+      field("call", call),
+      a(Choices, { name: t17.result, current: refused, choices: t17.results.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (refused2) => setQuery({ refused: refused2 }) }),
+      a(Choices, { name: text2.charts.period, current: period, choices: periods.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (period2) => setQuery({ period: period2 }) }),
+      a("button", { type: "button", onClick: () => refetch(), children: t17.refresh }),
+      a(Command, { line: novacron("audit list", [], { by, object, call, refused: Boolean(refused), since: period, limit: LIMIT }) })
+    ] }),
+    value?.silentNodes?.length ? a("p", { class: "message", children: t17.silent(value.silentNodes) }) : null,
+    a(Table, { name: TITLE, columns: COLUMNS, rows, id: ({ chain, number: number2 }) => `${chain} ${number2}`, rowLabel: ({ call: call2 = "" }) => call2, empty: value ? a("p", { children: t17.none }) : error === void 0 ? a("p", { children: text2.vms.loading }) : a("p", { class: "wrong", children: errorMessage(error) }) })
+  ] });
+}
+
+// src/ui/facts.tsx
+function Facts({ of: of2 }) {
+  return a("dl", { class: "facts", children: of2.filter(([, value]) => value !== void 0 && value !== null && value !== "" && value !== false).map(([name, value]) => a("div", { children: [
+    a("dt", { children: name }),
+    a("dd", { children: value })
+  ] }, name)) });
+}
+function Labels({ labels: labels2 = {} }) {
+  const pairs3 = Object.entries(labels2);
+  if (!pairs3.length) return null;
+  return a("span", { class: "labels", children: pairs3.map(([key, value]) => a("span", { children: value ? `${key}=${value}` : key }, key)) });
+}
+
+// src/ui/secret.tsx
+var Secret = ({ title: title3, hint, secret, command: command7, file }) => a(Dialog, { title: title3, onClose: closeDialog, children: [
+  a("p", { children: hint }),
+  a(Command, { line: secret, plain: !command7 }),
+  file && a("div", { class: "file", children: a("a", { class: "button", download: file.name, href: `data:application/json,${encodeURIComponent(file.content)}`, children: text.form.download(file.name) }) }),
+  a("div", { class: "buttons", children: a("button", { type: "button", class: "main", onClick: closeDialog, children: text.form.kept }) })
+] });
+
 // src/pages/access/credentials.tsx
-var t17 = text2.access;
+var t18 = text2.access;
 var DAY = 86400;
 async function accessFile(bearer = "", project = "") {
   const { authority, clusterId } = await get("/v1/version");
@@ -3420,7 +3550,24 @@ function address() {
   const node = cluster.get()?.nodes?.[0]?.apiAddress;
   return /^(127\.|localhost$)/.test(location.hostname) && node ? `https://${node}/` : `${location.origin}/`;
 }
-var rights = (role, group = "") => group.trim() ? { only: `load:${group.trim()}` } : { role };
+function rights({ role, group = "", actions: actions2 }) {
+  const only3 = group.trim() ? `load:${group.trim()}` : words(actions2).join();
+  return only3 ? { only: only3 } : { role };
+}
+async function create2(values) {
+  const { name, project, days, group = "", actions: actions2 } = values;
+  const [labels2, isGrant] = [fromLines(values.labels), words(actions2).length > 0];
+  if (isGrant && group.trim()) throw ApiError.invalid("only", t18.actionsOrLoad);
+  if (!isGrant && Object.keys(labels2).length) throw ApiError.invalid("labels", t18.needsActions);
+  const created = await change("POST", "/v1/credentials", { name, ...rights(values), labels: labels2, project, ttlSeconds: Number(days || 90) * DAY });
+  const content = await accessFile(created.bearer, project).catch(() => "");
+  return a(Secret, { title: t18.created(name ?? ""), hint: group.trim() ? text2.groupActions.onlyCreated : t18.createdHint(address()), secret: created.bearer ?? "", file: content ? { name: `${name}.json`, content } : void 0 });
+}
+function command2(values) {
+  const { name, project, days, labels: labels2 } = values;
+  const label3 = Object.entries(fromLines(labels2)).map((pair) => pair.join("="));
+  return novacron("credential create", [name], { ...rights(values), label: label3, project, ttl: `${days || 90}d`, "access-out": `${name || "NAME"}.json` });
+}
 function NewCredential({ project: first }) {
   const { value } = useFetch("/v1/projects?page.pageSize=1000");
   const projects = (value?.projects ?? []).map(({ name = "" }) => [name, name]);
@@ -3428,21 +3575,19 @@ function NewCredential({ project: first }) {
   return a(
     ActionDialog,
     {
-      title: t17.add,
-      verb: t17.add,
+      title: t18.add,
+      verb: t18.add,
       fields: [
         { name: "name", label: text2.columns.name, required: true },
-        { name: "role", label: t17.role, kind: "select", options: t17.roles, value: "viewer" },
-        { name: "project", label: text2.columns.project, kind: "select", options: own2 ? [[own2, own2]] : [["", t17.whole], ...projects], value: first || own2 || "" },
-        { name: "days", label: t17.days, kind: "number", value: "90", path: "ttlSeconds" },
-        { name: "only", label: text2.groupActions.only, hint: text2.groupActions.onlyHint }
+        { name: "role", label: t18.role, kind: "select", options: t18.roles, value: "viewer" },
+        { name: "project", label: text2.columns.project, kind: "select", options: own2 ? [[own2, own2]] : [["", t18.whole], ...projects], value: first || own2 || "" },
+        { name: "days", label: t18.days, kind: "number", value: "90", path: "ttlSeconds" },
+        { name: "actions", label: t18.actions, hint: t18.actionsHint, path: "only" },
+        { name: "labels", label: t18.labels, hint: t18.labelsHint },
+        { name: "group", label: text2.groupActions.only, hint: text2.groupActions.onlyHint }
       ],
-      command: ({ name, role, project, days, only: only3 }) => novacron("credential create", [name], { ...rights(role, only3), project, ttl: `${days || 90}d`, "access-out": `${name || "NAME"}.json` }),
-      run: async ({ name, role, project, days, only: only3 }) => {
-        const created = await change("POST", "/v1/credentials", { name, ...rights(role, only3), project, ttlSeconds: Number(days || 90) * DAY });
-        const content = await accessFile(created.bearer, project).catch(() => "");
-        return a(Secret, { title: t17.created(name ?? ""), hint: only3 ? text2.groupActions.onlyCreated : t17.createdHint(address()), secret: created.bearer ?? "", file: content ? { name: `${name}.json`, content } : void 0 });
-      }
+      command: command2,
+      run: create2
     }
   );
 }
@@ -3452,34 +3597,35 @@ function revoke({ name = "", id: id2, project }) {
     a(
       ActionDialog,
       {
-        title: t17.revokeTitle(name),
-        verb: t17.revoke,
+        title: t18.revokeTitle(name),
+        verb: t18.revoke,
         danger: true,
         confirm: name,
         command: () => novacron("credential revoke", [name], { project }),
         run: () => change("POST", urlPath`/v1/credentials/${id2}` + ":revoke"),
-        children: a("p", { children: t17.revokeEffect })
+        children: a("p", { children: t18.revokeEffect })
       }
     )
   );
 }
 var state = ({ revoked, expiresAt }) => revoked ? "revoked" : expiresAt && Date.parse(expiresAt) < Date.now() ? "expired" : "valid";
-var COLUMNS = [
+var COLUMNS2 = [
   { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text2.columns.state, sortKey: state, cell: (row) => a(State, { state: state(row) }) },
-  { id: "role", name: t17.role, sortKey: ({ role = "" }) => role, cell: ({ role, only: only3 }) => only3 ? text2.groupActions.onlyLoad(only3) : role },
-  { id: "project", name: text2.columns.project, share: 1.2, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t17.whole },
-  { id: "expires", name: t17.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => expiresAt ? a(Time, { at: expiresAt }) : t17.never },
+  { id: "role", name: t18.role, share: 1.5, sortKey: ({ role = "" }) => role, cell: ({ role, only: only3 }) => only3 ? a("span", { title: only3, children: text2.nav.only(only3) }) : role },
+  { id: "labels", name: t18.vmLabels, wide: true, cell: ({ labels: labels2 }) => a(Labels, { labels: labels2 }) },
+  { id: "project", name: text2.columns.project, share: 1.2, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t18.whole },
+  { id: "expires", name: t18.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => expiresAt ? a(Time, { at: expiresAt }) : t18.never },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => state(row) === "valid" && a("button", { type: "button", class: "small danger-text", onClick: () => revoke(row), children: t17.revoke })
+    cell: (row) => state(row) === "valid" && a("button", { type: "button", class: "small danger-text", onClick: () => revoke(row), children: t18.revoke })
   }
 ];
-var CredentialTable = ({ rows }) => a(Table, { secondary: true, name: t17.credentials, columns: COLUMNS, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t17.none }) });
+var CredentialTable = ({ rows }) => a(Table, { secondary: true, name: t18.credentials, columns: COLUMNS2, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t18.none }) });
 
 // src/pages/access/page.tsx
-var t18 = text2.access;
+var t19 = text2.access;
 function Access() {
   const { value, error } = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"], showsError: true });
   if (!hasRole("admin")) return a(Heading, { title: text2.pages.access ?? "", children: a(OwnCredential, {}) });
@@ -3488,12 +3634,13 @@ function Access() {
       Heading,
       {
         title: text2.pages.access ?? "",
-        actions: a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createCredential(), children: t18.add })
+        actions: a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createCredential(), children: t19.add })
       }
     ),
+    a(AccessTabs, { current: "access" }),
     error !== void 0 && a("p", { class: "wrong", children: errorMessage(error) }),
     a("section", { children: [
-      a("h2", { children: t18.credentials }),
+      a("h2", { children: t19.credentials }),
       a(CredentialTable, { rows: value?.credentials ?? [] }),
       a(Command, { line: novacron("credential list") })
     ] }),
@@ -3506,22 +3653,23 @@ function OwnCredential() {
     Facts,
     {
       of: [
-        [t18.own, own2?.credential],
-        [t18.role, own2?.role],
-        [text2.columns.project, own2?.project || t18.whole],
-        [t18.expires, own2?.expiresAt ? a(Time, { at: own2.expiresAt }) : t18.never]
+        [t19.own, own2?.credential],
+        [t19.role, own2?.only ? text2.nav.only(own2.only) : own2?.role],
+        [t19.vmLabels, Object.keys(own2?.labels ?? {}).length > 0 && a(Labels, { labels: own2?.labels })],
+        [text2.columns.project, own2?.project || t19.whole],
+        [t19.expires, own2?.expiresAt ? a(Time, { at: own2.expiresAt }) : t19.never]
       ]
     }
   );
 }
 var TOKENS = [
-  { id: "node", name: t18.node, sortKey: ({ node = "" }) => node, cell: ({ node }) => node || text2.create.any },
+  { id: "node", name: t19.node, sortKey: ({ node = "" }) => node, cell: ({ node }) => node || text2.create.any },
   { id: "state", name: text2.columns.state, sortKey: ({ status: status2 = "" }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "expires", name: t18.expires, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => a(Time, { at: expiresAt }) },
+  { id: "expires", name: t19.expires, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => a(Time, { at: expiresAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: ({ id: id2, status: status2 }) => status2 === "open" && a("button", { type: "button", class: "small", onClick: () => void change("DELETE", urlPath`/v1/tokens/${id2}`).then(void 0, (error) => showNotice(error.message)), children: t18.revoke })
+    cell: ({ id: id2, status: status2 }) => status2 === "open" && a("button", { type: "button", class: "small", onClick: () => void change("DELETE", urlPath`/v1/tokens/${id2}`).then(void 0, (error) => showNotice(error.message)), children: t19.revoke })
   }
 ];
 function createToken() {
@@ -3529,16 +3677,16 @@ function createToken() {
     a(
       ActionDialog,
       {
-        title: t18.addToken,
-        verb: t18.addToken,
+        title: t19.addToken,
+        verb: t19.addToken,
         fields: [
-          { name: "node", label: t18.node, hint: t18.nodeHint },
-          { name: "minutes", label: t18.minutes, kind: "number", value: "15", path: "ttlSeconds" }
+          { name: "node", label: t19.node, hint: t19.nodeHint },
+          { name: "minutes", label: t19.minutes, kind: "number", value: "15", path: "ttlSeconds" }
         ],
         command: ({ node, minutes }) => novacron("token create", [], { node, ttl: `${minutes || 15}m` }),
         run: async ({ node, minutes }) => {
           const created = await change("POST", "/v1/tokens", { node, ttlSeconds: Number(minutes || 15) * 60 });
-          return a(Secret, { title: t18.tokenCreated, hint: t18.tokenHint, secret: novacron("join", [created.token]), command: true });
+          return a(Secret, { title: t19.tokenCreated, hint: t19.tokenHint, secret: novacron("join", [created.token]), command: true });
         }
       }
     )
@@ -3548,18 +3696,18 @@ function Tokens() {
   const tokens = useFetch("/v1/tokens?page.pageSize=1000", { kinds: ["token"] }).value?.tokens ?? [];
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t18.tokens }),
-      a("button", { type: "button", class: "small", onClick: createToken, children: t18.addToken })
+      a("h2", { children: t19.tokens }),
+      a("button", { type: "button", class: "small", onClick: createToken, children: t19.addToken })
     ] }),
-    a(Table, { secondary: true, name: t18.tokens, columns: TOKENS, rows: tokens, id: ({ id: id2 = "" }) => id2, order: "-expires", empty: a("p", { children: t18.noTokens }) })
+    a(Table, { secondary: true, name: t19.tokens, columns: TOKENS, rows: tokens, id: ({ id: id2 = "" }) => id2, order: "-expires", empty: a("p", { children: t19.noTokens }) })
   ] });
 }
 
 // src/pages/advice/data.ts
-var t19 = text2.advice;
+var t20 = text2.advice;
 var usePlan = () => useFetch("/v1/advice?page.pageSize=1", { kinds: ["advice", "advice plan"], pollMs: 6e4 }).value;
-var planTitle = ({ changes: changes2 = 0, savesMicrosPerMonth }) => t19.title(changes2, Number(savesMicrosPerMonth) > 0 ? roundMoney(savesMicrosPerMonth) : "");
-var planBound = ({ boundMicrosPerMonth }) => boundMicrosPerMonth === void 0 ? "" : t19.bound(roundMoney(boundMicrosPerMonth));
+var planTitle = ({ changes: changes2 = 0, savesMicrosPerMonth }) => t20.title(changes2, Number(savesMicrosPerMonth) > 0 ? roundMoney(savesMicrosPerMonth) : "");
+var planBound = ({ boundMicrosPerMonth }) => boundMicrosPerMonth === void 0 ? "" : t20.bound(roundMoney(boundMicrosPerMonth));
 var subjectOf = ({ vm, host }) => vm || host || "";
 var total = (rows, field) => rows.reduce((sum2, row) => sum2 + Number(row[field] ?? 0), 0);
 var isRunning = ({ status: status2 }) => status2 === "applying" || status2 === "undoing";
@@ -3567,7 +3715,7 @@ var canDismiss = ({ status: status2 }) => status2 === "proposed" || status2 === 
 var canApply = (row) => !row.outOfDate && row.kind !== "migrate" && (canDismiss(row) || row.status === "dismissed");
 
 // src/pages/advice/cells.tsx
-var t20 = text2.advice;
+var t21 = text2.advice;
 var ICONS = {
   proposed: "info",
   scheduled: "queued",
@@ -3578,8 +3726,8 @@ var ICONS = {
   dismissed: "silenced",
   failed: "failed"
 };
-var Status = ({ of: of2 }) => of2.outOfDate && of2.status === "proposed" ? a(State, { state: "stale", word: t20.outOfDate }) : a(State, { state: ICONS[of2.status], word: of2.status });
-var Disruption = ({ of: { disruption } }) => disruption === "new-disks" ? a(State, { state: "warning", word: t20.disruptions[disruption] }) : a($, { children: t20.disruptions[disruption] });
+var Status = ({ of: of2 }) => of2.outOfDate && of2.status === "proposed" ? a(State, { state: "stale", word: t21.outOfDate }) : a(State, { state: ICONS[of2.status], word: of2.status });
+var Disruption = ({ of: { disruption } }) => disruption === "new-disks" ? a(State, { state: "warning", word: t21.disruptions[disruption] }) : a($, { children: t21.disruptions[disruption] });
 function Change2({ of: of2, details: details2 }) {
   const below2 = [of2.project, ...details2].filter(Boolean).join(" · ");
   return a("div", { class: "two-lines", children: [
@@ -3596,13 +3744,13 @@ function Change2({ of: of2, details: details2 }) {
 var AdminButton = ({ label: label3, act, danger }) => hasRole("admin", "cluster") ? a("button", { type: "button", class: `small ${danger ? "danger-text" : ""}`, onClick: act, children: label3 }) : null;
 
 // src/pages/advice/policy.tsx
-var t21 = text2.advicePolicy;
+var t22 = text2.advicePolicy;
 var fields = ({ mode = "advise", window, timeZone = "UTC", dailyPercent = 5, metered } = {}) => [
-  { name: "mode", label: t21.mode, kind: "select", options: t21.modes, value: mode },
-  { name: "dailyPercent", label: t21.shareField, required: true, format: [/^([1-9]\d?|100)$/, t21.shareFormat], value: String(dailyPercent) },
-  { name: "window", label: t21.window, hint: t21.windowHint, placeholder: t21.quietHour, value: window },
+  { name: "mode", label: t22.mode, kind: "select", options: t22.modes, value: mode },
+  { name: "dailyPercent", label: t22.shareField, required: true, format: [/^([1-9]\d?|100)$/, t22.shareFormat], value: String(dailyPercent) },
+  { name: "window", label: t22.window, hint: t22.windowHint, placeholder: t22.quietHour, value: window },
   { name: "timeZone", label: text2.backupPolicies.timeZone, value: window ? timeZone : Intl.DateTimeFormat().resolvedOptions().timeZone },
-  { name: "metered", label: t21.metered, hint: t21.meteredHint, kind: "check", value: metered ? "true" : "" }
+  { name: "metered", label: t22.metered, hint: t22.meteredHint, kind: "check", value: metered ? "true" : "" }
 ];
 var toPolicy = (v2) => ({ mode: v2.mode, window: v2.window?.trim(), timeZone: v2.window?.trim() && (v2.timeZone?.trim() || "UTC"), dailyPercent: Number(v2.dailyPercent), metered: v2.metered === "true" });
 function atItsField(error) {
@@ -3611,7 +3759,7 @@ function atItsField(error) {
 }
 function changePolicy({ name, advice }) {
   const path14 = urlPath`/v1/projects/${name}`;
-  const command6 = (values) => {
+  const command7 = (values) => {
     const { mode, window, timeZone, dailyPercent, metered } = toPolicy(values);
     return novacron("project update", [name], { advice: mode, window: window || "none", "time-zone": timeZone, "advice-share": dailyPercent, metered: String(metered) });
   };
@@ -3620,28 +3768,28 @@ function changePolicy({ name, advice }) {
     await change("PATCH", path14, { etag, advice: toPolicy(filled(fields(advice2), typed)) }).catch(atItsField);
   };
   openDialog(
-    a(ActionDialog, { title: t21.title(name), verb: text2.form.save, fields: fields(advice), preview: ({ mode }) => mode === "apply" && a("p", { class: "message", children: t21.effect }), command: command6, run, children: advice?.paused && a("p", { children: t21.pausedEffect }) })
+    a(ActionDialog, { title: t22.title(name), verb: text2.form.save, fields: fields(advice), preview: ({ mode }) => mode === "apply" && a("p", { class: "message", children: t22.effect }), command: command7, run, children: advice?.paused && a("p", { children: t22.pausedEffect }) })
   );
 }
 var FACTS = [
-  { id: "mode", name: t21.mode, cell: ({ advice }) => advice?.paused ? a(State, { state: "on_hold", word: t21.paused }) : t21.modes.find(([mode]) => mode === (advice?.mode ?? "advise"))?.[1] },
-  { id: "window", name: t21.window, share: 2, wide: true, cell: ({ advice }) => advice?.window ? `${advice.window} (${advice.timeZone ?? "UTC"})` : advice?.mode === "apply" && t21.quietHour },
-  { id: "share", name: t21.share, number: true, wide: true, cell: ({ advice }) => advice?.mode === "apply" && percent(advice.dailyPercent ?? 0, 100) }
+  { id: "mode", name: t22.mode, cell: ({ advice }) => advice?.paused ? a(State, { state: "on_hold", word: t22.paused }) : t22.modes.find(([mode]) => mode === (advice?.mode ?? "advise"))?.[1] },
+  { id: "window", name: t22.window, share: 2, wide: true, cell: ({ advice }) => advice?.window ? `${advice.window} (${advice.timeZone ?? "UTC"})` : advice?.mode === "apply" && t22.quietHour },
+  { id: "share", name: t22.share, number: true, wide: true, cell: ({ advice }) => advice?.mode === "apply" && percent(advice.dailyPercent ?? 0, 100) }
 ];
-var COLUMNS2 = [
+var COLUMNS3 = [
   { id: "name", name: text2.columns.project, sortKey: ({ name }) => name, cell: ({ name }) => a("a", { href: urlPath`/projects/${name}`, children: name }) },
   ...FACTS,
-  { id: "actions", name: text2.operations.actions, share: 0.8, cell: (row) => a(AdminButton, { label: t21.change, act: () => changePolicy(row) }) }
+  { id: "actions", name: text2.operations.actions, share: 0.8, cell: (row) => a(AdminButton, { label: t22.change, act: () => changePolicy(row) }) }
 ];
 var Policies = ({ projects }) => a("section", { children: [
-  a("h2", { children: t21.section }),
-  a("p", { class: "hint", children: t21.what }),
-  a(Table, { secondary: true, name: t21.section, columns: COLUMNS2, rows: projects, id: ({ name }) => name, order: "name" })
+  a("h2", { children: t22.section }),
+  a("p", { class: "hint", children: t22.what }),
+  a(Table, { secondary: true, name: t22.section, columns: COLUMNS3, rows: projects, id: ({ name }) => name, order: "name" })
 ] });
 var PolicySection = ({ project }) => a("section", { children: [
   a("header", { children: [
-    a("h2", { children: a("a", { href: urlPath`/cost/advice?q=project:${project.name}`, children: t21.section }) }),
-    a(ActionGroup, { children: a(AdminButton, { label: t21.change, act: () => changePolicy(project) }) })
+    a("h2", { children: a("a", { href: urlPath`/cost/advice?q=project:${project.name}`, children: t22.section }) }),
+    a(ActionGroup, { children: a(AdminButton, { label: t22.change, act: () => changePolicy(project) }) })
   ] }),
   a(Facts, { of: FACTS.map(({ name, cell }) => [name, cell(project)]) })
 ] });
@@ -3657,37 +3805,37 @@ var daysIn = (month) => new Date(Date.UTC(Number(month.slice(0, 4)), Number(mont
 var lastDay = (month = "") => dayName(month, daysIn(month));
 
 // src/pages/cost/budget.tsx
-var t22 = text2.budgets;
+var t23 = text2.budgets;
 var ownerOf = ({ project, provider }) => project || provider || "";
 var ownerPath = (budget) => budget.project ? urlPath`/projects/${budget.project}` : urlPath`/providers/${budget.provider}`;
-var budgetField = (budget) => ({ name: "budget", label: t22.field, hint: t22.hint, value: moneyInput(budget?.budgetMicros), ...moneyField(t22.format) });
+var budgetField = (budget) => ({ name: "budget", label: t23.field, hint: t23.hint, value: moneyInput(budget?.budgetMicros), ...moneyField(t23.format) });
 function changeBudget(budget) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t22.title(ownerOf(budget)),
+        title: t23.title(ownerOf(budget)),
         verb: text2.form.save,
         fields: [budgetField(budget)],
         command: (v2) => novacron(budget.project ? "project update" : "provider update", [ownerOf(budget)], { budget: v2.budget?.trim() || "none" }),
         run: (v2) => change("PATCH", `/v1${ownerPath(budget)}`, { budget: { budgetMicros: toMicros(v2.budget) } }),
         children: a("p", { children: [
-          t22.taken,
+          t23.taken,
           ": ",
-          t22.until(money(budget.takenMicros), lastDay(budget.month)),
+          t23.until(money(budget.takenMicros), lastDay(budget.month)),
           ". ",
-          t22.effect
+          t23.effect
         ] })
       }
     )
   );
 }
-var ChangeBudget = ({ budget }) => hasRole("admin", "cluster") ? a("button", { type: "button", onClick: () => changeBudget(budget), children: t22.change }) : null;
+var ChangeBudget = ({ budget }) => hasRole("admin", "cluster") ? a("button", { type: "button", onClick: () => changeBudget(budget), children: t23.change }) : null;
 function BudgetBar({ budget }) {
-  if (budget?.budgetMicros === void 0) return a("small", { children: t22.none });
+  if (budget?.budgetMicros === void 0) return a("small", { children: t23.none });
   const [limit, spent2, taken2] = [Number(budget.budgetMicros), Number(budget.spentMicros ?? 0), Number(budget.takenMicros ?? 0)];
   const parts = { spent: Math.min(spent2, limit), taken: Math.min(taken2, limit) - Math.min(spent2, limit), over: taken2 - limit };
-  const label3 = t22.bar(money(spent2), money(taken2), money(limit));
+  const label3 = t23.bar(money(spent2), money(taken2), money(limit));
   return a("span", { class: "budget", role: "img", "aria-label": label3, title: label3, children: Object.entries(parts).map(([style, amount4]) => amount4 > 0 && a("span", { class: style, style: { width: `${100 * amount4 / Math.max(limit, taken2)}%` } }, style)) });
 }
 function BudgetSection({ budget, costLabel }) {
@@ -3695,19 +3843,19 @@ function BudgetSection({ budget, costLabel }) {
   const limited = budget.budgetMicros !== void 0;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t22.section }),
-      a(ActionGroup, { children: a(AdminButton, { label: t22.change, act: () => changeBudget(budget) }) })
+      a("h2", { children: t23.section }),
+      a(ActionGroup, { children: a(AdminButton, { label: t23.change, act: () => changeBudget(budget) }) })
     ] }),
     a(
       Facts,
       {
         of: [
-          [t22.field, limited ? money(budget.budgetMicros) : t22.none],
-          [t22.share, limited && a(BudgetBar, { budget })],
-          [t22.spent, money(budget.spentMicros)],
-          [t22.taken, t22.until(money(budget.takenMicros), lastDay(budget.month))],
-          [t22.next, money(budget.takenNextMonthMicros)],
-          [t22.label, costLabel]
+          [t23.field, limited ? money(budget.budgetMicros) : t23.none],
+          [t23.share, limited && a(BudgetBar, { budget })],
+          [t23.spent, money(budget.spentMicros)],
+          [t23.taken, t23.until(money(budget.takenMicros), lastDay(budget.month))],
+          [t23.next, money(budget.takenNextMonthMicros)],
+          [t23.label, costLabel]
         ]
       }
     )
@@ -3715,7 +3863,7 @@ function BudgetSection({ budget, costLabel }) {
 }
 
 // src/pages/cost/budgets.tsx
-var t23 = text2.budgets;
+var t24 = text2.budgets;
 var useProjects2 = () => useFetch("/v1/projects?page.pageSize=1000", REFRESH).value?.projects ?? [];
 var useProviders = () => useFetch(session.get()?.project ? void 0 : "/v1/providers?page.pageSize=1000", REFRESH).value?.providers ?? [];
 var budgetsOf = (owners) => owners.flatMap(({ budget }) => budget ?? []);
@@ -3727,24 +3875,24 @@ var amount = (id2, name) => ({
   sortKey: (row) => Number(row[id2] ?? 0),
   cell: (row) => money(row[id2])
 });
-var COLUMNS3 = [
+var COLUMNS4 = [
   { id: "name", name: text2.columns.name, share: 1.2, sortKey: ownerOf, cell: (row) => a("a", { href: ownerPath(row), children: ownerOf(row) }) },
-  amount("spentMicros", t23.spent),
-  amount("takenMicros", t23.taken),
-  amount("takenNextMonthMicros", t23.next),
-  { id: "share", name: t23.share, share: 1.6, wide: true, cell: (row) => a(BudgetBar, { budget: row }) },
-  { id: "budget", name: t23.budget, number: true, sortKey: ({ budgetMicros }) => Number(budgetMicros ?? -1), cell: ({ budgetMicros }) => budgetMicros && money(budgetMicros) },
+  amount("spentMicros", t24.spent),
+  amount("takenMicros", t24.taken),
+  amount("takenNextMonthMicros", t24.next),
+  { id: "share", name: t24.share, share: 1.6, wide: true, cell: (row) => a(BudgetBar, { budget: row }) },
+  { id: "budget", name: t24.budget, number: true, sortKey: ({ budgetMicros }) => Number(budgetMicros ?? -1), cell: ({ budgetMicros }) => budgetMicros && money(budgetMicros) },
   { id: "actions", name: text2.operations.actions, share: 0.7, cell: (row) => a(AdminButton, { label: text2.vm.change, act: () => changeBudget(row) }) }
 ];
 function Budgets() {
   const projects = useProjects2();
   const owners = { projects: budgetsOf(projects), providers: budgetsOf(useProviders()) };
   return a($, { children: [
-    a("p", { class: "hint lead", children: t23.what }),
+    a("p", { class: "hint lead", children: t24.what }),
     Object.entries(owners).map(
       ([id2, rows]) => rows.length > 0 && a("section", { children: [
         a("h2", { children: text2.pages[id2] }),
-        a(Table, { secondary: true, name: text2.pages[id2] ?? "", columns: COLUMNS3, rows, id: ownerOf, order: "name" })
+        a(Table, { secondary: true, name: text2.pages[id2] ?? "", columns: COLUMNS4, rows, id: ownerOf, order: "name" })
       ] }, id2)
     ),
     projects.length > 0 && a(Policies, { projects })
@@ -3752,12 +3900,12 @@ function Budgets() {
 }
 
 // src/act/advice.tsx
-var t24 = text2.advice;
+var t25 = text2.advice;
 var IDS_MAX = 50;
 var path4 = ({ id: id2 }) => urlPath`/v1/advice/${id2}`;
 var losesDisks = ({ disruption }) => disruption === "new-disks";
 var only = (rows) => rows.length === 1 ? rows[0] : void 0;
-var label2 = (verb2, rows) => `${verb2} ${rows.length === 1 ? t24.subject(rows.map(subjectOf).join()) : t24.changes(rows.length)}`;
+var label2 = (verb2, rows) => `${verb2} ${rows.length === 1 ? t25.subject(rows.map(subjectOf).join()) : t25.changes(rows.length)}`;
 var ids = (rows) => rows.map(({ id: id2 }) => id2);
 async function send4(verb2, rows, request2) {
   const row = only(rows);
@@ -3769,14 +3917,14 @@ var follow3 = (verb2, row, goal) => followObject(label2(verb2, [row]), path4(row
 function diskLoss(rows) {
   const names = rows.filter(losesDisks).map(subjectOf);
   const danger = names.length > 0;
-  return { danger, confirm: names.length > 1 ? t24.loseDisks : names[0], children: danger && a("p", { class: "message", children: t24.losesDisks(names) }) };
+  return { danger, confirm: names.length > 1 ? t25.loseDisks : names[0], children: danger && a("p", { class: "message", children: t25.losesDisks(names) }) };
 }
 function timeOf({ vm, quietHour = 0 }, when) {
-  if (!vm || when === "now") return t24.now;
-  return when === "window" ? t24.inWindow : t24.at(new Date((/* @__PURE__ */ new Date()).setUTCHours(quietHour, 0)).toLocaleTimeString(void 0, { timeStyle: "short" }));
+  if (!vm || when === "now") return t25.now;
+  return when === "window" ? t25.inWindow : t25.at(new Date((/* @__PURE__ */ new Date()).setUTCHours(quietHour, 0)).toLocaleTimeString(void 0, { timeStyle: "short" }));
 }
-var Timetable = ({ rows, when }) => a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t24.changes(rows.length), children: a("table", { class: "plain", children: [
-  a("thead", { children: a("tr", { children: [text2.columns.name, t24.change, t24.notice, t24.when].map((name) => a("th", { children: name }, name)) }) }),
+var Timetable = ({ rows, when }) => a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t25.changes(rows.length), children: a("table", { class: "plain", children: [
+  a("thead", { children: a("tr", { children: [text2.columns.name, t25.change, t25.notice, t25.when].map((name) => a("th", { children: name }, name)) }) }),
   a("tbody", { children: rows.map((row) => a("tr", { children: [
     a("td", { children: subjectOf(row) }),
     a("td", { children: row.change }),
@@ -3789,31 +3937,31 @@ function Apply({ selected }) {
   const rows = selected.filter(canApply);
   const ofVms = rows.filter(({ vm }) => vm);
   const withWindow = new Set(useProjects2().flatMap(({ name, advice }) => advice?.window ? name : []));
-  const options2 = Object.entries(t24.times).filter(([when]) => when !== "window" || ofVms.every(({ project = "" }) => withWindow.has(project)));
+  const options2 = Object.entries(t25.times).filter(([when]) => when !== "window" || ofVms.every(({ project = "" }) => withWindow.has(project)));
   const [loss, once] = [diskLoss(rows), total(rows, "oneTimeMicros")];
   const run = async ({ when = "now" }) => {
     const request2 = (row2) => change("POST", `${path4(row2)}:apply`, { when, loseDisks: losesDisks(row2) });
     const row = only(rows);
-    if (!row || when !== "now") return send4(when === "now" ? t24.begin : t24.schedule, rows, request2);
+    if (!row || when !== "now") return send4(when === "now" ? t25.begin : t25.schedule, rows, request2);
     await request2(row);
-    follow3(t24.apply, row, "applied");
+    follow3(t25.apply, row, "applied");
   };
   return a(
     ActionDialog,
     {
       ...loss,
       large: true,
-      title: `${label2(t24.apply, rows)}?`,
-      verb: t24.apply,
-      fields: ofVms.length ? [{ name: "when", label: t24.when, kind: "select", options: options2, value: "quiet-hour" }] : [],
+      title: `${label2(t25.apply, rows)}?`,
+      verb: t25.apply,
+      fields: ofVms.length ? [{ name: "when", label: t25.when, kind: "select", options: options2, value: "quiet-hour" }] : [],
       preview: ({ when = "now" }) => a(Timetable, { rows, when }),
       command: rows.length > IDS_MAX ? void 0 : ({ when }) => novacron("advice apply", ids(rows), { when, "lose-disks": loss.danger }),
       run,
       children: [
         a("p", { children: [
-          t24.applyEffect(money(total(rows, "savesMicrosPerMonth")), once ? money(once) : ""),
+          t25.applyEffect(money(total(rows, "savesMicrosPerMonth")), once ? money(once) : ""),
           " ",
-          selected.length > rows.length && t24.skipped(selected.length - rows.length)
+          selected.length > rows.length && t25.skipped(selected.length - rows.length)
         ] }),
         loss.children
       ]
@@ -3821,85 +3969,28 @@ function Apply({ selected }) {
   );
 }
 function dismissAdvice(rows) {
-  const run = () => send4(t24.dismiss, rows, (row) => change("POST", `${path4(row)}:dismiss`));
+  const run = () => send4(t25.dismiss, rows, (row) => change("POST", `${path4(row)}:dismiss`));
   openDialog(
-    a(ActionDialog, { title: `${label2(t24.dismiss, rows)}?`, verb: t24.dismiss, command: rows.length > IDS_MAX ? void 0 : () => novacron("advice dismiss", ids(rows)), run, children: a("p", { children: t24.dismissEffect }) })
+    a(ActionDialog, { title: `${label2(t25.dismiss, rows)}?`, verb: t25.dismiss, command: rows.length > IDS_MAX ? void 0 : () => novacron("advice dismiss", ids(rows)), run, children: a("p", { children: t25.dismissEffect }) })
   );
 }
 function undoAdvice(row) {
   const loss = diskLoss([row]);
   const run = async () => {
     await change("POST", `${path4(row)}:undo`, { loseDisks: loss.danger });
-    follow3(t24.undo, row, "undone");
+    follow3(t25.undo, row, "undone");
   };
   openDialog(
-    a(ActionDialog, { ...loss, title: `${label2(t24.undo, [row])}?`, verb: t24.undo, command: () => novacron("advice undo", [row.id], { "lose-disks": loss.danger }), run, children: [
+    a(ActionDialog, { ...loss, title: `${label2(t25.undo, [row])}?`, verb: t25.undo, command: () => novacron("advice undo", [row.id], { "lose-disks": loss.danger }), run, children: [
       a("p", { children: [
-        t24.undoEffect(row.change),
+        t25.undoEffect(row.change),
         " ",
-        t24.undoNow(t24.disruptions[row.disruption])
+        t25.undoNow(t25.disruptions[row.disruption])
       ] }),
       loss.children
     ] })
   );
 }
-
-// src/ui/filter.tsx
-function Filter({ label: label3, suggest: suggest2 }) {
-  const filter = useQuery("q");
-  const id2 = j();
-  const [open2, setOpen] = s(false);
-  const [chosen, choose] = s();
-  const [, before = "", not = "", term2 = ""] = /^(.*\s|)([!-]?)(\S*)$/.exec(filter) ?? [];
-  const options2 = A(() => open2 && suggest2?.(term2, before).filter((option) => option.term !== term2) || [], [open2, filter, suggest2]);
-  const at = options2.findIndex((option) => option.term === chosen);
-  const type = (q, open3 = true) => {
-    setQuery({ q });
-    setOpen(open3);
-    choose(void 0);
-  };
-  const accept2 = ({ term: term3, rows }) => type(`${before}${not}${term3}${rows === void 0 ? "" : " "}`, rows === void 0);
-  const press = (event) => {
-    const next = { ArrowDown: (at + 1) % options2.length, ArrowUp: Math.max(0, at) - 1 }[event.key];
-    if (next !== void 0) open2 ? choose(options2.at(next)?.term) : setOpen(true);
-    else if (event.key === "Enter") options2[at] ? accept2(options2[at]) : setOpen(false);
-    else if (event.key === "Escape") options2.length ? setOpen(false) : type("", false);
-    else return;
-    event.preventDefault();
-  };
-  const combobox = suggest2 && { role: "combobox", "aria-expanded": options2.length > 0, "aria-controls": id2, "aria-activedescendant": at < 0 ? void 0 : `${id2}-${at}` };
-  return a("div", { class: "filter", children: [
-    a(
-      "input",
-      {
-        ...combobox,
-        type: "search",
-        autoComplete: "off",
-        spellcheck: false,
-        "aria-label": label3,
-        placeholder: text2.table.filter,
-        title: text2.table.filterHelp,
-        value: filter,
-        onInput: (event) => type(event.currentTarget.value, /\S$/.test(event.currentTarget.value)),
-        onKeyDown: press,
-        onClick: () => setOpen(true),
-        onBlur: () => setOpen(false)
-      }
-    ),
-    options2.length > 0 && // A press must not take the focus from the field, which would close the list before the click.
-    a("ul", { id: id2, role: "listbox", class: "hits", "aria-label": text2.filters.suggestions, onMouseDown: (event) => event.preventDefault(), children: options2.map((option, index) => a("li", { id: `${id2}-${index}`, role: "option", "aria-selected": index === at, onClick: () => accept2(option), children: [
-      a("span", { children: option.term }),
-      " ",
-      a("small", { children: option.rows === void 0 ? text2.filters.examples[option.term] : count(option.rows) })
-    ] }, option.term)) })
-  ] });
-}
-function Choices({ name, choices, current, choose }) {
-  return a("div", { class: "choices", role: "group", "aria-label": name, children: choices.map(({ value, label: label3 }) => a("button", { type: "button", "aria-pressed": value === current, onClick: () => choose(value), children: label3 }, value)) });
-}
-
-// src/ui/tabs.tsx
-var Tabs = ({ label: label3, base, tabs, current }) => a("nav", { class: "tabs", "aria-label": label3, children: tabs.map(([id2, name, address2], index) => a("a", { href: address2 ?? (index ? `${base}/${id2}` : base), "aria-current": id2 === current ? "page" : void 0, children: name }, id2)) });
 
 // src/pages/cost/tabs.tsx
 var costTabs = () => Object.entries(text2.cost.parts).filter(([id2]) => id2 !== "prices" || !session.get()?.project);
@@ -3908,9 +3999,9 @@ var CostTabs = ({ current, plan: plan2 }) => a(Tabs, { label: text2.pages.cost ?
 // src/pages/vms/filter.ts
 var ID_WORD_MIN = 8;
 var LIMITS = /* @__PURE__ */ new Map([["memory", toMib], ["disk", toMib], ["age", toMs]]);
-function comparison(field, sign, typed) {
+function comparison(field, sign2, typed) {
   const limit = (LIMITS.get(field) ?? parseFloat)(typed);
-  return (value) => (sign.startsWith(">") ? value > limit : value < limit) || sign.endsWith("=") && value === limit;
+  return (value) => (sign2.startsWith(">") ? value > limit : value < limit) || sign2.endsWith("=") && value === limit;
 }
 function matcher(values) {
   const wanted = values.map((value) => value.toLowerCase());
@@ -3922,12 +4013,12 @@ function parse(filter) {
   return filter.split(/\s+/).filter((typed) => typed && !/^[!-]?[a-z]+(:|[<>]=?)$/i.test(typed)).map((typed) => {
     const not = typed.length > 1 && "!-".includes(typed[0] ?? "");
     const part = not ? typed.slice(1) : typed;
-    const [, name = "", sign, rest = ""] = /^([^:=<>]+)([:=]|[<>]=?)(.+)$/.exec(part) ?? [];
-    const values = sign === ":" ? rest.split(",") : [sign ? rest : part];
+    const [, name = "", sign2, rest = ""] = /^([^:=<>]+)([:=]|[<>]=?)(.+)$/.exec(part) ?? [];
+    const values = sign2 === ":" ? rest.split(",") : [sign2 ? rest : part];
     const [term2, field] = [{ not, values, matches: matcher(values) }, name.toLowerCase()];
-    if (!sign) return term2;
-    if (sign === "=") return { ...term2, label: name };
-    if (sign !== ":") return { ...term2, field, compare: comparison(field, sign, rest) };
+    if (!sign2) return term2;
+    if (sign2 === "=") return { ...term2, label: name };
+    if (sign2 !== ":") return { ...term2, field, compare: comparison(field, sign2, rest) };
     return field === "no" ? { ...term2, field: "has", not: !not } : { ...term2, field };
   });
 }
@@ -3947,7 +4038,7 @@ function toggle(filter, field, value) {
 }
 
 // src/ui/candidates.tsx
-var t25 = text.candidates;
+var t26 = text.candidates;
 var zonesOf = (hosts3) => new Set(hosts3.filter(isZone).map(({ name }) => name));
 function useCandidates(all, rents2) {
   const zones = zonesOf(useRows(hosts));
@@ -3957,13 +4048,13 @@ function explainReason(reason2, host) {
   const [cpus, all] = [Number(host?.cpuMillicores ?? 0), Number(host?.memoryMib ?? 0)];
   const free = /^without enough cpu \(([^;)]+)/.exec(reason2)?.[1];
   if (free) return free;
-  if (reason2 === "without enough cpu" && cpus) return t25.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
-  if (reason2 === "without enough memory" && all) return t25.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
+  if (reason2 === "without enough cpu" && cpus) return t26.cpus(decimal((cpus - Number(host?.usedCpuMillicores ?? 0)) / 1e3), decimal(cpus / 1e3));
+  if (reason2 === "without enough memory" && all) return t26.memory(mib(all - Number(host?.usedMemoryMib ?? 0)), mib(all));
   return reason2;
 }
 var DETAILS = [
-  [t25.country, ({ country }) => country],
-  [t25.latency, ({ latencyMs }) => roundTrips(latencyMs)],
+  [t26.country, ({ country }) => country],
+  [t26.latency, ({ latencyMs }) => roundTrips(latencyMs)],
   [text.columns.month, ({ costMicrosPerHour }) => costMicrosPerHour && monthly(costMicrosPerHour)]
 ];
 function Candidates({ hosts: hosts3, chosen }) {
@@ -3973,9 +4064,9 @@ function Candidates({ hosts: hosts3, chosen }) {
   return a("table", { class: "plain verdicts", children: [
     a("thead", { children: a("tr", { children: [
       a("th", { children: text.columns.host }),
-      a("th", { children: t25.free }),
+      a("th", { children: t26.free }),
       details2.map(([name]) => a("th", { class: "wide", children: name }, name)),
-      a("th", { children: t25.verdict })
+      a("th", { children: t26.verdict })
     ] }) }),
     a("tbody", { children: hosts3.map((row) => a("tr", { class: row.here || row.host === chosen ? "chosen" : "", children: [
       a("td", { children: a("a", { href: urlPath`/hosts/${row.host}`, children: row.host }) }),
@@ -3987,10 +4078,10 @@ function Candidates({ hosts: hosts3, chosen }) {
       a("td", { children: [
         a(StateIcon, { state: row.here || row.host === chosen ? "done" : row.fits ? "ready" : "revoked" }),
         " ",
-        row.here ? t25.here : row.host === chosen ? t25.chosen : row.fits ? t25.fits : formatMessage(row.reasons?.map((reason2) => explainReason(reason2, hostNamed(row.host))).join("; ")),
+        row.here ? t26.here : row.host === chosen ? t26.chosen : row.fits ? t26.fits : formatMessage(row.reasons?.map((reason2) => explainReason(reason2, hostNamed(row.host))).join("; ")),
         row.rental && a("small", { children: [
           " ",
-          t25.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))
+          t26.rent(row.rental.machine ?? "", perHour(row.rental.priceMicrosPerHour))
         ] })
       ] })
     ] }, row.host)) })
@@ -3998,38 +4089,38 @@ function Candidates({ hosts: hosts3, chosen }) {
 }
 
 // src/pages/advice/why.tsx
-var t26 = text2.advice;
-var size = (of2) => of2 && t26.size(of2.vcpus ?? 0, mib(of2.memoryMib), of2.machine);
+var t27 = text2.advice;
+var size = (of2) => of2 && t27.size(of2.vcpus ?? 0, mib(of2.memoryMib), of2.machine);
 function Places({ vm }) {
   const { value } = useFetch(urlPath`/v1/projects/${vm.project}/vms/${vm.name}:explain`);
   return a($, { children: [
-    a("h3", { children: t26.places }),
-    a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t26.places, children: a(Candidates, { hosts: useCandidates(value?.hosts ?? [], Boolean(vm.spec.rent)) }) })
+    a("h3", { children: t27.places }),
+    a("div", { class: "scrolled", tabIndex: 0, role: "region", "aria-label": t27.places, children: a(Candidates, { hosts: useCandidates(value?.hosts ?? [], Boolean(vm.spec.rent)) }) })
   ] });
 }
 function explainAdvice(row) {
   const vm = vmNamed(row.project, row.vm);
   openDialog(
-    a(ActionDialog, { large: true, title: t26.whyTitle(subjectOf(row)), verb: t26.why, command: () => row.command || novacron("advice get", [row.id]), children: [
+    a(ActionDialog, { large: true, title: t27.whyTitle(subjectOf(row)), verb: t27.why, command: () => row.command || novacron("advice get", [row.id]), children: [
       a(
         Facts,
         {
           of: [
-            [t26.change, row.change],
-            [t26.reason, formatMessage(row.reason)],
-            [t26.before, size(row.before)],
-            [t26.after, size(row.after)],
-            [t26.moves, row.moves?.map(({ project, vm: vm2, to }) => text2.history.arrow(`${project}/${vm2}`, to)).join(", ")],
-            [t26.saves, money(row.savesMicrosPerMonth)],
-            [t26.once, row.oneTimeMicros && money(row.oneTimeMicros)],
-            [t26.notice, a(Disruption, { of: row })],
-            [t26.runnerUp, row.runnerUp],
+            [t27.change, row.change],
+            [t27.reason, formatMessage(row.reason)],
+            [t27.before, size(row.before)],
+            [t27.after, size(row.after)],
+            [t27.moves, row.moves?.map(({ project, vm: vm2, to }) => text2.history.arrow(`${project}/${vm2}`, to)).join(", ")],
+            [t27.saves, money(row.savesMicrosPerMonth)],
+            [t27.once, row.oneTimeMicros && money(row.oneTimeMicros)],
+            [t27.notice, a(Disruption, { of: row })],
+            [t27.runnerUp, row.runnerUp],
             [text2.columns.state, a($, { children: [
               a(Status, { of: row }),
               " ",
               formatMessage(row.message)
             ] })],
-            [t26.automatic, row.automatic && text2.vm.yes]
+            [t27.automatic, row.automatic && text2.vm.yes]
           ]
         }
       ),
@@ -4039,27 +4130,27 @@ function explainAdvice(row) {
 }
 
 // src/pages/advice/page.tsx
-var t27 = text2.advice;
-var TITLE = text2.cost.parts.advice;
+var t28 = text2.advice;
+var TITLE2 = text2.cost.parts.advice;
 var mayAct = ({ kind }) => hasRole(kind === "empty-host" ? "admin" : "operator");
 var isOpen2 = (row) => canDismiss(row) || isRunning(row);
 var button = (label3, style, act) => a("button", { type: "button", class: style, onClick: act, children: label3 }, label3);
 var amount2 = (id2, name) => ({ id: id2, name, number: true, descending: true, sortKey: (row) => Number(row[id2] ?? 0) });
-var COLUMNS4 = [
-  { id: "change", name: t27.change, share: 5, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.message || row.reason, row.runnerUp && `${t27.runnerUp}: ${row.runnerUp}`] }) },
-  { ...amount2("savesMicrosPerMonth", t27.saves), share: 1.3, cell: (row) => a("b", { children: row.savesMicrosPerMonth ? money(row.savesMicrosPerMonth) : "–" }) },
-  { ...amount2("oneTimeMicros", t27.once), share: 0.9, wide: true, cell: ({ oneTimeMicros }) => oneTimeMicros ? money(oneTimeMicros) : "–" },
-  { id: "notice", name: t27.notice, share: 1.6, wide: true, sortKey: ({ disruption }) => disruption, cell: (row) => a(Disruption, { of: row }) },
+var COLUMNS5 = [
+  { id: "change", name: t28.change, share: 5, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.message || row.reason, row.runnerUp && `${t28.runnerUp}: ${row.runnerUp}`] }) },
+  { ...amount2("savesMicrosPerMonth", t28.saves), share: 1.3, cell: (row) => a("b", { children: row.savesMicrosPerMonth ? money(row.savesMicrosPerMonth) : "–" }) },
+  { ...amount2("oneTimeMicros", t28.once), share: 0.9, wide: true, cell: ({ oneTimeMicros }) => oneTimeMicros ? money(oneTimeMicros) : "–" },
+  { id: "notice", name: t28.notice, share: 1.6, wide: true, sortKey: ({ disruption }) => disruption, cell: (row) => a(Disruption, { of: row }) },
   { id: "state", name: text2.columns.state, share: 1.15, wide: true, sortKey: ({ status: status2 }) => status2, cell: (row) => a(Status, { of: row }) },
-  { id: "since", name: t27.since, share: 0.8, wide: true, sortKey: ({ changedAt }) => changedAt, cell: ({ changedAt }) => a(Time, { at: changedAt }) },
+  { id: "since", name: t28.since, share: 0.8, wide: true, sortKey: ({ changedAt }) => changedAt, cell: ({ changedAt }) => a(Time, { at: changedAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.15,
     cell: (row) => [
-      mayAct(row) && canApply(row) && button(t27.apply, "small", () => applyAdvice([row])),
-      mayAct(row) && row.status === "applied" && button(t27.undo, "small", () => undoAdvice(row)),
-      button(t27.why, "small", () => explainAdvice(row))
+      mayAct(row) && canApply(row) && button(t28.apply, "small", () => applyAdvice([row])),
+      mayAct(row) && row.status === "applied" && button(t28.undo, "small", () => undoAdvice(row)),
+      button(t28.why, "small", () => explainAdvice(row))
     ]
   }
 ];
@@ -4076,102 +4167,102 @@ function AdvicePage() {
     a(PlanHeading, { plan: plan2 }),
     a(CostTabs, { current: "advice", plan: plan2 }),
     all.length > 0 && a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t27.filter }),
+      a(Filter, { label: t28.filter }),
       picked.length > 0 && a(Selected, { rows: picked, clear: () => choose(/* @__PURE__ */ new Set()) }),
       !terms3.length && a(Command, { line: novacron("advice list", [], { all: earlier.length > 0 }) })
     ] }),
-    open2.length > 0 && a(Table, { name: TITLE, columns: COLUMNS4, rows: open2, id: ({ id: id2 }) => id2, order: "-savesMicrosPerMonth", selection: hasRole("operator") ? { chosen, choose } : void 0 }),
+    open2.length > 0 && a(Table, { name: TITLE2, columns: COLUMNS5, rows: open2, id: ({ id: id2 }) => id2, order: "-savesMicrosPerMonth", selection: hasRole("operator") ? { chosen, choose } : void 0 }),
     all.length > 0 && !rows.length && a("p", { class: "nothing", children: text2.vms.none }),
     a("p", { class: "hint lead below", children: [
       plan2?.notes?.map((note) => `${formatMessage(note)}. `),
-      t27.policyHint[0],
+      t28.policyHint[0],
       a("a", { href: "/cost/budgets", children: text2.pages.budgets }),
-      t27.policyHint[1]
+      t28.policyHint[1]
     ] }),
     earlier.length > 0 && a("section", { children: [
-      a("h2", { children: t27.earlier }),
-      a(Table, { secondary: true, name: t27.earlier, columns: COLUMNS4, rows: earlier, id: ({ id: id2 }) => id2, order: "-since" })
+      a("h2", { children: t28.earlier }),
+      a(Table, { secondary: true, name: t28.earlier, columns: COLUMNS5, rows: earlier, id: ({ id: id2 }) => id2, order: "-since" })
     ] })
   ] });
 }
 function PlanHeading({ plan: plan2 }) {
   useSources(now);
-  const calculate = hasRole("operator", "cluster") && a("button", { type: "button", disabled: plan2?.refreshing, onClick: () => void change("POST", "/v1/advice:refresh").catch((error) => showNotice(errorMessage(error))), children: plan2?.refreshing ? t27.calculating : t27.calculate });
+  const calculate = hasRole("operator", "cluster") && a("button", { type: "button", disabled: plan2?.refreshing, onClick: () => void change("POST", "/v1/advice:refresh").catch((error) => showNotice(errorMessage(error))), children: plan2?.refreshing ? t28.calculating : t28.calculate });
   return a("div", { class: "verdict", children: [
-    a(Heading, { title: plan2 ? planTitle(plan2) : TITLE, children: !plan2 ? text2.footer.connecting : plan2.calculatedAt ? `${planBound(plan2)} ${t27.calculated(ago(plan2.calculatedAt))}` : t27.notCalculated }),
+    a(Heading, { title: plan2 ? planTitle(plan2) : TITLE2, children: !plan2 ? text2.footer.connecting : plan2.calculatedAt ? `${planBound(plan2)} ${t28.calculated(ago(plan2.calculatedAt))}` : t28.notCalculated }),
     a(ActionGroup, { children: calculate })
   ] });
 }
 var Selected = ({ rows, clear }) => a(ActionGroup, { class: "selected", label: text2.vms.selected(rows.length), children: [
-  a("b", { children: t27.selected(rows.length, money(total(rows, "savesMicrosPerMonth"))) }),
-  rows.some(canApply) && button(t27.applyMany, "main", () => applyAdvice(rows)),
-  rows.some(canDismiss) && button(t27.dismiss, "", () => dismissAdvice(rows.filter(canDismiss))),
+  a("b", { children: t28.selected(rows.length, money(total(rows, "savesMicrosPerMonth"))) }),
+  rows.some(canApply) && button(t28.applyMany, "main", () => applyAdvice(rows)),
+  rows.some(canDismiss) && button(t28.dismiss, "", () => dismissAdvice(rows.filter(canDismiss))),
   button(text2.vms.clear, "quiet", clear)
 ] });
 
 // src/pages/advice/savings.tsx
-var t28 = text2.savings;
-var TITLE2 = text2.cost.parts.savings;
+var t29 = text2.savings;
+var TITLE3 = text2.cost.parts.savings;
 var POLL_MS3 = 6e4;
 var HALF_CENT_MICROS = 5e3;
 var saved = ({ savedMicros = "0" }) => Math.abs(Number(savedMicros)) < HALF_CENT_MICROS ? 0 : Number(savedMicros);
-var COLUMNS5 = [
+var COLUMNS6 = [
   { id: "change", name: text2.advice.change, share: 3.4, sortKey: subjectOf, cell: (row) => a(Change2, { of: row, details: [row.provider, row.region] }) },
   { id: "since", name: text2.advice.since, wide: true, sortKey: ({ startedAt }) => startedAt, cell: ({ startedAt }) => a(Time, { at: startedAt }) },
   // The last prices of an ended saving may be those of a stopped machine.
-  { id: "before", name: t28.before, number: true, wide: true, cell: ({ endedAt, beforeMicrosPerHour }) => !endedAt && perHour(beforeMicrosPerHour) },
-  { id: "after", name: t28.after, number: true, wide: true, cell: ({ endedAt, afterMicrosPerHour }) => !endedAt && perHour(afterMicrosPerHour) },
-  { id: "saved", name: t28.saved, number: true, descending: true, sortKey: saved, cell: (row) => a("b", { children: money(saved(row)) }) },
-  { id: "ended", name: t28.ended, share: 1.6, wide: true, sortKey: ({ endedAt = "" }) => endedAt, cell: ({ endedAt, endReason }) => a($, { children: [
+  { id: "before", name: t29.before, number: true, wide: true, cell: ({ endedAt, beforeMicrosPerHour }) => !endedAt && perHour(beforeMicrosPerHour) },
+  { id: "after", name: t29.after, number: true, wide: true, cell: ({ endedAt, afterMicrosPerHour }) => !endedAt && perHour(afterMicrosPerHour) },
+  { id: "saved", name: t29.saved, number: true, descending: true, sortKey: saved, cell: (row) => a("b", { children: money(saved(row)) }) },
+  { id: "ended", name: t29.ended, share: 1.6, wide: true, sortKey: ({ endedAt = "" }) => endedAt, cell: ({ endedAt, endReason }) => a($, { children: [
     endReason,
     " ",
     a(Time, { at: endedAt })
   ] }) }
 ];
 var MONTHS = [
-  { id: "month", name: t28.month, share: 1.5, cell: ({ month }) => monthAndYear(month) },
-  { id: "saved", name: t28.saved, number: true, cell: (row) => money(saved(row)) },
-  { id: "cost", name: t28.cost, number: true, cell: ({ costMicros }) => money(costMicros) },
-  { id: "hours", name: t28.cpuHours, number: true, wide: true, cell: ({ usedCpuHours }) => count(usedCpuHours) },
-  { id: "unit", name: t28.perCpuHour, number: true, wide: true, cell: ({ microsPerUsedCpuHour }) => microsPerUsedCpuHour ? unitPrice(microsPerUsedCpuHour) : "–" }
+  { id: "month", name: t29.month, share: 1.5, cell: ({ month }) => monthAndYear(month) },
+  { id: "saved", name: t29.saved, number: true, cell: (row) => money(saved(row)) },
+  { id: "cost", name: t29.cost, number: true, cell: ({ costMicros }) => money(costMicros) },
+  { id: "hours", name: t29.cpuHours, number: true, wide: true, cell: ({ usedCpuHours }) => count(usedCpuHours) },
+  { id: "unit", name: t29.perCpuHour, number: true, wide: true, cell: ({ microsPerUsedCpuHour }) => microsPerUsedCpuHour ? unitPrice(microsPerUsedCpuHour) : "–" }
 ];
-var headline = (micros3) => micros3 < 0 ? t28.loss(roundMoney(-micros3)) : t28.title(roundMoney(micros3));
+var headline = (micros3) => micros3 < 0 ? t29.loss(roundMoney(-micros3)) : t29.title(roundMoney(micros3));
 function SavingsPage() {
   const sums = useFetch("/v1/savings?page.pageSize=1", { kinds: ["advice"], minIntervalMs: 3e3, pollMs: POLL_MS3 }).value;
   const rows = useList("/v1/savings?page.pageSize=1000", "savings", ["advice"], POLL_MS3);
   return a("div", { class: "cost", children: [
-    a("div", { class: "verdict", children: a(Heading, { title: sums ? headline(saved(sums)) : TITLE2, children: t28.about }) }),
+    a("div", { class: "verdict", children: a(Heading, { title: sums ? headline(saved(sums)) : TITLE3, children: t29.about }) }),
     a(CostTabs, { current: "savings", plan: usePlan() }),
-    a(Table, { secondary: true, name: t28.months, columns: MONTHS, rows: sums?.months ?? [], id: ({ month }) => month }),
+    a(Table, { secondary: true, name: t29.months, columns: MONTHS, rows: sums?.months ?? [], id: ({ month }) => month }),
     a("section", { children: [
-      a("h2", { children: TITLE2 }),
-      a(Table, { name: TITLE2, columns: COLUMNS5, rows: rows ?? [], id: ({ advice }) => advice, order: "-since", empty: a("p", { children: rows ? t28.none : text2.vms.loading }) }),
+      a("h2", { children: TITLE3 }),
+      a(Table, { name: TITLE3, columns: COLUMNS6, rows: rows ?? [], id: ({ advice }) => advice, order: "-since", empty: a("p", { children: rows ? t29.none : text2.vms.loading }) }),
       a(Command, { line: novacron("advice savings") })
     ] })
   ] });
 }
 
 // src/act/alert-rule.tsx
-var t29 = text.alerts;
+var t30 = text.alerts;
 var SIGNALS = "vm-down vm-running host-up silent-voters losable-voters stuck-operations queue-age-s disk-used-percent sync-ms certificate-days credential-days clock-skew-ms canary-failures provider-refused provider-on-hold zone-unattended pool-used-percent pool-silent-hosts host-disk-used-percent emergency-access budget-used-percent prices-doubted vm-misplaced host-network-problem unreachable-peers vm-group-short vm-group-rolled-back".split(" ");
 var fields2 = (rule) => [
   { name: "name", label: text.columns.name, required: true, value: rule.name, path: "alertRule" },
-  { name: "signal", label: t29.signal, kind: "select", options: SIGNALS.map((signal) => [signal, signal]), value: rule.signal ?? "vm-down" },
-  { name: "test", label: t29.test, kind: "select", options: t29.testNames, value: rule.test ?? "above" },
-  { name: "value", label: t29.value, kind: "number", value: rule.value ?? "0" },
-  { name: "within", label: t29.within, kind: "number", hint: t29.withinHint, value: String(Number(rule.withinMs ?? 36e5) / 1e3), path: "withinMs" },
-  { name: "for", label: t29.forSeconds, kind: "number", value: String(Number(rule.forMs ?? 0) / 1e3), path: "forMs" },
-  { name: "labels", label: text.columns.labels, kind: "area", hint: t29.labelsHint, value: toLines(rule.labels) },
+  { name: "signal", label: t30.signal, kind: "select", options: SIGNALS.map((signal) => [signal, signal]), value: rule.signal ?? "vm-down" },
+  { name: "test", label: t30.test, kind: "select", options: t30.testNames, value: rule.test ?? "above" },
+  { name: "value", label: t30.value, kind: "number", value: rule.value ?? "0" },
+  { name: "within", label: t30.within, kind: "number", hint: t30.withinHint, value: String(Number(rule.withinMs ?? 36e5) / 1e3), path: "withinMs" },
+  { name: "for", label: t30.forSeconds, kind: "number", value: String(Number(rule.forMs ?? 0) / 1e3), path: "forMs" },
+  { name: "labels", label: text.columns.labels, kind: "area", hint: t30.labelsHint, value: toLines(rule.labels) },
   { name: "project", label: text.columns.project, value: rule.project },
-  { name: "severity", label: t29.severity, kind: "select", options: ["info", "warning", "critical"].map((name) => [name, text.states[name] ?? name]), value: rule.severity || "warning" },
-  { name: "summary", label: t29.summary, hint: t29.summaryHint, value: rule.summary }
+  { name: "severity", label: t30.severity, kind: "select", options: ["info", "warning", "critical"].map((name) => [name, text.states[name] ?? name]), value: rule.severity || "warning" },
+  { name: "summary", label: t30.summary, hint: t30.summaryHint, value: rule.summary }
 ];
 function setRule(rule = {}) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: rule.name ? t29.changeRule(rule.name) : t29.newRule,
+        title: rule.name ? t30.changeRule(rule.name) : t30.newRule,
         verb: text.form.save,
         fields: fields2(rule),
         command: (v2) => novacron("alert-rule set", [v2.name, v2.signal], {
@@ -4202,10 +4293,10 @@ function setRule(rule = {}) {
 }
 function deleteRule({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t29.deleteRule(name), verb: text.form.delete, danger: true, confirm: name, command: () => novacron("alert-rule delete", [name]), run: () => change("DELETE", urlPath`/v1/alert-rules/${name}`), children: a("p", { children: t29.deleteRuleEffect }) })
+    a(ActionDialog, { title: t30.deleteRule(name), verb: text.form.delete, danger: true, confirm: name, command: () => novacron("alert-rule delete", [name]), run: () => change("DELETE", urlPath`/v1/alert-rules/${name}`), children: a("p", { children: t30.deleteRuleEffect }) })
   );
 }
-var deleteSilence = ({ name }) => void change("DELETE", urlPath`/v1/silences/${name}`).then(() => showNotice(t29.silenceEnded(name ?? "")), (error) => showNotice(error.message));
+var deleteSilence = ({ name }) => void change("DELETE", urlPath`/v1/silences/${name}`).then(() => showNotice(t30.silenceEnded(name ?? "")), (error) => showNotice(error.message));
 
 // src/ui/selector.ts
 function term({ not, field, label: label3, values, compare: compare3 }, names) {
@@ -4224,9 +4315,9 @@ function textAt(row, path14) {
   return found === void 0 || found === null ? "" : String(found);
 }
 function matchesTerm2(row, term2) {
-  const [, path14 = "", sign, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
+  const [, path14 = "", sign2, value = ""] = /^([^=!:]+)(!=|=|:)(.*)$/.exec(term2) ?? [];
   const text3 = textAt(row, path14);
-  return sign === ":" ? text3.includes(value) : text3 === value === (sign === "=");
+  return sign2 === ":" ? text3.includes(value) : text3 === value === (sign2 === "=");
 }
 var terms = (parts, names) => parts.map((part) => term(part, names)?.split(" AND "));
 function selector(parts, names, all, shown2) {
@@ -4239,7 +4330,7 @@ function selector(parts, names, all, shown2) {
 }
 
 // src/pages/alerts/page.tsx
-var t30 = text2.alerts;
+var t31 = text2.alerts;
 var c = text2.columns;
 function AlertSubject({ alert }) {
   const { of: of2, name, project, severity: severity2 } = alert;
@@ -4256,17 +4347,17 @@ function AlertSubject({ alert }) {
 var SEVERITY_ORDER = { critical: 0, warning: 1, info: 2 };
 var urgency = (alert) => `${alertState(alert)} ${SEVERITY_ORDER[alert.severity]}`;
 var ALERTS = [
-  { id: "about", name: t30.about, share: 1.2, sortKey: ({ name = "" }) => name, cell: (row) => a(AlertSubject, { alert: row }) },
-  { id: "summary", name: t30.summary, share: 4.5, cell: (row) => a("span", { class: "reason", title: row.summary, children: row.summary || row.rule }) },
+  { id: "about", name: t31.about, share: 1.2, sortKey: ({ name = "" }) => name, cell: (row) => a(AlertSubject, { alert: row }) },
+  { id: "summary", name: t31.summary, share: 4.5, cell: (row) => a("span", { class: "reason", title: row.summary, children: row.summary || row.rule }) },
   { id: "state", name: c.state, share: 1.2, wide: true, sortKey: urgency, cell: (row) => a(State, { state: alertState(row) }) },
-  { id: "since", name: t30.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) },
+  { id: "since", name: t31.since, share: 0.9, wide: true, sortKey: ({ beganAt = "" }) => beganAt, cell: ({ beganAt }) => a(Time, { at: beganAt }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.5,
     cell: (row) => row.state !== "resolved" && hasRole("operator", "cluster") && a("span", { class: "actions", children: [
-      !row.acknowledgedBy && row.state === "firing" && a("button", { type: "button", class: "small", onClick: () => acknowledge(row), children: t30.acknowledge }),
-      !row.silence && a("button", { type: "button", class: "small wide", onClick: () => silence(row), children: t30.silence })
+      !row.acknowledgedBy && row.state === "firing" && a("button", { type: "button", class: "small", onClick: () => acknowledge(row), children: t31.acknowledge }),
+      !row.silence && a("button", { type: "button", class: "small wide", onClick: () => silence(row), children: t31.silence })
     ] })
   }
 ];
@@ -4278,58 +4369,58 @@ function Alerts() {
     (row) => matchesFilter(parts, { words: [row.rule, row.name, row.summary, row.project, text2.states[alertState(row)] ?? alertState(row), row.severity].join(" ").toLowerCase(), fields: { state: alertState(row), severity: row.severity, rule: row.rule } })
   );
   const selected = selector(parts, NAMES, all, rows);
-  const clusterWide = !session.get()?.project;
+  const clusterWide = seesCluster();
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.alerts ?? "",
         actions: hasRole("operator", "cluster") && a($, { children: [
-          a("button", { type: "button", onClick: testReceivers, children: t30.testReceivers }),
-          a("button", { type: "button", onClick: () => silence(), children: t30.silence })
+          a("button", { type: "button", onClick: testReceivers, children: t31.testReceivers }),
+          a("button", { type: "button", onClick: () => silence(), children: t31.silence })
         ] })
       }
     ),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t30.filter }),
+      a(Filter, { label: t31.filter }),
       selected !== void 0 && a(Command, { line: novacron("alert list", [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.alerts ?? "", columns: ALERTS, rows, id: alertId, order: "state", tall: true, empty: a("p", { children: all.length ? text2.vms.none : alerts.complete ? t30.none : text2.vms.loading }) }),
+    a(Table, { name: text2.pages.alerts ?? "", columns: ALERTS, rows, id: alertId, order: "state", tall: true, empty: a("p", { children: all.length ? text2.vms.none : alerts.complete ? t31.none : text2.vms.loading }) }),
     clusterWide && a(Silences, {}),
     clusterWide && a(Rules, {})
   ] });
 }
 var SILENCES = [
   { id: "name", name: c.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "of", name: t30.about, share: 1.5, cell: ({ rule, of: of2, project }) => [rule, of2, project].filter(Boolean).join(" · ") || t30.everything },
-  { id: "reason", name: t30.reason, share: 2, cell: ({ reason: reason2 }) => a("span", { class: "reason", children: reason2 }) },
-  { id: "author", name: t30.author, wide: true, cell: ({ author }) => author },
-  { id: "until", name: t30.until, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
+  { id: "of", name: t31.about, share: 1.5, cell: ({ rule, of: of2, project }) => [rule, of2, project].filter(Boolean).join(" · ") || t31.everything },
+  { id: "reason", name: t31.reason, share: 2, cell: ({ reason: reason2 }) => a("span", { class: "reason", children: reason2 }) },
+  { id: "author", name: t31.author, wide: true, cell: ({ author }) => author },
+  { id: "until", name: t31.until, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => hasRole("operator", "cluster") && a("button", { type: "button", class: "small", onClick: () => deleteSilence(row), children: t30.endSilence })
+    cell: (row) => hasRole("operator", "cluster") && a("button", { type: "button", class: "small", onClick: () => deleteSilence(row), children: t31.endSilence })
   }
 ];
 function Silences() {
   const rows = useFetch("/v1/silences?page.pageSize=1000", { kinds: ["silence"] }).value?.silences ?? [];
   if (!rows.length) return null;
   return a("section", { children: [
-    a("h2", { children: t30.silences }),
-    a(Table, { secondary: true, name: t30.silences, columns: SILENCES, rows, id: ({ name = "" }) => name })
+    a("h2", { children: t31.silences }),
+    a(Table, { secondary: true, name: t31.silences, columns: SILENCES, rows, id: ({ name = "" }) => name })
   ] });
 }
-var condition = ({ signal, test: test2, value, withinMs }) => `${signal} ${t30.tests[test2 ?? ""]?.(value ?? "0", formatDuration(Number(withinMs ?? 0))) ?? test2}`;
+var condition = ({ signal, test: test2, value, withinMs }) => `${signal} ${t31.tests[test2 ?? ""]?.(value ?? "0", formatDuration(Number(withinMs ?? 0))) ?? test2}`;
 var RULES = [
-  { id: "name", name: t30.rule, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "condition", name: t30.condition, share: 2.6, wide: true, cell: (row) => a("span", { class: "reason", children: condition(row) }) },
-  { id: "for", name: t30.lasts, share: 0.8, wide: true, cell: ({ forMs }) => Number(forMs ?? 0) ? formatDuration(Number(forMs)) : "" },
+  { id: "name", name: t31.rule, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
+  { id: "condition", name: t31.condition, share: 2.6, wide: true, cell: (row) => a("span", { class: "reason", children: condition(row) }) },
+  { id: "for", name: t31.lasts, share: 0.8, wide: true, cell: ({ forMs }) => Number(forMs ?? 0) ? formatDuration(Number(forMs)) : "" },
   { id: "labels", name: c.labels, wide: true, cell: ({ labels: labels2, project }) => a($, { children: [
     project,
     " ",
     a(Labels, { labels: labels2 })
   ] }) },
-  { id: "severity", name: t30.severity, share: 1, wide: true, sortKey: ({ severity: severity2 }) => SEVERITY_ORDER[severity2 || "warning"], cell: ({ severity: severity2 }) => a(State, { state: severity2 || "warning" }) },
+  { id: "severity", name: t31.severity, share: 1, wide: true, sortKey: ({ severity: severity2 }) => SEVERITY_ORDER[severity2 || "warning"], cell: ({ severity: severity2 }) => a(State, { state: severity2 || "warning" }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -4344,15 +4435,15 @@ function Rules() {
   const rows = useFetch("/v1/alert-rules?page.pageSize=1000", { kinds: ["alert rule"] }).value?.alertRules ?? [];
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t30.rules }),
-      hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setRule(), children: t30.newRule })
+      a("h2", { children: t31.rules }),
+      hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setRule(), children: t31.newRule })
     ] }),
-    a(Table, { secondary: true, name: t30.rules, columns: RULES, rows, id: ({ name = "" }) => name })
+    a(Table, { secondary: true, name: t31.rules, columns: RULES, rows, id: ({ name = "" }) => name })
   ] });
 }
 
 // src/act/backup.tsx
-var t31 = text2.backupActions;
+var t32 = text2.backupActions;
 var EXEMPT_LABEL = "no-backup";
 var backupPath = ({ project, id: id2 }) => urlPath`/v1/projects/${project}/backups/${id2}`;
 async function begin(verb2, name, path14, body) {
@@ -4360,18 +4451,18 @@ async function begin(verb2, name, path14, body) {
 }
 var reportFailure = (action) => void action.catch((error) => showNotice(errorMessage(error)));
 function backUp({ project, vm = "", policy }, stores2 = []) {
-  const options2 = [...policy ? [["", t31.policyStore]] : [], ...stores2.map(({ name }) => [name, name])];
-  const choice = stores2.length > 1 ? [{ name: "store", label: t31.store, kind: "select", options: options2, value: options2[0]?.[0] }] : [];
+  const options2 = [...policy ? [["", t32.policyStore]] : [], ...stores2.map(({ name }) => [name, name])];
+  const choice = stores2.length > 1 ? [{ name: "store", label: t32.store, kind: "select", options: options2, value: options2[0]?.[0] }] : [];
   openDialog(
     a(
       ActionDialog,
       {
-        title: t31.backUpTitle(vm),
-        verb: t31.backUp,
+        title: t32.backUpTitle(vm),
+        verb: t32.backUp,
         fields: [...choice, { name: "mustFreeze", label: text2.snapshots.mustFreeze, kind: "check" }],
         command: ({ store, mustFreeze }) => novacron("backup create", [vm], { project: inProject(project), store, "must-freeze": mustFreeze === "true" }),
-        run: ({ store, mustFreeze }) => begin(t31.backUp, vm, urlPath`/v1/projects/${project}/backups`, { vm, store, mustFreeze: mustFreeze === "true" }),
-        children: a("p", { children: t31.backUpEffect })
+        run: ({ store, mustFreeze }) => begin(t32.backUp, vm, urlPath`/v1/projects/${project}/backups`, { vm, store, mustFreeze: mustFreeze === "true" }),
+        children: a("p", { children: t32.backUpEffect })
       }
     )
   );
@@ -4394,12 +4485,12 @@ function adopt(status2, policies) {
     a(
       ActionDialog,
       {
-        title: t31.adoptTitle(status2.vm ?? ""),
+        title: t32.adoptTitle(status2.vm ?? ""),
         verb: text2.form.save,
         fields: [{ name: "policy", label: text2.backups.policy, kind: "select", options: options2, value: policies[0]?.name }],
         command: ({ policy }) => labelCommand(status2, labelsOf2(policy)),
         run: ({ policy }) => addLabels(status2, labelsOf2(policy)),
-        children: a("p", { children: t31.adoptEffect })
+        children: a("p", { children: t32.adoptEffect })
       }
     )
   );
@@ -4409,29 +4500,29 @@ function exempt(status2) {
     a(
       ActionDialog,
       {
-        title: t31.exemptTitle(status2.vm ?? ""),
+        title: t32.exemptTitle(status2.vm ?? ""),
         verb: text2.form.save,
-        fields: [{ name: "reason", label: t31.reason, required: true, path: EXEMPT_LABEL }],
+        fields: [{ name: "reason", label: t32.reason, required: true, path: EXEMPT_LABEL }],
         command: ({ reason: reason2 }) => labelCommand(status2, { [EXEMPT_LABEL]: reason2 || "REASON" }),
         run: ({ reason: reason2 = "" }) => addLabels(status2, { [EXEMPT_LABEL]: reason2 }),
-        children: a("p", { children: t31.exemptEffect })
+        children: a("p", { children: t32.exemptEffect })
       }
     )
   );
 }
 var titled = (title3, { vm = "", takenAt = "" }) => title3(vm, exactTime(takenAt));
-var command2 = (verb2, { id: id2, project }, options2 = {}) => novacron(`backup ${verb2}`, [id2], { project: inProject(project), ...options2 });
+var command3 = (verb2, { id: id2, project }, options2 = {}) => novacron(`backup ${verb2}`, [id2], { project: inProject(project), ...options2 });
 function testBackup(backup) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: titled(t31.testTitle, backup),
-        verb: t31.test,
-        fields: [{ name: "consoleText", label: t31.consoleText, hint: t31.consoleTextHint }],
-        command: ({ consoleText }) => command2("test", backup, { "console-text": consoleText }),
-        run: ({ consoleText }) => begin(t31.test, backup.vm, `${backupPath(backup)}:test`, { consoleText }),
-        children: a("p", { children: t31.testEffect })
+        title: titled(t32.testTitle, backup),
+        verb: t32.test,
+        fields: [{ name: "consoleText", label: t32.consoleText, hint: t32.consoleTextHint }],
+        command: ({ consoleText }) => command3("test", backup, { "console-text": consoleText }),
+        run: ({ consoleText }) => begin(t32.test, backup.vm, `${backupPath(backup)}:test`, { consoleText }),
+        children: a("p", { children: t32.testEffect })
       }
     )
   );
@@ -4440,17 +4531,17 @@ function toggleProtection(backup) {
   const send6 = () => change("POST", `${backupPath(backup)}:protect`, { protected: !backup.protected });
   if (!backup.protected) return reportFailure(send6());
   openDialog(
-    a(ActionDialog, { title: titled(t31.unprotectTitle, backup), verb: t31.unprotect, danger: true, command: () => command2("unprotect", backup), run: send6, children: a("p", { children: t31.unprotectEffect }) })
+    a(ActionDialog, { title: titled(t32.unprotectTitle, backup), verb: t32.unprotect, danger: true, command: () => command3("unprotect", backup), run: send6, children: a("p", { children: t32.unprotectEffect }) })
   );
 }
 function deleteBackup(backup) {
   openDialog(
-    a(ActionDialog, { title: titled(t31.deleteTitle, backup), verb: text2.form.delete, danger: true, confirm: backup.vm, command: () => command2("delete", backup), run: () => change("DELETE", backupPath(backup)), children: a("p", { children: t31.deleteEffect }) })
+    a(ActionDialog, { title: titled(t32.deleteTitle, backup), verb: text2.form.delete, danger: true, confirm: backup.vm, command: () => command3("delete", backup), run: () => change("DELETE", backupPath(backup)), children: a("p", { children: t32.deleteEffect }) })
   );
 }
 
 // src/act/restore.tsx
-var t32 = text2.restore;
+var t33 = text2.restore;
 var ORIGINAL = "*";
 function restore(which) {
   const open2 = async () => {
@@ -4475,14 +4566,14 @@ function freeName(project, name) {
 function fieldsOf2(target, { project, spec, disks: disks2 = [] }, vm, newName, networks = []) {
   if (target === "inPlace") return [];
   if (target === "newVm") {
-    const options2 = [["", t32.noNetwork], [ORIGINAL, t32.originalNetworks], ...asOptions(networks.map(({ name }) => name))];
-    const network = { name: "network", label: t32.network, hint: t32.networkHint, kind: "select", options: options2, path: "onNetwork" };
+    const options2 = [["", t33.noNetwork], [ORIGINAL, t33.originalNetworks], ...asOptions(networks.map(({ name }) => name))];
+    const network = { name: "network", label: t33.network, hint: t33.networkHint, kind: "select", options: options2, path: "onNetwork" };
     return [{ name: "name", label: text2.columns.name, required: true, value: newName, path: "newVm.name" }, ...spec?.nics ? [network] : []];
   }
   const names = namesIn(project);
   return [
-    { name: "vm", label: t32.attachTo, kind: "select", options: asOptions(names), value: names.includes(vm) ? vm : names[0] },
-    { name: "disk", label: t32.disks, kind: "select", options: [["", t32.allDisks], ...asOptions(disks2.map(({ name }) => name))], path: "disks" }
+    { name: "vm", label: t33.attachTo, kind: "select", options: asOptions(names), value: names.includes(vm) ? vm : names[0] },
+    { name: "disk", label: t33.disks, kind: "select", options: [["", t33.allDisks], ...asOptions(disks2.map(({ name }) => name))], path: "disks" }
   ];
 }
 function encode(target, { name, network, vm, disk: disk2 }) {
@@ -4497,26 +4588,26 @@ function Restore({ backups, first }) {
   const [newName] = s(() => freeName(first.project, vm));
   const [backup, choose] = s(first);
   const [wantedStore, setStore] = s("");
-  const [target, setTarget] = s("newVm");
+  const [target, setTarget] = s(hasGrant() ? "inPlace" : "newVm");
   const networks = useNetworks(first.project);
   const stores2 = (backup.copies ?? []).filter(({ state: state3 }) => state3 === "complete").map(({ store: store2 }) => store2);
   const store = stores2.includes(wantedStore) ? wantedStore : "";
-  const targets2 = backup.vmExists ? ["newVm", "inPlace", "attach"] : namesIn(backup.project).length ? ["newVm", "attach"] : ["newVm"];
+  const targets2 = hasGrant() ? ["inPlace"] : backup.vmExists ? ["newVm", "inPlace", "attach"] : namesIn(backup.project).length ? ["newVm", "attach"] : ["newVm"];
   return a(
     ActionDialog,
     {
-      title: t32.title(vm),
-      verb: t32.verb,
+      title: t33.title(vm),
+      verb: t33.verb,
       large: true,
       danger: target === "inPlace",
       confirm: target === "inPlace" ? vm : void 0,
       fields: fieldsOf2(target, backup, vm, newName, networks),
       command: (values) => novacron("backup restore", [backup.id], { project: inProject(backup.project), from: store, ...encode(target, values)[1] }),
-      run: (values) => begin(t32.verb, vm, `${backupPath(backup)}:restore`, { store, ...encode(target, values)[0] }),
+      run: (values) => begin(t33.verb, vm, `${backupPath(backup)}:restore`, { store, ...encode(target, values)[0] }),
       children: [
-        a(When, { backups, chosen: backup, choose, children: a(Field, { name: "store", label: t32.from, kind: "select", options: stores2.length > 1 ? [["", t32.anyStore], ...asOptions(stores2)] : [["", stores2[0] ?? ""]], current: store, onChange: setStore }) }),
+        a(When, { backups, chosen: backup, choose, children: a(Field, { name: "store", label: t33.from, kind: "select", options: stores2.length > 1 ? [["", t33.anyStore], ...asOptions(stores2)] : [["", stores2[0] ?? ""]], current: store, onChange: setStore }) }),
         a("fieldset", { class: "targets", children: [
-          a("legend", { children: t32.to }),
+          a("legend", { children: t33.to }),
           targets2.map((id2) => a(TargetOption, { target: id2, checked: id2 === target, choose: setTarget }, id2))
         ] })
       ]
@@ -4525,14 +4616,14 @@ function Restore({ backups, first }) {
 }
 function timeOption(backup) {
   const [time2, result] = [format(backup, { timeStyle: "medium" }), backup.test?.result];
-  return [backup.id ?? "", result === "passed" ? t32.booted(time2) : result === "failed" ? t32.notBooted(time2) : time2];
+  return [backup.id ?? "", result === "passed" ? t33.booted(time2) : result === "failed" ? t33.notBooted(time2) : time2];
 }
 function When({ backups, chosen, choose, children }) {
   const days = groupBy(backups, dayOf);
   const isThisYear = (backup) => new Date(takenMs(backup)).getFullYear() === (/* @__PURE__ */ new Date()).getFullYear();
   const newest = [...days].map(([day2, same]) => ({ day: day2, backup: same.at(-1) ?? chosen }));
   return a("fieldset", { class: "when", children: [
-    a("legend", { children: t32.when }),
+    a("legend", { children: t33.when }),
     a("div", { class: "calendar", children: newest.map(({ day: day2, backup }) => a("button", { type: "button", title: day2, "aria-pressed": day2 === dayOf(chosen), autofocus: day2 === dayOf(chosen), onClick: () => choose(backup), children: [
       a("b", { children: format(backup, { day: "numeric" }) }),
       " ",
@@ -4545,7 +4636,7 @@ function When({ backups, chosen, choose, children }) {
         Field,
         {
           name: "backup",
-          label: t32.at(dayOf(chosen)),
+          label: t33.at(dayOf(chosen)),
           kind: "select",
           options: (days.get(dayOf(chosen)) ?? []).map(timeOption).reverse(),
           current: chosen.id ?? "",
@@ -4558,7 +4649,7 @@ function When({ backups, chosen, choose, children }) {
 }
 function TargetOption({ target, checked, choose }) {
   const id2 = j();
-  const [label3, effect] = t32.targets[target];
+  const [label3, effect] = t33.targets[target];
   return a("div", { class: "field check", children: [
     a("input", { id: id2, type: "radio", name: "target", checked, "aria-describedby": `${id2}-hint`, onChange: () => choose(target) }),
     a("label", { for: id2, children: label3 }),
@@ -4567,12 +4658,12 @@ function TargetOption({ target, checked, choose }) {
 }
 
 // src/pages/backups/list.tsx
-var t33 = text2.backups;
+var t34 = text2.backups;
 var a2 = text2.backupActions;
 var STATE_SIGNS = { uploading: "underway", complete: "done", damaged: "critical", missing: "critical" };
 var TEST_SIGNS = { running: "underway", passed: "done", failed: "failed", inconclusive: "warning" };
 function BackupState({ backup: { state: state3 = "failed", protected: isProtected } }) {
-  return state3 === "complete" && isProtected ? a(State, { state: "cordoned", word: t33.protected }) : a(State, { state: STATE_SIGNS[state3] ?? state3, word: state3 });
+  return state3 === "complete" && isProtected ? a(State, { state: "cordoned", word: t34.protected }) : a(State, { state: STATE_SIGNS[state3] ?? state3, word: state3 });
 }
 function Copies({ backup: { copies = [], failure } }) {
   const stores2 = copies.map(({ store, state: state3 }) => state3 === "complete" || copies.length === 1 ? store : `${store} (${state3})`).join(", ");
@@ -4583,6 +4674,7 @@ var Test = ({ backup: { test: test2 } }) => test2 ? a("span", { title: formatMes
 function Actions({ backup }) {
   const button3 = (label3, act, style = "") => a("button", { type: "button", class: `small ${style}`, onClick: () => act(backup), children: label3 });
   const isComplete = backup.state === "complete";
+  if (!hasRole("operator")) return isComplete && backup.vmExists && may("restore") ? button3(text2.restore.verb, restore) : null;
   return a("span", { class: "actions", children: [
     isComplete && button3(text2.restore.verb, restore),
     isComplete && button3(a2.test, testBackup, "wide"),
@@ -4590,28 +4682,28 @@ function Actions({ backup }) {
     !backup.protected && backup.state !== "uploading" && backup.state !== "deleting" && button3(text2.form.delete, deleteBackup, "danger-text")
   ] });
 }
-var taken = { id: "taken", name: t33.taken, sortKey: ({ takenAt = "" }) => takenAt, cell: ({ takenAt }) => a(Time, { at: takenAt }) };
+var taken = { id: "taken", name: t34.taken, sortKey: ({ takenAt = "" }) => takenAt, cell: ({ takenAt }) => a(Time, { at: takenAt }) };
 var state2 = { id: "state", name: text2.columns.state, share: 1.6, cell: (row) => a(BackupState, { backup: row }) };
-var stores = { id: "stores", name: t33.parts.stores, wide: true, share: 1.2, cell: (row) => a(Copies, { backup: row }) };
-var test = { id: "test", name: t33.test, share: 1.2, wide: true, cell: (row) => a(Test, { backup: row }) };
-var actions = { id: "actions", name: text2.operations.actions, share: 2.6, cell: (row) => hasRole("operator") && a(Actions, { backup: row }) };
+var stores = { id: "stores", name: t34.parts.stores, wide: true, share: 1.2, cell: (row) => a(Copies, { backup: row }) };
+var test = { id: "test", name: t34.test, share: 1.2, wide: true, cell: (row) => a(Test, { backup: row }) };
+var actions = { id: "actions", name: text2.operations.actions, share: 2.6, cell: (row) => a(Actions, { backup: row }) };
 var OF_ONE_VM = [
   taken,
   state2,
-  { id: "policy", name: t33.policy, wide: true, share: 0.8, cell: ({ policy }) => policy || t33.byHand },
+  { id: "policy", name: t34.policy, wide: true, share: 0.8, cell: ({ policy }) => policy || t34.byHand },
   stores,
-  { id: "added", name: t33.added, number: true, wide: true, share: 0.8, sortKey: ({ addedBytes = 0 }) => Number(addedBytes), cell: ({ addedBytes }) => addedBytes && bytes(addedBytes) },
-  { id: "frozen", name: text2.snapshots.frozen, share: 1.2, wide: true, cell: ({ state: state3, frozen }) => state3 === "complete" && (frozen ? text2.snapshots.isFrozen : t33.notFrozen) },
+  { id: "added", name: t34.added, number: true, wide: true, share: 0.8, sortKey: ({ addedBytes = 0 }) => Number(addedBytes), cell: ({ addedBytes }) => addedBytes && bytes(addedBytes) },
+  { id: "frozen", name: text2.snapshots.frozen, share: 1.2, wide: true, cell: ({ state: state3, frozen }) => state3 === "complete" && (frozen ? text2.snapshots.isFrozen : t34.notFrozen) },
   test,
   actions
 ];
 var OF_MANY_VMS = [
-  { id: "vm", name: t33.vm, share: 1.3, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
+  { id: "vm", name: t34.vm, share: 1.3, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
   { id: "project", name: text2.columns.project, wide: true, share: 0.8, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
   taken,
   { ...state2, wide: true },
   stores,
-  { id: "size", name: t33.size, number: true, wide: true, share: 0.7, sortKey: ({ sizeMib = 0 }) => Number(sizeMib), cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t34.size, number: true, wide: true, share: 0.7, sortKey: ({ sizeMib = 0 }) => Number(sizeMib), cell: ({ sizeMib }) => mib(sizeMib) },
   test,
   actions
 ];
@@ -4630,7 +4722,7 @@ var BackupTable = ({ name, backups, manyVms, empty }) => a(
 );
 
 // src/pages/backups/deleted.tsx
-var t34 = text2.deletedVms;
+var t35 = text2.deletedVms;
 var c2 = text2.columns;
 var WITHOUT_VM = "vm_exists!=true";
 var POLL_MS4 = 6e4;
@@ -4643,15 +4735,15 @@ function undelete(vm) {
     a(
       ActionDialog,
       {
-        title: t34.undeleteTitle(old),
-        verb: t34.undelete,
+        title: t35.undeleteTitle(old),
+        verb: t35.undelete,
         fields: [
-          { name: "name", label: c2.name, required: true, value: free, hint: free === old ? void 0 : t34.nameTaken },
+          { name: "name", label: c2.name, required: true, value: free, hint: free === old ? void 0 : t35.nameTaken },
           { name: "stopped", label: text2.create.fields.stopped, kind: "check" }
         ],
         command: ({ name, stopped: stopped2 }) => novacron("vm undelete", [id2], { project: inProject(project), name: renamed(name), stopped: stopped2 === "true" }),
-        run: ({ name, stopped: stopped2 }) => begin(t34.undelete, name, `${path5(vm)}:undelete`, { name: renamed(name), stopped: stopped2 === "true" }),
-        children: a("p", { children: t34.undeleteEffect })
+        run: ({ name, stopped: stopped2 }) => begin(t35.undelete, name, `${path5(vm)}:undelete`, { name: renamed(name), stopped: stopped2 === "true" }),
+        children: a("p", { children: t35.undeleteEffect })
       }
     )
   );
@@ -4659,14 +4751,14 @@ function undelete(vm) {
 function purge(vm) {
   const { id: id2, project, name = "", sizeMib } = vm;
   openDialog(
-    a(ActionDialog, { title: t34.purgeTitle(name), verb: t34.purge, danger: true, confirm: name, command: () => novacron("vm purge", [id2], { project: inProject(project) }), run: () => change("DELETE", path5(vm)), children: a("p", { children: t34.purgeEffect(mib(sizeMib)) }) })
+    a(ActionDialog, { title: t35.purgeTitle(name), verb: t35.purge, danger: true, confirm: name, command: () => novacron("vm purge", [id2], { project: inProject(project) }), run: () => change("DELETE", path5(vm)), children: a("p", { children: t35.purgeEffect(mib(sizeMib)) }) })
   );
 }
-var COLUMNS6 = [
+var COLUMNS7 = [
   { id: "name", name: c2.name, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "project", name: c2.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "deleted", name: t34.deleted, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
-  { id: "kept", name: t34.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t34.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
+  { id: "deleted", name: t35.deleted, sortKey: ({ deletedAt = "" }) => deletedAt, cell: ({ deletedAt }) => a(Time, { at: deletedAt }) },
+  { id: "kept", name: t35.keptFor, wide: true, cell: ({ onHold, expiresInSeconds = 0 }) => onHold ? t35.onHold : formatDuration(Number(expiresInSeconds) * 1e3) },
   { id: "size", name: text2.backups.size, number: true, wide: true, share: 0.7, sortKey: ({ sizeMib = 0 }) => Number(sizeMib), cell: ({ sizeMib }) => mib(sizeMib) },
   { id: "snapshots", name: text2.snapshots.title, number: true, wide: true, share: 0.8, cell: ({ snapshots: snapshots2 = 0 }) => snapshots2 },
   {
@@ -4674,8 +4766,8 @@ var COLUMNS6 = [
     name: text2.operations.actions,
     share: 1.4,
     cell: (row) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => undelete(row), children: t34.undelete }),
-      a("button", { type: "button", class: "small danger-text", onClick: () => purge(row), children: t34.purge })
+      a("button", { type: "button", class: "small", onClick: () => undelete(row), children: t35.undelete }),
+      a("button", { type: "button", class: "small danger-text", onClick: () => purge(row), children: t35.purge })
     ] })
   }
 ];
@@ -4689,14 +4781,14 @@ function Deleted() {
   return a($, { children: [
     a("div", { class: "toolbar", children: a(Filter, { label: text2.vms.filter }) }),
     a("section", { children: [
-      a("h2", { children: t34.kept }),
-      a("p", { class: "hint", children: t34.keptHint }),
-      a(Table, { secondary: true, name: t34.kept, columns: COLUMNS6, rows: kept ?? [], id: ({ id: id2 = "" }) => id2, order: "-deleted", empty: a("p", { children: !kept ? text2.vms.loading : filter ? text2.vms.none : t34.none }) }),
+      a("h2", { children: t35.kept }),
+      a("p", { class: "hint", children: t35.keptHint }),
+      a(Table, { secondary: true, name: t35.kept, columns: COLUMNS7, rows: kept ?? [], id: ({ id: id2 = "" }) => id2, order: "-deleted", empty: a("p", { children: !kept ? text2.vms.loading : filter ? text2.vms.none : t35.none }) }),
       !filter && a(Command, { line: novacron(allProjects("vm list"), [], { deleted: true }) })
     ] }),
     a("section", { children: [
-      a("h2", { children: t34.backups }),
-      a(BackupTable, { manyVms: true, name: t34.backups, backups, empty: filter ? text2.vms.none : t34.noBackups }),
+      a("h2", { children: t35.backups }),
+      a(BackupTable, { manyVms: true, name: t35.backups, backups, empty: filter ? text2.vms.none : t35.noBackups }),
       !filter && a(Command, { line: novacron(allProjects("backup list"), [], { selector: WITHOUT_VM }) })
     ] })
   ] });
@@ -4707,20 +4799,20 @@ var DeletedVmsPage = () => a($, { children: [
 ] });
 
 // src/act/backup-policy.tsx
-var t35 = text2.backupPolicies;
+var t36 = text2.backupPolicies;
 var DAY_S = 86400;
 var path6 = (name) => urlPath`/v1/backup-policies/${name}`;
 var KEEP = { last: "keep-last", hours: "keep-hourly", days: "keep-daily", weeks: "keep-weekly", months: "keep-monthly", years: "keep-yearly" };
 var PERIODS = Object.keys(KEEP);
 var interval = (seconds4 = 0) => seconds4 ? durationInput(seconds4 * 1e3) : "";
 var toSeconds = (typed = "") => toMs(typed) / 1e3 || 0;
-var intervalField = (name, label3, seconds4, hint) => ({ name, label: label3, hint, value: interval(seconds4), format: [/^\d+[smhd]$/, t35.noInterval] });
+var intervalField = (name, label3, seconds4, hint) => ({ name, label: label3, hint, value: interval(seconds4), format: [/^\d+[smhd]$/, t36.noInterval] });
 var fields3 = (policy, stores2) => [
   ...policy.name ? [] : [{ name: "name", label: text2.columns.name, required: true, path: "backupPolicy" }],
-  { name: "store", label: t35.target, kind: "select", options: [...stores2, ["", t35.snapshots]], value: policy.store },
-  { ...intervalField("everySeconds", t35.every, policy.everySeconds), required: true },
+  { name: "store", label: t36.target, kind: "select", options: [...stores2, ["", t36.snapshots]], value: policy.store },
+  { ...intervalField("everySeconds", t36.every, policy.everySeconds), required: true },
   { name: "project", label: text2.columns.project, value: policy.project, hint: text2.policies.projectHint },
-  { name: "labels", label: text2.columns.labels, kind: "area", value: toLines(policy.labels), hint: t35.labelsHint }
+  { name: "labels", label: text2.columns.labels, kind: "area", value: toLines(policy.labels), hint: t36.labelsHint }
 ];
 var bandwidthField = (policy) => ({ name: "bandwidthMibPerSecond", label: text2.policies.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), placeholder: text2.policies.unlimited });
 var replicaFields = (policy) => [
@@ -4731,27 +4823,27 @@ var replicaFields = (policy) => [
 var groups2 = (policy, stores2) => [
   {
     id: "keep",
-    title: t35.keepGroup,
-    fields: PERIODS.map((period) => ({ name: KEEP[period], label: t35.keep[period], kind: "number", value: String(policy.keep?.[period] || ""), path: period === "last" ? "keep" : void 0 }))
+    title: t36.keepGroup,
+    fields: PERIODS.map((period) => ({ name: KEEP[period], label: t36.keep[period], kind: "number", value: String(policy.keep?.[period] || ""), path: period === "last" ? "keep" : void 0 }))
   },
   {
     id: "schedule",
-    title: t35.scheduleGroup,
+    title: t36.scheduleGroup,
     fields: [
-      { name: "hours", label: t35.hours, hint: t35.hoursHint, value: policy.hours },
-      { name: "timeZone", label: t35.timeZone, value: policy.timeZone },
-      intervalField("testEverySeconds", t35.testEvery, policy.testEverySeconds, t35.testEveryHint),
+      { name: "hours", label: t36.hours, hint: t36.hoursHint, value: policy.hours },
+      { name: "timeZone", label: t36.timeZone, value: policy.timeZone },
+      intervalField("testEverySeconds", t36.testEvery, policy.testEverySeconds, t36.testEveryHint),
       { name: "testConsoleText", label: text2.backupActions.consoleText, value: policy.testConsoleText, placeholder: "login:" },
-      intervalField("maxAgeSeconds", t35.maxAge, policy.maxAgeSeconds, t35.maxAgeHint)
+      intervalField("maxAgeSeconds", t36.maxAge, policy.maxAgeSeconds, t36.maxAgeHint)
     ]
   },
   {
     id: "more",
-    title: t35.more,
+    title: t36.more,
     fields: [
-      { name: "copyTo", label: t35.copyTo, kind: "select", options: [["", t35.noCopy], ...stores2], value: policy.copyTo },
+      { name: "copyTo", label: t36.copyTo, kind: "select", options: [["", t36.noCopy], ...stores2], value: policy.copyTo },
       bandwidthField(policy),
-      { name: "skipDisks", label: t35.skipDisks, hint: t35.skipDisksHint, value: policy.skipDisks?.join(" ") },
+      { name: "skipDisks", label: t36.skipDisks, hint: t36.skipDisksHint, value: policy.skipDisks?.join(" ") },
       { name: "mustFreeze", label: text2.snapshots.mustFreeze, kind: "check", value: policy.mustFreeze ? "true" : "" }
     ]
   }
@@ -4774,7 +4866,7 @@ var toPolicy2 = (before, v2) => ({
   testConsoleText: v2.testConsoleText,
   testTimeoutSeconds: before.testTimeoutSeconds
 });
-var command3 = (before, v2) => novacron("backup-policy set", [before.name ?? v2.name], {
+var command4 = (before, v2) => novacron("backup-policy set", [before.name ?? v2.name], {
   store: v2.store,
   snapshots: !v2.store && !before.replica,
   replica: before.replica,
@@ -4800,29 +4892,29 @@ function setPolicy({ stores: stores2 = [], policies = [] }, existing) {
     a(
       ActionDialog,
       {
-        title: policy.name ? t35.change(policy.name) : policy.replica ? text2.replicas.addPolicy : t35.add,
+        title: policy.name ? t36.change(policy.name) : policy.replica ? text2.replicas.addPolicy : t36.add,
         verb: text2.form.save,
         fields: policy.replica ? replicaFields(policy) : fields3(policy, options2),
         groups: policy.replica ? [] : groups2(policy, options2),
-        command: (values) => command3(policy, values),
+        command: (values) => command4(policy, values),
         run: async (values) => {
-          if (policies.some(({ name }) => name === values.name)) throw ApiError.invalid("backupPolicy", t35.exists);
+          if (policies.some(({ name }) => name === values.name)) throw ApiError.invalid("backupPolicy", t36.exists);
           await change("PUT", path6(policy.name ?? values.name), { policy: toPolicy2(policy, values) });
         },
-        children: a("p", { children: policy.replica ? text2.replicas.policyEffect : existing ? t35.changeEffect : t35.addEffect })
+        children: a("p", { children: policy.replica ? text2.replicas.policyEffect : existing ? t36.changeEffect : t36.addEffect })
       }
     )
   );
 }
 function deletePolicy({ name = "", replica }) {
   openDialog(
-    a(ActionDialog, { title: t35.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("backup-policy delete", [name]), run: () => change("DELETE", path6(name)), children: a("p", { children: replica ? text2.replicas.deleteEffect : t35.deleteEffect }) })
+    a(ActionDialog, { title: t36.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("backup-policy delete", [name]), run: () => change("DELETE", path6(name)), children: a("p", { children: replica ? text2.replicas.deleteEffect : t36.deleteEffect }) })
   );
 }
 
 // src/pages/backups/policies.tsx
-var t36 = text2.backupPolicies;
-var TITLE3 = text2.backups.parts.policies;
+var t37 = text2.backupPolicies;
+var TITLE4 = text2.backups.parts.policies;
 var titled2 = (parts) => {
   const joined2 = parts.filter(Boolean).join(", ");
   return a("span", { title: joined2, children: joined2 });
@@ -4835,10 +4927,10 @@ var columns = (setup) => [
     a(Labels, { labels: labels2 })
   ] }) },
   { id: "vms", name: text2.backups.parts.vms, number: true, share: 0.5, wide: true, sortKey: ({ vms: vms3 = 0 }) => Number(vms3), cell: ({ vms: vms3 }) => count(vms3) },
-  { id: "target", name: t36.target, share: 1.2, cell: ({ store, copyTo, replica }) => titled2([store || (replica ? text2.replicas.one : text2.snapshots.title).toLowerCase(), copyTo]) },
-  { id: "schedule", name: t36.schedule, share: 1.6, wide: true, cell: ({ everySeconds, hours }) => titled2([t36.everyShort(interval(everySeconds)), hours]) },
-  { id: "keep", name: t36.keeps, share: 2, wide: true, cell: ({ keep = {}, replica }) => !replica && titled2(PERIODS.map((period) => keep[period] && `${keep[period]} ${t36.keep[period].toLowerCase()}`)) },
-  { id: "tested", name: t36.tested, share: 0.8, wide: true, cell: ({ store, testEverySeconds }) => testEverySeconds ? t36.everyShort(interval(testEverySeconds)) : store && text2.backups.never },
+  { id: "target", name: t37.target, share: 1.2, cell: ({ store, copyTo, replica }) => titled2([store || (replica ? text2.replicas.one : text2.snapshots.title).toLowerCase(), copyTo]) },
+  { id: "schedule", name: t37.schedule, share: 1.6, wide: true, cell: ({ everySeconds, hours }) => titled2([t37.everyShort(interval(everySeconds)), hours]) },
+  { id: "keep", name: t37.keeps, share: 2, wide: true, cell: ({ keep = {}, replica }) => !replica && titled2(PERIODS.map((period) => keep[period] && `${keep[period]} ${t37.keep[period].toLowerCase()}`)) },
+  { id: "tested", name: t37.tested, share: 0.8, wide: true, cell: ({ store, testEverySeconds }) => testEverySeconds ? t37.everyShort(interval(testEverySeconds)) : store && text2.backups.never },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -4851,18 +4943,18 @@ var columns = (setup) => [
 ];
 var Policies2 = ({ setup }) => a("section", { children: [
   a("header", { children: [
-    a("h2", { children: TITLE3 }),
+    a("h2", { children: TITLE4 }),
     setup.stores && setup.policies && a(ActionGroup, { children: [
-      a(AdminButton, { label: t36.add, act: () => setPolicy(setup) }),
+      a(AdminButton, { label: t37.add, act: () => setPolicy(setup) }),
       a(AdminButton, { label: text2.replicas.addPolicy, act: () => setPolicy(setup, { replica: true, everySeconds: 60 }) })
     ] })
   ] }),
-  a(Table, { name: TITLE3, columns: columns(setup), rows: setup.policies ?? [], id: ({ name = "" }) => name, order: "name", empty: a("p", { children: setup.policies ? t36.none : text2.vms.loading }) }),
+  a(Table, { name: TITLE4, columns: columns(setup), rows: setup.policies ?? [], id: ({ name = "" }) => name, order: "name", empty: a("p", { children: setup.policies ? t37.none : text2.vms.loading }) }),
   a(Command, { line: novacron("backup-policy list") })
 ] });
 
 // src/pages/backups/replicas.tsx
-var t37 = text2.replicas;
+var t38 = text2.replicas;
 var c3 = text2.columns;
 var POLL_MS5 = 1e4;
 var ICONS2 = { ok: "done", copying: "underway", overdue: "warning", blocked: "warning", unsupported: "failed", waiting: "critical" };
@@ -4873,25 +4965,25 @@ var age = ({ ageSeconds }) => ageSeconds !== void 0 && seconds(ageSeconds);
 var status = ({ state: state3 }) => a(State, { state: ICONS2[state3], word: state3 });
 var useReplicas = (project, filter) => useList(listPath(project, "replicas", filter), "replicas", ["replica", "backup policy", "host"], POLL_MS5);
 function update2(replica) {
-  const follow4 = ({ revision }) => followObject(t37.updating(replica.vm ?? ""), path7(replica), page2(replica), ({ updatedRevision, state: state3, message }) => {
+  const follow4 = ({ revision }) => followObject(t38.updating(replica.vm ?? ""), path7(replica), page2(replica), ({ updatedRevision, state: state3, message }) => {
     if (Number(updatedRevision) > Number(revision)) return {};
-    return state3 === "waiting" || state3 === "unsupported" ? { failure: message || state3 } : { progress: message || t37.copying };
+    return state3 === "waiting" || state3 === "unsupported" ? { failure: message || state3 } : { progress: message || t38.copying };
   });
   change("POST", `${path7(replica)}:update`).then(follow4, (error) => showNotice(errorMessage(error)));
 }
 function accept(replica) {
   const { project, vm = "", host = "", ageSeconds } = replica;
   openDialog(
-    a(ActionDialog, { title: t37.acceptTitle(vm), verb: t37.accept, danger: true, confirm: vm, command: () => novacron("replica accept", [vm], { project: inProject(project) }), run: () => change("POST", `${path7(replica)}:accept`), children: [
+    a(ActionDialog, { title: t38.acceptTitle(vm), verb: t38.accept, danger: true, confirm: vm, command: () => novacron("replica accept", [vm], { project: inProject(project) }), run: () => change("POST", `${path7(replica)}:accept`), children: [
       replica.message && a("p", { class: "message", children: reason(replica.message) }),
-      a("p", { children: t37.acceptEffect(host, seconds(ageSeconds)) })
+      a("p", { children: t38.acceptEffect(host, seconds(ageSeconds)) })
     ] })
   );
 }
 function Action({ of: of2 }) {
   const waits = of2.state === "waiting";
   if (!hasRole("operator") || of2.state === "unsupported" || !(waits ? of2.host : of2.policy)) return null;
-  return a("button", { type: "button", class: "small", onClick: () => waits ? accept(of2) : update2(of2), children: waits ? t37.accept : t37.update });
+  return a("button", { type: "button", class: "small", onClick: () => waits ? accept(of2) : update2(of2), children: waits ? t38.accept : t38.update });
 }
 function VmReplica({ vm }) {
   const replica = useReplicas(vm.project, `vm=${vm.name}`)?.[0];
@@ -4899,7 +4991,7 @@ function VmReplica({ vm }) {
   const { message, host, updatingHost, policy, maxAgeSeconds, sentBytes, failedOverAt, lostSeconds, rescueHost } = replica;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t37.one }),
+      a("h2", { children: t38.one }),
       a(ActionGroup, { children: a(Action, { of: replica }) })
     ] }),
     message && a("p", { class: replica.state === "copying" ? "hint" : "message", children: reason(message) }),
@@ -4908,24 +5000,24 @@ function VmReplica({ vm }) {
       {
         of: [
           [c3.state, status(replica)],
-          [t37.age, age(replica)],
-          [t37.maxAge, maxAgeSeconds && seconds(maxAgeSeconds)],
+          [t38.age, age(replica)],
+          [t38.maxAge, maxAgeSeconds && seconds(maxAgeSeconds)],
           [c3.host, host && a(HostName, { name: host })],
-          [t37.copiedTo, updatingHost && updatingHost !== host && a(HostName, { name: updatingHost })],
+          [t38.copiedTo, updatingHost && updatingHost !== host && a(HostName, { name: updatingHost })],
           [text2.backups.policy, policy],
-          [t37.sent, sentBytes && bytes(sentBytes)],
-          [t37.failover, failedOverAt && a($, { children: [
+          [t38.sent, sentBytes && bytes(sentBytes)],
+          [t38.failover, failedOverAt && a($, { children: [
             a(Time, { at: failedOverAt }),
             ", ",
-            t37.lost(seconds(lostSeconds))
+            t38.lost(seconds(lostSeconds))
           ] })],
-          [t37.newer, rescueHost && t37.rescue(rescueHost)]
+          [t38.newer, rescueHost && t38.rescue(rescueHost)]
         ]
       }
     )
   ] });
 }
-var COLUMNS7 = [
+var COLUMNS8 = [
   { id: "name", name: c3.name, share: 1.4, sortKey: ({ vm = "" }) => vm, cell: (row) => a("a", { href: page2(row), children: row.vm }) },
   { id: "project", name: c3.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
   { id: "state", name: c3.state, share: 2, sortKey: ({ state: state3 }) => state3, cell: (row) => a("span", { title: row.message, children: [
@@ -4933,7 +5025,7 @@ var COLUMNS7 = [
     " ",
     a("span", { class: "reason wide", children: reason(row.message) })
   ] }) },
-  { id: "age", name: t37.age, number: true, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age },
+  { id: "age", name: t38.age, number: true, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age },
   { id: "host", name: c3.host, share: 1.3, wide: true, sortKey: ({ host = "" }) => host, cell: ({ host }) => host && a(HostName, { name: host }) },
   { id: "policy", name: text2.backups.policy, wide: true, sortKey: ({ policy = "" }) => policy, cell: ({ policy }) => policy },
   { id: "actions", name: text2.operations.actions, share: 1.4, wide: true, cell: (row) => a(Action, { of: row }) }
@@ -4941,69 +5033,70 @@ var COLUMNS7 = [
 function Replicas() {
   const rows = useReplicas("-");
   return a("section", { children: [
-    a("p", { class: "hint lead", children: t37.what }),
-    a(Table, { name: text2.backups.parts.replicas, columns: COLUMNS7, rows: rows ?? [], id: page2, order: "name", empty: a("p", { children: rows ? t37.none : text2.vms.loading }) }),
+    a("p", { class: "hint lead", children: t38.what }),
+    a(Table, { name: text2.backups.parts.replicas, columns: COLUMNS8, rows: rows ?? [], id: page2, order: "name", empty: a("p", { children: rows ? t38.none : text2.vms.loading }) }),
     a(Command, { line: novacron(allProjects("replica list")) })
   ] });
 }
 
 // src/act/operation.tsx
-var t38 = text.operations;
+var t39 = text2.operations;
 var send5 = (action, operation) => change("POST", urlPath`/v1/operations/${operation.id}` + `:${action}`);
 async function retry(...operations2) {
   try {
     for (const operation of operations2) await send5("retry", operation);
-    showNotice(t38.retried);
+    showNotice(t39.retried);
   } catch (error) {
     showNotice(error.message);
   }
 }
-var resume = (operation) => void send5("resume", operation).then(() => showNotice(t38.retried), (error) => showNotice(error.message));
+var resume = (operation) => void send5("resume", operation).then(() => showNotice(t39.retried), (error) => showNotice(error.message));
 function cancel(operation) {
   openDialog(
-    a(ActionDialog, { title: t38.cancelTitle(operationName(operation)), verb: t38.cancelVerb, dismiss: t38.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send5("cancel", operation), children: a("p", { children: t38.cancelEffect }) })
+    a(ActionDialog, { title: t39.cancelTitle(operationName(operation)), verb: t39.cancelVerb, dismiss: t39.letRun, command: () => novacron("operation cancel", [operation.id]), run: () => send5("cancel", operation), children: a("p", { children: operation.kind === "maintain" ? text2.maintenance.cancelEffect : t39.cancelEffect }) })
   );
 }
 function abandon(operation) {
   openDialog(
-    a(ActionDialog, { title: t38.abandonTitle(operationName(operation)), verb: t38.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send5("abandon", operation), children: a("p", { children: t38.abandonEffect }) })
+    a(ActionDialog, { title: t39.abandonTitle(operationName(operation)), verb: t39.abandon, danger: true, command: () => novacron("operation abandon", [operation.id]), run: () => send5("abandon", operation), children: a("p", { children: t39.abandonEffect }) })
   );
 }
 
 // src/pages/operations/actions.tsx
-var t39 = text.operations;
+var t40 = text.operations;
 function OperationActions({ operation, small }) {
   const stuck = operation.status === "stuck";
-  if (!hasRole("operator") || operation.done && !stuck) return null;
+  if (!maySteer(operation) || operation.done && !stuck) return null;
+  const givesUp = stuck && !isClusterWide(operation);
   const style = small ? "small" : "";
   return a("span", { class: "actions", children: [
     canRetry(operation) && a($, { children: [
-      a("button", { type: "button", class: style, onClick: () => void retry(operation), children: t39.retry }),
-      !small && a("button", { type: "button", class: style, onClick: () => resume(operation), children: t39.resume })
+      a("button", { type: "button", class: style, onClick: () => void retry(operation), children: t40.retry }),
+      !small && a("button", { type: "button", class: style, onClick: () => resume(operation), children: t40.resume })
     ] }),
-    stuck && a("button", { type: "button", class: `danger-text ${style}`, onClick: () => abandon(operation), children: t39.abandon }),
-    !stuck && operation.status !== "unwinding" && a("button", { type: "button", class: style, onClick: () => cancel(operation), children: t39.cancel })
+    givesUp && a("button", { type: "button", class: `danger-text ${style}`, onClick: () => abandon(operation), children: t40.abandon }),
+    !givesUp && operation.status !== "unwinding" && a("button", { type: "button", class: style, onClick: () => cancel(operation), children: t40.cancel })
   ] });
 }
 
 // src/pages/operations/page.tsx
-var t40 = text.operations;
+var t41 = text.operations;
 var STATES = ["underway", "queued", "stuck", "unwinding", "done", "rolled_back"];
 var took = ({ createdAt = "", endedAt }) => endedAt ? Date.parse(endedAt) - Date.parse(createdAt) : 0;
-var COLUMNS8 = [
-  { id: "kind", name: t40.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a("a", { href: urlPath`/operations/${row.id}`, children: kindName(row) }) },
-  { id: "of", name: t40.of, share: 1.6, sortKey: ({ vm, host, store }) => vm || host || store || "", cell: (row) => a(Subject, { operation: row }) },
+var COLUMNS9 = [
+  { id: "kind", name: t41.kind, sortKey: ({ kind = "" }) => kind, cell: (row) => a("a", { href: urlPath`/operations/${row.id}`, children: kindName(row) }) },
+  { id: "of", name: t41.of, share: 1.6, sortKey: ({ vm, host, store }) => vm || host || store || "", cell: (row) => a(Subject, { operation: row }) },
   { id: "state", name: text.columns.state, share: 1.2, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
   {
     id: "message",
-    name: t40.message,
+    name: t41.message,
     share: 2.4,
     wide: true,
     cell: (row) => a("span", { class: "reason", title: row.message, children: row.message || a(Progress, { operation: row }) })
   },
-  { id: "created", name: t40.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
-  { id: "took", name: t40.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
-  { id: "actions", name: t40.actions, share: 1.4, wide: true, cell: (row) => a(OperationActions, { operation: row, small: true }) }
+  { id: "created", name: t41.asked, share: 0.9, wide: true, sortKey: ({ createdAt = "" }) => createdAt, cell: ({ createdAt }) => a(Time, { at: createdAt }) },
+  { id: "took", name: t41.took, share: 0.7, number: true, wide: true, sortKey: took, cell: (row) => row.endedAt ? formatDuration(took(row)) : "" },
+  { id: "actions", name: t41.actions, share: 1.4, wide: true, cell: (row) => a(OperationActions, { operation: row, small: true }) }
 ];
 var NAMES2 = { state: (state3) => `status=${state3 === "underway" ? "running" : state3}`, vm: "vm", host: "host", kind: "kind", project: "project" };
 function Operations() {
@@ -5036,24 +5129,24 @@ function Operations() {
   return a($, { children: [
     a(Heading, { title: text.pages.operations ?? "" }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t40.filter }),
+      a(Filter, { label: t41.filter }),
       a(Choices, { name: text.columns.state, current: state3, choices, choose: (value) => setQuery({ q: toggle(filter, "state", value) }) }),
       selected !== void 0 && a(Command, { line: novacron("operation list", [], { selector: selected }) })
     ] }),
-    a(Table, { name: text.pages.operations ?? "", columns: COLUMNS8, rows, id: ({ id: id2 = "" }) => id2, order: "-created", empty: a("p", { children: operations.complete ? t40.none : text.vms.loading }), rowLabel: operationName }),
-    !session.get()?.project && a(Queues, {})
+    a(Table, { name: text.pages.operations ?? "", columns: COLUMNS9, rows, id: ({ id: id2 = "" }) => id2, order: "-created", empty: a("p", { children: operations.complete ? t41.none : text.vms.loading }), rowLabel: operationName }),
+    seesCluster() && a(Queues, {})
   ] });
 }
 function Queues() {
   const queues = useFetch("/v1/queues", { pollMs: 5e3 }).value?.queues ?? [];
   return a("section", { children: [
-    a("h2", { children: t40.queues }),
+    a("h2", { children: t41.queues }),
     a("table", { class: "plain", children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { children: t40.class }),
-        a("th", { class: "number", children: t40.running }),
-        a("th", { class: "number", children: t40.waiting }),
-        a("th", { class: "number", children: t40.workers })
+        a("th", { children: t41.class }),
+        a("th", { class: "number", children: t41.running }),
+        a("th", { class: "number", children: t41.waiting }),
+        a("th", { class: "number", children: t41.workers })
       ] }) }),
       a("tbody", { children: queues.map((queue) => a("tr", { children: [
         a("td", { children: queue.class }),
@@ -5066,52 +5159,52 @@ function Queues() {
 }
 
 // src/pages/backups/restores.tsx
-var t41 = text2.backups;
+var t42 = text2.backups;
 var SELECTOR = "kind=restore_backup";
 function Restores() {
   const { value } = useFetch(`/v1/operations?page.pageSize=1000&page.orderBy=created_at%20desc&page.filter=${encodeURIComponent(SELECTOR)}`, { kinds: ["operation"] });
   return a($, { children: [
-    a(Table, { name: t41.parts.restores, columns: COLUMNS8, rows: value?.operations ?? [], id: ({ id: id2 = "" }) => id2, order: "-created", rowLabel: operationName, empty: a("p", { children: value ? t41.noRestores : text2.vms.loading }) }),
+    a(Table, { name: t42.parts.restores, columns: COLUMNS9, rows: value?.operations ?? [], id: ({ id: id2 = "" }) => id2, order: "-created", rowLabel: operationName, empty: a("p", { children: value ? t42.noRestores : text2.vms.loading }) }),
     a(Command, { line: novacron("operation list", [], { selector: SELECTOR }) })
   ] });
 }
 
 // src/act/store.tsx
-var t42 = text2.stores;
+var t43 = text2.stores;
 var path8 = (name) => urlPath`/v1/stores/${name}`;
 var FIELDS = [
   { name: "name", label: text2.columns.name, required: true },
-  { name: "url", label: t42.url, hint: t42.urlHint, required: true },
-  { name: "password", label: t42.password, hint: t42.passwordHint, kind: "secret", required: true },
-  { name: "again", label: t42.again, kind: "secret", required: true }
+  { name: "url", label: t43.url, hint: t43.urlHint, required: true },
+  { name: "password", label: t43.password, hint: t43.passwordHint, kind: "secret", required: true },
+  { name: "again", label: t43.again, kind: "secret", required: true }
 ];
 var GROUPS = [
   {
     id: "s3",
-    title: t42.s3,
+    title: t43.s3,
     fields: [
-      { name: "accessKeyId", label: t42.accessKeyId },
-      { name: "secretAccessKey", label: t42.secretAccessKey, kind: "secret" },
-      { name: "region", label: t42.region, placeholder: "us-east-1" },
-      { name: "caPem", label: t42.caPem, kind: "file" }
+      { name: "accessKeyId", label: t43.accessKeyId },
+      { name: "secretAccessKey", label: t43.secretAccessKey, kind: "secret" },
+      { name: "region", label: t43.region, placeholder: "us-east-1" },
+      { name: "caPem", label: t43.caPem, kind: "file" }
     ]
   },
   {
     id: "sftp",
-    title: t42.sftp,
+    title: t43.sftp,
     fields: [
-      { name: "sshKey", label: t42.sshKey, kind: "file" },
-      { name: "sshHostKeys", label: t42.sshHostKeys, hint: t42.sshHostKeysHint, kind: "file" }
+      { name: "sshKey", label: t43.sshKey, kind: "file" },
+      { name: "sshHostKeys", label: t43.sshHostKeys, hint: t43.sshHostKeysHint, kind: "file" }
     ]
   },
   {
     id: "more",
-    title: t42.more,
+    title: t43.more,
     fields: [
-      { name: "existing", label: t42.existing, kind: "check" },
-      { name: "appendOnly", label: t42.appendOnly, hint: t42.appendOnlyHint, kind: "check" },
-      { name: "clusterBackups", label: t42.clusterBackups, kind: "check", value: "true" },
-      { name: "labels", label: text2.columns.labels, hint: t42.labelsHint, kind: "area" }
+      { name: "existing", label: t43.existing, kind: "check" },
+      { name: "appendOnly", label: t43.appendOnly, hint: t43.appendOnlyHint, kind: "check" },
+      { name: "clusterBackups", label: t43.clusterBackups, kind: "check", value: "true" },
+      { name: "labels", label: text2.columns.labels, hint: t43.labelsHint, kind: "area" }
     ]
   }
 ];
@@ -5126,72 +5219,72 @@ var createCommand = (v2) => novacron("store create", [v2.name, v2.url || "URL"],
   "no-cluster-backups": !v2.clusterBackups,
   label: (v2.labels ?? "").split("\n")
 });
-async function create2({ name, url, again, existing, appendOnly, clusterBackups, labels: labels2, ...secret }) {
-  if (again !== secret.password) throw ApiError.invalid("again", t42.differs);
+async function create3({ name, url, again, existing, appendOnly, clusterBackups, labels: labels2, ...secret }) {
+  if (again !== secret.password) throw ApiError.invalid("again", t43.differs);
   const flags = { existing: existing === "true", appendOnly: appendOnly === "true", noClusterBackups: !clusterBackups };
   await change("POST", "/v1/stores", { name, url: url?.trim(), secret, labels: fromLines(labels2), ...flags });
 }
 function addStore() {
   openDialog(
-    a(ActionDialog, { title: t42.add, verb: t42.add, fields: FIELDS, groups: GROUPS, command: createCommand, run: create2, children: a("p", { children: t42.addEffect }) })
+    a(ActionDialog, { title: t43.add, verb: t43.add, fields: FIELDS, groups: GROUPS, command: createCommand, run: create3, children: a("p", { children: t43.addEffect }) })
   );
 }
 var needsConfirmation = ({ onHold, appendOnly }) => Boolean(onHold && !appendOnly);
 function confirmStore({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t42.confirmTitle(name), verb: t42.confirm, danger: true, confirm: name, command: () => novacron("store confirm", [name]), run: () => change("POST", `${path8(name)}:confirm`), children: a("p", { children: t42.confirmEffect }) })
+    a(ActionDialog, { title: t43.confirmTitle(name), verb: t43.confirm, danger: true, confirm: name, command: () => novacron("store confirm", [name]), run: () => change("POST", `${path8(name)}:confirm`), children: a("p", { children: t43.confirmEffect }) })
   );
 }
-var scanStore = ({ name }) => reportFailure(begin(t42.scan, name, `${path8(name)}:run`, { job: "scan" }));
+var scanStore = ({ name }) => reportFailure(begin(t43.scan, name, `${path8(name)}:run`, { job: "scan" }));
 function checkStore({ name = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t42.checkTitle(name),
-        verb: t42.check,
-        fields: [{ name: "readPercent", label: t42.readPercent, kind: "number", required: true, value: "10" }],
+        title: t43.checkTitle(name),
+        verb: t43.check,
+        fields: [{ name: "readPercent", label: t43.readPercent, kind: "number", required: true, value: "10" }],
         command: ({ readPercent }) => novacron("store check", [name], { read: `${readPercent}%` }),
-        run: ({ readPercent }) => begin(t42.check, name, `${path8(name)}:run`, { job: "check", readPercent: Number(readPercent) }),
-        children: a("p", { children: t42.checkEffect })
+        run: ({ readPercent }) => begin(t43.check, name, `${path8(name)}:run`, { job: "check", readPercent: Number(readPercent) }),
+        children: a("p", { children: t43.checkEffect })
       }
     )
   );
 }
 function removeStore({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t42.removeTitle(name), verb: t42.remove, danger: true, confirm: name, command: () => novacron("store delete", [name]), run: () => change("DELETE", path8(name)), children: a("p", { children: t42.removeEffect }) })
+    a(ActionDialog, { title: t43.removeTitle(name), verb: t43.remove, danger: true, confirm: name, command: () => novacron("store delete", [name]), run: () => change("DELETE", path8(name)), children: a("p", { children: t43.removeEffect }) })
   );
 }
 
 // src/pages/backups/tasks.tsx
-var t43 = text2.backupTasks;
+var t44 = text2.backupTasks;
 var a3 = text2.backupActions;
 var SHOWN = 3;
 var button2 = (label3, act) => a("button", { type: "button", onClick: act, children: label3 });
 var link = (label3, address2) => a("a", { class: "button", href: address2, children: label3 });
 var isAdmin = () => hasRole("admin", "cluster");
 var backupsOf = ({ project, vm }) => urlPath`/vms/${project}/${vm}/backups`;
-var canBackUp = ({ policy }, { stores: stores2 }) => hasRole("operator") && Boolean(policy || stores2?.length);
+var canBackUp = ({ policy }, { stores: stores2 }) => may("backup") && Boolean(policy || stores2?.length);
 var noStore = (hasKey) => ({
-  title: t43.noStore,
+  title: t44.noStore,
   level: "warning",
-  effect: hasKey ? t43.noStoreEffect : `${t43.noStoreEffect} ${t43.noKey}`,
-  actions: isAdmin() && (hasKey ? button2(text2.stores.add, addStore) : link(t43.openSecrets, "/settings/secrets"))
+  effect: hasKey ? t44.noStoreEffect : `${t44.noStoreEffect} ${t44.noKey}`,
+  actions: isAdmin() && (hasKey ? button2(text2.stores.add, addStore) : link(t44.openSecrets, "/settings/secrets"))
 });
 var noPolicy = (setup) => ({
-  title: t43.noPolicy,
+  title: t44.noPolicy,
   level: "warning",
-  effect: t43.noPolicyEffect,
+  effect: t44.noPolicyEffect,
   actions: isAdmin() && button2(text2.backupPolicies.add, () => setPolicy(setup))
 });
 var aboutStore = (store) => ({
-  title: t43.store(store.name ?? ""),
+  title: t44.store(store.name ?? ""),
   level: store.damagedBackups ? "critical" : "warning",
   effect: reason(store.problem),
   actions: a($, { children: [
     needsConfirmation(store) && isAdmin() && button2(text2.stores.confirm, () => confirmStore(store)),
-    link(t43.showStores, "/backups/stores")
+    link(t44.showStores, "/backups/stores")
   ] })
 });
 function aboutVm(status2, setup, inTab = false) {
@@ -5202,13 +5295,13 @@ function aboutVm(status2, setup, inTab = false) {
   const remedies = a($, { children: [
     !inTab && isReadable && canBackUp(status2, setup) && button2(a3.backUpNow, () => backUp(status2, setup.stores)),
     policies.length > 0 && button2(policies.length === 1 ? a3.adopt(policies[0]?.name ?? "") : a3.adoptAny, () => adopt(status2, policies)),
-    button2(a3.exempt, () => exempt(status2))
+    hasRole("operator") && button2(a3.exempt, () => exempt(status2))
   ] });
   return {
-    title: t43.states[state3]?.(name) ?? name,
+    title: t44.states[state3]?.(name) ?? name,
     level: state3 === "failed_test" || state3 === "missing" && policy ? "critical" : state3 === "missing" ? "warning" : "info",
     effect: reason(message),
-    actions: state3 === "missing" ? hasRole("operator") && remedies : !inTab && link(t43.showBackups, backupsOf(status2))
+    actions: state3 === "missing" ? may("backup") && remedies : !inTab && link(t44.showBackups, backupsOf(status2))
   };
 }
 function useTasks(statuses, setup) {
@@ -5224,7 +5317,7 @@ function useTasks(statuses, setup) {
     ...unsafe.slice(0, SHOWN).map((status2) => aboutVm(status2, setup))
   ].slice(0, SHOWN);
 }
-var Tasks = ({ tasks, label: label3 = t43.label }) => tasks.length ? a("ul", { class: "problems", "aria-label": label3, children: tasks.map(({ title: title3, level, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
+var Tasks = ({ tasks, label: label3 = t44.label }) => tasks.length ? a("ul", { class: "problems", "aria-label": label3, children: tasks.map(({ title: title3, level, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
   a(StateIcon, { state: level }),
   a("div", { children: [
     a("h2", { children: title3 }),
@@ -5234,37 +5327,37 @@ var Tasks = ({ tasks, label: label3 = t43.label }) => tasks.length ? a("ul", { c
 ] }, title3)) }) : null;
 
 // src/pages/backups/statuses.tsx
-var t44 = text2.backups;
+var t45 = text2.backups;
 var SIGNS = { missing: "critical", failed_test: "failed", pending: "underway", exempt: "info" };
 function Newest({ status: { state: state3 = "missing", newestAt, message } }) {
-  const sign = SIGNS[state3];
-  if (!sign) return a(Time, { at: newestAt });
-  return a("span", { class: `state ${appearance(sign)[0]}`, title: reason(message), children: [
-    a(StateIcon, { state: sign }),
-    newestAt ? a(Time, { at: newestAt }) : t44.states[state3],
+  const sign2 = SIGNS[state3];
+  if (!sign2) return a(Time, { at: newestAt });
+  return a("span", { class: `state ${appearance(sign2)[0]}`, title: reason(message), children: [
+    a(StateIcon, { state: sign2 }),
+    newestAt ? a(Time, { at: newestAt }) : t45.states[state3],
     newestAt && a("span", { class: "unseen", children: [
       ", ",
-      t44.filters[state3]
+      t45.filters[state3]
     ] })
   ] });
 }
 function Marks({ days = [] }) {
-  const label3 = [...groupBy(days, (mark) => mark)].map(([mark, same]) => t44.markCount(same.length, t44.marks[mark] ?? mark)).join(", ");
+  const label3 = [...groupBy(days, (mark) => mark)].map(([mark, same]) => t45.markCount(same.length, t45.marks[mark] ?? mark)).join(", ");
   return a("span", { class: "marks", role: "img", "aria-label": label3, title: label3, children: days.map((mark, day2) => a("i", { class: mark }, day2)) });
 }
 var columns2 = (setup) => [
-  { id: "vm", name: t44.vm, share: 1.4, sortKey: ({ vm = "" }) => vm, cell: (row) => a("a", { href: backupsOf(row), children: row.vm }) },
+  { id: "vm", name: t45.vm, share: 1.4, sortKey: ({ vm = "" }) => vm, cell: (row) => a("a", { href: backupsOf(row), children: row.vm }) },
   { id: "project", name: text2.columns.project, wide: true, share: 0.9, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
-  { id: "newest", name: t44.newest, share: 1.2, sortKey: ({ newestAt = "" }) => newestAt, cell: (row) => a(Newest, { status: row }) },
-  { id: "policy", name: t44.policy, wide: true, sortKey: ({ policy = "" }) => policy, cell: ({ policy }) => policy || "–" },
-  { id: "days", name: t44.days, wide: true, share: 1.4, cell: ({ days }) => a(Marks, { days }) },
-  { id: "tested", name: t44.lastTested, wide: true, sortKey: ({ testedAt = "" }) => testedAt, cell: (row) => row.testedAt ? a(Time, { at: row.testedAt }) : isUntested(row) ? t44.never : "–" },
+  { id: "newest", name: t45.newest, share: 1.2, sortKey: ({ newestAt = "" }) => newestAt, cell: (row) => a(Newest, { status: row }) },
+  { id: "policy", name: t45.policy, wide: true, sortKey: ({ policy = "" }) => policy, cell: ({ policy }) => policy || "–" },
+  { id: "days", name: t45.days, wide: true, share: 1.4, cell: ({ days }) => a(Marks, { days }) },
+  { id: "tested", name: t45.lastTested, wide: true, sortKey: ({ testedAt = "" }) => testedAt, cell: (row) => row.testedAt ? a(Time, { at: row.testedAt }) : isUntested(row) ? t45.never : "–" },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.3,
     cell: (row) => a("span", { class: "actions", children: [
-      row.newestBackup && hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => restore({ project: row.project, id: row.newestBackup }), children: text2.restore.verb }),
+      row.newestBackup && may("restore") && a("button", { type: "button", class: "small", onClick: () => restore({ project: row.project, id: row.newestBackup }), children: text2.restore.verb }),
       canBackUp(row, setup) && a("button", { type: "button", class: "small", onClick: () => backUp(row, setup.stores), children: text2.backupActions.backUp })
     ] })
   }
@@ -5296,11 +5389,11 @@ function Statuses({ statuses, setup }) {
   return a($, { children: [
     a("div", { class: "toolbar", children: [
       a(Filter, { label: text2.vms.filter }),
-      a(FieldChoices, { statuses, name: text2.columns.state, field: "state", labels: t44.filters }),
-      a(FieldChoices, { statuses, name: t44.lastTested, field: "tested", labels: { never: t44.untested } })
+      a(FieldChoices, { statuses, name: text2.columns.state, field: "state", labels: t45.filters }),
+      a(FieldChoices, { statuses, name: t45.lastTested, field: "tested", labels: { never: t45.untested } })
     ] }),
-    a(Table, { name: t44.parts.vms, columns: columns2(setup), rows, id: ({ project, vm }) => `${project}/${vm}`, empty: a("p", { children: statuses.length ? text2.vms.none : t44.noVms }) }),
-    rows.length > 0 && a("ul", { class: "marks key wide", children: Object.entries(t44.marks).map(([mark, label3]) => a("li", { children: [
+    a(Table, { name: t45.parts.vms, columns: columns2(setup), rows, id: ({ project, vm }) => `${project}/${vm}`, empty: a("p", { children: statuses.length ? text2.vms.none : t45.noVms }) }),
+    rows.length > 0 && a("ul", { class: "marks key wide", children: Object.entries(t45.marks).map(([mark, label3]) => a("li", { children: [
       a("i", { class: mark }),
       " ",
       label3
@@ -5310,44 +5403,44 @@ function Statuses({ statuses, setup }) {
 }
 
 // src/pages/backups/stores.tsx
-var t45 = text2.stores;
-var TITLE4 = text2.backups.parts.stores;
+var t46 = text2.stores;
+var TITLE5 = text2.backups.parts.stores;
 function StoreState({ store }) {
   if (needsConfirmation(store)) return a(State, { state: "on_hold" });
-  if (store.problem) return a(State, { state: "warning", word: t45.problem });
-  return store.job ? a(State, { state: "underway", word: t45.jobs[store.job] }) : a(State, { state: "ready", word: store.appendOnly ? t45.isAppendOnly : void 0 });
+  if (store.problem) return a(State, { state: "warning", word: t46.problem });
+  return store.job ? a(State, { state: "underway", word: t46.jobs[store.job] }) : a(State, { state: "ready", word: store.appendOnly ? t46.isAppendOnly : void 0 });
 }
 function LastCheck({ store: { results = [] } }) {
   const result = results.find(({ job }) => job === "check");
   return !result ? a($, { children: text2.backups.never }) : result.failure ? a(State, { state: "failed" }) : a(Time, { at: result.endedAt });
 }
 var size2 = (value) => value === void 0 ? "–" : bytes(value);
-var COLUMNS9 = [
+var COLUMNS10 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text2.columns.state, share: 1.2, cell: (row) => a(StoreState, { store: row }) },
-  { id: "url", name: t45.url, share: 2.4, wide: true, cell: ({ url }) => a("span", { title: url, children: url }) },
+  { id: "url", name: t46.url, share: 2.4, wide: true, cell: ({ url }) => a("span", { title: url, children: url }) },
   { id: "backups", name: text2.pages.backups ?? "", number: true, wide: true, share: 0.7, cell: ({ backups }) => count(backups) },
-  { id: "used", name: t45.used, number: true, wide: true, share: 0.9, cell: ({ usedBytes }) => size2(usedBytes) },
-  { id: "free", name: t45.free, number: true, wide: true, share: 0.9, cell: ({ freeBytes }) => size2(freeBytes) },
-  { id: "checked", name: t45.checked, wide: true, share: 1.1, cell: (row) => a(LastCheck, { store: row }) },
+  { id: "used", name: t46.used, number: true, wide: true, share: 0.9, cell: ({ usedBytes }) => size2(usedBytes) },
+  { id: "free", name: t46.free, number: true, wide: true, share: 0.9, cell: ({ freeBytes }) => size2(freeBytes) },
+  { id: "checked", name: t46.checked, wide: true, share: 1.1, cell: (row) => a(LastCheck, { store: row }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 2.6,
     cell: (row) => a("span", { class: "actions", children: [
-      needsConfirmation(row) && a(AdminButton, { label: t45.confirm, act: () => confirmStore(row) }),
-      a(AdminButton, { label: t45.check, act: () => checkStore(row) }),
-      a(AdminButton, { label: t45.scan, act: () => scanStore(row) }),
-      a(AdminButton, { label: t45.remove, danger: true, act: () => removeStore(row) })
+      needsConfirmation(row) && a(AdminButton, { label: t46.confirm, act: () => confirmStore(row) }),
+      a(AdminButton, { label: t46.check, act: () => checkStore(row) }),
+      a(AdminButton, { label: t46.scan, act: () => scanStore(row) }),
+      a(AdminButton, { label: t46.remove, danger: true, act: () => removeStore(row) })
     ] })
   }
 ];
 var Stores = ({ stores: stores2 }) => a("section", { children: [
   a("header", { children: [
-    a("h2", { children: TITLE4 }),
-    a(ActionGroup, { children: a(AdminButton, { label: t45.add, act: addStore }) })
+    a("h2", { children: TITLE5 }),
+    a(ActionGroup, { children: a(AdminButton, { label: t46.add, act: addStore }) })
   ] }),
-  a(Table, { name: TITLE4, columns: COLUMNS9, rows: stores2 ?? [], id: ({ name = "" }) => name, order: "name", empty: a("p", { children: stores2 ? t45.none : text2.vms.loading }) }),
+  a(Table, { name: TITLE5, columns: COLUMNS10, rows: stores2 ?? [], id: ({ name = "" }) => name, order: "name", empty: a("p", { children: stores2 ? t46.none : text2.vms.loading }) }),
   stores2?.filter(({ problem }) => problem).slice(SHOWN).map(({ name, problem }) => a("p", { class: "message below", children: [
     name,
     ": ",
@@ -5357,21 +5450,21 @@ var Stores = ({ stores: stores2 }) => a("section", { children: [
 ] });
 
 // src/pages/backups/page.tsx
-var t46 = text2.backups;
-var TITLE5 = text2.pages.backups ?? "";
+var t47 = text2.backups;
+var TITLE6 = text2.pages.backups ?? "";
 function BackupsPage({ names: [part] }) {
-  const tabs = session.get()?.project ? ["vms", "deleted", "replicas", "restores"] : ["vms", "deleted", "replicas", "policies", "stores", "restores"];
+  const tabs = hasGrant() ? ["vms", "restores"] : session.get()?.project ? ["vms", "deleted", "replicas", "restores"] : ["vms", "deleted", "replicas", "policies", "stores", "restores"];
   const tab = tabs.find((id2) => id2 === part) ?? "vms";
   const statuses = useStatuses();
   const setup = useSetup();
-  const [title3, sign] = statuses ? headline2(statuses) : [TITLE5];
+  const [title3, sign2] = statuses ? headline2(statuses) : [TITLE6];
   return a($, { children: [
     a("div", { class: "verdict", children: [
-      sign && a(StateIcon, { state: sign }),
+      sign2 && a(StateIcon, { state: sign2 }),
       a(Heading, { title: title3, children: statuses ? a("p", { children: summary(statuses, setup) }) : text2.footer.connecting })
     ] }),
     a(Tasks, { tasks: useTasks(statuses ?? [], setup) }),
-    a(Tabs, { label: TITLE5, base: "/backups", current: tab, tabs: tabs.map((id2) => [id2, t46.parts[id2]]) }),
+    a(Tabs, { label: TITLE6, base: "/backups", current: tab, tabs: tabs.map((id2) => [id2, t47.parts[id2]]) }),
     tab === "vms" && statuses && a(Statuses, { statuses, setup }),
     tab === "deleted" && a(Deleted, {}),
     tab === "replicas" && a(Replicas, {}),
@@ -5383,26 +5476,26 @@ function BackupsPage({ names: [part] }) {
 var countIn = (statuses, ...states) => statuses.filter(({ state: state3 = "" }) => states.includes(state3)).length;
 function headline2(statuses) {
   const [missing, failed, pending, recent2] = ["missing", "failed_test", "pending", "recent"].map((state3) => countIn(statuses, state3));
-  if (missing) return [t46.missing(missing), "critical"];
-  if (failed) return [t46.failedTests(failed), "critical"];
-  if (pending) return [t46.pending(pending), "underway"];
-  return recent2 ? [t46.safe, "done"] : [t46.nothing];
+  if (missing) return [t47.missing(missing), "critical"];
+  if (failed) return [t47.failedTests(failed), "critical"];
+  if (pending) return [t47.pending(pending), "underway"];
+  return recent2 ? [t47.safe, "done"] : [t47.nothing];
 }
 function summary(statuses, { stores: stores2 = [] }) {
   const exempt2 = countIn(statuses, "exempt");
   const needed = statuses.length - exempt2;
   const parts = [
-    needed && t46.recent(countIn(statuses, "recent", "failed_test"), needed),
-    needed && t46.tested(statuses.filter(({ state: state3, testedAt }) => testedAt && state3 !== "exempt").length),
-    exempt2 && t46.exempted(exempt2),
-    stores2.length && t46.stored(bytes(stores2.reduce((sum2, { usedBytes = 0 }) => sum2 + Number(usedBytes), 0)), stores2.length),
-    session.get()?.project && t46.managed
+    needed && t47.recent(countIn(statuses, "recent", "failed_test"), needed),
+    needed && t47.tested(statuses.filter(({ state: state3, testedAt }) => testedAt && state3 !== "exempt").length),
+    exempt2 && t47.exempted(exempt2),
+    stores2.length && t47.stored(bytes(stores2.reduce((sum2, { usedBytes = 0 }) => sum2 + Number(usedBytes), 0)), stores2.length),
+    !seesCluster() && t47.managed
   ];
   return parts.filter(Boolean).join(" · ");
 }
 
 // src/chart/chart.tsx
-var t47 = text2.charts;
+var t48 = text2.charts;
 var WIDTH = 600;
 var HEIGHT = 64;
 var shareOf = ({ from, until: until2 }, at) => (at - from) / Math.max(1, until2 - from);
@@ -5428,13 +5521,13 @@ function Caption({ chart, period, cursor }) {
   return a("figcaption", { children: [
     a("span", { class: "label", children: label3 }),
     a("b", { children: value(totals[index ?? 0]) }),
-    limit ? a("small", { children: t47.of(format2(limit)) }) : null,
+    limit ? a("small", { children: t48.of(format2(limit)) }) : null,
     lines4.map(({ name, style, values }) => name && a("small", { class: `line-name ${style}`, children: [
       name,
       " ",
       value(values[index ?? 0])
     ] }, name)),
-    a("small", { class: "most", children: most ? t47.highest(format2(most), clockTime(1e3 * (period.times[totals.indexOf(most)] ?? 0))) : "" })
+    a("small", { class: "most", children: most ? t48.highest(format2(most), clockTime(1e3 * (period.times[totals.indexOf(most)] ?? 0))) : "" })
   ] });
 }
 function Chart({ chart, period, cursor }) {
@@ -5464,7 +5557,7 @@ function Chart({ chart, period, cursor }) {
 }
 
 // src/chart/outlook.tsx
-var t48 = text2.forecast;
+var t49 = text2.forecast;
 var WIDTH2 = 1e3;
 var HEIGHT2 = 200;
 var HEADROOM = 1.15;
@@ -5521,25 +5614,25 @@ function Outlook({ label: label3, times: [from, now3, until2], curves: all, band
     ] }),
     a("div", { class: "time-axis", "aria-hidden": "true", children: [
       a("span", { children: formatTime(1e3 * from) }),
-      a("b", { style: { left: `${marked}%`, translate: `${-marked}%` }, children: pointed === void 0 ? t48.now : formatTime(1e3 * pointed) }),
+      a("b", { style: { left: `${marked}%`, translate: `${-marked}%` }, children: pointed === void 0 ? t49.now : formatTime(1e3 * pointed) }),
       share3(now3) < 0.85 && a("span", { class: share3(now3) > 0.6 ? "wide" : "", children: formatTime(1e3 * until2) })
     ] })
   ] });
 }
 
 // src/chart/forecast.tsx
-var t49 = text2.forecast;
+var t50 = text2.forecast;
 var DAY_S2 = 86400;
 var POLL_MS6 = 3e5;
 var SCARCE = 0.9;
 var FORMATS = {
-  cpus: (value) => t49.cpus(decimal(value)),
+  cpus: (value) => t50.cpus(decimal(value)),
   memory: bytes,
   network: (value) => `${bytes(Math.round(value))}/s`
 };
-var availableOn = (at) => t49.later(new Date(1e3 * Number(at)).toLocaleDateString(void 0, { weekday: "long" }));
+var availableOn = (at) => t50.later(new Date(1e3 * Number(at)).toLocaleDateString(void 0, { weekday: "long" }));
 var hour = (at) => new Date(1e3 * at).toLocaleTimeString(void 0, { timeStyle: "short" });
-function UsageForecast({ path: path14, command: command6, periods }) {
+function UsageForecast({ path: path14, command: command7, periods }) {
   const { value: forecast, error } = useFetch(`${path14}/forecast`, { pollMs: POLL_MS6, showsError: true });
   const [requested, resources = []] = [useQuery("resource"), forecast?.resources];
   const shown2 = resources.find(({ resource }) => resource === requested) ?? resources[0];
@@ -5548,54 +5641,54 @@ function UsageForecast({ path: path14, command: command6, periods }) {
     a("header", { children: [
       a("h2", { children: text2.charts.title }),
       periods,
-      shown2 && a(Choices, { name: t49.resource, current: shown2.resource, choices, choose: (resource) => setQuery({ resource }) })
+      shown2 && a(Choices, { name: t50.resource, current: shown2.resource, choices, choose: (resource) => setQuery({ resource }) })
     ] }),
     !forecast && a("p", { class: "hint", children: error ? errorMessage(error) : text2.footer.connecting }),
-    forecast?.unavailable && a("p", { children: `${forecast.availableAt ? availableOn(forecast.availableAt) : t49.none} ${formatMessage(forecast.unavailable)}.` }),
+    forecast?.unavailable && a("p", { children: `${forecast.availableAt ? availableOn(forecast.availableAt) : t50.none} ${formatMessage(forecast.unavailable)}.` }),
     forecast && shown2?.points && a(Details, { forecast, shown: shown2 }),
     forecast?.silent && a("p", { class: "hint", children: text2.charts.silent(forecast.silent) }),
-    a(Command, { line: command6 })
+    a(Command, { line: command7 })
   ] });
 }
 function Details({ forecast, shown: shown2 }) {
   const { resource, limit = 0, measured = [], points, yesterday, horizons = [], heldPercent, worstMiss } = shown2;
   const [format2, now3] = [FORMATS[resource], Number(forecast.from)];
   const columns5 = [
-    { id: "within", name: t49.within, cell: ({ hours }) => t49.hours(hours) },
-    { id: "expected", name: t49.expected, share: 1.4, number: true, cell: ({ expected: expected3 = 0 }) => format2(expected3) },
-    { id: "high", name: t49.high, number: true, cell: ({ high = 0 }) => format2(high) },
-    ...limit ? [{ id: "has", name: t49.has, number: true, wide: true, cell: () => format2(limit) }] : []
+    { id: "within", name: t50.within, cell: ({ hours }) => t50.hours(hours) },
+    { id: "expected", name: t50.expected, share: 1.4, number: true, cell: ({ expected: expected3 = 0 }) => format2(expected3) },
+    { id: "high", name: t50.high, number: true, cell: ({ high = 0 }) => format2(high) },
+    ...limit ? [{ id: "has", name: t50.has, number: true, wide: true, cell: () => format2(limit) }] : []
   ];
   return a($, { children: [
     a(
       Outlook,
       {
-        label: t49.chart(text2.charts[resource]),
+        label: t50.chart(text2.charts[resource]),
         times: [now3 - DAY_S2, now3, now3 + DAY_S2],
         curves: [
-          { name: t49.measured, style: "measured", points: measured, step: forecast.stepSeconds },
-          { name: t49.yesterday, style: "compared", points: expected(yesterday) },
-          { name: t49.ahead, style: "ahead", points: expected(points) }
+          { name: t50.measured, style: "measured", points: measured, step: forecast.stepSeconds },
+          { name: t50.yesterday, style: "compared", points: expected(yesterday) },
+          { name: t50.ahead, style: "ahead", points: expected(points) }
         ],
         band: points,
-        levels: levelsOf(limit, t49.limit(format2(limit)), [...measured, ...expected(points)], format2),
+        levels: levelsOf(limit, t50.limit(format2(limit)), [...measured, ...expected(points)], format2),
         format: format2
       }
     ),
     heldPercent !== void 0 && a("p", { children: [
-      t49.held(percent(heldPercent, 100)),
+      t50.held(percent(heldPercent, 100)),
       " ",
-      worstMiss && t49.missed(format2(worstMiss.value ?? 0), clockTime(1e3 * Number(worstMiss.at)))
+      worstMiss && t50.missed(format2(worstMiss.value ?? 0), clockTime(1e3 * Number(worstMiss.at)))
     ] }),
     a("div", { class: "two", children: [
       a("section", { children: [
-        a("h2", { children: t49.expect }),
-        a(Table, { secondary: true, name: t49.expect, columns: columns5, rows: horizons, id: ({ hours }) => String(hours) }),
-        a("p", { class: "hint older", children: t49.highHint })
+        a("h2", { children: t50.expect }),
+        a(Table, { secondary: true, name: t50.expect, columns: columns5, rows: horizons, id: ({ hours }) => String(hours) }),
+        a("p", { class: "hint older", children: t50.highHint })
       ] }),
       a("section", { children: [
-        a("h2", { children: t49.meaning }),
-        a(Tasks, { label: t49.meaning, tasks: conclusions(forecast, shown2) })
+        a("h2", { children: t50.meaning }),
+        a(Tasks, { label: t50.meaning, tasks: conclusions(forecast, shown2) })
       ] })
     ] })
   ] });
@@ -5604,10 +5697,10 @@ function conclusions({ quietHour }, { resource, limit, horizons }) {
   const all = [];
   if (limit) {
     const [size5, high] = [FORMATS[resource](limit), Math.min(limit, horizons?.at(-1)?.high ?? 0)];
-    const effect = t49.peak(percent(high, limit));
-    all.push(high > SCARCE * limit ? { title: t49.scarce(size5), level: "warning", effect } : { title: t49.enough(size5), level: "done", effect });
+    const effect = t50.peak(percent(high, limit));
+    all.push(high > SCARCE * limit ? { title: t50.scarce(size5), level: "warning", effect } : { title: t50.enough(size5), level: "done", effect });
   }
-  if (quietHour) all.push({ title: t49.quiet(hour(Number(quietHour)), hour(Number(quietHour) + 3600)), level: "info", effect: t49.quietEffect });
+  if (quietHour) all.push({ title: t50.quiet(hour(Number(quietHour)), hour(Number(quietHour) + 3600)), level: "info", effect: t50.quietEffect });
   return all;
 }
 
@@ -5696,7 +5789,7 @@ function matching2(all, parts, extras = {}) {
 }
 
 // src/pages/vms/columns.tsx
-var t50 = text2.columns;
+var t51 = text2.columns;
 var f2 = text2.filters.columns;
 var DEFAULT_COLUMNS = ["name", "state", "host", "project", "use", "cpus", "memory", "cost", "image", "address"];
 var LABEL = "label.";
@@ -5732,25 +5825,25 @@ function allColumns({ uses, backups } = {}) {
   const rate2 = (value) => `${bytes(value)}/s`;
   const link4 = (vm) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}`, title: firstLine(vm.spec.description), children: vm.name });
   return [
-    { id: "name", name: t50.name, share: 2.1, sortKey: ({ name }) => name, cell: link4 },
-    { id: "state", name: t50.state, share: 1.3, sortKey: ({ phase }) => phase, cell: (vm) => a(State, { state: vm.phase }) },
-    { id: "host", name: t50.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a(HostCell, { vm }) },
-    textColumn("project", t50.project, ({ project }) => project),
+    { id: "name", name: t51.name, share: 2.1, sortKey: ({ name }) => name, cell: link4 },
+    { id: "state", name: t51.state, share: 1.3, sortKey: ({ phase }) => phase, cell: (vm) => a(State, { state: vm.phase }) },
+    { id: "host", name: t51.host, share: 1.7, sortKey: ({ host = "" }) => host, cell: (vm) => a(HostCell, { vm }) },
+    textColumn("project", t51.project, ({ project }) => project),
     textColumn("group", text2.groups.group, ({ group }) => group),
-    { id: "use", name: t50.use, share: 1.2, wide: true, descending: true, sortKey: (vm) => cpuShare(vm, uses) ?? -1, cell: (vm) => a(CpuUse, { share: cpuShare(vm, uses) }) },
+    { id: "use", name: t51.use, share: 1.2, wide: true, descending: true, sortKey: (vm) => cpuShare(vm, uses) ?? -1, cell: (vm) => a(CpuUse, { share: cpuShare(vm, uses) }) },
     numberColumn("memoryUse", f2.memoryUse, measured(({ memoryBytes = 0 }) => memoryBytes), bytes, 1.4),
     numberColumn("diskUse", f2.diskUse, measured(({ diskReadBytesPerSecond = 0, diskWrittenBytesPerSecond = 0 }) => diskReadBytesPerSecond + diskWrittenBytesPerSecond), rate2, 1.2),
     numberColumn("networkUse", f2.networkUse, measured(({ receivedBytesPerSecond = 0, sentBytesPerSecond = 0 }) => receivedBytesPerSecond + sentBytesPerSecond), rate2, 1.5),
-    numberColumn("cpus", t50.cpus, ({ spec }) => spec.vcpus, String, 0.7),
-    numberColumn("memory", t50.memory, ({ spec }) => spec.memoryMib, mib, 0.9),
+    numberColumn("cpus", t51.cpus, ({ spec }) => spec.vcpus, String, 0.7),
+    numberColumn("memory", t51.memory, ({ spec }) => spec.memoryMib, mib, 0.9),
     numberColumn("disk", f2.disks, (vm) => diskMib(vm) || void 0, mib),
-    numberColumn("cost", t50.month, ({ costMicrosPerHour }) => costMicrosPerHour ? Number(costMicrosPerHour) : void 0, monthly, 1.1),
-    textColumn("image", t50.image, ({ spec }) => spec.image, 1.7),
-    { ...textColumn("address", t50.address, ({ addresses }) => addresses?.join(", "), 1.4), cell: ({ addresses = [] }) => a("span", { title: addresses.join(", "), children: addresses[0] }) },
+    numberColumn("cost", t51.month, ({ costMicrosPerHour }) => costMicrosPerHour ? Number(costMicrosPerHour) : void 0, monthly, 1.1),
+    textColumn("image", t51.image, ({ spec }) => spec.image, 1.7),
+    { ...textColumn("address", t51.address, ({ addresses }) => addresses?.join(", "), 1.4), cell: ({ addresses = [] }) => a("span", { title: addresses.join(", "), children: addresses[0] }) },
     textColumn("network", text2.create.fields.network, ({ spec }) => spec.nics?.map(({ network }) => network).join(" "), 1.2),
-    timeColumn("created", t50.created, ({ createdAt }) => createdAt),
+    timeColumn("created", t51.created, ({ createdAt }) => createdAt),
     timeColumn("backup", f2.backup, (vm) => backups?.get(keyOf(vm))),
-    { id: "labels", name: t50.labels, share: 2, wide: true, cell: ({ spec }) => a(Labels, { labels: spec.labels }) },
+    { id: "labels", name: t51.labels, share: 2, wide: true, cell: ({ spec }) => a(Labels, { labels: spec.labels }) },
     textColumn("notes", text2.notes.title, ({ spec }) => firstLine(spec.description), 2.2)
   ];
 }
@@ -5761,8 +5854,8 @@ function columnsOf(ids2, extras) {
 }
 
 // src/pages/groups/fields.ts
-var t51 = text2.groupFields;
-var COUNT = { kind: "number", format: [/^\d{1,9}$/, t51.noCount] };
+var t52 = text2.groupFields;
+var COUNT = { kind: "number", format: [/^\d{1,9}$/, t52.noCount] };
 var DURATION = { format: [/^\d{1,4}[smhd]$/, text2.backupPolicies.noInterval] };
 var secondsInput = (seconds4) => seconds4 === void 0 ? "" : seconds4 ? durationInput(1e3 * seconds4) : "0s";
 var toSeconds2 = (typed = "") => typed.trim() ? toMs(typed) / 1e3 : void 0;
@@ -5772,23 +5865,23 @@ var flat = (all) => all.flatMap(({ fields: fields9 }) => fields9);
 function ruleGroups(spec) {
   const [follows2, target] = spec.target?.split("=") ?? [];
   const size5 = [
-    { name: "min", label: t51.min, ...COUNT, required: true, value: String(spec.min ?? 0) },
-    { name: "max", label: t51.max, ...COUNT, required: true, value: String(spec.max ?? 0) },
-    { name: "notSpot", label: t51.notSpot, ...COUNT, hint: t51.notSpotHint, placeholder: "0", value: String(spec.notSpot ?? "") },
-    { name: "follows", label: text2.groups.follows, kind: "select", options: t51.targets, value: follows2 },
-    { name: "target", label: t51.target, kind: "price", hint: t51.targetHint, value: target }
+    { name: "min", label: t52.min, ...COUNT, required: true, value: String(spec.min ?? 0) },
+    { name: "max", label: t52.max, ...COUNT, required: true, value: String(spec.max ?? 0) },
+    { name: "notSpot", label: t52.notSpot, ...COUNT, hint: t52.notSpotHint, placeholder: "0", value: String(spec.notSpot ?? "") },
+    { name: "follows", label: text2.groups.follows, kind: "select", options: t52.targets, value: follows2 },
+    { name: "target", label: t52.target, kind: "price", hint: t52.targetHint, value: target }
   ];
   const schedule = [
-    { name: "schedule", label: t51.counts, kind: "area", hint: t51.countsHint, value: spec.schedule?.join("\n") },
+    { name: "schedule", label: t52.counts, kind: "area", hint: t52.countsHint, value: spec.schedule?.join("\n") },
     { name: "timeZone", label: text2.backupPolicies.timeZone, placeholder: "UTC", value: spec.timeZone }
   ];
   const traffic = [
-    { name: "healthCheck", label: t51.healthCheck, hint: t51.healthCheckHint, value: spec.healthCheck },
-    { name: "graceSeconds", label: t51.grace, ...DURATION, value: secondsInput(spec.graceSeconds) },
-    { name: "publish", label: text2.create.fields.publish, hint: t51.publishHint, value: spec.template?.publish?.join(" ") },
-    { name: "drainSeconds", label: t51.drain, ...DURATION, hint: t51.drainHint, value: secondsInput(spec.drainSeconds) }
+    { name: "healthCheck", label: t52.healthCheck, hint: t52.healthCheckHint, value: spec.healthCheck },
+    { name: "graceSeconds", label: t52.grace, ...DURATION, value: secondsInput(spec.graceSeconds) },
+    { name: "publish", label: text2.create.fields.publish, hint: t52.publishHint, value: spec.template?.publish?.join(" ") },
+    { name: "drainSeconds", label: t52.drain, ...DURATION, hint: t52.drainHint, value: secondsInput(spec.drainSeconds) }
   ];
-  return [{ id: "size", title: "", fields: size5 }, { id: "schedule", title: t51.schedule, fields: schedule }, { id: "traffic", title: t51.traffic, fields: traffic }];
+  return [{ id: "size", title: "", fields: size5 }, { id: "schedule", title: t52.schedule, fields: schedule }, { id: "traffic", title: t52.traffic, fields: traffic }];
 }
 var toGroupSpec = (template2, v2) => ({
   template: { ...template2, publish: words(v2.publish) },
@@ -5820,7 +5913,7 @@ function ruleOptions(values, before = {}) {
 }
 var without = (all, names) => all.map((group) => ({ ...group, fields: group.fields.filter(({ name }) => !names.includes(name)) }));
 var mapFields = (all, map) => all.map((group) => ({ ...group, fields: group.fields.map((field) => ({ ...field, ...map(field) })) }));
-var forTemplate = (vmGroups) => mapFields(without(vmGroups, ["until", "stopped", "protected", "publish"]), ({ name, path: path14, hint }) => ({ path: path14?.replace("spec.", "template."), hint: name === "network" ? t51.networkHint : hint }));
+var forTemplate = (vmGroups) => mapFields(without(vmGroups, ["until", "stopped", "protected", "publish"]), ({ name, path: path14, hint }) => ({ path: path14?.replace("spec.", "template."), hint: name === "network" ? t52.networkHint : hint }));
 var templateValues = (spec) => ({
   ...valuesOf(spec),
   image: spec.image ?? "",
@@ -5833,7 +5926,7 @@ var templateValues = (spec) => ({
 function templateGroups(spec, options2 = {}) {
   const values = templateValues(spec);
   const fields9 = without(forTemplate(groups(options2)), ["name", "project", "cdrom", "sshKeys", "description"]);
-  const chosenByCluster = ({ name, options: options3 = [] }) => name === "failover" && !spec.failover ? { options: [["", t51.usualFailover], ...options3] } : {};
+  const chosenByCluster = ({ name, options: options3 = [] }) => name === "failover" && !spec.failover ? { options: [["", t52.usualFailover], ...options3] } : {};
   return mapFields(fields9, (field) => ({ ...chosenByCluster(field), value: values[field.name] }));
 }
 function toTemplate(spec, values) {
@@ -5855,15 +5948,15 @@ function templateOptions(spec, values) {
 }
 
 // src/pages/capacity/trial.tsx
-var t52 = text2.capacity;
+var t53 = text2.capacity;
 var fields4 = () => [
-  { name: "addHosts", label: t52.addHosts, hint: t52.addHostsHint, placeholder: "0", format: [/^-?\d{1,9}$/, text2.groupFields.noCount] },
-  { name: "likeHost", label: t52.like, kind: "select", options: [["", t52.largest], ...hosts.list().filter((host) => !isZone(host)).map(({ name }) => [name, name]).sort()] },
-  { name: "reserveHosts", label: t52.reserve, ...COUNT },
-  { name: "addVms", label: t52.addVms, ...COUNT, kind: "text", placeholder: "0" },
-  { name: "vmVcpus", label: t52.vcpus, ...COUNT, placeholder: t52.average },
-  { name: "vmMemoryMib", label: t52.memory, kind: "size", placeholder: t52.average },
-  { name: "vmDiskMib", label: t52.disk, kind: "size", placeholder: t52.average }
+  { name: "addHosts", label: t53.addHosts, hint: t53.addHostsHint, placeholder: "0", format: [/^-?\d{1,9}$/, text2.groupFields.noCount] },
+  { name: "likeHost", label: t53.like, kind: "select", options: [["", t53.largest], ...hosts.list().filter((host) => !isZone(host)).map(({ name }) => [name, name]).sort()] },
+  { name: "reserveHosts", label: t53.reserve, ...COUNT },
+  { name: "addVms", label: t53.addVms, ...COUNT, kind: "text", placeholder: "0" },
+  { name: "vmVcpus", label: t53.vcpus, ...COUNT, placeholder: t53.average },
+  { name: "vmMemoryMib", label: t53.memory, kind: "size", placeholder: t53.average },
+  { name: "vmDiskMib", label: t53.disk, kind: "size", placeholder: t53.average }
 ];
 var filledIn = (values) => Object.entries(values).map(([name, value]) => [name, value.trim()]).filter(([, value]) => value);
 function useTrial() {
@@ -5883,25 +5976,25 @@ function openTrial(preset) {
     navigate(`/capacity?${new URLSearchParams(filledIn(values))}`);
   };
   openDialog(
-    a(ActionDialog, { title: t52.tryTitle, verb: t52.show, large: true, fields: fields4(), preset, command: capacityCommand, run, children: a("p", { children: t52.tryEffect }) })
+    a(ActionDialog, { title: t53.tryTitle, verb: t53.show, large: true, fields: fields4(), preset, command: capacityCommand, run, children: a("p", { children: t53.tryEffect }) })
   );
 }
 
 // src/pages/capacity/page.tsx
-var t53 = text2.capacity;
+var t54 = text2.capacity;
 var DAY_S3 = 86400;
 var ONE_MORE_HOST = { addHosts: "1" };
 var idOf = ({ resource, pool }) => pool ? `pool-${pool}` : resource;
-var nameOf = ({ resource, pool = "" }) => `${t53.resources[resource]} ${pool}`.trim();
+var nameOf = ({ resource, pool = "" }) => `${t54.resources[resource]} ${pool}`.trim();
 var amount3 = ({ resource }, value = 0) => resource === "cpus" ? decimal(value) : `${value < 0 ? "-" : ""}${bytes(Math.abs(value))}`;
 var severity = (days) => days === 0 ? "critical" : days <= SOON_DAYS ? "warning" : "done";
 var day = (ms) => new Date(ms).toLocaleDateString(void 0, { month: "short", day: "numeric" });
 var useCapacity = (trial) => useFetch(capacityPath(trial), { kinds: ["host", "setting"], minIntervalMs: 1e4, pollMs: 6e4, showsError: true });
 function headline3(forecast) {
   const first = firstFull(forecast);
-  if (!forecast.likeHost) return [t53.noHosts];
-  if (first) return [t53.lasts(nameOf(first), first.fullInDays ?? 0), severity(first.fullInDays ?? 0)];
-  return forecast.availableAt ? [availableOn(forecast.availableAt)] : [t53.ample, "done"];
+  if (!forecast.likeHost) return [t54.noHosts];
+  if (first) return [t54.lasts(nameOf(first), first.fullInDays ?? 0), severity(first.fullInDays ?? 0)];
+  return forecast.availableAt ? [availableOn(forecast.availableAt)] : [t54.ample, "done"];
 }
 function Allocated({ row }) {
   const { allocated = 0, capacity = 0 } = row;
@@ -5913,34 +6006,34 @@ function Allocated({ row }) {
   ] });
 }
 function fullIn({ fullInDays: days, points }) {
-  if (days === void 0) return points ? t53.days() : "–";
-  return days <= SOON_DAYS ? a(State, { state: severity(days), word: t53.days(days) }) : t53.days(days);
+  if (days === void 0) return points ? t54.days() : "–";
+  return days <= SOON_DAYS ? a(State, { state: severity(days), word: t54.days(days) }) : t54.days(days);
 }
-var COLUMNS10 = [
-  { id: "what", name: t53.what, cell: nameOf },
-  { id: "allocated", name: t53.allocated, share: 1.2, cell: (row) => a(Allocated, { row }) },
-  { id: "busy", name: t53.busy, share: 1.2, wide: true, cell: ({ busyPercent }) => a(CpuUse, { share: busyPercent && busyPercent / 100 }) },
-  { id: "growth", name: t53.growth, share: 1.1, number: true, wide: true, cell: (row) => row.growthPerMonth === void 0 ? "–" : amount3(row, row.growthPerMonth) },
-  { id: "full", name: t53.fullIn, share: 1.1, cell: fullIn },
-  { id: "range", name: t53.range, share: 1.6, wide: true, cell: ({ earliestDays, latestDays }) => earliestDays === void 0 ? "–" : t53.between(t53.days(earliestDays), t53.days(latestDays)) },
-  { id: "then", name: t53.then, share: 2, wide: true, cell: ({ pool }) => pool ? t53.poolFull : t53.hostsFull }
+var COLUMNS11 = [
+  { id: "what", name: t54.what, cell: nameOf },
+  { id: "allocated", name: t54.allocated, share: 1.2, cell: (row) => a(Allocated, { row }) },
+  { id: "busy", name: t54.busy, share: 1.2, wide: true, cell: ({ busyPercent }) => a(CpuUse, { share: busyPercent && busyPercent / 100 }) },
+  { id: "growth", name: t54.growth, share: 1.1, number: true, wide: true, cell: (row) => row.growthPerMonth === void 0 ? "–" : amount3(row, row.growthPerMonth) },
+  { id: "full", name: t54.fullIn, share: 1.1, cell: fullIn },
+  { id: "range", name: t54.range, share: 1.6, wide: true, cell: ({ earliestDays, latestDays }) => earliestDays === void 0 ? "–" : t54.between(t54.days(earliestDays), t54.days(latestDays)) },
+  { id: "then", name: t54.then, share: 2, wide: true, cell: ({ pool }) => pool ? t54.poolFull : t54.hostsFull }
 ];
 function Capacity() {
   const trial = useTrial();
   const { value: forecast, error } = useCapacity(trial);
   if (!forecast) return a(Heading, { title: text2.pages.capacity ?? "", children: error ? errorMessage(error) : text2.footer.connecting });
-  const [[title3, sign], isTrial] = [headline3(forecast), Object.keys(trial).length > 0];
+  const [[title3, sign2], isTrial] = [headline3(forecast), Object.keys(trial).length > 0];
   const { hosts: hosts3 = 0, reserveHosts = 0, historyDays = 0, availableAt, likeHost, resources = [], silent } = forecast;
   return a($, { children: [
     a("div", { class: "verdict", children: [
-      sign && a(StateIcon, { state: sign }),
-      a(Heading, { title: title3, children: likeHost && a("p", { children: [t53.hosts(hosts3, reserveHosts), !availableAt && t53.growing(historyDays)].filter(Boolean).join(" · ") }) })
+      sign2 && a(StateIcon, { state: sign2 }),
+      a(Heading, { title: title3, children: likeHost && a("p", { children: [t54.hosts(hosts3, reserveHosts), !availableAt && t54.growing(historyDays)].filter(Boolean).join(" · ") }) })
     ] }),
     isTrial && a(TrialNotice, { trial, unplaceable: forecast.unplaceableVms }),
     a(Growth, { forecast }),
     a("section", { children: [
-      a("h2", { children: t53.table }),
-      a(Table, { secondary: true, name: t53.table, columns: COLUMNS10, rows: resources, id: idOf }),
+      a("h2", { children: t54.table }),
+      a(Table, { secondary: true, name: t54.table, columns: COLUMNS11, rows: resources, id: idOf }),
       silent && a("p", { class: "hint", children: text2.charts.silent(silent) })
     ] }),
     !isTrial && likeHost && a(OneMoreHost, { like: likeHost }),
@@ -5955,7 +6048,7 @@ function Growth({ forecast }) {
   const format2 = (value) => amount3(shown2, value);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t53.chart }),
+      a("h2", { children: t54.chart }),
       a(Choices, { name: text2.forecast.resource, current: idOf(shown2), choices: resources.map((row) => ({ value: idOf(row), label: nameOf(row) })), choose: (resource) => setQuery({ resource }) })
     ] }),
     a(
@@ -5968,7 +6061,7 @@ function Growth({ forecast }) {
           { name: text2.forecast.ahead, style: "ahead", points: expected(points) }
         ],
         band: points,
-        levels: levelsOf(capacity, t53.full(format2(capacity)), measured, format2),
+        levels: levelsOf(capacity, t54.full(format2(capacity)), measured, format2),
         format: format2,
         formatTime: day
       }
@@ -5976,28 +6069,28 @@ function Growth({ forecast }) {
   ] });
 }
 function TrialNotice({ trial, unplaceable }) {
-  const title3 = t53.trial(Number(trial.addHosts), Number(trial.addVms));
-  const effect = unplaceable ? `${t53.unplaceable(unplaceable)} ${t53.tryEffect}` : t53.tryEffect;
-  return a(Tasks, { label: t53.tryTitle, tasks: [{ title: title3, level: unplaceable ? "warning" : "info", effect, actions: [button2(t53.try, () => openTrial(trial)), link(t53.endTrial, "/capacity")] }] });
+  const title3 = t54.trial(Number(trial.addHosts), Number(trial.addVms));
+  const effect = unplaceable ? `${t54.unplaceable(unplaceable)} ${t54.tryEffect}` : t54.tryEffect;
+  return a(Tasks, { label: t54.tryTitle, tasks: [{ title: title3, level: unplaceable ? "warning" : "info", effect, actions: [button2(t54.try, () => openTrial(trial)), link(t54.endTrial, "/capacity")] }] });
 }
 function OneMoreHost({ like }) {
   const larger = useCapacity(ONE_MORE_HOST).value;
-  const effect = larger && !larger.availableAt ? `${t53.withIt(headline3(larger)[0])} ${t53.other}` : t53.other;
+  const effect = larger && !larger.availableAt ? `${t54.withIt(headline3(larger)[0])} ${t54.other}` : t54.other;
   return a("section", { children: [
-    a("h2", { children: t53.help }),
-    a(Tasks, { label: t53.help, tasks: [{ title: t53.addHost(like), level: "info", effect, actions: button2(t53.try, () => openTrial(ONE_MORE_HOST)) }] })
+    a("h2", { children: t54.help }),
+    a(Tasks, { label: t54.help, tasks: [{ title: t54.addHost(like), level: "info", effect, actions: button2(t54.try, () => openTrial(ONE_MORE_HOST)) }] })
   ] });
 }
 
 // src/act/price.tsx
-var t54 = text2.prices;
+var t55 = text2.prices;
 var number = (typed = "") => typed.trim() ? Number(typed) : void 0;
 var hostFields = (price2) => [
-  { name: "purchase", label: t54.purchase, ...moneyField(), value: moneyInput(price2.purchaseMicros), path: "purchaseMicros" },
-  { name: "monthly", label: t54.monthly, ...moneyField(), hint: t54.monthlyHint, value: moneyInput(price2.monthlyMicros), path: "monthlyMicros" },
-  { name: "years", label: t54.years, kind: "number", value: price2.years?.toString(), placeholder: "5" },
-  { name: "watts", label: t54.watts, kind: "number", value: price2.watts?.toString() },
-  { name: "bought", label: t54.bought, format: [/^\d{4}-\d\d-\d\d$/, t54.boughtFormat], value: price2.boughtAt?.slice(0, 10), path: "boughtAt" }
+  { name: "purchase", label: t55.purchase, ...moneyField(), value: moneyInput(price2.purchaseMicros), path: "purchaseMicros" },
+  { name: "monthly", label: t55.monthly, ...moneyField(), hint: t55.monthlyHint, value: moneyInput(price2.monthlyMicros), path: "monthlyMicros" },
+  { name: "years", label: t55.years, kind: "number", value: price2.years?.toString(), placeholder: "5" },
+  { name: "watts", label: t55.watts, kind: "number", value: price2.watts?.toString() },
+  { name: "bought", label: t55.bought, format: [/^\d{4}-\d\d-\d\d$/, t55.boughtFormat], value: price2.boughtAt?.slice(0, 10), path: "boughtAt" }
 ];
 function setHostPrices(prices) {
   const hosts3 = prices.map(({ host }) => host);
@@ -6005,7 +6098,7 @@ function setHostPrices(prices) {
     a(
       ActionDialog,
       {
-        title: t54.setTitle(hosts3),
+        title: t55.setTitle(hosts3),
         verb: text2.form.save,
         fields: hostFields(prices.length === 1 && prices[0] || {}),
         command: ({ purchase, years, bought, watts, monthly: monthly2 }) => novacron("price host", hosts3, { purchase, years, bought, watts, monthly: monthly2 }),
@@ -6018,14 +6111,14 @@ function setHostPrices(prices) {
           watts: number(v2.watts),
           monthlyMicros: toMicros(v2.monthly)
         }),
-        children: a("p", { children: t54.setEffect })
+        children: a("p", { children: t55.setEffect })
       }
     )
   );
 }
 function removeHostPrice({ host }) {
   openDialog(
-    a(ActionDialog, { title: t54.removeTitle(host), verb: t54.remove, danger: true, command: () => novacron("price host", [host], { remove: true }), run: () => change("POST", "/v1/prices/hosts", { hosts: [host], remove: true }), children: a("p", { children: t54.removeEffect }) })
+    a(ActionDialog, { title: t55.removeTitle(host), verb: t55.remove, danger: true, command: () => novacron("price host", [host], { remove: true }), run: () => change("POST", "/v1/prices/hosts", { hosts: [host], remove: true }), children: a("p", { children: t55.removeEffect }) })
   );
 }
 function setPowerPrice(microsPerKwh) {
@@ -6033,9 +6126,9 @@ function setPowerPrice(microsPerKwh) {
     a(
       ActionDialog,
       {
-        title: t54.powerTitle,
+        title: t55.powerTitle,
         verb: text2.form.save,
-        fields: [{ name: "price", label: t54.kwh, ...moneyField(), hint: t54.kwhHint, value: moneyInput(microsPerKwh), path: "microsPerKwh" }],
+        fields: [{ name: "price", label: t55.kwh, ...moneyField(), hint: t55.kwhHint, value: moneyInput(microsPerKwh), path: "microsPerKwh" }],
         command: ({ price: price2 }) => novacron("price power", [price2 || "none"]),
         run: ({ price: price2 }) => change("POST", "/v1/prices/power", { microsPerKwh: toMicros(price2) })
       }
@@ -6047,15 +6140,15 @@ function setExtraPrice(provider) {
     a(
       ActionDialog,
       {
-        title: t54.correctTitle(provider),
+        title: t55.correctTitle(provider),
         verb: text2.form.save,
         fields: [
-          { name: "extra", label: t54.extra, kind: "select", options: [["disk", t54.disk], ["address", t54.address], ["egress", t54.egress]], value: "disk" },
-          { name: "price", label: t54.amount, ...moneyField(), hint: text2.providers.priceHint, path: "micros" }
+          { name: "extra", label: t55.extra, kind: "select", options: [["disk", t55.disk], ["address", t55.address], ["egress", t55.egress]], value: "disk" },
+          { name: "price", label: t55.amount, ...moneyField(), hint: text2.providers.priceHint, path: "micros" }
         ],
         command: ({ extra: extra2, price: price2 }) => novacron(`price ${extra2}`, [provider, price2 ? `${price2}${extra2 === "address" ? "/h" : ""}` : "none"]),
         run: ({ extra: extra2, price: price2 }) => change("POST", urlPath`/v1/providers/${provider}:setExtraPrice`, { extra: extra2, micros: toMicros(price2) }),
-        children: a("p", { children: t54.correctEffect })
+        children: a("p", { children: t55.correctEffect })
       }
     )
   );
@@ -6064,51 +6157,51 @@ var doubtsOf = ({ tariffs = [] }) => tariffs.flatMap(({ region, doubt }) => doub
 function acceptPrices(provider) {
   const name = provider.name ?? "";
   openDialog(
-    a(ActionDialog, { title: t54.acceptTitle(name), verb: t54.accept, command: () => novacron("provider update", [name]), run: () => change("PATCH", urlPath`/v1/providers/${name}`), children: [
+    a(ActionDialog, { title: t55.acceptTitle(name), verb: t55.accept, command: () => novacron("provider update", [name]), run: () => change("PATCH", urlPath`/v1/providers/${name}`), children: [
       a("p", { children: [
         doubtsOf(provider).join("; "),
         "."
       ] }),
-      a("p", { children: t54.acceptEffect })
+      a("p", { children: t55.acceptEffect })
     ] })
   );
 }
 
 // src/pages/cost/commitments.tsx
-var t55 = text2.commitments;
+var t56 = text2.commitments;
 var nameOf2 = ({ provider, region, family: family2 }) => `${provider}/${region}/${family2}`;
 var path9 = (name) => `/v1/commitments/${name.split("/").map(encodeURIComponent).join("/")}`;
 var dayOf2 = (row) => row?.until.slice(0, 10);
 var terms2 = (row) => [
   { name: "vcpus", label: text2.columns.cpus, required: true, format: [/^\d{1,9}$/, text2.groupFields.noCount], value: String(row?.vcpus ?? "") },
-  { name: "until", label: t55.ends, hint: t55.endsHint, required: true, placeholder: "YYYY-MM-DD", format: [/^\d{4}-\d\d-\d\d$/, t55.dateFormat], value: dayOf2(row) }
+  { name: "until", label: t56.ends, hint: t56.endsHint, required: true, placeholder: "YYYY-MM-DD", format: [/^\d{4}-\d\d-\d\d$/, t56.dateFormat], value: dayOf2(row) }
 ];
 var endOf = ({ until: until2 }, row) => until2 === dayOf2(row) ? row?.until : until2 && `${until2.trim()}T00:00:00Z`;
-var command4 = (name, v2, row) => novacron("commitment add", [name], { vcpus: v2.vcpus, until: endOf(v2, row) });
+var command5 = (name, v2, row) => novacron("commitment add", [name], { vcpus: v2.vcpus, until: endOf(v2, row) });
 var save = (name, v2, row) => change("PUT", path9(name), { vcpus: Number(v2.vcpus), until: endOf(v2, row) });
 function add(providers, existing) {
   const regions = providers.flatMap(({ name: name2, tariffs = [] }) => tariffs.map(({ region }) => `${name2}/${region}`));
   const name = ({ region, family: family2 = "" }) => `${region}/${family2.trim()}`;
   const fields9 = [
     { name: "region", label: text2.providers.region, kind: "select", options: regions.map((region) => [region, region]), value: regions[0] },
-    { name: "family", label: t55.family, hint: t55.familyHint, required: true, format: [/^\w[\w.-]*$/, t55.familyHint] }
+    { name: "family", label: t56.family, hint: t56.familyHint, required: true, format: [/^\w[\w.-]*$/, t56.familyHint] }
   ];
   const run = async (values) => {
-    if (existing.some((row) => nameOf2(row) === name(values))) throw ApiError.invalid("family", t55.exists);
+    if (existing.some((row) => nameOf2(row) === name(values))) throw ApiError.invalid("family", t56.exists);
     await save(name(values), values);
   };
   openDialog(
-    a(ActionDialog, { title: t55.add, verb: text2.form.save, fields: [...fields9, ...terms2()], command: (values) => command4(name(values), values), run, children: a("p", { children: t55.addEffect }) })
+    a(ActionDialog, { title: t56.add, verb: text2.form.save, fields: [...fields9, ...terms2()], command: (values) => command5(name(values), values), run, children: a("p", { children: t56.addEffect }) })
   );
 }
-var edit = (row) => openDialog(a(ActionDialog, { title: t55.changeTitle(nameOf2(row)), verb: text2.form.save, fields: terms2(row), command: (v2) => command4(nameOf2(row), v2, row), run: (v2) => save(nameOf2(row), v2, row) }));
+var edit = (row) => openDialog(a(ActionDialog, { title: t56.changeTitle(nameOf2(row)), verb: text2.form.save, fields: terms2(row), command: (v2) => command5(nameOf2(row), v2, row), run: (v2) => save(nameOf2(row), v2, row) }));
 var remove = (name) => openDialog(
-  a(ActionDialog, { title: t55.removeTitle(name), verb: text2.prices.remove, danger: true, command: () => novacron("commitment remove", [name]), run: () => change("DELETE", path9(name)), children: a("p", { children: t55.removeEffect }) })
+  a(ActionDialog, { title: t56.removeTitle(name), verb: text2.prices.remove, danger: true, command: () => novacron("commitment remove", [name]), run: () => change("DELETE", path9(name)), children: a("p", { children: t56.removeEffect }) })
 );
-var COLUMNS11 = [
-  { id: "name", name: t55.family, share: 2, sortKey: nameOf2, cell: (row) => a("a", { href: urlPath`/providers/${row.provider}`, children: nameOf2(row) }) },
-  { id: "used", name: t55.used, number: true, cell: ({ usedVcpus, vcpus }) => text2.overview.of(count(usedVcpus), count(vcpus)) },
-  { id: "ends", name: t55.ends, wide: true, sortKey: ({ until: until2 }) => until2, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
+var COLUMNS12 = [
+  { id: "name", name: t56.family, share: 2, sortKey: nameOf2, cell: (row) => a("a", { href: urlPath`/providers/${row.provider}`, children: nameOf2(row) }) },
+  { id: "used", name: t56.used, number: true, cell: ({ usedVcpus, vcpus }) => text2.overview.of(count(usedVcpus), count(vcpus)) },
+  { id: "ends", name: t56.ends, wide: true, sortKey: ({ until: until2 }) => until2, cell: ({ until: until2 }) => a(Time, { at: until2 }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -6124,19 +6217,19 @@ function Commitments({ providers }) {
   if (!providers.length || !rows) return null;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t55.title }),
-      a(ActionGroup, { children: a(AdminButton, { label: t55.add, act: () => add(providers, rows) }) })
+      a("h2", { children: t56.title }),
+      a(ActionGroup, { children: a(AdminButton, { label: t56.add, act: () => add(providers, rows) }) })
     ] }),
-    a("p", { class: "hint", children: t55.what }),
-    rows.length > 0 && a(Table, { secondary: true, name: t55.title, columns: COLUMNS11, rows, id: nameOf2, order: "name" })
+    a("p", { class: "hint", children: t56.what }),
+    rows.length > 0 && a(Table, { secondary: true, name: t56.title, columns: COLUMNS12, rows, id: nameOf2, order: "name" })
   ] });
 }
 
 // src/pages/cost/compare.tsx
-var t56 = text2.prices;
-var place = ({ provider, region, hosts: hosts3 = [] }) => provider ? `${provider}/${region}` : t56.ownHosts(hosts3);
-var COLUMNS12 = [
-  { id: "place", name: t56.place, share: 1.6, cell: (row) => a("span", { title: row.hosts?.join(", "), children: place(row) }) },
+var t57 = text2.prices;
+var place = ({ provider, region, hosts: hosts3 = [] }) => provider ? `${provider}/${region}` : t57.ownHosts(hosts3);
+var COLUMNS13 = [
+  { id: "place", name: t57.place, share: 1.6, cell: (row) => a("span", { title: row.hosts?.join(", "), children: place(row) }) },
   { id: "country", name: text2.candidates.country, share: 0.6, wide: true, cell: ({ country }) => country },
   { id: "machine", name: text2.providers.machine, share: 1.2, cell: ({ machine }) => machine },
   { id: "cpus", name: text2.columns.cpus, share: 0.5, number: true, wide: true, cell: ({ vcpus }) => vcpus },
@@ -6156,15 +6249,15 @@ function Compare() {
   ] });
   return a("section", { class: "compare", children: [
     a("header", { children: [
-      a("h2", { children: t56.compare }),
+      a("h2", { children: t57.compare }),
       input("vcpus", text2.columns.cpus),
       input("gib", text2.providers.gib),
-      input("where", t56.countries, text2.create.any)
+      input("where", t57.countries, text2.create.any)
     ] }),
     error !== void 0 && !value && a("p", { class: "wrong", children: errorMessage(error) }),
-    value && a(Table, { secondary: true, name: t56.compare, columns: COLUMNS12, rows: value.quotes ?? [], id: (row) => `${place(row)} ${row.hosts?.[0]}`, empty: a("p", { children: t56.noQuotes }) }),
+    value && a(Table, { secondary: true, name: t57.compare, columns: COLUMNS13, rows: value.quotes ?? [], id: (row) => `${place(row)} ${row.hosts?.[0]}`, empty: a("p", { children: t57.noQuotes }) }),
     value?.omitted && a("p", { class: "hint below", children: [
-      t56.omitted,
+      t57.omitted,
       ": ",
       value.omitted.join("; ")
     ] }),
@@ -6173,7 +6266,7 @@ function Compare() {
 }
 
 // src/pages/cost/prices.tsx
-var t57 = text2.prices;
+var t58 = text2.prices;
 function Prices() {
   const providers = useProviders();
   return a($, { children: [
@@ -6185,18 +6278,18 @@ function Prices() {
 }
 var HOSTS = [
   { id: "host", name: text2.columns.host, sortKey: ({ host }) => host, cell: ({ host }) => a("a", { href: urlPath`/hosts/${host}`, children: host }) },
-  { id: "purchase", name: t57.purchase, share: 1.4, wide: true, cell: ({ purchaseMicros, years = 0 }) => purchaseMicros && t57.over(roundMoney(purchaseMicros), years) },
-  { id: "watts", name: t57.watts, share: 0.5, number: true, wide: true, cell: ({ watts }) => watts },
-  { id: "other", name: t57.monthly, share: 1.2, number: true, wide: true, cell: ({ monthlyMicros }) => monthlyMicros && money(monthlyMicros) },
-  { id: "month", name: text2.columns.month, share: 0.9, number: true, sortKey: ({ microsPerHour }) => Number(microsPerHour ?? 0), cell: (row) => row.priced ? monthly(row.microsPerHour) : a("small", { children: t57.unpriced }) },
-  { id: "example", name: t57.example, number: true, wide: true, cell: (row) => row.priced && perHour(row.exampleMicrosPerHour) },
+  { id: "purchase", name: t58.purchase, share: 1.4, wide: true, cell: ({ purchaseMicros, years = 0 }) => purchaseMicros && t58.over(roundMoney(purchaseMicros), years) },
+  { id: "watts", name: t58.watts, share: 0.5, number: true, wide: true, cell: ({ watts }) => watts },
+  { id: "other", name: t58.monthly, share: 1.2, number: true, wide: true, cell: ({ monthlyMicros }) => monthlyMicros && money(monthlyMicros) },
+  { id: "month", name: text2.columns.month, share: 0.9, number: true, sortKey: ({ microsPerHour }) => Number(microsPerHour ?? 0), cell: (row) => row.priced ? monthly(row.microsPerHour) : a("small", { children: t58.unpriced }) },
+  { id: "example", name: t58.example, number: true, wide: true, cell: (row) => row.priced && perHour(row.exampleMicrosPerHour) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.2,
     cell: (row) => a($, { children: [
-      row.priced && a(AdminButton, { danger: true, label: t57.remove, act: () => removeHostPrice(row) }),
-      a(AdminButton, { label: t57.set, act: () => setHostPrices([row]) })
+      row.priced && a(AdminButton, { danger: true, label: t58.remove, act: () => removeHostPrice(row) }),
+      a(AdminButton, { label: t58.set, act: () => setHostPrices([row]) })
     ] })
   }
 ];
@@ -6209,34 +6302,34 @@ function OwnHosts() {
   const admin = hasRole("admin", "cluster");
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t57.hosts }),
+      a("h2", { children: t58.hosts }),
       a(ActionGroup, { children: [
-        value && a(AdminButton, { label: t57.power(power2 ? unitPrice(power2) : ""), act: () => setPowerPrice(power2) }),
-        picked.length > 0 && a(AdminButton, { label: t57.setMany(picked.length), act: () => setHostPrices(picked) })
+        value && a(AdminButton, { label: t58.power(power2 ? unitPrice(power2) : ""), act: () => setPowerPrice(power2) }),
+        picked.length > 0 && a(AdminButton, { label: t58.setMany(picked.length), act: () => setHostPrices(picked) })
       ] }),
-      !admin && power2 && t57.power(unitPrice(power2))
+      !admin && power2 && t58.power(unitPrice(power2))
     ] }),
-    a("p", { class: "hint", children: t57.hostsHint }),
-    a(Table, { secondary: true, name: t57.hosts, columns: HOSTS, rows, id: ({ host }) => host, order: "host", selection: admin ? { chosen, choose } : void 0, empty: value && a("p", { children: text2.hosts.none }) })
+    a("p", { class: "hint", children: t58.hostsHint }),
+    a(Table, { secondary: true, name: t58.hosts, columns: HOSTS, rows, id: ({ host }) => host, order: "host", selection: admin ? { chosen, choose } : void 0, empty: value && a("p", { children: text2.hosts.none }) })
   ] });
 }
 var extra = (id2, field) => ({
   id: id2,
-  name: t57[id2],
+  name: t58[id2],
   number: true,
   wide: id2 !== "disk",
   share: 1.2,
-  cell: (row) => row.corrected?.includes(id2) ? a("b", { title: t57.corrected, children: unitPrice(row[field]) }) : unitPrice(row[field])
+  cell: (row) => row.corrected?.includes(id2) ? a("b", { title: t58.corrected, children: unitPrice(row[field]) }) : unitPrice(row[field])
 });
 var place2 = ({ provider, region }) => `${provider.name}/${region}`;
 var TARIFFS = [
   { id: "region", name: text2.providers.region, share: 1.4, sortKey: place2, cell: (row) => a("a", { href: urlPath`/providers/${row.provider.name}`, children: place2(row) }) },
-  { id: "percent", name: t57.adjusted, share: 0.7, number: true, wide: true, cell: ({ provider: { pricePercent = 0 } }) => pricePercent !== 0 && `${pricePercent > 0 ? "+" : ""}${pricePercent} %` },
+  { id: "percent", name: t58.adjusted, share: 0.7, number: true, wide: true, cell: ({ provider: { pricePercent = 0 } }) => pricePercent !== 0 && `${pricePercent > 0 ? "+" : ""}${pricePercent} %` },
   extra("disk", "diskMicrosPerGibMonth"),
   extra("address", "addressMicrosPerHour"),
   extra("egress", "egressMicrosPerGib"),
-  { id: "stopped", name: t57.stopped, share: 1.2, wide: true, cell: ({ stopped: stopped2 = "" }) => t57.stoppedWords[stopped2] },
-  { id: "actions", name: text2.operations.actions, share: 0.6, cell: ({ provider }) => a(AdminButton, { label: t57.correct, act: () => setExtraPrice(provider.name ?? "") }) }
+  { id: "stopped", name: t58.stopped, share: 1.2, wide: true, cell: ({ stopped: stopped2 = "" }) => t58.stoppedWords[stopped2] },
+  { id: "actions", name: text2.operations.actions, share: 0.6, cell: ({ provider }) => a(AdminButton, { label: t58.correct, act: () => setExtraPrice(provider.name ?? "") }) }
 ];
 function Tariffs({ providers }) {
   const rows = providers.flatMap((provider) => (provider.tariffs ?? []).map((tariff) => ({ ...tariff, provider })));
@@ -6251,22 +6344,22 @@ function Tariffs({ providers }) {
       " ",
       text2.decisions.doubts(doubtsOf(provider)),
       " ",
-      a(AdminButton, { label: t57.accept, act: () => acceptPrices(provider) })
+      a(AdminButton, { label: t58.accept, act: () => acceptPrices(provider) })
     ] }, provider.name)),
-    a("p", { class: "hint", children: t57.tariffsHint }),
+    a("p", { class: "hint", children: t58.tariffsHint }),
     a(Table, { secondary: true, name: text2.pages.providers ?? "", columns: TARIFFS, rows, id: place2, order: "region" })
   ] });
 }
 
 // src/pages/cost/rows.ts
-var t58 = text2.cost;
+var t59 = text2.cost;
 var GROUPINGS = ["provider", "project", "label"];
 var isCurrent = ({ month, months }) => month === (months?.at(-1) ?? month);
 function rowName(row, by) {
-  if (row.unused) return t58.unused;
-  if (by === "provider") return row.provider || t58.own;
-  if (by === "label") return row.labelKey ? `${row.labelKey}=${row.labelValue ?? ""}` : t58.unlabelled;
-  return row.deleted ? t58.deleted(row.project ?? "") : row.project ?? "";
+  if (row.unused) return t59.unused;
+  if (by === "provider") return row.provider || t59.own;
+  if (by === "label") return row.labelKey ? `${row.labelKey}=${row.labelValue ?? ""}` : t59.unlabelled;
+  return row.deleted ? t59.deleted(row.project ?? "") : row.project ?? "";
 }
 var spent = (row, day2 = 0) => Number((day2 ? row.dayMicros?.[day2 - 1] : row.totalMicros) ?? 0);
 var expected2 = (row, day2 = 0) => day2 ? spent(row, day2) + Number(row.expectedDayMicros?.[day2 - 1] ?? 0) : Number(row.expectedMicros ?? 0);
@@ -6291,7 +6384,7 @@ async function downloadCsv(month) {
 }
 
 // src/pages/cost/days.tsx
-var t59 = text2.cost;
+var t60 = text2.cost;
 var COLOURS = 5;
 var LABEL_DAYS = 4;
 function toSeries(rows, by) {
@@ -6303,7 +6396,7 @@ function toSeries(rows, by) {
   return [
     ...all.filter(grey).map((row) => one2(row, row.unused ? "series-unused" : "series-own")),
     ...coloured.map((row, index) => one2(row, `series-${index + 1}`)),
-    ...rest.length ? [{ name: t59.others(rest.length), colour: `series-${COLOURS}`, rows: rest }] : []
+    ...rest.length ? [{ name: t60.others(rest.length), colour: `series-${COLOURS}`, rows: rest }] : []
   ];
 }
 function moveFocus3(event) {
@@ -6320,28 +6413,28 @@ function Days({ costs, rows, by, day: chosen }) {
   const highest = Math.max(1, ...totals);
   const segment = (style, { colour }, amount4) => amount4 > 0 && a("span", { class: style, style: { "--colour": `var(--${colour})`, height: `${100 * amount4 / highest}%` } }, style + colour);
   const bar = (day2) => {
-    const label3 = t59.dayAmount(dayName(month, day2), money(totals[day2 - 1]), today > 0 && day2 >= today);
+    const label3 = t60.dayAmount(dayName(month, day2), money(totals[day2 - 1]), today > 0 && day2 >= today);
     return a("button", { type: "button", title: label3, "aria-label": label3, "aria-pressed": day2 === chosen, tabIndex: day2 === (chosen || today || 1) ? 0 : -1, onClick: () => setQuery({ day: day2 === chosen ? "" : String(day2) }), children: series.flatMap((one2) => [segment("spent", one2, sum(one2.rows, (row) => spent(row, day2))), segment("ahead", one2, sum(one2.rows, (row) => expected2(row, day2) - spent(row, day2)))]) }, day2);
   };
-  const onAxis = (day2) => day2 === today ? a("b", { children: t59.today }) : day2 % 7 === 1 && (!today || Math.abs(day2 - today) > LABEL_DAYS) && dayName(month, day2);
+  const onAxis = (day2) => day2 === today ? a("b", { children: t60.today }) : day2 % 7 === 1 && (!today || Math.abs(day2 - today) > LABEL_DAYS) && dayName(month, day2);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t59.days }),
-      a(Choices, { name: t59.stack, choices: GROUPINGS.map((value) => ({ value, label: t59.groupings[value] })), current: by, choose: (by2) => setQuery({ by: by2 }) }),
+      a("h2", { children: t60.days }),
+      a(Choices, { name: t60.stack, choices: GROUPINGS.map((value) => ({ value, label: t60.groupings[value] })), current: by, choose: (by2) => setQuery({ by: by2 }) }),
       a("ul", { class: "legend", children: series.map(({ name, colour, rows: rows2 }) => a("li", { style: { "--colour": `var(--${colour})` }, children: [
         name,
         " ",
         a("b", { children: roundMoney(sum(rows2, (row) => expected2(row, chosen))) })
       ] }, colour)) })
     ] }),
-    a("div", { class: "days", role: "group", "aria-label": t59.days, onKeyDown: moveFocus3, children: days.map(bar) }),
+    a("div", { class: "days", role: "group", "aria-label": t60.days, onKeyDown: moveFocus3, children: days.map(bar) }),
     a("div", { class: "dates", "aria-hidden": "true", children: days.map((day2) => a("span", { children: onAxis(day2) }, day2)) }),
-    by === "label" && rows?.every(({ labelKey }) => !labelKey) && a("p", { class: "hint", children: t59.labelHint })
+    by === "label" && rows?.every(({ labelKey }) => !labelKey) && a("p", { class: "hint", children: t60.labelHint })
   ] });
 }
 
 // src/pages/cost/decisions.tsx
-var t60 = text2.decisions;
+var t61 = text2.decisions;
 var SHOWN2 = 3;
 var NEARLY = 0.8;
 var link2 = (label3, address2) => a("a", { class: "button", href: address2, children: label3 });
@@ -6349,23 +6442,23 @@ var mostTaken = (budget) => Math.max(Number(budget.takenMicros ?? 0), Number(bud
 var share = (budget) => budget.budgetMicros === void 0 || !mostTaken(budget) ? 0 : mostTaken(budget) / Number(budget.budgetMicros);
 function aboutBudget(budget) {
   const [name, taken2, limit, over] = [ownerOf(budget), money(mostTaken(budget)), money(budget.budgetMicros), share(budget) > 1];
-  const use = mostTaken(budget) > Number(budget.takenMicros ?? 0) ? t60.useNext(taken2, limit) : t60.use(taken2, limit, lastDay(budget.month));
+  const use = mostTaken(budget) > Number(budget.takenMicros ?? 0) ? t61.useNext(taken2, limit) : t61.use(taken2, limit, lastDay(budget.month));
   return {
     id: ownerPath(budget),
     level: over ? "critical" : "warning",
-    title: over ? t60.exceeded(name) : t60.taken(name, percent(Math.floor(100 * share(budget)), 100)),
-    effect: `${use} ${over ? t60.over : t60.nearly}`,
+    title: over ? t61.exceeded(name) : t61.taken(name, percent(Math.floor(100 * share(budget)), 100)),
+    effect: `${use} ${over ? t61.over : t61.nearly}`,
     actions: a($, { children: [
       a(ChangeBudget, { budget }),
-      budget.project ? link2(t60.showVms, `/vms?q=project:${budget.project}&order=-cost`) : link2(text2.problems.open, ownerPath(budget))
+      budget.project ? link2(t61.showVms, `/vms?q=project:${budget.project}&order=-cost`) : link2(text2.problems.open, ownerPath(budget))
     ] })
   };
 }
 var aboutDoubts = (provider) => ({
   id: `prices ${provider.name}`,
   level: "warning",
-  title: t60.doubted(provider.name ?? ""),
-  effect: t60.doubts(doubtsOf(provider)),
+  title: t61.doubted(provider.name ?? ""),
+  effect: t61.doubts(doubtsOf(provider)),
   actions: hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => acceptPrices(provider), children: text2.prices.accept })
 });
 var aboutPause = ({ name }) => ({
@@ -6381,9 +6474,9 @@ function Decisions({ plan: plan2, unpriced }) {
   const all = [...budgets.sort((a5, b) => share(b) - share(a5)).map(aboutBudget), ...providers.filter((provider) => doubtsOf(provider).length).map(aboutDoubts)];
   all.push(...projects.filter(({ advice }) => advice?.paused).map(aboutPause));
   if (plan2?.changes) all.push({ id: "advice", level: "info", title: planTitle(plan2), effect: planBound(plan2), actions: link2(text2.advice.show, "/cost/advice") });
-  if (unpriced) all.push({ id: "hosts", level: "info", title: t60.unpriced(unpriced), effect: t60.unpricedEffect, actions: link2(t60.showPrices, "/cost/prices") });
+  if (unpriced) all.push({ id: "hosts", level: "info", title: t61.unpriced(unpriced), effect: t61.unpricedEffect, actions: link2(t61.showPrices, "/cost/prices") });
   if (!all.length) return null;
-  return a("ul", { class: "problems", "aria-label": t60.label, children: all.slice(0, SHOWN2).map(({ id: id2, level, title: title3, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
+  return a("ul", { class: "problems", "aria-label": t61.label, children: all.slice(0, SHOWN2).map(({ id: id2, level, title: title3, effect, actions: actions2 }) => a("li", { class: `problem ${level}`, children: [
     a(StateIcon, { state: level }),
     a("div", { children: [
       a("h2", { children: title3 }),
@@ -6394,11 +6487,11 @@ function Decisions({ plan: plan2, unpriced }) {
 }
 
 // src/pages/cost/tables.tsx
-var t61 = text2.cost;
+var t62 = text2.cost;
 var DEAREST = 6;
 function CostTable({ costs, by, day: day2 }) {
   const rows = costs.costs ?? [];
-  const title3 = day2 ? t61.on(t61.groups[by], dayName(costs.month, day2)) : t61.groups[by];
+  const title3 = day2 ? t62.on(t62.groups[by], dayName(costs.month, day2)) : t62.groups[by];
   const current = isCurrent(costs);
   const showsBudgets = current && !day2 && by === "project";
   const name = (row) => by === "project" && !row.unused && !row.deleted ? a("a", { href: urlPath`/projects/${row.project}`, children: row.project }) : a("span", { title: rowName(row, by), children: rowName(row, by) });
@@ -6408,15 +6501,15 @@ function CostTable({ costs, by, day: day2 }) {
     { id: "budget", name: text2.budgets.budget, number: true, share: 0.8, wide: true, cell: ({ budget }) => budget?.budgetMicros && roundMoney(budget.budgetMicros) }
   ];
   const columns5 = [
-    { id: "name", name: t61.groupings[by], share: 1.7, cell: name, total: t61.columns.total },
-    amounts("spent", current ? t61.columns.soFar : t61.columns.cost, spent),
-    ...current ? [amounts("expected", t61.columns.expected, expected2)] : [],
+    { id: "name", name: t62.groupings[by], share: 1.7, cell: name, total: t62.columns.total },
+    amounts("spent", current ? t62.columns.soFar : t62.columns.cost, spent),
+    ...current ? [amounts("expected", t62.columns.expected, expected2)] : [],
     ...showsBudgets ? budgets : []
   ];
   return a("section", { children: [
     a("h2", { children: title3 }),
     a(Table, { secondary: true, name: title3, columns: columns5, rows, id: (row) => rowName(row, by) }),
-    showsBudgets && a("p", { class: "hint wide", children: t61.rentedOnly })
+    showsBudgets && a("p", { class: "hint wide", children: t62.rentedOnly })
   ] });
 }
 function DearestVms() {
@@ -6433,14 +6526,14 @@ function DearestVms() {
     { id: "use", name: text2.columns.use, share: 1.4, cell: use }
   ];
   return a("section", { children: [
-    a("h2", { children: t61.dearest }),
-    a(Table, { secondary: true, name: t61.dearest, columns: columns5, rows: rows?.costs ?? [], id: ({ project, vm }) => `${project}/${vm}`, empty: rows && a("p", { children: t61.noVms }) }),
-    a("p", { class: "below", children: a("a", { href: "/vms?order=-cost", children: t61.allVms }) })
+    a("h2", { children: t62.dearest }),
+    a(Table, { secondary: true, name: t62.dearest, columns: columns5, rows: rows?.costs ?? [], id: ({ project, vm }) => `${project}/${vm}`, empty: rows && a("p", { children: t62.noVms }) }),
+    a("p", { class: "below", children: a("a", { href: "/vms?order=-cost", children: t62.allVms }) })
   ] });
 }
 
 // src/pages/cost/summary.tsx
-var t62 = text2.cost;
+var t63 = text2.cost;
 function Summary({ costs, plan: plan2 }) {
   const { month } = costs;
   const [askedBy, askedDay] = [useQuery("by"), Number(useQuery("day"))];
@@ -6458,17 +6551,17 @@ function Summary({ costs, plan: plan2 }) {
         current && !day2 && by !== "label" ? a(DearestVms, {}) : groups3 && a(CostTable, { costs: groups3, by: other, day: day2 })
       ] }),
       a("div", { class: "actions", children: [
-        day2 > 0 && a("button", { type: "button", onClick: () => setQuery({ day: "" }), children: t62.wholeMonth }),
-        a("button", { type: "button", onClick: () => void downloadCsv(month).catch((error) => showNotice(errorMessage(error))), children: t62.download })
+        day2 > 0 && a("button", { type: "button", onClick: () => setQuery({ day: "" }), children: t63.wholeMonth }),
+        a("button", { type: "button", onClick: () => void downloadCsv(month).catch((error) => showNotice(errorMessage(error))), children: t63.download })
       ] })
-    ] }) : a("p", { class: "hint", children: !current ? t62.emptyMonth : session.get()?.project ? t62.emptyMember : t62.emptyAdmin }),
+    ] }) : a("p", { class: "hint", children: !current ? t63.emptyMonth : session.get()?.project ? t63.emptyMember : t63.emptyAdmin }),
     !day2 && a(Command, { line: novacron("cost list", [], { month }) })
   ] });
 }
 
 // src/pages/cost/page.tsx
-var t63 = text2.cost;
-var TITLE6 = text2.pages.cost ?? "";
+var t64 = text2.cost;
+var TITLE7 = text2.pages.cost ?? "";
 function CostPage({ names: [part] }) {
   const tab = costTabs().find(([id2]) => id2 === part)?.[0] ?? "summary";
   const plan2 = usePlan();
@@ -6479,9 +6572,9 @@ function CostPage({ names: [part] }) {
   const before = now3?.months?.[now3.months.indexOf(shown2) - 1];
   return a("div", { class: "cost", children: [
     a("div", { class: "verdict", children: [
-      a(Heading, { title: costs ? headline4(costs) : TITLE6, children: [
+      a(Heading, { title: costs ? headline4(costs) : TITLE7, children: [
         costs ? a(About, { costs, before }) : error === void 0 ? text2.footer.connecting : errorMessage(error),
-        error !== void 0 && !costs && month && a("a", { href: "/cost", children: t63.current })
+        error !== void 0 && !costs && month && a("a", { href: "/cost", children: t64.current })
       ] }),
       tab === "summary" && now3?.months?.includes(shown2) && a(MonthSwitch, { month: shown2, months: now3.months })
     ] }),
@@ -6491,26 +6584,26 @@ function CostPage({ names: [part] }) {
 }
 function headline4(costs) {
   const [amount4, month] = [isCurrent(costs) ? costs.expectedMicros : costs.totalMicros, monthName(costs.month)];
-  if (!Number(amount4 ?? 0)) return t63.free(month);
-  return isCurrent(costs) ? `${text2.overview.expected(roundMoney(amount4), month)}.` : t63.spent(roundMoney(amount4), month);
+  if (!Number(amount4 ?? 0)) return t64.free(month);
+  return isCurrent(costs) ? `${text2.overview.expected(roundMoney(amount4), month)}.` : t64.spent(roundMoney(amount4), month);
 }
 function About({ costs, before }) {
   const previous = useCosts(before ? { month: before, by: "provider" } : void 0).value;
   const project = session.get()?.project;
   const parts = [
-    isCurrent(costs) && Number(costs.expectedMicros) && t63.soFar(roundMoney(costs.totalMicros)),
-    previous && Number(previous.totalMicros) && t63.before(roundMoney(previous.totalMicros), monthName(previous.month)),
-    project ? t63.countedIn(project) : t63.counted
+    isCurrent(costs) && Number(costs.expectedMicros) && t64.soFar(roundMoney(costs.totalMicros)),
+    previous && Number(previous.totalMicros) && t64.before(roundMoney(previous.totalMicros), monthName(previous.month)),
+    project ? t64.countedIn(project) : t64.counted
   ];
   return a("p", { children: parts.filter(Boolean).join(" · ") });
 }
 function MonthSwitch({ month, months }) {
-  const step = (label3, sign, to) => a("button", { type: "button", class: "quiet", "aria-label": label3, disabled: !to, onClick: () => setQuery({ month: to === months.at(-1) ? "" : to ?? "", day: "" }), children: sign });
+  const step = (label3, sign2, to) => a("button", { type: "button", class: "quiet", "aria-label": label3, disabled: !to, onClick: () => setQuery({ month: to === months.at(-1) ? "" : to ?? "", day: "" }), children: sign2 });
   const at = months.indexOf(month);
   return a("div", { class: "month", children: [
-    step(t63.earlier, "‹", months[at - 1]),
+    step(t64.earlier, "‹", months[at - 1]),
     a("b", { "aria-live": "polite", children: monthAndYear(month) }),
-    step(t63.later, "›", months[at + 1])
+    step(t64.later, "›", months[at + 1])
   ] });
 }
 
@@ -6572,7 +6665,7 @@ function useFormOptions(project) {
 }
 
 // src/pages/create/plan.tsx
-var t64 = text2.create;
+var t65 = text2.create;
 var DEBOUNCE_MS2 = 300;
 var SHOWN3 = 12;
 function toPlan(vm) {
@@ -6598,30 +6691,30 @@ function usePlan2(values) {
 }
 function PlanPanel({ plan: { vm, error }, image, rents: rents2, budget }) {
   const hosts3 = useCandidates(vm?.hosts ?? [], rents2);
-  return a("aside", { class: "plan", "aria-label": t64.plan, "aria-live": "polite", children: [
-    a("h2", { children: t64.plan }),
-    !image && a("p", { class: "hint", children: t64.planHint }),
-    error !== void 0 && a("p", { class: "wrong", children: error instanceof ApiError && Object.keys(error.fields).length ? t64.planFields : errorMessage(error) }),
+  return a("aside", { class: "plan", "aria-label": t65.plan, "aria-live": "polite", children: [
+    a("h2", { children: t65.plan }),
+    !image && a("p", { class: "hint", children: t65.planHint }),
+    error !== void 0 && a("p", { class: "wrong", children: error instanceof ApiError && Object.keys(error.fields).length ? t65.planFields : errorMessage(error) }),
     vm && a(PlanResult, { vm }),
     rents2 && budget?.budgetMicros && a("p", { class: "lead", children: text2.budgets.left(budget.project ?? "", money(Math.max(0, Number(budget.budgetMicros) - Number(budget.takenMicros ?? 0)))) }),
     a(LimitsLink, { message: [vm?.message ?? "", ...error instanceof ApiError ? Object.values(error.fields) : []].join(" ") }),
     a(Candidates, { hosts: hosts3.slice(0, SHOWN3), chosen: vm?.host }),
-    hosts3.length > SHOWN3 && a("p", { class: "hint", children: t64.moreHosts(hosts3.length - SHOWN3) })
+    hosts3.length > SHOWN3 && a("p", { class: "hint", children: t65.moreHosts(hosts3.length - SHOWN3) })
   ] });
 }
 function LimitsLink({ message }) {
   const project = /(?:not offered to|over the budget of) project ([a-z0-9-]+)/.exec(message)?.[1];
   if (!project || !hasRole("admin", "cluster")) return null;
-  return a("p", { children: a("a", { href: urlPath`/projects/${project}`, children: t64.openProject(project) }) });
+  return a("p", { children: a("a", { href: urlPath`/projects/${project}`, children: t65.openProject(project) }) });
 }
 function PlanResult({ vm }) {
   if (vm.action === "refused") return a("p", { class: "wrong", children: formatMessage(vm.message) });
-  if (vm.action !== "create") return a("p", { class: "wrong", children: t64.exists(vm.name ?? "") });
+  if (vm.action !== "create") return a("p", { class: "wrong", children: t65.exists(vm.name ?? "") });
   const rental = vm.rental;
   return a("p", { class: "answer", children: [
     a(StateIcon, { state: vm.host || !vm.message ? "done" : "warning" }),
     a("span", { children: [
-      vm.host ? t64.goesTo(vm.host) : formatMessage(vm.message) || t64.fine,
+      vm.host ? t65.goesTo(vm.host) : formatMessage(vm.message) || t65.fine,
       vm.costMicrosPerHour && ` ${text2.budgets.price(monthly(vm.costMicrosPerHour))}`,
       rental && a("small", { children: text2.candidates.rent(rental.machine ?? "", perHour(rental.priceMicrosPerHour)) })
     ] })
@@ -6629,19 +6722,19 @@ function PlanResult({ vm }) {
 }
 
 // src/pages/create/page.tsx
-var t65 = text.create;
+var t66 = text.create;
 var VM = {
   list: "vms",
-  title: t65.title,
-  verb: t65.verb,
+  title: t66.title,
+  verb: t66.verb,
   arrange: (groups3) => groups3,
   planned: (values) => values,
   send: (values) => change("POST", urlPath`/v1/projects/${values.project}/vms`, { name: values.name, spec: toSpec(values), stopped: values.stopped === "true" }),
   command: (values, defaults) => novacron("vm create", [values.name], createOptions(values, defaults))
 };
 var CreateVm = () => a(CreateForm, { of: VM, children: a("section", { class: "import", children: [
-  a("h2", { children: t65.import }),
-  a("p", { class: "hint", children: t65.importHint }),
+  a("h2", { children: t66.import }),
+  a("p", { class: "hint", children: t66.importHint }),
   a(Command, { line: "novacron vm import web.ova --dry-run" })
 ] }) });
 function useForm({ arrange }) {
@@ -6711,7 +6804,7 @@ function CreateForm({ of: of2, children }) {
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: all, values, input }),
-        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields9.map(({ name, path: path14 }) => path14 ?? name)) || t65.fixFields }),
+        submitError !== void 0 && a("p", { class: "wrong", role: "alert", children: errorMessage(submitError, fields9.map(({ name, path: path14 }) => path14 ?? name)) || t66.fixFields }),
         a("div", { class: "buttons", children: a("button", { class: "main", disabled: busy2 || !defaults || blocker !== void 0, title: blocker, children: busy2 ? text.form.busy : of2.verb }) }),
         a(Command, { line: of2.command(values, initial) })
       ] }),
@@ -6724,11 +6817,11 @@ function CreateForm({ of: of2, children }) {
 }
 
 // src/pages/events/entries.ts
-var t66 = text2.history;
+var t67 = text2.history;
 var SHOWN4 = 4;
 var shown = (field) => field.kind === "size" && field.value ? mib(toMib(field.value)) : displayValue(field).replaceAll("\n", ", ");
-var differing = (rows) => rows.filter(([, before = "", after = ""]) => before !== after).map(([label3, before, after]) => `${label3} ${t66.arrow(before || text2.merge.nothing, after || text2.merge.nothing)}`);
-var edited = (rows) => rows.filter(([, before, after]) => before !== after).map(([label3]) => t66.edited(label3));
+var differing = (rows) => rows.filter(([, before = "", after = ""]) => before !== after).map(([label3, before, after]) => `${label3} ${t67.arrow(before || text2.merge.nothing, after || text2.merge.nothing)}`);
+var edited = (rows) => rows.filter(([, before, after]) => before !== after).map(([label3]) => t67.edited(label3));
 function vmDifferences(before, after) {
   const [a5, b] = [before.spec, after.spec];
   const now3 = JSON.stringify(a5) === JSON.stringify(b) ? [] : fieldsOf(b);
@@ -6747,7 +6840,7 @@ function compare2({ vm, vmBefore, host, hostBefore, kind, verb: verb2 }, inOpera
   if (verb2 !== "changed" || kind !== "vm" && kind !== "host") return inOperation && verb2 === "created" ? void 0 : { differences: [] };
   const found = vm && vmBefore ? vmDifferences(vmBefore, vm) : { differences: host && hostBefore ? hostDifferences(hostBefore, host) : [] };
   if (found.differences.length) return found;
-  if (host && hostBefore) return { ...found, detail: [[hostBefore.status, host.status], [hostBefore.schedule, host.schedule]].flatMap(([a5, b]) => a5 === b ? [] : t66.arrow(a5, b)).join(", ") };
+  if (host && hostBefore) return { ...found, detail: [[hostBefore.status, host.status], [hostBefore.schedule, host.schedule]].flatMap(([a5, b]) => a5 === b ? [] : t67.arrow(a5, b)).join(", ") };
   if (inOperation) return void 0;
   if (!vm || !vmBefore) return found;
   return vm.phase === vmBefore.phase && vm.message === vmBefore.message ? void 0 : { ...found, detail: [vm.phase, vm.message].filter(Boolean).join(": ") };
@@ -6772,7 +6865,7 @@ function entries(events = []) {
     for (const change2 of changes2.filter(({ kind }) => kind !== "operation")) {
       const { vm, vmBefore, kind, project, name } = change2;
       const operation = kind === "vm" ? byVm.get(`${project}/${name}`) ?? operations2.get(vm?.operation) : void 0;
-      if (operation && vm?.host && vmBefore && vm.host !== vmBefore.host) operation.detail = vmBefore.host ? t66.arrow(vmBefore.host, vm.host) : t66.on(vm.host);
+      if (operation && vm?.host && vmBefore && vm.host !== vmBefore.host) operation.detail = vmBefore.host ? t67.arrow(vmBefore.host, vm.host) : t67.on(vm.host);
       const [only3] = byVm.values();
       if (kind === "snapshot" && byVm.size === 1 && only3?.change.operation?.kind === "snapshot") {
         only3.detail = change2.key;
@@ -6788,7 +6881,7 @@ function entries(events = []) {
 var isEdit = ({ differences }) => differences.length > 0;
 function describe({ change: { operation, alert, verb: verb2 }, differences, detail }) {
   if (operation) return [kindName(operation), detail].filter(Boolean).join(" ");
-  if (alert) return t66.alert(alert.rule, alert.state);
+  if (alert) return t67.alert(alert.rule, alert.state);
   return differences.join("; ") || detail || verb2;
 }
 
@@ -6823,14 +6916,14 @@ function StepList({ operation }) {
 }
 
 // src/pages/events/list.tsx
-var t67 = text2.history;
+var t68 = text2.history;
 function HistoryList({ entries: entries2, ofOne }) {
-  if (!entries2.length) return a("p", { class: "hint", children: t67.none });
+  if (!entries2.length) return a("p", { class: "hint", children: t68.none });
   return a("ol", { class: "events", children: [...entries2].reverse().map((entry) => a("li", { children: [
     a(Time, { at: entry.at }),
     a("div", { children: [
       a(What, { entry, ofOne }),
-      Boolean(entry.more) && t67.more(entry.more ?? 0),
+      Boolean(entry.more) && t68.more(entry.more ?? 0),
       " ",
       hasRole("operator") && a(Undo, { entry })
     ] }),
@@ -6861,8 +6954,8 @@ function What({ entry, ofOne }) {
 function Undo({ entry: { change: change2, undo } }) {
   const [vm, last] = [vms.get(change2.object), change2.deleted && change2.vmBefore];
   const button3 = (label3, act) => a(ActionGroup, { class: "of-row", label: change2.name, children: a("button", { type: "button", class: "small", onClick: act, children: label3 }) });
-  if (vm) return undo ? button3(t67.changeBack, () => changeVm(vm, undo)) : null;
-  return last ? button3(t67.createAgain, () => createAgain(last)) : null;
+  if (vm) return undo ? button3(t68.changeBack, () => changeVm(vm, undo)) : null;
+  return last ? button3(t68.createAgain, () => createAgain(last)) : null;
 }
 var PAGES = {
   vm: ({ project, name, object }) => urlPath`/vms/${project}/${vms.get(object)?.name ?? name}`,
@@ -6886,36 +6979,37 @@ function ObjectLink({ change: change2 }) {
   const name = change2.name || (change2.kind === "host link" ? hosts.get(change2.object)?.name : void 0);
   if (change2.kind === "advice plan") return null;
   const address2 = change2.deleted || !name ? void 0 : PAGES[change2.kind]?.({ ...change2, name });
-  return address2 ? a("a", { href: address2, children: name }) : a("span", { children: name || change2.object });
+  return address2 && isGranted(address2) ? a("a", { href: address2, children: name }) : a("span", { children: name || change2.object });
 }
 
 // src/pages/events/page.tsx
-var t68 = text2.history;
+var t69 = text2.history;
 var KINDS = ["vm", "vm group", "host", "node", "image", "project", "credential", "session", "setting", "alert", "backup", "store", "network", "firewall", "address", "provider", "territory", "location"];
 var HIDDEN = ["session", "alert"];
-var LIMIT = 300;
+var GRANTED = ["vm", "alert", "backup"];
+var LIMIT2 = 300;
 function EventsPage() {
   const [kind, name, by, requested, untilRevision] = [useQuery("kind"), useQuery("name"), useQuery("by"), useQuery("period"), useQuery("until")];
-  const period = t68.periods.find(([value2]) => value2 === requested)?.[0] ?? "";
+  const period = t69.periods.find(([value2]) => value2 === requested)?.[0] ?? "";
   const since = A(() => period && new Date(Date.now() - toMs(period)).toISOString(), [period]);
-  const query = new URLSearchParams(Object.entries({ limit: String(LIMIT), before: "true", kinds: kind, name, by, since, untilRevision }).filter(([, value2]) => value2));
+  const query = new URLSearchParams(Object.entries({ limit: String(LIMIT2), before: "true", kinds: kind, name, by, since, untilRevision }).filter(([, value2]) => value2));
   const { value } = useFetch(`/v1/events?${query}`, { kinds: untilRevision ? [] : kind ? [kind, "operation"] : ["vm", "vm group", "operation", "host", "network", "firewall", "address", "address pool"] });
   const events = value?.events ?? [];
   const rows = A(() => entries(events).filter(({ change: change2 }) => kind || !HIDDEN.includes(change2.kind)), [value]);
-  const oldest2 = events.length === LIMIT && events[0]?.revision;
+  const oldest2 = events.length === LIMIT2 && events[0]?.revision;
   const set3 = (values) => setQuery({ ...values, until: "" });
   const field = (id2, label3, value2) => a("input", { type: "search", "aria-label": label3, placeholder: label3, value: value2, onChange: (event) => set3({ [id2]: event.currentTarget.value.trim() }) });
   return a($, { children: [
-    a(Heading, { title: text2.pages.events ?? "", children: value?.keptSince && t68.keptSince(exactTime(value.keptSince)) }),
+    a(Heading, { title: text2.pages.events ?? "", children: value?.keptSince && t69.keptSince(exactTime(value.keptSince)) }),
     a("div", { class: "toolbar", children: [
-      field("name", t68.name, name),
-      field("by", t68.by, by),
-      a(Choices, { name: text2.charts.period, current: period, choices: t68.periods.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (period2) => set3({ period: period2 }) }),
-      a(Choices, { name: t68.kind, current: kind, choices: KINDS.map((value2) => ({ value: value2, label: value2 })), choose: (value2) => set3({ kind: value2 === kind ? "" : value2 }) }),
-      kind && !untilRevision && a(Command, { line: novacron("event list", [], { selector: name && `${kind}=${name}`, kind: name ? "" : kind, by, since: period, limit: LIMIT }) })
+      field("name", t69.name, name),
+      field("by", t69.by, by),
+      a(Choices, { name: text2.charts.period, current: period, choices: t69.periods.map(([value2, label3]) => ({ value: value2, label: label3 })), choose: (period2) => set3({ period: period2 }) }),
+      a(Choices, { name: t69.kind, current: kind, choices: (hasGrant() ? GRANTED : KINDS).map((value2) => ({ value: value2, label: value2 })), choose: (value2) => set3({ kind: value2 === kind ? "" : value2 }) }),
+      kind && !untilRevision && a(Command, { line: novacron("event list", [], { selector: name && `${kind}=${name}`, kind: name ? "" : kind, by, since: period, limit: LIMIT2 }) })
     ] }),
     value && a(HistoryList, { entries: rows }),
-    oldest2 && a("p", { class: "older", children: a("a", { href: `/events?${new URLSearchParams({ kind, name, by, period, until: String(BigInt(oldest2) - 1n) })}`, children: t68.older }) })
+    oldest2 && a("p", { class: "older", children: a("a", { href: `/events?${new URLSearchParams({ kind, name, by, period, until: String(BigInt(oldest2) - 1n) })}`, children: t69.older }) })
   ] });
 }
 
@@ -6978,7 +7072,7 @@ function useParts(list) {
 }
 
 // src/pages/hosts/page.tsx
-var t69 = text2.hosts;
+var t70 = text2.hosts;
 var c4 = text2.columns;
 var share2 = (used2 = "0", all = "0") => Number(all) ? Number(used2) / Number(all) : 0;
 var AllocationBar = ({ host, share: share3, of: of2 }) => isZone(host) ? a("span", { class: "reason", children: "–" }) : a("span", { class: "full-of", title: of2, children: [
@@ -6991,19 +7085,19 @@ var disk = (host) => share2(host.usedDiskMib, host.diskMib);
 var HOST_COLUMNS = [
   { id: "name", name: c4.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => a(HostName, { name }) },
   { id: "state", name: c4.state, share: 1.2, sortKey: hostState, cell: (row) => a(State, { state: hostState(row) }) },
-  { id: "cpu", name: c4.cpus, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t69.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
+  { id: "cpu", name: c4.cpus, share: 1.2, sortKey: cpu, cell: (row) => a(AllocationBar, { host: row, share: cpu(row), of: t70.of(Number(row.usedCpuMillicores ?? 0) / 1e3, Number(row.cpuMillicores ?? 0) / 1e3) }) },
   { id: "memory", name: c4.memory, share: 1.2, wide: true, sortKey: memory, cell: (row) => a(AllocationBar, { host: row, share: memory(row), of: text2.overview.of(mib(row.usedMemoryMib), mib(row.memoryMib)) }) },
   { id: "disk", name: text2.overview.disk, share: 1.2, wide: true, sortKey: disk, cell: (row) => a(AllocationBar, { host: row, share: disk(row), of: text2.overview.of(mib(row.usedDiskMib), mib(row.diskMib)) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`host:${name}`)}`, children: vms3 }) },
-  { id: "node", name: t69.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
-  { id: "fencing", name: t69.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t69.fencings[fencing ?? ""] ?? fencing },
+  { id: "node", name: t70.node, share: 0.8, wide: true, sortKey: ({ node = "" }) => node, cell: ({ node }) => node },
+  { id: "fencing", name: t70.fencing, share: 0.9, wide: true, sortKey: ({ fencing = "" }) => fencing, cell: ({ fencing }) => t70.fencings[fencing ?? ""] ?? fencing },
   { id: "labels", name: c4.labels, share: 2.4, wide: true, cell: ({ labels: labels2 }) => a(Labels, { labels: labels2 }) }
 ];
 var ZONE_COLUMNS = HOST_COLUMNS.filter(({ id: id2 }) => !["cpu", "memory", "disk", "fencing"].includes(id2));
 var STATES2 = (state3) => ["lost", "unattended", "asleep"].includes(state3) ? `status=${state3}` : `status=ready AND schedule=${state3 === "ready" ? "open" : state3}`;
 var NAMES4 = { state: STATES2, node: "node", driver: "driver" };
 var hostSearchData = (host) => ({
-  words: [host.name, hostState(host), host.node, host.driver, host.description, t69.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
+  words: [host.name, hostState(host), host.node, host.driver, host.description, t70.fencings[host.fencing ?? ""], ...Object.entries(host.labels ?? {}).map((pair) => pair.join("="))].join(" ").toLowerCase(),
   labels: host.labels,
   fields: { state: hostState(host), node: host.node, driver: host.driver }
 });
@@ -7016,9 +7110,10 @@ function Hosts() {
   const [chosen, choose] = s(/* @__PURE__ */ new Set());
   const picked = rows.filter(({ id: id2 }) => chosen.has(id2));
   return a($, { children: [
-    a(Heading, { title: text2.pages.hosts ?? "", children: hosts.complete && t69.count(rows.length, all.length) }),
+    a(Heading, { title: text2.pages.hosts ?? "", actions: hasRole("admin", "cluster") && a(MaintainAll, {}), children: hosts.complete && t70.count(rows.length, all.length) }),
+    a(MaintenanceNote, {}),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t69.filter }),
+      a(Filter, { label: t70.filter }),
       picked.length > 0 && a(Selected2, { hosts: picked, clear: () => choose(/* @__PURE__ */ new Set()) }),
       selected !== void 0 && a(Command, { line: novacron("host list", [], { selector: selected }) })
     ] }),
@@ -7032,14 +7127,20 @@ function Hosts() {
         order: "name",
         selection: hasRole("admin", "cluster") ? { chosen, choose } : void 0,
         menu: hasHostMenu() ? openHostMenu : void 0,
-        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t69.none : text2.vms.loading })
+        empty: a("p", { children: all.length ? text2.vms.none : hosts.complete ? t70.none : text2.vms.loading })
       }
     ),
     zones.length > 0 && a("section", { children: [
-      a("h2", { children: t69.zones }),
-      a(Table, { name: t69.zones, columns: ZONE_COLUMNS, rows: zones, id: ({ id: id2 = "" }) => id2, order: "name", secondary: true, menu: hasHostMenu() ? openHostMenu : void 0 })
+      a("h2", { children: t70.zones }),
+      a(Table, { name: t70.zones, columns: ZONE_COLUMNS, rows: zones, id: ({ id: id2 = "" }) => id2, order: "name", secondary: true, menu: hasHostMenu() ? openHostMenu : void 0 })
     ] })
   ] });
+}
+var MaintainAll = () => a("button", { type: "button", onClick: () => maintain([]), children: text2.maintenance.all });
+function MaintenanceNote() {
+  const open2 = useRows(operations).find(({ kind, status: status2 }) => kind === "maintain" && (status2 === "running" || status2 === "stuck"));
+  if (!open2) return null;
+  return a("p", { class: "message", children: a("a", { href: urlPath`/operations/${open2.id}`, children: open2.status === "stuck" ? text2.maintenance.stopped : text2.maintenance.underway }) });
 }
 var Selected2 = ({ hosts: hosts3, clear }) => a(ActionGroup, { class: "selected", label: text2.vms.selected(hosts3.length), children: [
   a("b", { children: text2.vms.selected(hosts3.length) }),
@@ -7100,14 +7201,14 @@ var ALERTS2 = {
 };
 
 // src/pages/everywhere/page.tsx
-var t70 = text2.everywhere;
+var t71 = text2.everywhere;
 function Everywhere() {
   const { path: path14 } = useCell(route);
-  if (useCell(signedOut)) return a(Ended, { title: t70.signedOut });
+  if (useCell(signedOut)) return a(Ended, { title: t71.signedOut });
   return path14 === "/hosts" ? a(View, { list: HOSTS2 }, path14) : path14 === "/alerts" ? a(View, { list: ALERTS2 }, path14) : a(View, { list: VMS });
 }
 var Ended = ({ title: title3 }) => a("main", { children: [
-  a(Heading, { title: title3, children: t70.again }),
+  a(Heading, { title: title3, children: t71.again }),
   a(Command, { line: novacron("dashboard", [], { everywhere: true }) })
 ] });
 function View({ list }) {
@@ -7121,40 +7222,40 @@ function View({ list }) {
       return matchesFilter(terms3, { ...data, words: `${data.words} ${row.cluster.toLowerCase()}`, fields: { ...data.fields, cluster: row.cluster } });
     });
   }, [all, filter]);
-  if (disconnected) return a(Ended, { title: t70.disconnected });
+  if (disconnected) return a(Ended, { title: t71.disconnected });
   const name = text2.pages[list.id] ?? "";
   const waiting = parts.filter(({ state: state3 }) => state3 === "waiting").map(({ name: name2 }) => name2);
   const read2 = parts.filter(({ rows: rows2 }) => rows2).length;
   return a("div", { class: "frame", children: [
     a(Navigation, { parts, current: list.id }),
     a("main", { children: [
-      a(Heading, { title: read2 ? t70.title(t70.counts[list.id](all.length), read2, parts.length) : name, children: waiting.length ? t70.waiting(waiting) : t70.about }),
+      a(Heading, { title: read2 ? t71.title(t71.counts[list.id](all.length), read2, parts.length) : name, children: waiting.length ? t71.waiting(waiting) : t71.about }),
       a(Problems, { parts: parts.filter(({ state: state3, truncated }) => truncated || state3 !== "ready" && state3 !== "waiting") }),
       a("div", { class: "toolbar", children: [
-        a(Filter, { label: t70.filter }),
+        a(Filter, { label: t71.filter }),
         !filter && a(Command, { line: novacron(list.command, [], { everywhere: true }) })
       ] }),
       a(Table, { name, columns: list.columns, rows, id: ({ cluster: cluster2, id: id2 }) => `${cluster2}/${id2}`, order: "name", empty: a("p", { children: all.length > 0 && text2.vms.none }) })
     ] })
   ] });
 }
-var Problems = ({ parts }) => parts.length ? a("ul", { class: "problems", "aria-label": t70.incomplete, children: parts.map(({ name, state: state3, message, rows, truncated, readAt }) => a("li", { class: "problem", children: [
+var Problems = ({ parts }) => parts.length ? a("ul", { class: "problems", "aria-label": t71.incomplete, children: parts.map(({ name, state: state3, message, rows, truncated, readAt }) => a("li", { class: "problem", children: [
   a(StateIcon, { state: rows ? "warning" : state3 }),
   a("div", { children: [
-    a("h2", { children: `${name} ${t70.problems[state3]}` }),
-    state3 === "stale" && a("p", { children: t70.stale }),
-    truncated && a("p", { children: t70.truncated(rows?.length ?? 0) }),
-    !rows && a("p", { children: t70.missing(readAt ? clockTime(readAt) : "") }),
+    a("h2", { children: `${name} ${t71.problems[state3]}` }),
+    state3 === "stale" && a("p", { children: t71.stale }),
+    truncated && a("p", { children: t71.truncated(rows?.length ?? 0) }),
+    !rows && a("p", { children: t71.missing(readAt ? clockTime(readAt) : "") }),
     message && a("p", { children: message })
   ] })
 ] }, name)) }) : null;
 function Navigation({ parts, current }) {
   const [open2, setOpen] = s(false);
   return a("nav", { class: open2 ? "open" : "", "aria-label": text2.nav.label, children: [
-    a(NavHeader, { open: open2, setOpen, children: a("span", { children: t70.name }) }),
+    a(NavHeader, { open: open2, setOpen, children: a("span", { children: t71.name }) }),
     a("div", { class: "spots", children: [
       a("ul", { children: [VMS, HOSTS2, ALERTS2].map(({ id: id2 }) => a("li", { children: a("a", { href: `/${id2}`, "aria-current": id2 === current ? "page" : void 0, children: text2.pages[id2] }) }, id2)) }),
-      a("ul", { "aria-label": t70.clusters, children: parts.map(({ name, state: state3, rows }) => a("li", { children: a(ClusterLink, { cluster: name, children: [
+      a("ul", { "aria-label": t71.clusters, children: parts.map(({ name, state: state3, rows }) => a("li", { children: a(ClusterLink, { cluster: name, children: [
         a(State, { state: state3, word: name }),
         " ",
         a("small", { children: rows ? count(rows.length) : text2.states[state3] ?? state3 })
@@ -7182,19 +7283,19 @@ var GROUP = {
 var CreateGroup = () => a(CreateForm, { of: GROUP, children: a("p", { class: "hint older", children: text2.groupActions.planHint }) });
 
 // src/act/group.tsx
-var t71 = text2.groupActions;
+var t72 = text2.groupActions;
 var { title: title2, verbs } = text2.vmActions;
 var update3 = (group, spec, more = {}) => change("PATCH", groupPath(group), { spec, etag: group.etag, ...more });
 var saver = (group, groups3, edit2) => saveWithMerge({ shown: group, read: () => get(groupPath(group)), fields: ({ spec }) => flat(groups3(spec)), send: (now3, values) => update3(now3, edit2(now3.spec, values)) });
 function changeGroup(group) {
   const groups3 = ruleGroups(group.spec);
-  const command6 = (values) => groupCommand("update", group, ruleOptions(values, filled(flat(groups3), {})));
+  const command7 = (values) => groupCommand("update", group, ruleOptions(values, filled(flat(groups3), {})));
   const save2 = saver(group, ruleGroups, ({ template: template2 }, values) => toGroupSpec(template2, values));
-  openDialog(a(ActionDialog, { title: t71.change(group.name), verb: text2.form.save, fields: groups3[0]?.fields, groups: groups3.slice(1), command: command6, run: save2 }));
+  openDialog(a(ActionDialog, { title: t72.change(group.name), verb: text2.form.save, fields: groups3[0]?.fields, groups: groups3.slice(1), command: command7, run: save2 }));
 }
 function Differences({ template: template2, values }) {
   const differing2 = flat(templateGroups(template2)).filter(({ name, value = "" }) => value !== values[name]);
-  return a("ul", { class: "differences", "aria-label": t71.changes, children: differing2.map((field) => a("li", { children: field.name === "userData" ? text2.history.edited(field.label) : `${field.label} ${text2.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}` }, field.name)) });
+  return a("ul", { class: "differences", "aria-label": t72.changes, children: differing2.map((field) => a("li", { children: field.name === "userData" ? text2.history.edited(field.label) : `${field.label} ${text2.history.arrow(shown(field), shown({ ...field, value: values[field.name] }))}` }, field.name)) });
 }
 function NewTemplate({ group }) {
   const { template: template2 } = group.spec;
@@ -7203,32 +7304,32 @@ function NewTemplate({ group }) {
   return a(
     ActionDialog,
     {
-      title: t71.templateTitle(group.name),
-      verb: t71.replace,
+      title: t72.templateTitle(group.name),
+      verb: t72.replace,
       fields: first?.fields,
       groups: more,
       preview: (values) => a(Differences, { template: template2, values }),
       command: (values) => groupCommand("update", group, templateOptions(template2, values)),
       run: async (values, typed) => {
-        if (!Object.keys(typed).length) throw new Error(t71.unchanged);
+        if (!Object.keys(typed).length) throw new Error(t72.unchanged);
         await save2(values, typed);
       },
-      children: a("p", { children: t71.rollout })
+      children: a("p", { children: t72.rollout })
     }
   );
 }
 var newTemplate = (group) => openDialog(a(NewTemplate, { group }));
 function retryTemplate(group, { template: template2, healthCheck }) {
   openDialog(
-    a(ActionDialog, { title: t71.retryTitle(group.name), verb: t71.replace, command: () => groupCommand("retry", group), run: () => update3(group, { ...group.spec, template: template2, healthCheck }), children: [
-      a("p", { children: t71.rollout }),
+    a(ActionDialog, { title: t72.retryTitle(group.name), verb: t72.replace, command: () => groupCommand("retry", group), run: () => update3(group, { ...group.spec, template: template2, healthCheck }), children: [
+      a("p", { children: t72.rollout }),
       a(Differences, { template: group.spec.template, values: filled(flat(templateGroups(template2)), {}) })
     ] })
   );
 }
 function dismissRollback(group) {
   openDialog(
-    a(ActionDialog, { title: t71.dismissTitle(group.name), verb: t71.dismiss, command: () => groupCommand("dismiss", group), run: () => update3(group, group.spec, { dismissRollback: true }), children: a("p", { children: t71.dismissEffect(group.rollback?.keptVm) }) })
+    a(ActionDialog, { title: t72.dismissTitle(group.name), verb: t72.dismiss, command: () => groupCommand("dismiss", group), run: () => update3(group, group.spec, { dismissRollback: true }), children: a("p", { children: t72.dismissEffect(group.rollback?.keptVm) }) })
   );
 }
 function setCount(group) {
@@ -7238,11 +7339,11 @@ function setCount(group) {
     a(
       ActionDialog,
       {
-        title: t71.scaleTitle(name),
-        verb: t71.scale,
+        title: t72.scaleTitle(name),
+        verb: t72.scale,
         fields: [
-          { name: "count", label: t71.count, format: COUNT.format, hint: t71.countHint(spec.min ?? 0, spec.max ?? 0), value: String(group.manualCount ?? desired) },
-          { name: "until", label: t71.duration, ...DURATION, required: true, value: "1h" }
+          { name: "count", label: t72.count, format: COUNT.format, hint: t72.countHint(spec.min ?? 0, spec.max ?? 0), value: String(group.manualCount ?? desired) },
+          { name: "until", label: t72.duration, ...DURATION, required: true, value: "1h" }
         ],
         command: ({ count: count2, until: until2 }) => novacron("vm-group scale", [name, count2 || "auto"], { project: inProject(project), until: count2 && until2 }),
         run: (values) => change("POST", `${groupPath(group)}:scale`, request2(values))
@@ -7253,13 +7354,13 @@ function setCount(group) {
 function togglePause(group) {
   const verb2 = group.paused ? "resume" : "pause";
   openDialog(
-    a(ActionDialog, { title: title2(verbs[verb2], group.name), verb: verbs[verb2], command: () => groupCommand(verb2, group), run: () => change("POST", `${groupPath(group)}:${verb2}`), children: a("p", { children: group.paused ? t71.resumeEffect : t71.pauseEffect(group.counts.vms ?? 0) }) })
+    a(ActionDialog, { title: title2(verbs[verb2], group.name), verb: verbs[verb2], command: () => groupCommand(verb2, group), run: () => change("POST", `${groupPath(group)}:${verb2}`), children: a("p", { children: group.paused ? t72.resumeEffect : t72.pauseEffect(group.counts.vms ?? 0) }) })
   );
 }
 function toggleProtection2(vm) {
   const verb2 = vm.membership?.protected ? "unprotect" : "protect";
   openDialog(
-    a(ActionDialog, { title: title2(t71[verb2], vm.name), verb: t71[verb2], command: () => groupCommand(verb2, vm), run: () => change("POST", `${vmPath(vm)}:protect`, { protected: verb2 === "protect" }), children: a("p", { children: t71[`${verb2}Effect`] }) })
+    a(ActionDialog, { title: title2(t72[verb2], vm.name), verb: t72[verb2], command: () => groupCommand(verb2, vm), run: () => change("POST", `${vmPath(vm)}:protect`, { protected: verb2 === "protect" }), children: a("p", { children: t72[`${verb2}Effect`] }) })
   );
 }
 function deleteGroup(group) {
@@ -7271,24 +7372,24 @@ function deleteGroup(group) {
         verb: verbs.delete,
         danger: true,
         confirm: group.name,
-        fields: [{ name: "keepVms", label: t71.keepVms, kind: "check" }],
+        fields: [{ name: "keepVms", label: t72.keepVms, kind: "check" }],
         command: ({ keepVms }) => groupCommand("delete", group, { "keep-vms": keepVms === "true" }),
         run: async ({ keepVms }) => {
           await change("DELETE", `${groupPath(group)}?etag=${group.etag}&keepVms=${keepVms === "true"}`);
           navigate("/groups");
         },
-        children: a("p", { children: t71.deleteEffect })
+        children: a("p", { children: t72.deleteEffect })
       }
     )
   );
 }
 
 // src/pages/groups/members.tsx
-var t72 = text2.groups;
+var t73 = text2.groups;
 var VM_COLUMNS = ["state", "host", "use", "address"];
 var ICONS4 = { starting: "starting", healthy: "done", unhealthy: "failed", blocked: "warning", draining: "draining", kept: "rolled_back" };
 var versionOf = ({ membership }) => membership?.templateVersion ?? 0;
-var Health = ({ of: of2 }) => of2 ? a(State, { state: ICONS4[of2.state], word: of2.protected ? `${of2.state}, ${t72.protected}` : of2.state }) : null;
+var Health = ({ of: of2 }) => of2 ? a(State, { state: ICONS4[of2.state], word: of2.protected ? `${of2.state}, ${t73.protected}` : of2.state }) : null;
 var PROTECT = {
   id: "actions",
   name: text2.operations.actions,
@@ -7299,42 +7400,42 @@ function Members({ group: { project, name, templateVersion = 0 } }) {
   const rows = useList(listPath(project, "vms", `group=${name}`), "vms", LIVE.kinds);
   const columns5 = [
     ...columnsOf(VM_COLUMNS, useExtras([], VM_COLUMNS)).map((column) => ({ ...column, wide: column.id !== "name" })),
-    { id: "health", name: t72.health, share: 2, sortKey: ({ membership }) => membership?.state ?? "", cell: ({ membership }) => a("span", { title: membership?.message, children: a(Health, { of: membership }) }) },
-    { id: "template", name: t72.parts.template, share: 1.9, wide: true, sortKey: versionOf, cell: (vm) => t72.version(versionOf(vm), versionOf(vm) !== templateVersion) },
+    { id: "health", name: t73.health, share: 2, sortKey: ({ membership }) => membership?.state ?? "", cell: ({ membership }) => a("span", { title: membership?.message, children: a(Health, { of: membership }) }) },
+    { id: "template", name: t73.parts.template, share: 1.9, wide: true, sortKey: versionOf, cell: (vm) => t73.version(versionOf(vm), versionOf(vm) !== templateVersion) },
     ...hasRole("operator") ? [PROTECT] : []
   ];
   return a($, { children: [
-    a(Table, { name: t72.parts.vms, columns: columns5, rows: rows ?? [], id: ({ id: id2 }) => id2, order: "name", menu: hasVmMenu() ? openVmMenu : void 0, empty: a("p", { children: rows ? t72.noVms : text2.vms.loading }) }),
+    a(Table, { name: t73.parts.vms, columns: columns5, rows: rows ?? [], id: ({ id: id2 }) => id2, order: "name", menu: hasVmMenu() ? openVmMenu : void 0, empty: a("p", { children: rows ? t73.noVms : text2.vms.loading }) }),
     a(Command, { line: novacron("vm list", [], { project: inProject(project), group: name }) })
   ] });
 }
 
 // src/pages/groups/problems.tsx
-var t73 = text2.groups;
+var t74 = text2.groups;
 function problemsOf(group) {
   const { project, name, rollback, message } = group;
   const all = [];
-  if (message) all.push({ title: t73.short(name), level: "warning", effect: reason(message), actions: link(t73.showVms, `${groupPage(project, name)}/vms`) });
+  if (message) all.push({ title: t74.short(name), level: "warning", effect: reason(message), actions: link(t74.showVms, `${groupPage(project, name)}/vms`) });
   if (rollback) {
-    const kept = rollback.keptVm && link(t73.showKept, urlPath`/vms/${project}/${rollback.keptVm}`);
-    const buttons = hasRole("operator") && [button2(t73.retry, () => retryTemplate(group, rollback)), button2(text2.groupActions.dismiss, () => dismissRollback(group))];
-    all.push({ title: t73.rolledBack(name), level: "warning", effect: reason(rollback.message), actions: [kept, buttons] });
+    const kept = rollback.keptVm && link(t74.showKept, urlPath`/vms/${project}/${rollback.keptVm}`);
+    const buttons = hasRole("operator") && [button2(t74.retry, () => retryTemplate(group, rollback)), button2(text2.groupActions.dismiss, () => dismissRollback(group))];
+    all.push({ title: t74.rolledBack(name), level: "warning", effect: reason(rollback.message), actions: [kept, buttons] });
   }
   return all;
 }
 var Problems2 = ({ groups: groups3 }) => a(Tasks, { tasks: groups3.filter(({ message, rollback }) => message || rollback).slice(0, SHOWN).flatMap(problemsOf).slice(0, SHOWN) });
 
 // src/pages/groups/summary.tsx
-var t74 = text2.groups;
+var t75 = text2.groups;
 var [HOUR, DAY2] = ["3600", "86400"];
-var PERIODS2 = [{ value: HOUR, label: text2.charts.hour }, { value: DAY2, label: text2.charts.day }, { value: "604800", label: t74.week }, { value: "2592000", label: text2.charts.month }];
+var PERIODS2 = [{ value: HOUR, label: text2.charts.hour }, { value: DAY2, label: text2.charts.day }, { value: "604800", label: t75.week }, { value: "2592000", label: text2.charts.month }];
 var RECENT_MAX2 = 6;
 var Summary2 = ({ group }) => a($, { children: [
   a(Counts, { group }),
   a("div", { class: "two", children: [
     a(Why, { group }),
     a("section", { children: [
-      a("h2", { children: a("a", { href: `${groupPage(group.project, group.name)}/history`, children: t74.recent }) }),
+      a("h2", { children: a("a", { href: `${groupPage(group.project, group.name)}/history`, children: t75.recent }) }),
       a(Activities, { group, most: RECENT_MAX2 })
     ] })
   ] }),
@@ -7347,7 +7448,7 @@ function Counts({ group }) {
   const history2 = useFetch(`${groupPath(group)}/history?sinceSeconds=${period}`, { pollMs: 6e4 }).value;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t74.parts.vms }),
+      a("h2", { children: t75.parts.vms }),
       a(Choices, { name: text2.charts.period, current: period, choices: PERIODS2, choose: (period2) => setQuery({ period: period2 }) })
     ] }),
     history2?.samples ? a(CountChart, { group, history: history2, seconds: Number(period) }) : a("p", { class: "hint", children: history2 ? text2.charts.nothing : text2.footer.connecting })
@@ -7358,74 +7459,74 @@ function CountChart({ group: { spec }, history: history2, seconds: seconds4 }) {
   const ahead = forecast.filter(({ at }) => Number(at) <= now3 + seconds4 / 2);
   const peak = [...ahead].sort((a5, b) => (b.vms ?? 0) - (a5.vms ?? 0))[0];
   const counts = (all) => all.map(({ at, vms: vms3 }) => ({ at, value: vms3 }));
-  const lower = min > 0 && min < 0.85 * max ? [{ value: min, label: t74.atLeast(min) }] : [];
+  const lower = min > 0 && min < 0.85 * max ? [{ value: min, label: t75.atLeast(min) }] : [];
   return a($, { children: [
     a(
       Outlook,
       {
-        label: t74.chart,
+        label: t75.chart,
         times: [now3 - seconds4, now3, Math.max(now3, Number(ahead.at(-1)?.at ?? 0))],
         curves: [
-          { name: t74.healthy, style: "measured", points: counts(samples), step, stairs: true },
-          { name: t74.needed, style: "compared", points: samples.flatMap(({ at, needed }) => needed === void 0 ? [] : { at, value: needed }), step },
-          { name: t74.expected, style: "ahead", points: counts(ahead), stairs: true }
+          { name: t75.healthy, style: "measured", points: counts(samples), step, stairs: true },
+          { name: t75.needed, style: "compared", points: samples.flatMap(({ at, needed }) => needed === void 0 ? [] : { at, value: needed }), step },
+          { name: t75.expected, style: "ahead", points: counts(ahead), stairs: true }
         ],
-        levels: [{ value: max, label: t74.atMost(max) }, ...lower],
+        levels: [{ value: max, label: t75.atMost(max) }, ...lower],
         format: decimal
       }
     ),
-    peak && a("p", { children: t74.peak(Math.ceil(peak.vms ?? 0), clockTime(1e3 * Math.max(now3, Number(peak.at)))) })
+    peak && a("p", { children: t75.peak(Math.ceil(peak.vms ?? 0), clockTime(1e3 * Math.max(now3, Number(peak.at)))) })
   ] });
 }
 function Why({ group }) {
   const why3 = useFetch(`${groupPath(group)}:explain`, { kinds: ["vm group"], pollMs: LIVE.pollMs }).value;
-  const title3 = t74.why((why3 ?? group).desired ?? 0);
+  const title3 = t75.why((why3 ?? group).desired ?? 0);
   return a("section", { children: [
     a("h2", { children: title3 }),
     a("table", { class: "plain reasons", "aria-label": title3, children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { class: "number", children: t74.parts.vms }),
-        a("th", { children: t74.source }),
-        a("th", { children: t74.because })
+        a("th", { class: "number", children: t75.parts.vms }),
+        a("th", { children: t75.source }),
+        a("th", { children: t75.because })
       ] }) }),
       a("tbody", { children: why3?.reasons?.map(({ source, count: vms3, message, decisive }) => a("tr", { class: decisive ? "chosen" : "", children: [
         a("td", { class: "number", children: vms3 === void 0 ? "–" : count(vms3) }),
-        a("td", { children: decisive ? a("b", { children: `${t74.sources[source]} ${t74.decides}` }) : t74.sources[source] }),
+        a("td", { children: decisive ? a("b", { children: `${t75.sources[source]} ${t75.decides}` }) : t75.sources[source] }),
         a("td", { children: message })
       ] }, source)) })
     ] }),
     why3?.notes?.map((note) => a("p", { class: "older", children: `${formatMessage(note)}.` }, note)),
-    a("p", { class: "hint older", children: t74.whyHint })
+    a("p", { class: "hint older", children: t75.whyHint })
   ] });
 }
 function Activities({ group: { activities }, most }) {
-  if (!activities) return a("p", { class: "hint", children: t74.noChanges });
+  if (!activities) return a("p", { class: "hint", children: t75.noChanges });
   return a("ol", { class: "events", children: activities.slice(0, most).map(({ at, message, failure }, index) => a("li", { children: [
     a(Time, { at }),
     a("div", { children: [
       message,
       " ",
-      failure && a(State, { state: "rolled_back", word: t74.failure })
+      failure && a(State, { state: "rolled_back", word: t75.failure })
     ] })
   ] }, index)) });
 }
 
 // src/pages/groups/detail.tsx
-var t75 = text2.groups;
+var t76 = text2.groups;
 var a4 = text2.groupActions;
 var TABS = { summary: Summary2, vms: Members, template: Template, history: Activities };
 var TAB_IDS = Object.keys(TABS);
 function GroupPage({ names: [project = "", name = "", part] }) {
   const { value: group, error } = useFetch(groupPath({ project, name }), { ...LIVE, showsError: true });
   const within = [text2.pages.groups ?? "", "/groups"];
-  if (!group) return a(Heading, { title: name, within, children: placeholderText(error, t75.missing(project)) });
+  if (!group) return a(Heading, { title: name, within, children: placeholderText(error, t76.missing(project)) });
   const { state: state3, summary: summary3, counts, spec, manualCount, manualUntil = "", costMicrosPerHour } = group;
   const current = TAB_IDS.find((id2) => id2 === part) ?? "summary";
   const View2 = TABS[current];
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions2, { group }), children: [
-      a(State, { state: ICONS3[state3], word: t75.status(counts.vms ?? 0, summary3) }),
-      a("span", { children: manualCount === void 0 ? t75.between(spec.min ?? 0, spec.max ?? 0) : a4.manual(manualCount, clockTime(Date.parse(manualUntil))) }),
+      a(State, { state: ICONS3[state3], word: t76.status(counts.vms ?? 0, summary3) }),
+      a("span", { children: manualCount === void 0 ? t76.between(spec.min ?? 0, spec.max ?? 0) : a4.manual(manualCount, clockTime(Date.parse(manualUntil))) }),
       a("span", { children: [
         text2.columns.project,
         " ",
@@ -7434,7 +7535,7 @@ function GroupPage({ names: [project = "", name = "", part] }) {
       costMicrosPerHour && a("span", { children: text2.overview.month(perMonth(costMicrosPerHour)) })
     ] }),
     a(Problems2, { groups: [group] }),
-    a(Tabs, { label: name, base: groupPage(project, name), tabs: TAB_IDS.map((id2) => [id2, t75.parts[id2]]), current }),
+    a(Tabs, { label: name, base: groupPage(project, name), tabs: TAB_IDS.map((id2) => [id2, t76.parts[id2]]), current }),
     a(View2, { group })
   ] });
 }
@@ -7449,27 +7550,27 @@ var factsOf = (groups3) => flat(groups3).filter(({ value }) => value).map((field
 function Template({ group }) {
   return a("div", { class: "two", children: [
     a("section", { children: [
-      a("h2", { children: `${t75.parts.template}, ${t75.version(group.templateVersion ?? 0)}` }),
+      a("h2", { children: `${t76.parts.template}, ${t76.version(group.templateVersion ?? 0)}` }),
       a(Facts, { of: factsOf(templateGroups(group.spec.template)) }),
       a(Command, { line: groupCommand("get", group) })
     ] }),
     a("section", { children: [
-      a("h2", { children: t75.rules }),
+      a("h2", { children: t76.rules }),
       a(Facts, { of: [...factsOf(ruleGroups(group.spec)), [text2.vm.dnsName, group.dnsName]] })
     ] })
   ] });
 }
 
 // src/pages/groups/page.tsx
-var t76 = text2.groups;
+var t77 = text2.groups;
 var c6 = text2.columns;
-var TITLE7 = text2.pages.groups ?? "";
+var TITLE8 = text2.pages.groups ?? "";
 var NAMES5 = { project: "project", state: "state" };
-var VIEWS = [["", t76.views.all], ["state:growing,shrinking,replacing", t76.views.changing], ["state:short", t76.views.short]];
+var VIEWS = [["", t77.views.all], ["state:growing,shrinking,replacing", t77.views.changing], ["state:short", t77.views.short]];
 function follows({ spec: { target = "", schedule = [], min = 0 } }) {
   const [kind, value = ""] = target.split("=");
-  const load = kind && (kind === "cpu" ? t76.cpuAt(percent(Number(value), 100)) : t76.loadOf(value));
-  return [load, ...schedule].filter(Boolean).join(", ") || t76.always(min);
+  const load = kind && (kind === "cpu" ? t77.cpuAt(percent(Number(value), 100)) : t77.loadOf(value));
+  return [load, ...schedule].filter(Boolean).join(", ") || t77.always(min);
 }
 var template = ({ spec: { template: template2 } }) => [template2.image, text2.forecast.cpus(count(template2.vcpus)), mib(template2.memoryMib)].join(", ");
 var titled3 = (words2) => a("span", { title: words2, children: words2 });
@@ -7479,15 +7580,15 @@ var size3 = ({ counts: { healthy: vms3 = 0 }, desired = 0, spec: { min = 0, max 
     a(Bar, { neutral: true, share: vms3 / (max || 1) }),
     a("i", { style: { left: `${100 * min / (max || 1)}%` } })
   ] }),
-  a("small", { children: t76.bounds(min, max) + (desired === vms3 ? "" : t76.desired(desired)) })
+  a("small", { children: t77.bounds(min, max) + (desired === vms3 ? "" : t77.desired(desired)) })
 ] });
-var COLUMNS13 = [
+var COLUMNS14 = [
   { id: "name", name: c6.name, share: 1.1, sortKey: ({ name }) => name, cell: ({ project, name }) => a("a", { href: groupPage(project, name), children: name }) },
   { id: "project", name: c6.project, share: 0.8, wide: true, sortKey: ({ project }) => project, cell: ({ project }) => project },
-  { id: "vms", name: t76.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size3 },
-  { id: "follows", name: t76.follows, share: 1.4, wide: true, cell: (row) => titled3(follows(row)) },
-  { id: "now", name: t76.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
-  { id: "template", name: t76.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
+  { id: "vms", name: t77.healthyVms, share: 2.1, descending: true, sortKey: ({ counts }) => counts.healthy ?? 0, cell: size3 },
+  { id: "follows", name: t77.follows, share: 1.4, wide: true, cell: (row) => titled3(follows(row)) },
+  { id: "now", name: t77.now, wide: true, cell: ({ load, spec }) => load !== void 0 && (spec.target?.startsWith("cpu") ? a(CpuUse, { share: load / 100 }) : decimal(load)) },
+  { id: "template", name: t77.parts.template, share: 2.6, wide: true, sortKey: template, cell: (row) => titled3(template(row)) },
   { id: "cost", name: c6.month, share: 0.9, wide: true, number: true, descending: true, sortKey: (row) => Number(row.costMicrosPerHour ?? -1), cell: (row) => row.costMicrosPerHour && perMonth(row.costMicrosPerHour) },
   { id: "state", name: c6.state, share: 1.6, sortKey: ({ state: state3 }) => state3, cell: ({ state: state3, summary: summary3 }) => a(State, { state: ICONS3[state3], word: summary3 }) }
 ];
@@ -7505,21 +7606,21 @@ function VmGroups() {
     " ",
     a("b", { children: count(matching3(all, value).length) })
   ] }) }));
-  const create6 = hasRole("operator") && a("a", { class: "button main", "data-key": "c", href: "/groups/new", children: text2.groupActions.create });
+  const create7 = hasRole("operator") && a("a", { class: "button main", "data-key": "c", href: "/groups/new", children: text2.groupActions.create });
   return a($, { children: [
-    a(Heading, { title: TITLE7, actions: create6, children: fetched && t76.count(all.length, all.reduce((sum2, { counts }) => sum2 + (counts.vms ?? 0), 0)) }),
+    a(Heading, { title: TITLE8, actions: create7, children: fetched && t77.count(all.length, all.reduce((sum2, { counts }) => sum2 + (counts.vms ?? 0), 0)) }),
     a(Problems2, { groups: all }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t76.filter }),
+      a(Filter, { label: t77.filter }),
       a(Choices, { name: c6.state, current: filter, choices, choose: (q) => setQuery({ q }) }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm-group list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: TITLE7, columns: COLUMNS13, rows, id: ({ id: id2 }) => id2, order: "name", empty: a("p", { children: !fetched ? text2.vms.loading : all.length ? text2.vms.none : t76.none }) })
+    a(Table, { name: TITLE8, columns: COLUMNS14, rows, id: ({ id: id2 }) => id2, order: "name", empty: a("p", { children: !fetched ? text2.vms.loading : all.length ? text2.vms.none : t77.none }) })
   ] });
 }
 
 // src/chart/charts.tsx
-var t77 = text2.charts;
+var t78 = text2.charts;
 var SPAN_MIN = 120;
 var DRAG_MIN_PX = 8;
 var TABLE_ROWS = 10;
@@ -7572,7 +7673,7 @@ function Charts({ charts, period, marks = [], zoom: zoom2 }) {
         class: "charts",
         tabIndex: 0,
         role: "slider",
-        "aria-label": t77.cursor,
+        "aria-label": t78.cursor,
         "aria-valuemin": 0,
         "aria-valuemax": times.length - 1,
         "aria-valuenow": shown2,
@@ -7602,7 +7703,7 @@ var Axis = ({ period, pointed }) => a("div", { class: "time-axis", "aria-hidden"
 function Marks2({ period, marks }) {
   const shown2 = marks.filter(({ at }) => at >= period.from && at <= period.until);
   if (!shown2.length) return null;
-  return a("ul", { class: "time-marks", "aria-label": t77.marks, children: shown2.map(({ at, label: label3, state: state3, address: address2 }, index) => a("li", { style: { left: percent2(shareOf(period, at)) }, children: a("a", { href: address2, "aria-label": t77.mark(label3, clockTime(at * 1e3)), title: t77.mark(label3, clockTime(at * 1e3)), children: a(StateIcon, { state: state3 }) }) }, index)) });
+  return a("ul", { class: "time-marks", "aria-label": t78.marks, children: shown2.map(({ at, label: label3, state: state3, address: address2 }, index) => a("li", { style: { left: percent2(shareOf(period, at)) }, children: a("a", { href: address2, "aria-label": t78.mark(label3, clockTime(at * 1e3)), title: t78.mark(label3, clockTime(at * 1e3)), children: a(StateIcon, { state: state3 }) }) }, index)) });
 }
 function ValueTable({ charts, period: { times } }) {
   const [open2, setOpen] = s(false);
@@ -7611,10 +7712,10 @@ function ValueTable({ charts, period: { times } }) {
   const means = (values) => starts.map((start, row) => values.slice(start, starts[row + 1])).map((part) => part.reduce((a5, b) => a5 + b) / part.length);
   const columns5 = charts.map((chart) => ({ ...chart, lines: chart.lines.map((line) => ({ ...line, values: means(line.values) })) }));
   return a("details", { class: "values", onToggle: (event) => setOpen(event.currentTarget.open), children: [
-    a("summary", { children: t77.asTable }),
+    a("summary", { children: t78.asTable }),
     a("table", { class: "plain", children: [
       a("thead", { children: a("tr", { children: [
-        a("th", { children: t77.meanFrom }),
+        a("th", { children: t78.meanFrom }),
         charts.map(({ label: label3 }) => a("th", { children: label3 }, label3))
       ] }) }),
       a("tbody", { children: starts.map((start, row) => a("tr", { children: [
@@ -7626,23 +7727,23 @@ function ValueTable({ charts, period: { times } }) {
 }
 
 // src/chart/usage.tsx
-var t78 = text2.charts;
+var t79 = text2.charts;
 var HOUR2 = "3600";
 var FORECAST = { value: "forecast", label: text2.forecast.title };
 var PERIODS3 = [
-  [HOUR2, t78.hour, 1e4],
-  ["86400", t78.day, 6e4],
-  ["2592000", t78.month, 6e5]
+  [HOUR2, t79.hour, 1e4],
+  ["86400", t79.day, 6e4],
+  ["2592000", t79.month, 6e5]
 ];
 var SLOW_POLL_MS = 6e4;
 var PARTS_MAX = 5;
 var MARKS_MAX = 40;
 var rate = (value) => `${bytes(Math.round(value))}/s`;
 var RESOURCES2 = [
-  { label: t78.cpus, format: decimal, fields: [["cpus", ""]] },
-  { label: t78.memory, format: bytes, binary: true, fields: [["memoryBytes", ""]] },
-  { label: t78.disk, format: rate, binary: true, fields: [["diskReadBytesPerSecond", t78.read], ["diskWrittenBytesPerSecond", t78.written]] },
-  { label: t78.network, format: rate, binary: true, fields: [["receivedBytesPerSecond", t78.received], ["sentBytesPerSecond", t78.sent]] }
+  { label: t79.cpus, format: decimal, fields: [["cpus", ""]] },
+  { label: t79.memory, format: bytes, binary: true, fields: [["memoryBytes", ""]] },
+  { label: t79.disk, format: rate, binary: true, fields: [["diskReadBytesPerSecond", t79.read], ["diskWrittenBytesPerSecond", t79.written]] },
+  { label: t79.network, format: rate, binary: true, fields: [["receivedBytesPerSecond", t79.received], ["sentBytesPerSecond", t79.sent]] }
 ];
 function useSpan() {
   const [from, until2, requested] = [Number(useQuery("from")), Number(useQuery("until")), useQuery("period")];
@@ -7657,21 +7758,21 @@ function Periods({ current, more }) {
     setQuery({ period: period === HOUR2 ? "" : period, from: "", until: "", resource: "" });
     requestAnimationFrame(() => document.activeElement === document.body && document.querySelector(".use [aria-pressed=true]")?.focus());
   };
-  return a(Choices, { name: t78.period, current, choices: [...PERIODS3.map(([value, label3]) => ({ value, label: label3 })), ...more], choose });
+  return a(Choices, { name: t79.period, current, choices: [...PERIODS3.map(([value, label3]) => ({ value, label: label3 })), ...more], choose });
 }
 function Usage({ span: { seconds: seconds4, fixed }, series, error, charts, marks, hasForecast }) {
   const until2 = Number(series?.until ?? 0);
   const times = series?.samples?.map(({ at }) => Number(at)) ?? [];
   const period = { from: Math.min(Number(fixed?.from ?? until2 - seconds4), times[0] ?? Infinity), until: until2, step: series?.stepSeconds ?? 10, times };
-  const zoomed = fixed ? [{ value: "", label: t78.between(clockTime(1e3 * Number(fixed.from)), clockTime(1e3 * Number(fixed.until))) }] : [];
+  const zoomed = fixed ? [{ value: "", label: t79.between(clockTime(1e3 * Number(fixed.from)), clockTime(1e3 * Number(fixed.until))) }] : [];
   return a("section", { class: "use", children: [
     a("header", { children: [
-      a("h2", { children: t78.title }),
+      a("h2", { children: t79.title }),
       a(Periods, { current: fixed ? "" : String(seconds4), more: hasForecast ? [FORECAST, ...zoomed] : zoomed }),
-      times.length > 0 && a("small", { class: "wide", children: t78.help })
+      times.length > 0 && a("small", { class: "wide", children: t79.help })
     ] }),
-    times.length ? a(Charts, { charts, period, marks, zoom }) : a("p", { class: "hint", children: series ? series.silent?.length ? "" : t78.nothing : error ? errorMessage(error) : text2.footer.connecting }),
-    series?.silent?.length ? a("p", { class: "hint", children: t78.silent(series.silent) }) : null
+    times.length ? a(Charts, { charts, period, marks, zoom }) : a("p", { class: "hint", children: series ? series.silent?.length ? "" : t79.nothing : error ? errorMessage(error) : text2.footer.connecting }),
+    series?.silent?.length ? a("p", { class: "hint", children: t79.silent(series.silent) }) : null
   ] });
 }
 function useMarks(object, span2) {
@@ -7711,7 +7812,7 @@ function areas({ total: total2, parts = [], partCount = 0 }, valueOf) {
     return { name, style: `part-${index + 1}`, values: samples.map(({ at }) => valueOf(byTime.get(at))) };
   });
   const rest = samples.map((sample, index) => Math.max(0, lines4.reduce((left, { values }) => left - (values[index] ?? 0), valueOf(sample))));
-  return partCount > lines4.length ? [...lines4, { name: t78.rest(partCount - lines4.length), style: "rest", values: rest }] : lines4;
+  return partCount > lines4.length ? [...lines4, { name: t79.rest(partCount - lines4.length), style: "rest", values: rest }] : lines4;
 }
 function SharedUsage({ query }) {
   const span2 = useSpan();
@@ -7723,14 +7824,14 @@ function SharedUsage({ query }) {
 }
 
 // src/ui/notes.tsx
-var t79 = text2.notes;
+var t80 = text2.notes;
 var ADDRESS = /(\bhttps?:\/\/[^\s<>"]*[^\s<>".,;:!?)\]'])/i;
 function Notes({ notes, edit: edit2 }) {
   if (!notes && !edit2) return null;
   return a("section", { class: "notes", children: [
     a("header", { children: [
-      a("h2", { children: t79.title }),
-      edit2 && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: edit2, children: notes ? t79.edit : t79.add }) })
+      a("h2", { children: t80.title }),
+      edit2 && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: edit2, children: notes ? t80.edit : t80.add }) })
     ] }),
     notes && a("p", { children: notes.split(ADDRESS).map(
       (part, index) => index % 2 ? a("a", { href: part, target: "_blank", rel: "noopener noreferrer", children: part }, index) : part
@@ -7739,42 +7840,42 @@ function Notes({ notes, edit: edit2 }) {
 }
 
 // src/pages/hosts/link.tsx
-var t80 = text2.hostNetwork;
+var t81 = text2.hostNetwork;
 var PEERS_MAX = 10;
 function Link({ host }) {
   const { link: link4, networkProblem, unreachablePeers = [] } = useFetch(urlPath`/v1/hosts/${host.name}`, { kinds: ["host link"] }).value ?? host;
   const unreachable = unreachablePeers.slice(0, PEERS_MAX).map(({ host: host2, heardAt }) => a("p", { children: [
     a(HostName, { name: host2 }),
     " ",
-    a("small", { children: heardAt ? [t80.lastHeard, " ", a(Time, { at: heardAt })] : t80.neverHeard })
+    a("small", { children: heardAt ? [t81.lastHeard, " ", a(Time, { at: heardAt })] : t81.neverHeard })
   ] }, host2));
   return a("section", { children: [
-    a("h2", { children: t80.title }),
+    a("h2", { children: t81.title }),
     networkProblem && a("p", { class: "message", children: formatMessage(networkProblem) }),
-    unreachable.length > 0 && a("p", { class: "message", children: t80.unreachable(unreachablePeers.length) }),
+    unreachable.length > 0 && a("p", { class: "message", children: t81.unreachable(unreachablePeers.length) }),
     link4 ? a(
       Facts,
       {
         of: [
-          [t80.silent, unreachable.length > 0 && [unreachable, unreachablePeers.length > PEERS_MAX && text2.history.more(unreachablePeers.length - PEERS_MAX)]],
-          [t80.endpoint, link4.endpoint || t80.behindNat],
+          [t81.silent, unreachable.length > 0 && [unreachable, unreachablePeers.length > PEERS_MAX && text2.history.more(unreachablePeers.length - PEERS_MAX)]],
+          [t81.endpoint, link4.endpoint || t81.behindNat],
           [text2.networks.mtu, link4.mtu],
-          [t80.key, a("code", { children: link4.key })]
+          [t81.key, a("code", { children: link4.key })]
         ]
       }
-    ) : a("p", { class: "hint", children: t80.none })
+    ) : a("p", { class: "hint", children: t81.none })
   ] });
 }
 
 // src/pages/hosts/unmanaged.tsx
-var t81 = text.hosts;
+var t82 = text.hosts;
 function remove2(host, orphan, done) {
   const name = orphan.name || orphan.orphan || "";
   openDialog(
     a(
       ActionDialog,
       {
-        title: t81.deleteOrphan(name),
+        title: t82.deleteOrphan(name),
         verb: text.form.delete,
         danger: true,
         confirm: name,
@@ -7783,7 +7884,7 @@ function remove2(host, orphan, done) {
           await send("DELETE", `${urlPath`/v1/hosts/${host}/orphans/${orphan.orphan}`}${orphan.running ? "?endGuest=true" : ""}`);
           done();
         },
-        children: a("p", { children: t81.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
+        children: a("p", { children: t82.deleteOrphanEffect(bytes(orphan.sizeBytes)) })
       }
     )
   );
@@ -7795,8 +7896,8 @@ function Unmanaged({ host }) {
   const foreign = useFetch(reached && host.foreign ? urlPath`/v1/hosts/${reached}/foreign` : void 0).value?.vms ?? [];
   return a($, { children: [
     orphans.length > 0 && a("section", { children: [
-      a("h2", { children: t81.orphans }),
-      a("p", { class: "hint", children: t81.orphansHint }),
+      a("h2", { children: t82.orphans }),
+      a("p", { class: "hint", children: t82.orphansHint }),
       a("table", { class: "plain", children: a("tbody", { children: orphans.map((orphan) => a("tr", { children: [
         a("td", { children: orphan.name || orphan.orphan }),
         a("td", { children: bytes(orphan.sizeBytes) }),
@@ -7805,8 +7906,8 @@ function Unmanaged({ host }) {
       ] }, orphan.orphan)) }) })
     ] }),
     foreign.length > 0 && a("section", { children: [
-      a("h2", { children: t81.foreign }),
-      a("p", { class: "hint", children: t81.foreignHint }),
+      a("h2", { children: t82.foreign }),
+      a("p", { class: "hint", children: t82.foreignHint }),
       a("table", { class: "plain", children: a("tbody", { children: foreign.map((vm) => a("tr", { children: [
         a("td", { children: vm.name }),
         a("td", { children: a(State, { state: vm.running ? "running" : "stopped" }) })
@@ -7817,25 +7918,25 @@ function Unmanaged({ host }) {
 }
 
 // src/pages/hosts/detail.tsx
-var t82 = text2.hosts;
+var t83 = text2.hosts;
 var o = text2.overview;
-var COLUMNS14 = columnsOf(DEFAULT_COLUMNS.filter((id2) => id2 !== "host" && id2 !== "use"));
+var COLUMNS15 = columnsOf(DEFAULT_COLUMNS.filter((id2) => id2 !== "host" && id2 !== "use"));
 var IN_MENU = ["maintain", "test-wake", "notes", "silence"];
-var HINTS2 = { restore: t82.restoreHint, check: t82.probeHint };
+var HINTS2 = { restore: t83.restoreHint, check: t83.probeHint };
 function HostPage({ names: [name = ""] }) {
   const host = useHostsWithAllocation().find((row) => row.name === name);
   const guests = useRows(vms).filter((vm) => vm.host === name);
   const showsForecast = useShowsForecast();
   const within = [text2.pages.hosts ?? "", "/hosts"];
-  if (!host) return a(Heading, { title: name, within, children: hosts.complete ? t82.missing : text2.footer.connecting });
+  if (!host) return a(Heading, { title: name, within, children: hosts.complete ? t83.missing : text2.footer.connecting });
   const state3 = hostState(host);
   const cpus = [Number(host.usedCpuMillicores ?? 0) / 1e3, Number(host.cpuMillicores ?? 0) / 1e3];
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("admin", "cluster") && a(Actions3, { host }), children: [
       a(State, { state: state3 }),
-      a("span", { children: t82.vms(guests.length) })
+      a("span", { children: t83.vms(guests.length) })
     ] }),
-    t82.meaning[state3] && a("p", { class: `message ${state3 === "drained" || !isAwake(host) ? "fine" : ""}`, children: t82.meaning[state3] }),
+    t83.meaning[state3] && a("p", { class: `message ${state3 === "drained" || !isAwake(host) ? "fine" : ""}`, children: t83.meaning[state3] }),
     host.powerFailure && a("p", { class: "message", children: formatMessage(host.powerFailure) }),
     a("div", { class: showsForecast ? "" : "two", children: [
       a("div", { children: [
@@ -7845,7 +7946,7 @@ function HostPage({ names: [name = ""] }) {
       a("div", { children: [
         a(Notes, { notes: host.description, edit: hasRole("admin", "cluster") ? () => editHostNotes(host) : void 0 }),
         a("section", { children: [
-          a("h2", { children: t82.allocated }),
+          a("h2", { children: t83.allocated }),
           a(Meter, { label: o.cpus, part: cpus[0], whole: cpus[1], caption: o.of(decimal(cpus[0]), decimal(cpus[1])) }),
           a(Meter, { label: o.memory, part: Number(host.usedMemoryMib ?? 0), whole: Number(host.memoryMib ?? 0), caption: o.of(mib(host.usedMemoryMib), mib(host.memoryMib)) }),
           a(Meter, { label: o.disk, part: Number(host.usedDiskMib ?? 0), whole: Number(host.diskMib ?? 0), caption: o.of(mib(host.usedDiskMib), mib(host.diskMib)) }),
@@ -7853,17 +7954,17 @@ function HostPage({ names: [name = ""] }) {
             Facts,
             {
               of: [
-                [t82.node, host.node],
-                [t82.driver, host.driver],
-                [t82.cpu, host.cpu],
-                [t82.free, host.freeDiskMib && mib(host.freeDiskMib)],
+                [t83.node, host.node],
+                [t83.driver, host.driver],
+                [t83.cpu, host.cpu],
+                [t83.free, host.freeDiskMib && mib(host.freeDiskMib)],
                 [text2.projects.bridges, host.bridges?.join(", ")],
-                [t82.pools, host.pools?.join(", ")],
+                [t83.pools, host.pools?.join(", ")],
                 [text2.columns.labels, Object.keys(host.labels ?? {}).length > 0 && a(Labels, { labels: host.labels })],
-                [t82.fencing, t82.fencings[host.fencing ?? ""] ?? host.fencing],
-                [t82.ended, host.ended && (host.ended === "guard" ? t82.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t82.endedBy[host.ended])],
+                [t83.fencing, t83.fencings[host.fencing ?? ""] ?? host.fencing],
+                [t83.ended, host.ended && (host.ended === "guard" ? t83.guarded(guests.filter(({ spec }) => (spec?.failover || "stay") === "stay").length) : t83.endedBy[host.ended])],
                 [text2.power.reason, host.powerReason],
-                [t82.can, host.capabilities?.join(", ")]
+                [t83.can, host.capabilities?.join(", ")]
               ]
             }
           ),
@@ -7873,7 +7974,7 @@ function HostPage({ names: [name = ""] }) {
     ] }),
     a("section", { children: [
       a("h2", { children: text2.pages.vms }),
-      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS14, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t82.empty }) })
+      a(Table, { name: text2.pages.vms ?? "", columns: COLUMNS15, menu: hasVmMenu() ? openVmMenu : void 0, rows: guests, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t83.empty }) })
     ] }),
     host.status !== "asleep" && a(Unmanaged, { host })
   ] });
@@ -7913,7 +8014,7 @@ function base64(chunk) {
 }
 
 // src/pages/images/add.tsx
-var t83 = text2.images;
+var t84 = text2.images;
 function AddImage() {
   const id2 = j();
   const [disk2, setDisk] = s();
@@ -7923,87 +8024,87 @@ function AddImage() {
   return a(
     ActionDialog,
     {
-      title: t83.add,
-      verb: disk2 ? t83.upload : t83.addEmpty,
+      title: t84.add,
+      verb: disk2 ? t84.upload : t84.addEmpty,
       fields: [
         { name: "name", label: text2.columns.name, required: true, placeholder: "debian" },
-        { name: "project", label: text2.columns.project, hint: t83.projectHint },
+        { name: "project", label: text2.columns.project, hint: t84.projectHint },
         { name: "os", label: text2.devices.os, kind: "select", options: text2.devices.systems, value: "linux" }
       ],
       command: ({ name, project, os }) => novacron("image create", [name], { ...disk2 ? { [isIsoFile(disk2) ? "iso" : "disk"]: disk2.name, os: os === "windows" && os } : { from: "debian:13" }, project }),
       run: async ({ name, project, os }) => {
         await post("/v1/images", { name, project, mutation: { validateOnly: true } });
         const uploaded = disk2 && await uploadDisk(disk2, setSent, end.current.signal);
-        await change("POST", "/v1/images", { name, project, os: os === "windows" ? os : void 0, origin: disk2?.name ?? t83.empty, ...uploaded });
+        await change("POST", "/v1/images", { name, project, os: os === "windows" ? os : void 0, origin: disk2?.name ?? t84.empty, ...uploaded });
       },
       children: [
-        a("p", { children: t83.addHint }),
+        a("p", { children: t84.addHint }),
         a("div", { class: "field", children: [
-          a("label", { for: id2, children: t83.disk }),
+          a("label", { for: id2, children: t84.disk }),
           a("input", { id: id2, type: "file", "aria-describedby": `${id2}-hint`, onChange: (event) => setDisk(event.currentTarget.files?.[0]) }),
-          a("p", { class: "hint", id: `${id2}-hint`, children: t83.diskHint })
+          a("p", { class: "hint", id: `${id2}-hint`, children: t84.diskHint })
         ] }),
-        disk2 && sent !== void 0 && a(Meter, { label: t83.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
+        disk2 && sent !== void 0 && a(Meter, { label: t84.sent, part: sent, whole: disk2.size, caption: text2.overview.of(bytes(sent), bytes(disk2.size)) })
       ]
     }
   );
 }
 
 // src/pages/images/page.tsx
-var t84 = text2.images;
+var t85 = text2.images;
 var c7 = text2.columns;
 function remove3({ id: id2, name, project }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t84.deleteTitle(name),
+        title: t85.deleteTitle(name),
         verb: text2.form.delete,
         danger: true,
         confirm: name,
         command: () => novacron("image delete", [name], { project }),
         run: () => change("DELETE", urlPath`/v1/images/${id2}`),
-        children: a("p", { children: t84.deleteEffect })
+        children: a("p", { children: t85.deleteEffect })
       }
     )
   );
 }
-var COLUMNS15 = [
+var COLUMNS16 = [
   { id: "name", name: c7.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "project", name: c7.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t84.all },
-  { id: "size", name: t84.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
+  { id: "project", name: c7.project, share: 1, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t85.all },
+  { id: "size", name: t85.size, number: true, share: 0.8, sortKey: ({ diskMib: diskMib2 = 0 }) => diskMib2, cell: ({ diskMib: diskMib2 }) => diskMib2 ? mib(diskMib2) : "–" },
   { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ vms: vms3 = 0, name }) => a("a", { href: `/vms?q=${encodeURIComponent(`image:${name}`)}`, children: vms3 }) },
-  { id: "copies", name: t84.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
-  { id: "origin", name: t84.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
+  { id: "copies", name: t85.copies, share: 1.2, wide: true, cell: ({ holders }) => holders?.join(", ") },
+  { id: "origin", name: t85.origin, share: 2.4, wide: true, cell: ({ origin }) => a("span", { class: "reason", title: origin, children: origin }) },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 0.9,
-    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && a("button", { type: "button", class: "small danger-text", disabled: Boolean(image.vms), title: image.vms ? t84.inUse : void 0, onClick: () => remove3(image), children: text2.form.delete })
+    cell: (image) => hasRole("operator", image.project ? "anywhere" : "cluster") && a("button", { type: "button", class: "small danger-text", disabled: Boolean(image.vms), title: image.vms ? t85.inUse : void 0, onClick: () => remove3(image), children: text2.form.delete })
   }
 ];
 function Images() {
   const { value } = useFetch("/v1/images?page.pageSize=1000", { kinds: ["image", "vm"] });
   const parts = parse(useQuery("q"));
-  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t84.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
+  const rows = (value?.images ?? []).filter((image) => matchesFilter(parts, { words: [image.name, image.project || t85.all, image.holders?.join(" "), image.origin, image.id].join(" ").toLowerCase(), fields: { project: image.project } }));
   return a($, { children: [
     a(
       Heading,
       {
         title: text2.pages.images ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t84.add })
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => openDialog(a(AddImage, {})), children: t85.add })
       }
     ),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t84.filter }),
+      a(Filter, { label: t85.filter }),
       rows.length === value?.images?.length && a(Command, { line: novacron("image list") })
     ] }),
-    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS15, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t84.none }) })
+    a(Table, { name: text2.pages.images ?? "", columns: COLUMNS16, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.images?.length ? text2.vms.none : t85.none }) })
   ] });
 }
 
 // src/act/network.tsx
-var t85 = text2.networks;
+var t86 = text2.networks;
 var c8 = text2.conversion;
 var PREVIEW_MAX = 50;
 var networkPath = ({ project, name }) => urlPath`/v1/projects/${project}/networks/${name}`;
@@ -8012,8 +8113,8 @@ function projectField(projects) {
   const names = projects.map(({ name }) => name);
   return { name: "project", label: text2.columns.project, kind: "select", options: names.map((name) => [name, name]), value: names.includes("default") ? "default" : names[0] };
 }
-var routedField = (routed = []) => ({ name: "routed", label: t85.routed, hint: t85.routedHint, value: routed.join(" ") });
-async function create3({ project, name }, spec) {
+var routedField = (routed = []) => ({ name: "routed", label: t86.routed, hint: t86.routedHint, value: routed.join(" ") });
+async function create4({ project, name }, spec) {
   await change("POST", urlPath`/v1/projects/${project}/networks`, { name, ...spec });
   navigate(networkPage(project, name));
 }
@@ -8023,12 +8124,12 @@ function createNetwork(projects) {
     a(
       ActionDialog,
       {
-        title: t85.add,
-        verb: t85.add,
-        fields: [nameField, projectField(projects), { name: "prefix", label: t85.prefix, hint: t85.prefixHint }, { name: "private", label: t85.private, hint: t85.privateHint, kind: "check" }],
-        groups: [{ id: "more", title: t85.more, fields: [{ name: "ipv6", label: t85.ipv6Prefix, hint: t85.ipv6Hint }, routedField()] }],
+        title: t86.add,
+        verb: t86.add,
+        fields: [nameField, projectField(projects), { name: "prefix", label: t86.prefix, hint: t86.prefixHint }, { name: "private", label: t86.private, hint: t86.privateHint, kind: "check" }],
+        groups: [{ id: "more", title: t86.more, fields: [{ name: "ipv6", label: t86.ipv6Prefix, hint: t86.ipv6Hint }, routedField()] }],
         command: (v2) => novacron("network create", [v2.name], { project: inProject(v2.project), ...spec(v2) }),
-        run: (v2) => create3(v2, spec(v2))
+        run: (v2) => create4(v2, spec(v2))
       }
     )
   );
@@ -8039,17 +8140,17 @@ function addVlan(projects) {
     a(
       ActionDialog,
       {
-        title: t85.addVlan,
-        verb: t85.addVlan,
+        title: t86.addVlan,
+        verb: t86.addVlan,
         fields: [
           nameField,
           projectField(projects),
-          { name: "bridge", label: t85.bridge, hint: t85.bridgeHint, required: true, suggestions: bridges },
-          { name: "id", label: t85.vlanId, kind: "number", required: true, path: "vlan" }
+          { name: "bridge", label: t86.bridge, hint: t86.bridgeHint, required: true, suggestions: bridges },
+          { name: "id", label: t86.vlanId, kind: "number", required: true, path: "vlan" }
         ],
         command: (v2) => novacron("network create", [v2.name], { project: inProject(v2.project), vlan: v2.id, on: v2.bridge }),
-        run: (v2) => create3(v2, { vlan: { bridge: v2.bridge?.trim(), id: Number(v2.id) } }),
-        children: a("p", { children: t85.meanings.vlan })
+        run: (v2) => create4(v2, { vlan: { bridge: v2.bridge?.trim(), id: Number(v2.id) } }),
+        children: a("p", { children: t86.meanings.vlan })
       }
     )
   );
@@ -8063,7 +8164,7 @@ function changeNetwork(network) {
     a(
       ActionDialog,
       {
-        title: t85.changeTitle(name),
+        title: t86.changeTitle(name),
         verb: text2.form.save,
         fields: fields9(network),
         command: ({ routed }) => novacron("network update", [name], { project: inProject(project), routed: without2(words(routed), before), "remove-routed": without2(before, words(routed)) }),
@@ -8079,7 +8180,7 @@ function deleteNetwork(network) {
     navigate("/networks");
   };
   openDialog(
-    a(ActionDialog, { title: t85.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("network delete", [name], { project: inProject(project) }), run, children: a("p", { children: t85.deleteEffect }) })
+    a(ActionDialog, { title: t86.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("network delete", [name], { project: inProject(project) }), run, children: a("p", { children: t86.deleteEffect }) })
   );
 }
 function Join({ network }) {
@@ -8087,16 +8188,16 @@ function Join({ network }) {
   const all = useNetworks();
   const excluded = new Set([network, ...joined2].map(keyOf));
   const others = new Map(all?.filter((other) => other.kind === "routed" && !excluded.has(keyOf(other))).map((other) => [nameIn(project, other), { project: other.project, name: other.name }]));
-  if (all && !others.size) return a(ActionDialog, { title: t85.joinTitle(name), verb: t85.join, children: a("p", { children: t85.noOther }) });
+  if (all && !others.size) return a(ActionDialog, { title: t86.joinTitle(name), verb: t86.join, children: a("p", { children: t86.noOther }) });
   return a(
     ActionDialog,
     {
-      title: t85.joinTitle(name),
-      verb: t85.join,
-      fields: [{ name: "other", label: t85.other, kind: "select", required: true, options: [["", text2.create.choose], ...[...others.keys()].map((other) => [other, other])] }],
+      title: t86.joinTitle(name),
+      verb: t86.join,
+      fields: [{ name: "other", label: t86.other, kind: "select", required: true, options: [["", text2.create.choose], ...[...others.keys()].map((other) => [other, other])] }],
       command: ({ other }) => novacron("network join", [name, other], { project: inProject(project) }),
       run: ({ other = "" }) => change("POST", `${networkPath(network)}:join`, { other: others.get(other) }),
-      children: a("p", { children: t85.joinEffect })
+      children: a("p", { children: t86.joinEffect })
     }
   );
 }
@@ -8107,12 +8208,12 @@ function leave(network, other) {
     a(
       ActionDialog,
       {
-        title: t85.leaveTitle(name, nameIn(project, other)),
-        verb: t85.leave,
+        title: t86.leaveTitle(name, nameIn(project, other)),
+        verb: t86.leave,
         danger: true,
         command: () => novacron("network leave", [name, nameIn(project, other)], { project: inProject(project) }),
         run: () => change("POST", `${networkPath(network)}:leave`, { other }),
-        children: a("p", { children: t85.leaveEffect })
+        children: a("p", { children: t86.leaveEffect })
       }
     )
   );
@@ -8149,19 +8250,19 @@ function Preview({ conversion: { vms: vms3 = [], separatedProjectCount = 0, sepa
 var convertNat = (project) => openDialog(a(Convert, { project }));
 
 // src/act/address.tsx
-var t86 = text2.addresses;
+var t87 = text2.addresses;
 var path10 = ({ project, name }) => urlPath`/v1/projects/${project}/addresses/${name}`;
 var poolPath = (name) => urlPath`/v1/address-pools/${name}`;
-var vmField = (project, value) => ({ name: "vm", label: t86.vm, hint: t86.vmHint, value, suggestions: connectedNames(vms.list(), project) });
+var vmField = (project, value) => ({ name: "vm", label: t87.vm, hint: t87.vmHint, value, suggestions: connectedNames(vms.list(), project) });
 function createAddress(projects, pools) {
-  const pool = { name: "pool", label: t86.pool, kind: "select", options: pools.map(({ name }) => [name, name]), value: pools[0]?.name };
+  const pool = { name: "pool", label: t87.pool, kind: "select", options: pools.map(({ name }) => [name, name]), value: pools[0]?.name };
   openDialog(
     a(
       ActionDialog,
       {
-        title: t86.add,
-        verb: t86.add,
-        fields: [nameField, projectField(projects), pool, vmField(), { name: "ip", label: t86.ip, hint: t86.ipHint }],
+        title: t87.add,
+        verb: t87.add,
+        fields: [nameField, projectField(projects), pool, vmField(), { name: "ip", label: t87.ip, hint: t87.ipHint }],
         command: ({ name, project, pool: pool2, vm, ip }) => novacron("address create", [name], { project: inProject(project), pool: pool2, vm, ip }),
         run: ({ name, project, pool: pool2, vm, ip }) => change("POST", urlPath`/v1/projects/${project}/addresses`, { name, pool: pool2, vm: vm?.trim(), ip: ip?.trim() })
       }
@@ -8175,12 +8276,12 @@ function moveAddress(address2) {
     a(
       ActionDialog,
       {
-        title: t86.moveTitle(name),
-        verb: t86.move,
+        title: t87.moveTitle(name),
+        verb: t87.move,
         fields: fields9(address2),
         command: ({ vm }) => novacron("address update", [name], { project: inProject(project), vm, "no-vm": !vm }),
         run: saveWithMerge({ shown: address2, read: () => get(path10(address2)), fields: fields9, send: ({ etag }, { vm }) => change("PATCH", path10(address2), { vm: vm?.trim(), etag }) }),
-        children: a("p", { children: t86.moveEffect(ip) })
+        children: a("p", { children: t87.moveEffect(ip) })
       }
     )
   );
@@ -8188,7 +8289,7 @@ function moveAddress(address2) {
 function deleteAddress(address2) {
   const { name, project, ip } = address2;
   openDialog(
-    a(ActionDialog, { title: t86.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("address delete", [name], { project: inProject(project) }), run: () => change("DELETE", path10(address2)), children: a("p", { children: t86.deleteEffect(ip) }) })
+    a(ActionDialog, { title: t87.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("address delete", [name], { project: inProject(project) }), run: () => change("DELETE", path10(address2)), children: a("p", { children: t87.deleteEffect(ip) }) })
   );
 }
 var withdrawn = (pool, typed) => Object.keys(pool?.quotas ?? {}).flatMap((project) => Object.hasOwn(fromNumberPairs(typed), project) ? [] : `${project}-`);
@@ -8197,54 +8298,54 @@ function setPool(pools, pool) {
     a(
       ActionDialog,
       {
-        title: pool ? t86.changePool(pool.name) : t86.addPool,
+        title: pool ? t87.changePool(pool.name) : t87.addPool,
         verb: text2.form.save,
         fields: [
           ...pool ? [] : [nameField],
-          { name: "first", label: t86.first, required: true, value: pool?.first },
-          { name: "last", label: t86.last, required: true, value: pool?.last },
-          { name: "quotas", label: t86.quotas, hint: t86.quotasHint, kind: "area", value: toLines(pool?.quotas), format: [NUMBER_PAIRS, t86.noQuotas] }
+          { name: "first", label: t87.first, required: true, value: pool?.first },
+          { name: "last", label: t87.last, required: true, value: pool?.last },
+          { name: "quotas", label: t87.quotas, hint: t87.quotasHint, kind: "area", value: toLines(pool?.quotas), format: [NUMBER_PAIRS, t87.noQuotas] }
         ],
         command: ({ name = pool?.name, first, last, quotas }) => novacron("address pool set", [name], { range: `${first || "FIRST"}-${last || "LAST"}`, quota: [...words(quotas), ...withdrawn(pool, quotas)] }),
         run: async ({ name = pool?.name, first, last, quotas }) => {
-          if (!pool && pools.some((other) => other.name === name)) throw ApiError.invalid("name", t86.poolExists);
+          if (!pool && pools.some((other) => other.name === name)) throw ApiError.invalid("name", t87.poolExists);
           await change("PUT", poolPath(name), { first: first?.trim(), last: last?.trim(), quotas: fromNumberPairs(quotas) });
         },
-        children: a("p", { children: t86.poolEffect })
+        children: a("p", { children: t87.poolEffect })
       }
     )
   );
 }
 function deletePool({ name, first, last }) {
   openDialog(
-    a(ActionDialog, { title: t86.deletePool(name), verb: text2.form.delete, danger: true, command: () => novacron("address pool delete", [name]), run: () => change("DELETE", poolPath(name)), children: a("p", { children: t86.rangeOf(first, last) }) })
+    a(ActionDialog, { title: t87.deletePool(name), verb: text2.form.delete, danger: true, command: () => novacron("address pool delete", [name]), run: () => change("DELETE", poolPath(name)), children: a("p", { children: t87.rangeOf(first, last) }) })
   );
 }
 
 // src/pages/networks/head.tsx
-var t87 = text2.networks;
-var TITLE8 = text2.pages.networks ?? "";
+var t88 = text2.networks;
+var TITLE9 = text2.pages.networks ?? "";
 var Head = ({ tab, about, actions: actions2 }) => a($, { children: [
-  a(Heading, { title: TITLE8, actions: actions2, children: about }),
-  a(Tabs, { label: TITLE8, base: "/networks", current: tab, tabs: Object.entries(t87.parts) })
+  a(Heading, { title: TITLE9, actions: actions2, children: about }),
+  a(Tabs, { label: TITLE9, base: "/networks", current: tab, tabs: Object.entries(t88.parts) })
 ] });
 
 // src/pages/networks/addresses.tsx
-var t88 = text2.addresses;
+var t89 = text2.addresses;
 var c9 = text2.columns;
-var TITLE9 = text2.networks.parts.addresses;
+var TITLE10 = text2.networks.parts.addresses;
 var NAMES6 = { project: "project", name: "name", pool: "pool", vm: "vm" };
-var COLUMNS16 = [
+var COLUMNS17 = [
   { id: "name", name: c9.name, sortKey: ({ name }) => name, cell: ({ name }) => name },
-  { id: "ip", name: t88.ip, share: 1.2, sortKey: ({ ip }) => ip, cell: ({ ip }) => ip },
-  { id: "vm", name: t88.vm, share: 1.4, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ project, vm }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/network`, children: vm }) },
+  { id: "ip", name: t89.ip, share: 1.2, sortKey: ({ ip }) => ip, cell: ({ ip }) => ip },
+  { id: "vm", name: t89.vm, share: 1.4, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ project, vm }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/network`, children: vm }) },
   { id: "project", name: c9.project, wide: true, sortKey: ({ project }) => project, cell: ({ project }) => project },
-  { id: "pool", name: t88.pool, wide: true, sortKey: ({ pool }) => pool, cell: ({ pool }) => pool },
+  { id: "pool", name: t89.pool, wide: true, sortKey: ({ pool }) => pool, cell: ({ pool }) => pool },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (address2) => hasRole("operator") && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => moveAddress(address2), children: t88.move }),
+      a("button", { type: "button", class: "small", onClick: () => moveAddress(address2), children: t89.move }),
       a("button", { type: "button", class: "small danger-text", onClick: () => deleteAddress(address2), children: text2.form.delete })
     ] })
   }
@@ -8254,14 +8355,14 @@ function Addresses() {
   const parts = parse(useQuery("q"));
   const rows = (all ?? []).filter(({ name, ip, vm, project, pool }) => matchesFilter(parts, { words: [name, ip, vm, project, pool].join(" "), fields: { project, name, pool, vm } }));
   const selected = selector(parts, NAMES6, all ?? [], rows);
-  const actions2 = hasRole("operator") && projects && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t88.needsPool, onClick: () => createAddress(projects, pools), children: t88.add });
+  const actions2 = hasRole("operator") && projects && pools && a("button", { type: "button", class: "main", "data-key": "c", disabled: !pools.length, title: pools.length ? void 0 : t89.needsPool, onClick: () => createAddress(projects, pools), children: t89.add });
   return a($, { children: [
-    a(Head, { tab: "addresses", about: t88.what, actions: actions2 }),
+    a(Head, { tab: "addresses", about: t89.what, actions: actions2 }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t88.filter }),
+      a(Filter, { label: t89.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("address list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: TITLE9, columns: COLUMNS16, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t88.none }) }),
+    a(Table, { name: TITLE10, columns: COLUMNS17, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t89.none }) }),
     pools && a(Pools, { pools })
   ] });
 }
@@ -8269,29 +8370,29 @@ var toNumber = (ipv4) => ipv4.split(".").reduce((sum2, byte) => sum2 * 256 + Num
 var quotaLabels = ({ quotas = {} }) => Object.fromEntries(Object.entries(quotas).map(([project, quota]) => [project, String(quota)]));
 var poolColumns = (pools) => [
   { id: "name", name: c9.name, sortKey: ({ name }) => name, cell: ({ name }) => name },
-  { id: "range", name: t88.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t88.rangeOf(first, last) },
-  { id: "used", name: t88.used, share: 0.6, number: true, wide: true, cell: ({ used: used2, first, last }) => text2.overview.of(count(used2), count(toNumber(last) - toNumber(first) + 1)) },
-  { id: "quotas", name: t88.quotas, share: 2, wide: true, cell: (pool) => a(Labels, { labels: quotaLabels(pool) }) },
+  { id: "range", name: t89.range, share: 2, sortKey: ({ first }) => first, cell: ({ first, last }) => t89.rangeOf(first, last) },
+  { id: "used", name: t89.used, share: 0.6, number: true, wide: true, cell: ({ used: used2, first, last }) => text2.overview.of(count(used2), count(toNumber(last) - toNumber(first) + 1)) },
+  { id: "quotas", name: t89.quotas, share: 2, wide: true, cell: (pool) => a(Labels, { labels: quotaLabels(pool) }) },
   {
     id: "actions",
     name: text2.operations.actions,
     cell: (pool) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
       a("button", { type: "button", class: "small", onClick: () => setPool(pools, pool), children: text2.vm.change }),
-      a("button", { type: "button", class: "small danger-text", disabled: Boolean(pool.used), title: pool.used ? t88.poolInUse : void 0, onClick: () => deletePool(pool), children: text2.form.delete })
+      a("button", { type: "button", class: "small danger-text", disabled: Boolean(pool.used), title: pool.used ? t89.poolInUse : void 0, onClick: () => deletePool(pool), children: text2.form.delete })
     ] })
   }
 ];
 var Pools = ({ pools }) => a("section", { children: [
   a("header", { children: [
-    a("h2", { children: t88.pools }),
-    a(ActionGroup, { children: a(AdminButton, { label: t88.addPool, act: () => setPool(pools) }) })
+    a("h2", { children: t89.pools }),
+    a(ActionGroup, { children: a(AdminButton, { label: t89.addPool, act: () => setPool(pools) }) })
   ] }),
-  a(Table, { secondary: true, name: t88.pools, columns: poolColumns(pools), rows: pools, id: ({ name }) => name, order: "name", empty: a("p", { children: t88.noPools }) }),
+  a(Table, { secondary: true, name: t89.pools, columns: poolColumns(pools), rows: pools, id: ({ name }) => name, order: "name", empty: a("p", { children: t89.noPools }) }),
   a(Command, { line: novacron("address pool list") })
 ] });
 
 // src/pages/networks/check.tsx
-var t89 = text2.connection;
+var t90 = text2.connection;
 var STATES3 = { yes: "done", unknown: "warning", no: "refused" };
 var KINDS2 = ["vm", "host", "host link", "network", "firewall", "address", "setting"];
 var POLL_MS8 = 1e4;
@@ -8309,10 +8410,10 @@ function CheckConnection() {
   const suggestions = A(() => connectedNames(all, chosen), [all, chosen]);
   const fields9 = [
     project,
-    { name: "from", label: t89.from, hint: t89.fromHint, required: true, suggestions },
-    { name: "to", label: t89.to, required: true, suggestions },
-    { name: "port", label: t89.port, hint: t89.portHint },
-    { name: "ipv6", label: t89.ipv6, kind: "check" }
+    { name: "from", label: t90.from, hint: t90.fromHint, required: true, suggestions },
+    { name: "to", label: t90.to, required: true, suggestions },
+    { name: "port", label: t90.port, hint: t90.portHint },
+    { name: "ipv6", label: t90.ipv6, kind: "check" }
   ];
   const values = filled(fields9, { ...asked, ...typed });
   const { value, error } = useFetch(questionPath(asked), { kinds: KINDS2, pollMs: POLL_MS8, showsError: true });
@@ -8322,14 +8423,14 @@ function CheckConnection() {
   };
   const input = (field) => a(Field, { ...field, current: values[field.name] ?? "", onChange: (value2) => setTyped((before) => ({ ...before, [field.name]: value2 })) }, field.name);
   return a($, { children: [
-    a(Head, { tab: "check", about: t89.what }),
+    a(Head, { tab: "check", about: t90.what }),
     a("div", { class: "create", children: [
       a("form", { onSubmit: submit, children: [
         a(Groups, { groups: [{ id: "", title: "", fields: fields9 }], values, input }),
-        a("div", { class: "buttons", children: a("button", { class: "main", children: t89.verb }) }),
+        a("div", { class: "buttons", children: a("button", { class: "main", children: t90.verb }) }),
         a(Command, { line: novacron("network why", [values.from, [values.to, values.port].filter(Boolean).join(":")], { project: inProject(values.project), ipv6: values.ipv6 === "true" }) })
       ] }),
-      a("section", { "aria-label": t89.result, children: [
+      a("section", { "aria-label": t90.result, children: [
         a("div", { role: "status", children: value ? a(Sentence, { explanation: value }) : error !== void 0 && a("p", { class: "wrong", children: errorMessage(error) }) }),
         value && a(Checks, { explanation: value })
       ] })
@@ -8339,57 +8440,57 @@ function CheckConnection() {
 var Sentence = ({ explanation: { answer, sentence, source, destination } }) => a("p", { class: "answer", children: [
   a(StateIcon, { state: STATES3[answer] }),
   a("span", { children: [
-    t89.answers[answer],
+    t90.answers[answer],
     ": ",
     sentence,
     ".",
     source && a("small", { children: text2.history.arrow(source, destination) })
   ] })
 ] });
-var Checks = ({ explanation: { checks = [] } }) => a("table", { class: "plain checks", "aria-label": t89.checks, children: [
+var Checks = ({ explanation: { checks = [] } }) => a("table", { class: "plain checks", "aria-label": t90.checks, children: [
   a("thead", { children: a("tr", { children: [
-    a("th", { children: t89.condition }),
-    a("th", { children: t89.holds }),
-    a("th", { children: t89.reason })
+    a("th", { children: t90.condition }),
+    a("th", { children: t90.holds }),
+    a("th", { children: t90.reason })
   ] }) }),
   a("tbody", { children: checks.map(({ subject, answer, reason: reason2 }) => a("tr", { children: [
     a("td", { children: subject }),
-    a("td", { children: a(State, { state: STATES3[answer], word: t89.answers[answer].toLowerCase() }) }),
+    a("td", { children: a(State, { state: STATES3[answer], word: t90.answers[answer].toLowerCase() }) }),
     a("td", { children: reason2 })
   ] }, subject)) })
 ] });
 
 // src/pages/networks/members.tsx
-var t90 = text2.networks;
+var t91 = text2.networks;
 var c10 = text2.columns;
 var membersOf = (vm) => (vm.nicAddresses ?? []).map((address2) => ({ vm, nic: address2.nic ?? 0, address: address2 }));
 var link3 = ({ vm }) => a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/network`, children: vm.name });
-var COLUMNS17 = [
+var COLUMNS18 = [
   { id: "name", name: c10.name, share: 1.5, sortKey: ({ vm }) => vm.name, cell: link3 },
   { id: "state", name: c10.state, wide: true, sortKey: ({ vm }) => vm.phase, cell: ({ vm }) => a(State, { state: vm.phase }) },
   { id: "project", name: c10.project, wide: true, sortKey: ({ vm }) => vm.project, cell: ({ vm }) => vm.project },
-  { id: "network", name: t90.network, sortKey: ({ address: address2 }) => address2?.network ?? "", cell: ({ vm, address: address2 }) => a("a", { href: networkPage(vm.project, address2?.network), children: address2?.network }) },
-  { id: "ipv4", name: t90.ipv4, share: 1.2, sortKey: ({ address: address2 }) => address2?.ipv4 ?? "", cell: ({ address: address2 }) => address2?.ipv4 },
-  { id: "ipv6", name: t90.ipv6, share: 2.4, wide: true, cell: ({ address: address2 }) => a("span", { title: address2?.ipv6, children: address2?.ipv6 }) },
-  { id: "mac", name: t90.mac, share: 1.4, wide: true, cell: ({ vm, nic }) => vm.macs?.[nic] },
+  { id: "network", name: t91.network, sortKey: ({ address: address2 }) => address2?.network ?? "", cell: ({ vm, address: address2 }) => a("a", { href: networkPage(vm.project, address2?.network), children: address2?.network }) },
+  { id: "ipv4", name: t91.ipv4, share: 1.2, sortKey: ({ address: address2 }) => address2?.ipv4 ?? "", cell: ({ address: address2 }) => address2?.ipv4 },
+  { id: "ipv6", name: t91.ipv6, share: 2.4, wide: true, cell: ({ address: address2 }) => a("span", { title: address2?.ipv6, children: address2?.ipv6 }) },
+  { id: "mac", name: t91.mac, share: 1.4, wide: true, cell: ({ vm, nic }) => vm.macs?.[nic] },
   { id: "host", name: c10.host, wide: true, sortKey: ({ vm }) => vm.host ?? "", cell: ({ vm }) => vm.host && a(HostName, { name: vm.host }) },
   { id: "labels", name: c10.labels, share: 2, wide: true, cell: ({ vm }) => a(Labels, { labels: vm.spec.labels }) }
 ];
-var only2 = (ids2) => COLUMNS17.filter(({ id: id2 }) => ids2.split(" ").includes(id2));
+var only2 = (ids2) => COLUMNS18.filter(({ id: id2 }) => ids2.split(" ").includes(id2));
 var LAYOUTS = { network: only2("name state ipv4 ipv6 mac host"), vlan: only2("name state mac host labels"), open: only2("name state project network ipv4 labels") };
 var Members2 = ({ name, layout, rows, empty }) => a(Table, { name, columns: LAYOUTS[layout], rows, id: ({ vm, nic }) => `${vm.id} ${nic}`, order: "name", empty: a("p", { children: empty }) });
 
 // src/pages/networks/detail.tsx
-var t91 = text2.networks;
-var TITLE10 = text2.pages.vms ?? "";
+var t92 = text2.networks;
+var TITLE11 = text2.pages.vms ?? "";
 function NetworkPage({ names: [project = "", name = ""] }) {
   const { value: network, error } = useFetch(networkPath({ project, name }), { kinds: ["network", "vm", "setting"], showsError: true });
   const within = [text2.pages.networks ?? "", "/networks"];
-  if (!network) return a(Heading, { title: name, within, children: placeholderText(error, t91.missing(project)) });
+  if (!network) return a(Heading, { title: name, within, children: placeholderText(error, t92.missing(project)) });
   const { kind, vlan, prefixes: prefixes2, ipv6, routed, mtu } = network;
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions4, { network }), children: [
-      a("span", { children: t91.meanings[kind] }),
+      a("span", { children: t92.meanings[kind] }),
       a("span", { children: [
         text2.columns.project,
         " ",
@@ -8399,7 +8500,7 @@ function NetworkPage({ names: [project = "", name = ""] }) {
     a("div", { class: "two", children: [
       a("section", { children: [
         a("h2", { children: text2.vm.what }),
-        a(Facts, { of: [[t91.kind, vlan ? t91.vlanOn(vlan.id, vlan.bridge) : t91.kinds[kind]], [t91.ipv4, prefixes2?.join(", ")], [t91.ipv6, ipv6], [t91.routed, routed?.join(", ")], [t91.mtu, mtu]] }),
+        a(Facts, { of: [[t92.kind, vlan ? t92.vlanOn(vlan.id, vlan.bridge) : t92.kinds[kind]], [t92.ipv4, prefixes2?.join(", ")], [t92.ipv6, ipv6], [t92.routed, routed?.join(", ")], [t92.mtu, mtu]] }),
         a(Command, { line: novacron("network get", [name], { project: inProject(project) }) })
       ] }),
       kind === "routed" && a(Joined, { network })
@@ -8410,21 +8511,21 @@ function NetworkPage({ names: [project = "", name = ""] }) {
 var Actions4 = ({ network }) => a($, { children: [
   a("a", { class: "button", "data-key": "c", href: urlPath`/vms/new?project=${network.project}&network=${network.name}`, children: text2.create.title }),
   !network.vlan && a("button", { type: "button", onClick: () => changeNetwork(network), children: text2.vm.change }),
-  a("button", { type: "button", class: "danger-text", disabled: Boolean(network.vms?.count), title: network.vms?.count ? t91.inUse : void 0, onClick: () => deleteNetwork(network), children: text2.form.delete })
+  a("button", { type: "button", class: "danger-text", disabled: Boolean(network.vms?.count), title: network.vms?.count ? t92.inUse : void 0, onClick: () => deleteNetwork(network), children: text2.form.delete })
 ] });
 function Joined({ network }) {
   const scope = session.get()?.project;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t91.joined }),
-      hasRole("admin") && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => join(network), children: t91.join }) })
+      a("h2", { children: t92.joined }),
+      hasRole("admin") && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => join(network), children: t92.join }) })
     ] }),
-    !network.joined && a("p", { class: "hint", children: t91.notJoined }),
+    !network.joined && a("p", { class: "hint", children: t92.notJoined }),
     a("ul", { class: "joined", children: network.joined?.map((other) => {
       const name = nameIn(network.project, other);
       return a("li", { children: [
         scope && scope !== other.project ? name : a("a", { href: networkPage(other.project, other.name), children: name }),
-        hasRole("admin") && a(ActionGroup, { label: name, children: a("button", { type: "button", class: "small", onClick: () => leave(network, other), children: t91.leave }) })
+        hasRole("admin") && a(ActionGroup, { label: name, children: a("button", { type: "button", class: "small", onClick: () => leave(network, other), children: t92.leave }) })
       ] }, keyOf(other));
     }) })
   ] });
@@ -8441,23 +8542,23 @@ function NetworkVms({ network }) {
   const total2 = network.vms?.count ?? 0;
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: TITLE10 }),
+      a("h2", { children: TITLE11 }),
       a("span", { class: "hint", children: vms.truncated ? text2.vms.truncated(vms.size) : text2.vms.count(filter ? new Set(rows.map(({ vm }) => vm)).size : total2, total2) })
     ] }),
     a("div", { class: "toolbar", children: a(Filter, { label: text2.vms.filter }) }),
-    a(Members2, { name: TITLE10, layout: network.vlan ? "vlan" : "network", rows, empty: !vms.complete ? text2.vms.loading : total2 ? text2.vms.none : t91.noVms })
+    a(Members2, { name: TITLE11, layout: network.vlan ? "vlan" : "network", rows, empty: !vms.complete ? text2.vms.loading : total2 ? text2.vms.none : t92.noVms })
   ] });
 }
 
 // src/act/firewall.tsx
-var t92 = text2.firewalls;
+var t93 = text2.firewalls;
 var path11 = ({ project, name }) => urlPath`/v1/projects/${project}/firewalls/${name}`;
 var fields5 = ({ to, from, fromPrefixes, ports } = {}) => [
-  { name: "to", label: t92.to, hint: t92.toHint, kind: "area", value: toLines(to), path: "spec.to" },
-  { name: "ports", label: t92.ports, hint: t92.portsHint, value: ports?.join(" "), path: "spec.ports" },
-  { name: "from", label: t92.from, kind: "area", value: toLines(from?.labels), path: "spec.from" },
-  { name: "fromAll", label: t92.fromAll, kind: "check", value: from && !from.labels ? "true" : "" },
-  { name: "fromPrefixes", label: t92.prefixes, hint: t92.prefixesHint, value: fromPrefixes?.join(" "), path: "spec.fromPrefixes" }
+  { name: "to", label: t93.to, hint: t93.toHint, kind: "area", value: toLines(to), path: "spec.to" },
+  { name: "ports", label: t93.ports, hint: t93.portsHint, value: ports?.join(" "), path: "spec.ports" },
+  { name: "from", label: t93.from, kind: "area", value: toLines(from?.labels), path: "spec.from" },
+  { name: "fromAll", label: t93.fromAll, kind: "check", value: from && !from.labels ? "true" : "" },
+  { name: "fromPrefixes", label: t93.prefixes, hint: t93.prefixesHint, value: fromPrefixes?.join(" "), path: "spec.fromPrefixes" }
 ];
 var isWord = (typed, word) => typed?.trim().toLowerCase() === word;
 var hasSources = ({ from, fromPrefixes }) => Boolean(from || fromPrefixes?.length);
@@ -8469,9 +8570,9 @@ var toSpec2 = (v2) => ({
 });
 function checkedSpec(v2, old = {}) {
   const spec = toSpec2(v2);
-  if (v2.fromAll && v2.from?.trim()) throw ApiError.invalid("spec.from", t92.notBoth);
-  if (old.ports?.length && !v2.ports?.trim()) throw ApiError.invalid("spec.ports", t92.emptiedPorts);
-  if (hasSources(old) && !hasSources(spec) && !v2.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t92.emptiedSources);
+  if (v2.fromAll && v2.from?.trim()) throw ApiError.invalid("spec.from", t93.notBoth);
+  if (old.ports?.length && !v2.ports?.trim()) throw ApiError.invalid("spec.ports", t93.emptiedPorts);
+  if (hasSources(old) && !hasSources(spec) && !v2.fromPrefixes?.trim()) throw ApiError.invalid("spec.from_prefixes", t93.emptiedSources);
   return spec;
 }
 function options(v2) {
@@ -8485,7 +8586,7 @@ function Preview2({ project, spec }) {
   return a("p", { class: "message fine", children: [
     ruleText(spec),
     " ",
-    !vms.truncated && t92.preview(selected(spec.to), spec.from && selected(spec.from.labels))
+    !vms.truncated && t93.preview(selected(spec.to), spec.from && selected(spec.from.labels))
   ] });
 }
 function createFirewall(projects) {
@@ -8493,8 +8594,8 @@ function createFirewall(projects) {
     a(
       ActionDialog,
       {
-        title: t92.add,
-        verb: t92.add,
+        title: t93.add,
+        verb: t93.add,
         large: true,
         fields: [nameField, projectField(projects), ...fields5()],
         preview: (v2) => a(Preview2, { project: v2.project, spec: toSpec2(v2) }),
@@ -8510,14 +8611,14 @@ function changeFirewall(firewall) {
     a(
       ActionDialog,
       {
-        title: t92.changeTitle(name),
+        title: t93.changeTitle(name),
         verb: text2.form.save,
         large: true,
         fields: fields5(spec),
         preview: (v2) => a(Preview2, { project, spec: toSpec2(v2) }),
         command: (v2) => novacron("firewall update", [name], { project: inProject(project), ...options(v2) }),
         run: saveWithMerge({ shown: firewall, read: () => get(path11(firewall)), fields: ({ spec: spec2 }) => fields5(spec2), send: ({ etag, spec: spec2 }, v2) => change("PATCH", path11(firewall), { spec: checkedSpec(v2, spec2), etag }) }),
-        children: a("p", { children: t92.changeEffect })
+        children: a("p", { children: t93.changeEffect })
       }
     )
   );
@@ -8525,20 +8626,20 @@ function changeFirewall(firewall) {
 function deleteFirewall(firewall) {
   const { name, project, spec } = firewall;
   openDialog(
-    a(ActionDialog, { title: t92.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("firewall delete", [name], { project: inProject(project) }), run: () => change("DELETE", path11(firewall)), children: [
+    a(ActionDialog, { title: t93.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("firewall delete", [name], { project: inProject(project) }), run: () => change("DELETE", path11(firewall)), children: [
       a("p", { children: ruleText(spec) }),
-      a("p", { children: t92.deleteEffect })
+      a("p", { children: t93.deleteEffect })
     ] })
   );
 }
 
 // src/pages/networks/rules.tsx
-var t93 = text2.firewalls;
+var t94 = text2.firewalls;
 var RULES_MAX = 50;
 var NAMES_MAX = 6;
 var Rules2 = ({ firewalls }) => a($, { children: [
   a("ul", { class: "rules", "aria-label": text2.networks.parts.firewalls, children: firewalls.slice(0, RULES_MAX).map((firewall) => a(Rule, { firewall }, keyOf(firewall))) }),
-  firewalls.length > RULES_MAX && a("p", { class: "hint", children: t93.more(firewalls.length - RULES_MAX) })
+  firewalls.length > RULES_MAX && a("p", { class: "hint", children: t94.more(firewalls.length - RULES_MAX) })
 ] });
 function Rule({ firewall }) {
   const { project, name, spec, protectedVms, sourceVms, unprotectedVms } = firewall;
@@ -8551,18 +8652,18 @@ function Rule({ firewall }) {
       ] }),
       a("p", { children: ruleText(spec) }),
       a("p", { class: "hint", children: [
-        t93.protects,
+        t94.protects,
         " ",
         a(Selected3, { project, labels: spec.to, vms: protectedVms }),
         spec.from && a($, { children: [
-          ` · ${t93.letsIn} `,
+          ` · ${t94.letsIn} `,
           a(Selected3, { project, labels: spec.from.labels, vms: sourceVms })
         ] })
       ] }),
       Boolean(unprotectedVms?.count) && a("p", { class: "hint", children: [
         a(StateIcon, { state: "warning" }),
         " ",
-        t93.unprotected,
+        t94.unprotected,
         " ",
         a(Selected3, { project, labels: spec.to, vms: unprotectedVms })
       ] })
@@ -8574,15 +8675,15 @@ function Rule({ firewall }) {
   ] });
 }
 function Selected3({ project, labels: labels2, vms: { count: count2 = 0, names = [] } = {} }) {
-  if (!count2) return a($, { children: t93.noVm });
+  if (!count2) return a($, { children: t94.noVm });
   return a($, { children: [
     names.slice(0, NAMES_MAX).map((name, index) => [index > 0 && ", ", a("a", { href: urlPath`/vms/${project}/${name}/network`, children: name })]),
-    count2 > NAMES_MAX && [` ${t93.and} `, a("a", { href: urlPath`/vms?q=${[`project:${project}`, ...pairs(labels2)].join(" ")}`, children: t93.moreVms(count2 - NAMES_MAX) })]
+    count2 > NAMES_MAX && [` ${t94.and} `, a("a", { href: urlPath`/vms?q=${[`project:${project}`, ...pairs(labels2)].join(" ")}`, children: t94.moreVms(count2 - NAMES_MAX) })]
   ] });
 }
 
 // src/pages/networks/firewalls.tsx
-var t94 = text2.firewalls;
+var t95 = text2.firewalls;
 function matches(parts, { name, project, spec, protectedVms, sourceVms }) {
   const words2 = [name, project, ruleText(spec), ...protectedVms?.names ?? [], ...sourceVms?.names ?? []];
   return matchesFilter(parts, { words: words2.join(" ").toLowerCase(), fields: { project, name }, labels: spec.to });
@@ -8592,16 +8693,16 @@ function Firewalls() {
   const parts = A(() => parse(filter), [filter]);
   const rows = (all ?? []).filter((firewall) => matches(parts, firewall));
   const selected = selector(parts, { project: "project", name: "name" }, all ?? [], rows);
-  const actions2 = hasRole("operator") && projects && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createFirewall(projects), children: t94.add });
+  const actions2 = hasRole("operator") && projects && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createFirewall(projects), children: t95.add });
   return a($, { children: [
-    a(Head, { tab: "firewalls", about: t94.what, actions: actions2 }),
+    a(Head, { tab: "firewalls", about: t95.what, actions: actions2 }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t94.filter }),
+      a(Filter, { label: t95.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("firewall list"), [], { selector: selected }) })
     ] }),
     a("section", { children: [
       a("h2", { class: "unseen", children: text2.networks.parts.firewalls }),
-      rows.length ? a(Rules2, { firewalls: rows }) : a("p", { class: "hint", children: !all ? text2.vms.loading : all.length ? text2.vms.none : t94.none })
+      rows.length ? a(Rules2, { firewalls: rows }) : a("p", { class: "hint", children: !all ? text2.vms.loading : all.length ? text2.vms.none : t95.none })
     ] }),
     all && a(OpenVms, { firewalls: all, parts })
   ] });
@@ -8621,26 +8722,26 @@ function OpenVms({ firewalls, parts }) {
   const rows = A(() => shown2.flatMap(membersOf), [shown2]);
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t94.open }),
+      a("h2", { children: t95.open }),
       a("span", { class: "hint", children: vms.truncated ? text2.vms.truncated(vms.size) : vms.complete && text2.vms.count(shown2.length, open2.length) })
     ] }),
-    a("p", { class: "hint", children: t94.openHint }),
-    a(Members2, { name: t94.open, layout: "open", rows, empty: !vms.complete ? text2.vms.loading : open2.length ? text2.vms.none : t94.noneOpen })
+    a("p", { class: "hint", children: t95.openHint }),
+    a(Members2, { name: t95.open, layout: "open", rows, empty: !vms.complete ? text2.vms.loading : open2.length ? text2.vms.none : t95.noneOpen })
   ] });
 }
 
 // src/pages/networks/page.tsx
-var t95 = text2.networks;
+var t96 = text2.networks;
 var c11 = text2.columns;
 var NAMES7 = { project: "project", kind: "kind" };
-var prefixes = ({ vlan, prefixes: prefixes2 = [] }) => vlan ? t95.vlanOn(vlan.id, vlan.bridge) : prefixes2.join(", ");
+var prefixes = ({ vlan, prefixes: prefixes2 = [] }) => vlan ? t96.vlanOn(vlan.id, vlan.bridge) : prefixes2.join(", ");
 var joined = ({ project, joined: joined2 = [] }) => joined2.map((other) => nameIn(project, other)).join(", ");
-var COLUMNS18 = [
+var COLUMNS19 = [
   { id: "name", name: c11.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ project, name }) => a("a", { href: networkPage(project, name), children: name }) },
   { id: "project", name: c11.project, sortKey: ({ project }) => project, cell: ({ project }) => project },
-  { id: "kind", name: t95.kind, share: 0.7, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t95.kinds[kind] },
-  { id: "prefixes", name: t95.prefixes, share: 2, sortKey: prefixes, cell: (row) => a("span", { title: prefixes(row), children: prefixes(row) }) },
-  { id: "joined", name: t95.joined, share: 1.6, wide: true, cell: (row) => a("span", { title: joined(row), children: joined(row) }) },
+  { id: "kind", name: t96.kind, share: 0.7, wide: true, sortKey: ({ kind }) => kind, cell: ({ kind }) => t96.kinds[kind] },
+  { id: "prefixes", name: t96.prefixes, share: 2, sortKey: prefixes, cell: (row) => a("span", { title: prefixes(row), children: prefixes(row) }) },
+  { id: "joined", name: t96.joined, share: 1.6, wide: true, cell: (row) => a("span", { title: joined(row), children: joined(row) }) },
   { id: "vms", name: text2.pages.vms ?? "", share: 0.6, number: true, descending: true, sortKey: ({ vms: vms3 }) => vms3?.count ?? 0, cell: ({ vms: vms3 }) => count(vms3?.count) }
 ];
 function Networks() {
@@ -8651,17 +8752,17 @@ function Networks() {
   );
   const selected = selector(parts, NAMES7, all ?? [], rows);
   const actions2 = hasRole("operator") && projects && a($, { children: [
-    hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(projects), children: t95.addVlan }),
-    a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(projects), children: t95.add })
+    hasRole("admin", "cluster") && a("button", { type: "button", onClick: () => addVlan(projects), children: t96.addVlan }),
+    a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createNetwork(projects), children: t96.add })
   ] });
   return a($, { children: [
-    a(Head, { tab: "networks", about: t95.what, actions: actions2 }),
+    a(Head, { tab: "networks", about: t96.what, actions: actions2 }),
     a(Conversions, { projects: projects ?? [] }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t95.filter }),
+      a(Filter, { label: t96.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("network list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: t95.parts.networks, columns: COLUMNS18, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t95.none }) })
+    a(Table, { name: t96.parts.networks, columns: COLUMNS19, rows, id: keyOf, order: "name", empty: a("p", { children: !all ? text2.vms.loading : all.length ? text2.vms.none : t96.none }) })
   ] });
 }
 var isOnHostNat = ({ spec, nicAddresses = [] }) => !spec.rent && Boolean(spec.nics?.some(({ network }, position) => network === "nat" && !nicAddresses.some(({ nic = 0 }) => nic === position)));
@@ -8678,18 +8779,43 @@ function Conversions({ projects }) {
   return a(Tasks, { tasks });
 }
 
+// src/pages/operations/turns.tsx
+var t97 = text2.maintenance;
+var sign = ({ step, failed }) => failed ? "failed" : step === "pending" ? "queued" : step === "done" ? "done" : "underway";
+var COLUMNS20 = [
+  { id: "node", name: t97.machine, cell: ({ node }) => node },
+  { id: "hosts", name: text2.pages.hosts ?? "", share: 1.5, wide: true, cell: ({ hosts: hosts3 }) => hosts3?.join(", ") },
+  { id: "step", name: t97.step, cell: (row) => a(State, { state: sign(row), word: row.step }) },
+  { id: "message", name: text2.operations.message, share: 3, cell: ({ message }) => a("span", { class: "reason", title: message, children: message }) }
+];
+function Turns({ operation }) {
+  const { value } = useFetch("/v1/maintenance", { kinds: ["maintenance"] });
+  if (value?.operation !== operation.id) return null;
+  const { turns = [], manual, status: status2 } = value;
+  const drained = manual && status2 === "running" ? turns.filter(({ step }) => step === "running") : [];
+  return a("section", { children: [
+    a("header", { children: [
+      a("h2", { children: t97.machines }),
+      drained.length > 0 && a(ActionGroup, { children: a(AdminButton, { label: t97.skip, act: () => resume(operation) }) })
+    ] }),
+    drained.map(({ node = "" }) => a("p", { class: "message", children: t97.reboot(node) }, node)),
+    status2 === "stuck" && a("p", { class: "message", children: t97.stuck }),
+    a(Table, { secondary: true, name: t97.machines, columns: COLUMNS20, rows: turns, id: ({ node = "" }) => node, rowLabel: ({ node = "" }) => node })
+  ] });
+}
+
 // src/pages/operations/detail.tsx
-var t96 = text.operations;
+var t98 = text.operations;
 function hostOf(project, name) {
   const vm = name && vms.list().find((vm2) => vm2.name === name && vm2.project === project);
   return vm && vm.host ? a(HostName, { name: vm.host }) : null;
 }
 var CHILD_COLUMNS = [
-  { id: "of", name: t96.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
+  { id: "of", name: t98.of, share: 2, sortKey: ({ vm, host }) => vm || host || "", cell: (row) => a(Subject, { operation: row }) },
   { id: "state", name: text.columns.state, sortKey: operationState, cell: (row) => a(OperationState, { operation: row }) },
-  { id: "took", name: t96.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
-  { id: "host", name: t96.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
-  { id: "message", name: t96.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
+  { id: "took", name: t98.took, number: true, wide: true, cell: ({ createdAt = "", endedAt }) => endedAt && formatDuration(Date.parse(endedAt) - Date.parse(createdAt)) },
+  { id: "host", name: t98.nowOn, wide: true, share: 1.5, cell: ({ project, vm }) => hostOf(project, vm) },
+  { id: "message", name: t98.message, share: 3, cell: (row) => a("span", { class: "reason", children: row.message }) }
 ];
 function OperationPage({ names: [id2 = ""] }) {
   const live = useRows(operations);
@@ -8698,7 +8824,7 @@ function OperationPage({ names: [id2 = ""] }) {
   const operation = cached ?? fetched.value;
   const earlier = useFetch(`/v1/operations?page.pageSize=1000&page.filter=parent%3D${encodeURIComponent(id2)}`).value?.operations ?? [];
   const within = [text.pages.operations ?? "", "/operations"];
-  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t96.missing) });
+  if (!operation) return a(Heading, { title: id2, within, children: placeholderText(fetched.error, t98.missing) });
   const latest = new Map([...earlier, ...live.filter(({ parent }) => parent === id2)].map((row) => [row.id, row]));
   return a($, { children: [
     a(Heading, { title: operationName(operation), within, actions: a(OperationActions, { operation }), children: [
@@ -8706,91 +8832,92 @@ function OperationPage({ names: [id2 = ""] }) {
       a(Subject, { operation })
     ] }),
     a("section", { children: a(StepList, { operation }) }),
+    operation.kind === "maintain" && a(Turns, { operation }),
     a(
       Facts,
       {
         of: [
           [text.columns.project, operation.project],
-          [t96.class, operation.class],
-          [t96.priority, operation.priority],
-          [t96.failures, operation.failures],
-          [t96.policy, operation.migrationPolicy],
-          [t96.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
-          [t96.asked, a(Time, { at: operation.createdAt })],
-          [t96.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
-          [t96.trace, operation.traceId && a("code", { children: operation.traceId })]
+          [t98.class, operation.class],
+          [t98.priority, operation.priority],
+          [t98.failures, operation.failures],
+          [t98.policy, operation.migrationPolicy],
+          [t98.partOf, operation.parent && a("a", { href: urlPath`/operations/${operation.parent}`, children: operation.parent })],
+          [t98.asked, a(Time, { at: operation.createdAt })],
+          [t98.ended, operation.endedAt && a(Time, { at: operation.endedAt })],
+          [t98.trace, operation.traceId && a("code", { children: operation.traceId })]
         ]
       }
     ),
     latest.size > 0 && a("section", { children: [
-      a("h2", { children: t96.parts(latest.size) }),
-      a(Table, { secondary: true, name: t96.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
+      a("h2", { children: t98.parts(latest.size) }),
+      a(Table, { secondary: true, name: t98.parts(latest.size), columns: CHILD_COLUMNS, rows: [...latest.values()], id: ({ id: id3 = "" }) => id3, order: "of" })
     ] }),
     a(Command, { line: novacron("operation get", [operation.id]) })
   ] });
 }
 
 // src/pages/settings/nodes.tsx
-var t97 = text2.nodes;
+var t99 = text2.nodes;
 function transferLeader({ name = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t97.leadTitle(name),
-        verb: t97.lead,
+        title: t99.leadTitle(name),
+        verb: t99.lead,
         command: () => novacron("cluster transfer-leader", [name]),
         run: async () => {
           const { leader } = await post("/v1/cluster:transferLeader", { node: name });
-          showNotice(t97.leads(leader ?? name));
+          showNotice(t99.leads(leader ?? name));
         },
-        children: a("p", { children: t97.leadEffect })
+        children: a("p", { children: t99.leadEffect })
       }
     )
   );
 }
 function remove4({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t97.removeTitle(name), verb: t97.remove, danger: true, confirm: name, command: () => novacron("cluster remove", [name]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name}`), children: a("p", { children: t97.removeEffect }) })
+    a(ActionDialog, { title: t99.removeTitle(name), verb: t99.remove, danger: true, confirm: name, command: () => novacron("cluster remove", [name]), run: () => change("DELETE", urlPath`/v1/cluster/nodes/${name}`), children: a("p", { children: t99.removeEffect }) })
   );
 }
 var isUnreachable = (node) => unreachableNodes(cluster.get()).includes(node);
-var COLUMNS19 = [
+var COLUMNS21 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t97.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: nodeState(row) }) },
-  { id: "behind", name: t97.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
+  { id: "state", name: text2.columns.state, share: 1.3, cell: (row) => isUnreachable(row) ? a(State, { state: "silent", word: row.silentMs && t99.silent(formatDuration(Number(row.silentMs))) }) : a(State, { state: nodeState(row) }) },
+  { id: "behind", name: t99.behind, number: true, wide: true, cell: ({ behind }) => behind === void 0 ? "–" : count(behind) },
   { id: "disk", name: text2.overview.disk, number: true, share: 0.7, wide: true, cell: ({ diskUsedPercent }) => percent(diskUsedPercent ?? 0, 100) },
-  { id: "address", name: t97.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
-  { id: "version", name: t97.version, share: 0.7, wide: true, cell: ({ version }) => version },
+  { id: "address", name: t99.address, share: 1.5, wide: true, cell: ({ apiAddress }) => apiAddress },
+  { id: "version", name: t99.version, share: 0.7, wide: true, cell: ({ version }) => version },
   {
     id: "actions",
     name: text2.operations.actions,
     share: 1.6,
     cell: (row) => hasRole("admin", "cluster") && a("span", { class: "actions", children: [
-      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t97.lead }),
-      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove4(row), children: t97.remove })
+      row.role === "voter" && !isUnreachable(row) && a("button", { type: "button", class: "small", onClick: () => transferLeader(row), children: t99.lead }),
+      row.role !== "leader" && a("button", { type: "button", class: "small danger-text", onClick: () => remove4(row), children: t99.remove })
     ] })
   }
 ];
 function Nodes() {
   const clusterInfo = useCell(cluster);
-  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t97.undrivenHost(node.name ?? "", host, reason2)));
+  const undrivenHosts = (clusterInfo?.nodes ?? []).flatMap((node) => Object.entries(node.hostsNotTakenUp ?? {}).map(([host, reason2]) => t99.undrivenHost(node.name ?? "", host, reason2)));
   return a($, { children: [
-    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t97.tolerance(clusterInfo.losable ?? 0) : t97.leaderless }),
+    a("p", { class: "hint", children: clusterInfo?.fromLeader ? t99.tolerance(clusterInfo.losable ?? 0) : t99.leaderless }),
     undrivenHosts.map((line) => a("p", { class: "message", children: line }, line)),
-    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS19, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
+    a(Table, { name: text2.settings.parts.nodes, columns: COLUMNS21, rows: clusterInfo?.nodes ?? [], id: ({ id: id2 = "" }) => id2, order: "name" }),
     a(Command, { line: novacron("cluster status") }),
     a("p", { class: "hint", children: [
-      t97.backup,
+      t99.backup,
       " ",
-      a("a", { href: "/access", children: t97.join })
+      a("a", { href: "/access", children: t99.join })
     ] }),
     a(Command, { line: novacron("cluster backup", [], { out: "novacron.backup" }) })
   ] });
 }
 
 // src/pages/settings/places.tsx
-var t98 = text2.places;
+var t100 = text2.places;
 var PATHS = { territory: "/v1/territories", location: "/v1/locations" };
 var pathOf = (kind, name) => PATHS[kind] + urlPath`/${name}`;
 var nameField2 = (kind, name) => name ? [] : [{ name: "name", label: text2.columns.name, required: true, path: kind }];
@@ -8803,12 +8930,12 @@ function setTerritory({ name, countries = [] }) {
     a(
       ActionDialog,
       {
-        title: name ? t98.changeTerritory(name) : t98.newTerritory,
+        title: name ? t100.changeTerritory(name) : t100.newTerritory,
         verb: text2.form.save,
-        fields: [...nameField2("territory", name), { name: "countries", label: t98.countries, kind: "area", required: true, hint: t98.countriesHint, value: countries.join(" "), path: "add" }],
+        fields: [...nameField2("territory", name), { name: "countries", label: t100.countries, kind: "area", required: true, hint: t100.countriesHint, value: countries.join(" "), path: "add" }],
         command: (v2) => novacron("territory set", [name ?? v2.name], changes2(v2)),
         run: (v2) => change("POST", pathOf("territory", name ?? v2.name), changes2(v2)),
-        children: name && a("p", { children: t98.territoryEffect })
+        children: name && a("p", { children: t100.territoryEffect })
       }
     )
   );
@@ -8819,21 +8946,21 @@ function setLocation({ name, at = "", address: address2 = "", roundTrips: roundT
     const ms = fromNumberPairs(v2.ms);
     return { at: v2.at === at ? void 0 : v2.at, address: v2.address === address2 ? void 0 : v2.address, ms, unset: Object.keys(overrides).filter((from) => !(from in ms)) };
   };
-  const command6 = (v2) => {
+  const command7 = (v2) => {
     const { at: at2, address: address3, unset } = changes2(v2);
     return novacron("location set", [name ?? v2.name], { at: at2 === "" ? "none" : at2, address: address3 === "" ? "none" : address3, ms: [...words(v2.ms), ...unset.map((from) => `${from}-`)] });
   };
   const fields9 = [
     ...nameField2("location", name),
-    { name: "at", label: t98.at, hint: t98.atHint, value: at },
-    { name: "address", label: text2.columns.address, hint: t98.addressHint, value: address2 },
-    { name: "ms", label: t98.overrides, kind: "area", hint: t98.overridesHint, format: MILLISECONDS, value: toLines(overrides) }
+    { name: "at", label: t100.at, hint: t100.atHint, value: at },
+    { name: "address", label: text2.columns.address, hint: t100.addressHint, value: address2 },
+    { name: "ms", label: t100.overrides, kind: "area", hint: t100.overridesHint, format: MILLISECONDS, value: toLines(overrides) }
   ];
-  openDialog(a(ActionDialog, { title: name ? t98.changeLocation(name) : t98.newLocation, verb: text2.form.save, fields: fields9, command: command6, run: (v2) => change("POST", pathOf("location", name ?? v2.name), changes2(v2)) }));
+  openDialog(a(ActionDialog, { title: name ? t100.changeLocation(name) : t100.newLocation, verb: text2.form.save, fields: fields9, command: command7, run: (v2) => change("POST", pathOf("location", name ?? v2.name), changes2(v2)) }));
 }
 function remove5(kind, name) {
   openDialog(
-    a(ActionDialog, { title: t98.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron(`${kind} delete`, [name]), run: () => change("DELETE", pathOf(kind, name)), children: a("p", { children: t98.deleteEffect }) })
+    a(ActionDialog, { title: t100.deleteTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron(`${kind} delete`, [name]), run: () => change("DELETE", pathOf(kind, name)), children: a("p", { children: t100.deleteEffect }) })
   );
 }
 var columns3 = (kind, set3, own2) => [
@@ -8850,11 +8977,11 @@ var columns3 = (kind, set3, own2) => [
   }
 ];
 var clipped = (all = "") => a("span", { title: all, children: all });
-var TERRITORIES = columns3("territory", setTerritory, [{ id: "countries", name: t98.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
+var TERRITORIES = columns3("territory", setTerritory, [{ id: "countries", name: t100.countries, share: 5, wide: true, cell: ({ countries }) => clipped(countries?.join(" ")) }]);
 var LOCATIONS = columns3("location", setLocation, [
-  { id: "at", name: t98.at, wide: true, cell: ({ at }) => at },
+  { id: "at", name: t100.at, wide: true, cell: ({ at }) => at },
   { id: "address", name: text2.columns.address, share: 1.2, wide: true, cell: ({ address: address2 }) => address2 },
-  { id: "trips", name: t98.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t98.roundTrip(from, ms, source)).join(", ")) }
+  { id: "trips", name: t100.roundTrips, share: 2.8, wide: true, cell: ({ roundTrips: roundTrips2 }) => clipped(roundTrips2?.map(({ from, ms = 0, source }) => t100.roundTrip(from, ms, source)).join(", ")) }
 ]);
 function Places2() {
   const territories = useFetch(PATHS.territory, { kinds: ["territory"] }).value;
@@ -8862,43 +8989,43 @@ function Places2() {
   return a($, { children: [
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t98.territories }),
-        a(ActionGroup, { children: a(AdminButton, { label: t98.newTerritory, act: () => setTerritory({}) }) })
+        a("h2", { children: t100.territories }),
+        a(ActionGroup, { children: a(AdminButton, { label: t100.newTerritory, act: () => setTerritory({}) }) })
       ] }),
-      a("p", { class: "hint", children: t98.territoriesHint }),
-      a(Table, { secondary: true, name: t98.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name }) => name, empty: territories && a("p", { children: t98.noTerritories }) }),
+      a("p", { class: "hint", children: t100.territoriesHint }),
+      a(Table, { secondary: true, name: t100.territories, columns: TERRITORIES, rows: territories?.territories ?? [], id: ({ name }) => name, empty: territories && a("p", { children: t100.noTerritories }) }),
       a(Command, { line: novacron("territory list") })
     ] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t98.locations }),
-        a(ActionGroup, { children: a(AdminButton, { label: t98.newLocation, act: () => setLocation({}) }) })
+        a("h2", { children: t100.locations }),
+        a(ActionGroup, { children: a(AdminButton, { label: t100.newLocation, act: () => setLocation({}) }) })
       ] }),
-      a("p", { class: "hint", children: t98.locationsHint }),
-      a(Table, { secondary: true, name: t98.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name }) => name, empty: locations && a("p", { children: t98.noLocations }) }),
+      a("p", { class: "hint", children: t100.locationsHint }),
+      a(Table, { secondary: true, name: t100.locations, columns: LOCATIONS, rows: locations?.locations ?? [], id: ({ name }) => name, empty: locations && a("p", { children: t100.noLocations }) }),
       a(Command, { line: novacron("location list") })
     ] })
   ] });
 }
 
 // src/pages/settings/secrets.tsx
-var t99 = text2.secrets;
-var Lost = () => a(ActionDialog, { title: t99.recovery, verb: "", children: a("p", { class: "wrong", children: t99.lost }) });
-function create4(key) {
+var t101 = text2.secrets;
+var Lost = () => a(ActionDialog, { title: t101.recovery, verb: "", children: a("p", { class: "wrong", children: t101.lost }) });
+function create5(key) {
   const first = !key.version;
   openDialog(
     a(
       ActionDialog,
       {
-        title: first ? t99.create : t99.rotate,
-        verb: first ? t99.create : t99.rotate,
+        title: first ? t101.create : t101.rotate,
+        verb: first ? t101.create : t101.rotate,
         command: () => novacron(first ? "secret init" : "secret rotate"),
         run: async () => {
           const created = await change("POST", "/v1/data-key", { replaces: key.version ?? 0 });
           if (!created.recoveryKey) return a(Lost, {});
-          return a(Secret, { title: t99.recovery, hint: t99.recoveryHint, secret: created.recoveryKey });
+          return a(Secret, { title: t101.recovery, hint: t101.recoveryHint, secret: created.recoveryKey });
         },
-        children: a("p", { children: first ? t99.createEffect : t99.rotateEffect })
+        children: a("p", { children: first ? t101.createEffect : t101.rotateEffect })
       }
     )
   );
@@ -8908,12 +9035,12 @@ function unlock() {
     a(
       ActionDialog,
       {
-        title: t99.unlock,
-        verb: t99.unlock,
-        fields: [{ name: "recoveryKey", label: t99.recovery, kind: "secret", required: true }],
+        title: t101.unlock,
+        verb: t101.unlock,
+        fields: [{ name: "recoveryKey", label: t101.recovery, kind: "secret", required: true }],
         command: () => novacron("secret unlock"),
         run: ({ recoveryKey }) => change("POST", "/v1/data-key:unlock", { recoveryKey }),
-        children: a("p", { children: t99.unlockEffect })
+        children: a("p", { children: t101.unlockEffect })
       }
     )
   );
@@ -8923,30 +9050,30 @@ function Secrets() {
   if (!hasRole("admin", "cluster")) return a("p", { class: "hint", children: text2.access.adminsOnly });
   if (!key) return a("p", { class: "hint", children: error ? errorMessage(error) : text2.footer.connecting });
   return a("section", { children: [
-    a("p", { class: "hint", children: t99.what }),
+    a("p", { class: "hint", children: t101.what }),
     a(
       Facts,
       {
         of: [
           [text2.columns.state, a(State, { state: key.status })],
-          [t99.version, key.version],
-          [t99.count, key.secrets],
+          [t101.version, key.version],
+          [t101.count, key.secrets],
           [text2.columns.created, a(Time, { at: key.createdAt })]
         ]
       }
     ),
     a("div", { class: "actions", children: [
-      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t99.unlock }),
-      key.status !== "locked" && a("button", { type: "button", onClick: () => create4(key), children: key.version ? t99.rotate : t99.create })
+      key.status === "locked" && a("button", { type: "button", class: "main", onClick: unlock, children: t101.unlock }),
+      key.status !== "locked" && a("button", { type: "button", onClick: () => create5(key), children: key.version ? t101.rotate : t101.create })
     ] }),
     a(Command, { line: novacron("secret status") })
   ] });
 }
 
 // src/pages/settings/page.tsx
-var t100 = text2.settings;
+var t102 = text2.settings;
 var TABS2 = { settings: SettingList, nodes: Nodes, secrets: Secrets, places: Places2 };
-var SettingsTabs = ({ current }) => a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: [...Object.entries(t100.parts), ["policies", text2.pages.policies ?? "", "/policies"]] });
+var SettingsTabs = ({ current }) => a(Tabs, { label: text2.pages.settings ?? "", base: "/settings", current, tabs: [...Object.entries(t102.parts), ["policies", text2.pages.policies ?? "", "/policies"]] });
 function Settings({ names: [part = "settings"] }) {
   const current = part in TABS2 ? part : "settings";
   const View2 = TABS2[current];
@@ -8959,7 +9086,7 @@ function Settings({ names: [part = "settings"] }) {
 var PLAIN = { field: { kind: "number" }, show: count, input: String, parse: Number };
 var DURATION2 = { field: { kind: "duration" }, show: formatDuration, input: durationInput, parse: toMs };
 var SIZE = { field: { kind: "size" }, show: mib, input: sizeInput, parse: toMib };
-var PERCENT = { field: { format: [/^\d+ ?%?$/, t100.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
+var PERCENT = { field: { format: [/^\d+ ?%?$/, t102.noPercent] }, show: (value) => percent(value, 100), input: (value) => `${value}%`, parse: parseFloat };
 var SWITCH = { ...PLAIN, field: { kind: "select", options: [["1", text2.merge.on], ["0", text2.merge.off]] }, show: (value) => value ? text2.merge.on : text2.merge.off };
 var MODES = ["off", "advise", "apply"];
 var MODE = { ...PLAIN, field: { kind: "select", options: MODES.map((mode, value) => [String(value), mode]) }, show: (value) => MODES[value] ?? "" };
@@ -8975,14 +9102,14 @@ function set(setting) {
   const unit = unitOf(setting);
   const shown2 = (value2 = "0") => unit.input(Number(value2));
   const sent = (typed = "") => typed.trim() && String(unit.parse(typed));
-  const hint = unit.field.options ? t100.usual(readable({ ...setting, value: defaultValue })) : t100.bounds(shown2(min), shown2(max), shown2(defaultValue));
+  const hint = unit.field.options ? t102.usual(readable({ ...setting, value: defaultValue })) : t102.bounds(shown2(min), shown2(max), shown2(defaultValue));
   openDialog(
     a(
       ActionDialog,
       {
         title: name,
         verb: text2.form.save,
-        fields: [{ name: "value", label: t100.value, ...unit.field, value: shown2(value), hint }],
+        fields: [{ name: "value", label: t102.value, ...unit.field, value: shown2(value), hint }],
         command: ({ value: value2 }) => sent(value2) ? novacron("setting set", [name, sent(value2)]) : novacron("setting reset", [name]),
         run: ({ value: value2 }) => change("PUT", urlPath`/v1/settings/${name}`, sent(value2) ? { value: sent(value2) } : {}),
         children: a("p", { children: setting.meaning })
@@ -8990,10 +9117,10 @@ function set(setting) {
     )
   );
 }
-var COLUMNS20 = [
+var COLUMNS22 = [
   { id: "name", name: text2.columns.name, share: 1.8, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "value", name: t100.value, number: true, share: 0.9, cell: (row) => changed2(row) ? a("b", { title: t100.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
-  { id: "meaning", name: t100.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", title: meaning, children: meaning }) },
+  { id: "value", name: t102.value, number: true, share: 0.9, cell: (row) => changed2(row) ? a("b", { title: t102.bounds(readable({ ...row, value: row.min }), readable({ ...row, value: row.max }), readable({ ...row, value: row.defaultValue })), children: readable(row) }) : readable(row) },
+  { id: "meaning", name: t102.meaning, share: 4, wide: true, cell: ({ meaning }) => a("span", { class: "reason", title: meaning, children: meaning }) },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -9007,24 +9134,24 @@ function SettingList() {
   const rows = (value?.settings ?? []).filter((row) => matchesFilter(parts, { words: `${row.name} ${row.meaning}`.toLowerCase(), fields: {} }));
   return a($, { children: [
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t100.filter }),
+      a(Filter, { label: t102.filter }),
       rows.length === value?.settings?.length && a(Command, { line: novacron("setting list") })
     ] }),
-    a(Table, { name: text2.pages.settings ?? "", columns: COLUMNS20, rows, id: ({ name = "" }) => name, empty: value && a("p", { children: text2.vms.none }) })
+    a(Table, { name: text2.pages.settings ?? "", columns: COLUMNS22, rows, id: ({ name = "" }) => name, empty: value && a("p", { children: text2.vms.none }) })
   ] });
 }
 
 // src/pages/policies/page.tsx
-var t101 = text2.policies;
+var t103 = text2.policies;
 var fields6 = (policy) => [
   { name: "name", label: text2.columns.name, required: true, value: policy.name, path: "migrationPolicy" },
-  { name: "project", label: text2.columns.project, value: policy.project, hint: t101.projectHint },
+  { name: "project", label: text2.columns.project, value: policy.project, hint: t103.projectHint },
   { name: "labels", label: text2.columns.labels, kind: "area", value: toLines(policy.labels), hint: text2.create.fields.labelsHint },
-  { name: "bandwidth", label: t101.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), hint: t101.bandwidthHint, path: "bandwidthMibPerSecond" },
-  { name: "downtime", label: t101.downtime, kind: "number", value: String(policy.downtimeMs || ""), hint: t101.downtimeHint, path: "downtimeMs" },
-  { name: "connections", label: t101.connections, kind: "number", value: String(policy.connections || "") },
-  { name: "whenSilent", label: t101.whenUnresponsive, kind: "select", options: t101.unresponsiveOptions, value: policy.whenSilent || "stay" },
-  { name: "neverSlowDown", label: t101.neverSlowDown, kind: "check", value: policy.neverSlowDown ? "true" : "" }
+  { name: "bandwidth", label: t103.bandwidth, kind: "number", value: String(policy.bandwidthMibPerSecond || ""), hint: t103.bandwidthHint, path: "bandwidthMibPerSecond" },
+  { name: "downtime", label: t103.downtime, kind: "number", value: String(policy.downtimeMs || ""), hint: t103.downtimeHint, path: "downtimeMs" },
+  { name: "connections", label: t103.connections, kind: "number", value: String(policy.connections || "") },
+  { name: "whenSilent", label: t103.whenUnresponsive, kind: "select", options: t103.unresponsiveOptions, value: policy.whenSilent || "stay" },
+  { name: "neverSlowDown", label: t103.neverSlowDown, kind: "check", value: policy.neverSlowDown ? "true" : "" }
 ];
 var seconds2 = (ms) => ms && Math.ceil(Number(ms) / 1e3);
 function set2(policy = {}) {
@@ -9032,7 +9159,7 @@ function set2(policy = {}) {
     a(
       ActionDialog,
       {
-        title: policy.name ? t101.change(policy.name) : t101.add,
+        title: policy.name ? t103.change(policy.name) : t103.add,
         verb: text2.form.save,
         fields: fields6(policy),
         command: (v2) => novacron("migration-policy set", [v2.name], {
@@ -9068,18 +9195,18 @@ function set2(policy = {}) {
 }
 function remove6({ name = "" }) {
   openDialog(
-    a(ActionDialog, { title: t101.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("migration-policy delete", [name]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name}`), children: a("p", { children: t101.deleteEffect }) })
+    a(ActionDialog, { title: t103.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("migration-policy delete", [name]), run: () => change("DELETE", urlPath`/v1/migration-policies/${name}`), children: a("p", { children: t103.deleteEffect }) })
   );
 }
-var COLUMNS21 = [
+var COLUMNS23 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "applies", name: t101.applies, share: 1.8, cell: ({ project, labels: labels2 }) => a($, { children: [
-    project || t101.all,
+  { id: "applies", name: t103.applies, share: 1.8, cell: ({ project, labels: labels2 }) => a($, { children: [
+    project || t103.all,
     " ",
     a(Labels, { labels: labels2 })
   ] }) },
-  { id: "bandwidth", name: t101.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t101.unlimited },
-  { id: "downtime", name: t101.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
+  { id: "bandwidth", name: t103.bandwidth, number: true, wide: true, cell: ({ bandwidthMibPerSecond }) => bandwidthMibPerSecond || t103.unlimited },
+  { id: "downtime", name: t103.downtime, number: true, wide: true, cell: ({ downtimeMs }) => downtimeMs || 300 },
   {
     id: "actions",
     name: text2.operations.actions,
@@ -9096,12 +9223,12 @@ function Policies3() {
       Heading,
       {
         title: text2.pages.policies ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set2(), children: t101.add }),
-        children: t101.what
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => set2(), children: t103.add }),
+        children: t103.what
       }
     ),
     a(SettingsTabs, { current: "policies" }),
-    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS21, rows: value?.migrationPolicies ?? [], id: ({ name = "" }) => name, order: "name", empty: value && a("p", { children: t101.none }) }),
+    a(Table, { name: text2.pages.policies ?? "", columns: COLUMNS23, rows: value?.migrationPolicies ?? [], id: ({ name = "" }) => name, order: "name", empty: value && a("p", { children: t103.none }) }),
     a(Command, { line: novacron("migration-policy list") })
   ] });
 }
@@ -9110,7 +9237,7 @@ function Policies3() {
 var StorageTabs = ({ current }) => session.get()?.project ? null : a(Tabs, { label: text.pages.storage ?? "", base: "/volumes", current, tabs: ["volumes", "pools"].map((id2) => [id2, text.pages[id2] ?? "", `/${id2}`]) });
 
 // src/pages/pools/page.tsx
-var t102 = text2.pools;
+var t104 = text2.pools;
 var used = ({ sizeMib = "0", freeMib }) => freeMib === void 0 || !Number(sizeMib) ? void 0 : 1 - Number(freeMib) / Number(sizeMib);
 var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) : a("span", { class: "full-of", children: [
   a(Bar, { share: share3 }),
@@ -9118,20 +9245,20 @@ var Used = ({ share: share3 }) => share3 === void 0 ? a($, { children: "–" }) 
 ] });
 var columns4 = (guests) => [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name }) => name, cell: ({ name }) => name },
-  { id: "kind", name: t102.kind, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "", silentFor }) => silentFor?.length ? a("span", { class: "reason", children: t102.silent(silentFor) }) : t102.kinds[kind] ?? kind },
-  { id: "used", name: t102.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
-  { id: "free", name: t102.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
-  { id: "size", name: t102.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
-  { id: "booked", name: t102.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t102.allocatedHint, children: mib(bookedMib) }) },
+  { id: "kind", name: t104.kind, sortKey: ({ kind = "" }) => kind, cell: ({ kind = "", silentFor }) => silentFor?.length ? a("span", { class: "reason", children: t104.silent(silentFor) }) : t104.kinds[kind] ?? kind },
+  { id: "used", name: t104.used, sortKey: (pool) => used(pool) ?? 0, cell: (pool) => a(Used, { share: used(pool) }) },
+  { id: "free", name: t104.free, number: true, sortKey: ({ freeMib = "0" }) => Number(freeMib), cell: ({ freeMib }) => freeMib ? mib(freeMib) : "–" },
+  { id: "size", name: t104.size, number: true, wide: true, sortKey: ({ sizeMib = "0" }) => Number(sizeMib), cell: ({ sizeMib }) => sizeMib ? mib(sizeMib) : "–" },
+  { id: "booked", name: t104.allocated, number: true, wide: true, sortKey: ({ bookedMib = "0" }) => Number(bookedMib), cell: ({ bookedMib }) => a("span", { title: t104.allocatedHint, children: mib(bookedMib) }) },
   { id: "vms", name: text2.pages.vms ?? "", number: true, share: 0.6, sortKey: ({ name }) => guests.get(name) ?? 0, cell: ({ name }) => guests.get(name) ?? 0 },
   {
     id: "hosts",
-    name: t102.reached,
+    name: t104.reached,
     share: 3,
     wide: true,
     sortKey: ({ hosts: hosts3 = [] }) => hosts3.length,
     cell: ({ hosts: hosts3 = [] }) => a("span", { class: "reason", title: hosts3.join(", "), children: [
-      t102.hosts(hosts3.length),
+      t104.hosts(hosts3.length),
       " ",
       hosts3.map((host) => a("a", { href: urlPath`/hosts/${host}`, children: [
         host,
@@ -9145,15 +9272,15 @@ function Pools2() {
   const guests = /* @__PURE__ */ new Map();
   for (const { spec } of useRows(vms)) if (spec.pool) guests.set(spec.pool, (guests.get(spec.pool) ?? 0) + 1);
   return a($, { children: [
-    a(Heading, { title: text2.pages.pools ?? "", children: t102.what }),
+    a(Heading, { title: text2.pages.pools ?? "", children: t104.what }),
     a(StorageTabs, { current: "pools" }),
-    a(Table, { name: text2.pages.pools ?? "", columns: columns4(guests), rows: value?.pools ?? [], id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t102.none }) }),
+    a(Table, { name: text2.pages.pools ?? "", columns: columns4(guests), rows: value?.pools ?? [], id: ({ id: id2 }) => id2, order: "name", empty: value && a("p", { children: t104.none }) }),
     a(Command, { line: novacron("pool list") })
   ] });
 }
 
 // src/pages/projects/limits.tsx
-var t103 = text2.projects;
+var t105 = text2.projects;
 var size4 = (typed = "") => typed.trim() ? String(toMib(typed)) : void 0;
 var price = (micros3) => Number(micros3 ?? 0) ? String(Number(micros3) / 1e6) : "";
 var micros = (price2 = "") => String(Math.round(Number(price2) * 1e6));
@@ -9165,17 +9292,17 @@ var fields7 = ({ quota = {}, offers: offers2 = {}, isolated, requiresEncryption,
   { name: "operations", label: text2.pages.operations ?? "", kind: "number", value: quota.operations },
   budgetField(budget),
   { name: "costLabel", label: text2.budgets.label, value: costLabel, hint: text2.budgets.labelHint },
-  { name: "bridges", label: t103.bridges, value: offers2.bridges?.join(" "), hint: t103.wordsHint },
+  { name: "bridges", label: t105.bridges, value: offers2.bridges?.join(" "), hint: t105.wordsHint },
   { name: "pools", label: text2.pages.pools ?? "", value: offers2.pools?.join(" ") },
-  { name: "hostLabels", label: t103.hostLabels, value: offers2.hostLabels?.join(" ") },
-  { name: "isolated", label: t103.isolated, kind: "check", value: isolated ? "true" : "" },
-  { name: "requiresEncryption", label: t103.requiresEncryption, kind: "check", value: requiresEncryption ? "true" : "" }
+  { name: "hostLabels", label: t105.hostLabels, value: offers2.hostLabels?.join(" ") },
+  { name: "isolated", label: t105.isolated, kind: "check", value: isolated ? "true" : "" },
+  { name: "requiresEncryption", label: t105.requiresEncryption, kind: "check", value: requiresEncryption ? "true" : "" }
 ];
 var rentFields = (providers, { offers: offers2 = {} }) => providers.flatMap((provider) => {
   const offer = offers2.providers?.find((offer2) => offer2.provider === provider);
   return [
-    { name: `vm ${provider}`, label: t103.rentVm(provider), kind: "price", value: price(offer?.vmPriceMaxMicrosPerHour) },
-    { name: `all ${provider}`, label: t103.rentAll(provider), kind: "price", value: price(offer?.priceMaxMicrosPerHour) }
+    { name: `vm ${provider}`, label: t105.rentVm(provider), kind: "price", value: price(offer?.vmPriceMaxMicrosPerHour) },
+    { name: `all ${provider}`, label: t105.rentAll(provider), kind: "price", value: price(offer?.priceMaxMicrosPerHour) }
   ];
 });
 var rents = (providers, v2) => providers.flatMap((provider) => {
@@ -9217,10 +9344,10 @@ function Limits({ project, providers }) {
   return a(
     ActionDialog,
     {
-      title: t103.limitsTitle(name),
+      title: t105.limitsTitle(name),
       verb: text2.form.save,
       fields: fields7(project),
-      groups: providers.length ? [{ id: "rent", title: t103.renting, fields: rentFields(providers, project) }] : [],
+      groups: providers.length ? [{ id: "rent", title: t105.renting, fields: rentFields(providers, project) }] : [],
       command: (v2) => novacron("project update", [name], {
         vms: v2.vms || "unlimited",
         vcpus: v2.vcpus || "unlimited",
@@ -9236,7 +9363,7 @@ function Limits({ project, providers }) {
         "require-encryption": encryptionChange(project, v2)?.toString()
       }),
       run: save2,
-      children: a("p", { children: t103.emptyHint })
+      children: a("p", { children: t105.emptyHint })
     }
   );
 }
@@ -9249,44 +9376,44 @@ function Loading({ project }) {
 var changeLimits = (project) => openDialog(a(Loading, { project }));
 
 // src/pages/projects/locks.tsx
-var t104 = text2.locks;
+var t106 = text2.locks;
 function release({ name = "", project, fence, owner = "" }) {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t104.releaseTitle(name),
-        verb: t104.release,
+        title: t106.releaseTitle(name),
+        verb: t106.release,
         danger: true,
         command: () => novacron("lock release", [name, fence], { project: inProject(project) }),
         run: () => change("POST", urlPath`/v1/projects/${project}/locks/${name}` + ":release", { fence }),
-        children: a("p", { children: t104.releaseEffect(owner) })
+        children: a("p", { children: t106.releaseEffect(owner) })
       }
     )
   );
 }
-var COLUMNS22 = [
+var COLUMNS24 = [
   { id: "name", name: text2.columns.name, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
-  { id: "owner", name: t104.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
-  { id: "left", name: t104.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
-  { id: "waiters", name: t104.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
+  { id: "owner", name: t106.owner, sortKey: ({ owner = "" }) => owner, cell: ({ owner }) => owner },
+  { id: "left", name: t106.left, cell: ({ leftMs }) => formatDuration(Number(leftMs ?? 0)) },
+  { id: "waiters", name: t106.waiters, wide: true, cell: ({ waiters }) => waiters?.join(", ") },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t104.release })
+    cell: (lock) => hasRole("operator") && a("button", { type: "button", class: "small danger-text", onClick: () => release(lock), children: t106.release })
   }
 ];
 function Locks({ project }) {
   const locks = useFetch(urlPath`/v1/projects/${project}/locks` + "?page.pageSize=1000", { kinds: ["lock"] }).value?.locks ?? [];
   if (!locks.length) return null;
   return a("section", { children: [
-    a("h2", { children: t104.title }),
-    a(Table, { secondary: true, name: t104.title, columns: COLUMNS22, rows: locks, id: ({ name = "" }) => name, order: "name" })
+    a("h2", { children: t106.title }),
+    a(Table, { secondary: true, name: t106.title, columns: COLUMNS24, rows: locks, id: ({ name = "" }) => name, order: "name" })
   ] });
 }
 
 // src/pages/projects/detail.tsx
-var t105 = text2.projects;
+var t107 = text2.projects;
 var KINDS3 = [
   ["vms", text2.pages.vms ?? "", count],
   ["vcpus", text2.columns.cpus, count],
@@ -9300,41 +9427,41 @@ function remove7(name) {
     navigate("/projects");
   };
   openDialog(
-    a(ActionDialog, { title: t105.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("project delete", [name]), run, children: a("p", { children: t105.deleteEffect }) })
+    a(ActionDialog, { title: t107.delete(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("project delete", [name]), run, children: a("p", { children: t107.deleteEffect }) })
   );
 }
 function ProjectPage({ names: [name = ""] }) {
   const { value: project, error } = useFetch(urlPath`/v1/projects/${name}`, { kinds: ["project", "vm"], pollMs: 6e4, showsError: true });
   const members = useFetch(hasRole("admin") ? "/v1/credentials?page.pageSize=1000" : void 0, { kinds: ["credential"] });
   const within = [text2.pages.projects ?? "", "/projects"];
-  if (!project) return a(Heading, { title: name, within, children: placeholderText(error, t105.missing) });
+  if (!project) return a(Heading, { title: name, within, children: placeholderText(error, t107.missing) });
   const { usage = {}, quota = {}, offers: offers2 = {} } = project;
   const own2 = (members.value?.credentials ?? []).filter((credential) => credential.project === name);
   const actions2 = hasRole("admin", "cluster") && a($, { children: [
-    a("button", { type: "button", onClick: () => changeLimits(project), children: t105.limits }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(project.vms), title: project.vms ? t105.notEmpty : void 0, onClick: () => remove7(name), children: text2.form.delete })
+    a("button", { type: "button", onClick: () => changeLimits(project), children: t107.limits }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(project.vms), title: project.vms ? t107.notEmpty : void 0, onClick: () => remove7(name), children: text2.form.delete })
   ] });
   return a($, { children: [
     a(Heading, { title: name, within, actions: actions2, children: a("a", { href: `/vms?q=${encodeURIComponent(`project:${name}`)}`, children: text2.hosts.vms(project.vms ?? 0) }) }),
     a(Notes, { notes: project.description, edit: hasRole("admin", "cluster") ? () => editProjectNotes(project) : void 0 }),
     a("div", { class: "two", children: [
       a("section", { children: [
-        a("h2", { children: t105.uses }),
-        KINDS3.map(([field, label3, format2]) => a(Meter, { label: label3, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t105.noLimit(format2(usage[field])) }, field))
+        a("h2", { children: t107.uses }),
+        KINDS3.map(([field, label3, format2]) => a(Meter, { label: label3, part: Number(usage[field] ?? 0), whole: Number(quota[field] ?? 0), caption: quota[field] ? text2.overview.of(format2(usage[field]), format2(quota[field])) : t107.noLimit(format2(usage[field])) }, field))
       ] }),
       a("section", { children: [
-        a("h2", { children: t105.offers }),
-        a("p", { class: "hint", children: t105.offersHint }),
+        a("h2", { children: t107.offers }),
+        a("p", { class: "hint", children: t107.offersHint }),
         a(
           Facts,
           {
             of: [
-              [t105.isolated, project.isolated && text2.vm.yes],
-              [t105.requiresEncryption, project.requiresEncryption && text2.vm.yes],
-              [t105.bridges, offers2.bridges?.join(", ")],
+              [t107.isolated, project.isolated && text2.vm.yes],
+              [t107.requiresEncryption, project.requiresEncryption && text2.vm.yes],
+              [t107.bridges, offers2.bridges?.join(", ")],
               [text2.pages.pools ?? "", offers2.pools?.join(", ")],
-              [t105.hostLabels, offers2.hostLabels?.join(", ")],
-              [text2.pages.providers ?? "", offers2.providers?.map((offer) => t105.rent(offer.provider ?? "", perHour(offer.priceMaxMicrosPerHour))).join(", ")]
+              [t107.hostLabels, offers2.hostLabels?.join(", ")],
+              [text2.pages.providers ?? "", offers2.providers?.map((offer) => t107.rent(offer.provider ?? "", perHour(offer.priceMaxMicrosPerHour))).join(", ")]
             ]
           }
         )
@@ -9344,7 +9471,7 @@ function ProjectPage({ names: [name = ""] }) {
     ] }),
     hasRole("admin") && a("section", { children: [
       a("header", { children: [
-        a("h2", { children: t105.members }),
+        a("h2", { children: t107.members }),
         a("button", { type: "button", class: "small", onClick: () => createCredential(name), children: text2.access.add })
       ] }),
       a(CredentialTable, { rows: own2 })
@@ -9356,26 +9483,26 @@ function ProjectPage({ names: [name = ""] }) {
 }
 
 // src/pages/projects/page.tsx
-var t106 = text2.projects;
+var t108 = text2.projects;
 var of = (used2, limit) => limit ? text2.overview.of(used2, limit) : used2;
-var COLUMNS23 = [
+var COLUMNS25 = [
   { id: "name", name: text2.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name, description }) => a("a", { href: urlPath`/projects/${name}`, title: firstLine(description), children: name }) },
   { id: "vms", name: text2.pages.vms ?? "", number: true, sortKey: ({ vms: vms3 = 0 }) => vms3, cell: ({ usage, quota }) => of(count(usage?.vms), quota?.vms && count(quota.vms)) },
   { id: "cpus", name: text2.columns.cpus, number: true, sortKey: ({ usage }) => Number(usage?.vcpus ?? 0), cell: ({ usage, quota }) => of(count(usage?.vcpus), quota?.vcpus && count(quota.vcpus)) },
   { id: "memory", name: text2.columns.memory, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.memoryMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.memoryMib), quota?.memoryMib && mib(quota.memoryMib)) },
   { id: "disk", name: text2.overview.disk, number: true, wide: true, sortKey: ({ usage }) => Number(usage?.diskMib ?? 0), cell: ({ usage, quota }) => of(mib(usage?.diskMib), quota?.diskMib && mib(quota.diskMib)) }
 ];
-function create5() {
+function create6() {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t106.add,
-        verb: t106.add,
+        title: t108.add,
+        verb: t108.add,
         fields: [{ name: "name", label: text2.columns.name, required: true }],
         command: ({ name }) => novacron("project create", [name]),
         run: ({ name }) => change("POST", "/v1/projects", { name }),
-        children: a("p", { children: t106.what })
+        children: a("p", { children: t108.what })
       }
     )
   );
@@ -9387,45 +9514,45 @@ function Projects() {
       Heading,
       {
         title: text2.pages.projects ?? "",
-        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create5, children: t106.add })
+        actions: hasRole("admin", "cluster") && a("button", { type: "button", class: "main", "data-key": "c", onClick: create6, children: t108.add })
       }
     ),
-    a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS23, rows: value?.projects ?? [], id: ({ name = "" }) => name, order: "name" }),
+    a(Table, { name: text2.pages.projects ?? "", columns: COLUMNS25, rows: value?.projects ?? [], id: ({ name = "" }) => name, order: "name" }),
     a(Command, { line: novacron("project list") })
   ] });
 }
 
 // src/act/provider.tsx
-var t107 = text2.providers;
+var t109 = text2.providers;
 var path12 = (provider) => urlPath`/v1/providers/${provider.name}`;
 var micros2 = (dollars2 = "") => String(Math.round(Number(dollars2) * 1e6));
 var bytes2 = (typed = "") => btoa(String.fromCharCode(...new TextEncoder().encode(typed)));
 var dollars = (micros3 = "0") => String(Number(micros3) / 1e6);
 var limits = ({ vcpusMax, priceMaxMicrosPerHour }) => [
-  { name: "vcpusMax", label: t107.vcpusMax, kind: "number", required: true, value: vcpusMax === void 0 ? "" : String(vcpusMax) },
-  { name: "priceMax", label: t107.priceMax, kind: "number", required: true, value: priceMaxMicrosPerHour && dollars(priceMaxMicrosPerHour), path: "priceMaxMicrosPerHour" }
+  { name: "vcpusMax", label: t109.vcpusMax, kind: "number", required: true, value: vcpusMax === void 0 ? "" : String(vcpusMax) },
+  { name: "priceMax", label: t109.priceMax, kind: "number", required: true, value: priceMaxMicrosPerHour && dollars(priceMaxMicrosPerHour), path: "priceMaxMicrosPerHour" }
 ];
 var credentials = [
-  { name: "credentials", label: t107.credentials, kind: "file", hint: t107.credentialsHint },
-  { name: "profile", label: t107.profile, hint: t107.profileHint }
+  { name: "credentials", label: t109.credentials, kind: "file", hint: t109.credentialsHint },
+  { name: "profile", label: t109.profile, hint: t109.profileHint }
 ];
-var command5 = (verb2, name, v2, more = {}) => novacron(`provider ${verb2}`, [name], { ...more, credentials: v2.credentials && "FILE", profile: v2.profile, "vcpus-max": v2.vcpusMax, "price-max": v2.priceMax && `${v2.priceMax}/h` });
+var command6 = (verb2, name, v2, more = {}) => novacron(`provider ${verb2}`, [name], { ...more, credentials: v2.credentials && "FILE", profile: v2.profile, "vcpus-max": v2.vcpusMax, "price-max": v2.priceMax && `${v2.priceMax}/h` });
 function addProvider() {
   openDialog(
     a(
       ActionDialog,
       {
-        title: t107.add,
-        verb: t107.add,
+        title: t109.add,
+        verb: t109.add,
         fields: [
           { name: "name", label: text2.columns.name, required: true },
-          { name: "kind", label: t107.kind, kind: "select", options: t107.kinds, value: "aws" },
+          { name: "kind", label: t109.kind, kind: "select", options: t109.kinds, value: "aws" },
           ...credentials,
-          { name: "regions", label: t107.regions, hint: t107.regionsHint },
-          { name: "endpoint", label: t107.endpoint, hint: t107.endpointHint },
+          { name: "regions", label: t109.regions, hint: t109.regionsHint },
+          { name: "endpoint", label: t109.endpoint, hint: t109.endpointHint },
           ...limits({})
         ],
-        command: (v2) => command5("create", v2.name || "NAME", v2, { kind: v2.kind, region: v2.regions?.split(/[\s,]+/).filter(Boolean), endpoint: v2.endpoint }),
+        command: (v2) => command6("create", v2.name || "NAME", v2, { kind: v2.kind, region: v2.regions?.split(/[\s,]+/).filter(Boolean), endpoint: v2.endpoint }),
         run: (v2) => change("POST", "/v1/providers", {
           name: v2.name,
           kind: v2.kind,
@@ -9436,7 +9563,7 @@ function addProvider() {
           vcpusMax: Number(v2.vcpusMax),
           priceMaxMicrosPerHour: micros2(v2.priceMax)
         }),
-        children: a("p", { children: t107.addEffect })
+        children: a("p", { children: t109.addEffect })
       }
     )
   );
@@ -9449,10 +9576,10 @@ function changeProvider(provider) {
     a(
       ActionDialog,
       {
-        title: t107.changeTitle(name),
+        title: t109.changeTitle(name),
         verb: text2.form.save,
         fields: fields9(provider),
-        command: (v2) => command5("update", name, v2),
+        command: (v2) => command6("update", name, v2),
         run: saveWithMerge({
           shown: provider,
           read: read2,
@@ -9465,7 +9592,7 @@ function changeProvider(provider) {
             profile: v2.profile
           })
         }),
-        children: a("p", { children: t107.changeEffect })
+        children: a("p", { children: t109.changeEffect })
       }
     )
   );
@@ -9475,9 +9602,9 @@ function adjustPrices(provider) {
     a(
       ActionDialog,
       {
-        title: t107.adjustTitle(provider.name ?? ""),
+        title: t109.adjustTitle(provider.name ?? ""),
         verb: text2.form.save,
-        fields: [{ name: "percent", label: t107.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t107.percentHint }],
+        fields: [{ name: "percent", label: t109.percent, kind: "number", required: true, value: String(provider.pricePercent ?? 0), hint: t109.percentHint }],
         command: ({ percent: percent3 }) => novacron("price adjust", [provider.name], { percent: percent3 }),
         run: ({ percent: percent3 }) => change("POST", `${path12(provider)}:adjustPrices`, { percent: Number(percent3) })
       }
@@ -9489,18 +9616,18 @@ function setCurrency({ code, dollarMicros }) {
     a(
       ActionDialog,
       {
-        title: t107.currency,
+        title: t109.currency,
         verb: text2.form.save,
         fields: [
-          { name: "code", label: t107.code, required: true, value: code, hint: t107.codeHint },
-          { name: "dollar", label: t107.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t107.dollarHint, path: "dollarMicros" }
+          { name: "code", label: t109.code, required: true, value: code, hint: t109.codeHint },
+          { name: "dollar", label: t109.dollar, kind: "number", required: true, value: dollars(dollarMicros), hint: t109.dollarHint, path: "dollarMicros" }
         ],
         command: ({ code: code2, dollar }) => novacron("price currency", [code2], { dollar }),
         run: async ({ code: code2 = "", dollar }) => {
           await change("POST", "/v1/currency", { code: code2, dollarMicros: micros2(dollar) });
           setPriceCurrency(code2.toUpperCase());
         },
-        children: a("p", { children: t107.currencyEffect })
+        children: a("p", { children: t109.currencyEffect })
       }
     )
   );
@@ -9510,9 +9637,9 @@ function setPrice(provider, { region = "", machine = "", priceMicrosPerHour }) {
     a(
       ActionDialog,
       {
-        title: t107.priceTitle(machine),
+        title: t109.priceTitle(machine),
         verb: text2.form.save,
-        fields: [{ name: "price", label: t107.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t107.priceHint, path: "priceMicrosPerHour" }],
+        fields: [{ name: "price", label: t109.price, kind: "number", value: priceMicrosPerHour && dollars(priceMicrosPerHour), hint: t109.priceHint, path: "priceMicrosPerHour" }],
         command: ({ price: price2 }) => novacron("price set", [`${provider}/${region}/${machine}`, price2 ? `${price2}/h` : "none"]),
         run: ({ price: price2 }) => change("POST", urlPath`/v1/providers/${provider}` + ":setPrice", { region, machine, priceMicrosPerHour: micros2(price2) })
       }
@@ -9524,12 +9651,12 @@ function mapImage(provider) {
     a(
       ActionDialog,
       {
-        title: t107.mapTitle(provider.name ?? ""),
+        title: t109.mapTitle(provider.name ?? ""),
         verb: text2.form.save,
         fields: [
           { name: "image", label: text2.columns.image, required: true },
-          { name: "region", label: t107.region, required: true, value: provider.zones?.[0]?.region },
-          { name: "called", label: t107.called, hint: t107.calledHint }
+          { name: "region", label: t109.region, required: true, value: provider.zones?.[0]?.region },
+          { name: "called", label: t109.called, hint: t109.calledHint }
         ],
         command: ({ image, region, called }) => novacron("provider map-image", [provider.name, image], { region, id: called || "none" }),
         run: ({ image, region, called }) => change("POST", `${path12(provider)}:mapImage`, { image, region, called })
@@ -9540,81 +9667,81 @@ function mapImage(provider) {
 function confirmProvider(provider) {
   const name = provider.name ?? "";
   openDialog(
-    a(ActionDialog, { title: t107.confirmTitle(name), verb: t107.confirm, danger: true, confirm: name, command: () => novacron("provider confirm", [name]), run: () => change("POST", `${path12(provider)}:confirm`), children: a("p", { children: t107.confirmEffect }) })
+    a(ActionDialog, { title: t109.confirmTitle(name), verb: t109.confirm, danger: true, confirm: name, command: () => novacron("provider confirm", [name]), run: () => change("POST", `${path12(provider)}:confirm`), children: a("p", { children: t109.confirmEffect }) })
   );
 }
 function removeProvider(provider) {
   const name = provider.name ?? "";
   const run = async () => {
     await change("DELETE", path12(provider));
-    showNotice(t107.removed(name));
+    showNotice(t109.removed(name));
     navigate("/providers");
   };
   openDialog(
-    a(ActionDialog, { title: t107.removeTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("provider delete", [name]), run, children: a("p", { children: t107.removeEffect }) })
+    a(ActionDialog, { title: t109.removeTitle(name), verb: text2.form.delete, danger: true, confirm: name, command: () => novacron("provider delete", [name]), run, children: a("p", { children: t109.removeEffect }) })
   );
 }
 
 // src/pages/providers/detail.tsx
-var t108 = text2.providers;
+var t110 = text2.providers;
 var ZONES = [
-  { id: "zone", name: t108.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
-  { id: "region", name: t108.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "zone", name: t110.zone, sortKey: ({ zone = "" }) => zone, cell: ({ zone, host }) => a("a", { href: urlPath`/hosts/${host}`, children: zone }) },
+  { id: "region", name: t110.region, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "state", name: text2.columns.state, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "types", name: t108.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
-  { id: "priced", name: t108.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
+  { id: "types", name: t110.types, number: true, wide: true, cell: ({ machineTypes }) => count(machineTypes) },
+  { id: "priced", name: t110.priced, wide: true, cell: ({ pricedAt }) => a(Time, { at: pricedAt }) }
 ];
 var offers = (provider) => [
-  { id: "machine", name: t108.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
+  { id: "machine", name: t110.machine, share: 1.5, sortKey: ({ machine = "" }) => machine, cell: ({ machine, arm, shared }) => a($, { children: [
     machine,
     " ",
-    a("small", { children: [arm && "ARM", shared && t108.shared].filter(Boolean).join(", ") })
+    a("small", { children: [arm && "ARM", shared && t110.shared].filter(Boolean).join(", ") })
   ] }) },
-  { id: "region", name: t108.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
+  { id: "region", name: t110.region, wide: true, sortKey: ({ region = "" }) => region, cell: ({ region }) => region },
   { id: "cpus", name: text2.columns.cpus, number: true, share: 0.7, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus }) => vcpus },
   { id: "memory", name: text2.columns.memory, number: true, sortKey: ({ memoryMib = 0 }) => memoryMib, cell: ({ memoryMib }) => mib(memoryMib) },
-  { id: "cost", name: t108.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t108.unknown },
-  { id: "month", name: t108.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
+  { id: "cost", name: t110.hourly, number: true, share: 1.3, sortKey: ({ priceMicrosPerHour }) => Number(priceMicrosPerHour ?? 0), cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perHour(priceMicrosPerHour) : t110.unknown },
+  { id: "month", name: t110.month, number: true, wide: true, cell: ({ priceMicrosPerHour }) => priceMicrosPerHour ? perMonth(priceMicrosPerHour) : "" },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (offer) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer), children: t108.setPrice })
+    cell: (offer) => hasRole("admin", "cluster") && a("button", { type: "button", class: "small", onClick: () => setPrice(provider, offer), children: t110.setPrice })
   }
 ];
 function ProviderPage({ names: [name = ""] }) {
   const { value: provider, error } = useFetch(urlPath`/v1/providers/${name}`, { kinds: ["provider", "region", "vm"], pollMs: 6e4, showsError: true });
   const within = [text2.pages.providers ?? "", "/providers"];
-  if (!provider) return a(Heading, { title: name, within, children: placeholderText(error, t108.missing) });
+  if (!provider) return a(Heading, { title: name, within, children: placeholderText(error, t110.missing) });
   const cost2 = Number(provider.priceMicrosPerHour ?? 0);
   const limit = Number(provider.priceMaxMicrosPerHour ?? 0);
   return a($, { children: [
     a(Heading, { title: name, within, actions: hasRole("admin", "cluster") && a(Actions5, { provider }), children: [
       a(State, { state: provider.status }),
-      a("span", { children: t108.total(perHour(cost2), perMonth(cost2)) })
+      a("span", { children: t110.total(perHour(cost2), perMonth(cost2)) })
     ] }),
     provider.message && a("p", { class: "message", children: provider.message }),
     a("div", { class: "two", children: [
       a("div", { children: [
         a("section", { children: [
-          a("h2", { children: t108.limits }),
-          a(Meter, { label: t108.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
+          a("h2", { children: t110.limits }),
+          a(Meter, { label: t110.cost, part: cost2, whole: limit, caption: text2.overview.of(perHour(cost2), perHour(limit)) }),
           a(Meter, { label: text2.columns.cpus, part: provider.vcpus ?? 0, whole: provider.vcpusMax ?? 0, caption: text2.overview.of(count(provider.vcpus), count(provider.vcpusMax)) })
         ] }),
         a(BudgetSection, { budget: provider.budget })
       ] }),
       a("section", { children: [
-        a("h2", { children: t108.account }),
+        a("h2", { children: t110.account }),
         a(
           Facts,
           {
             of: [
-              [t108.kind, provider.kind],
+              [t110.kind, provider.kind],
               [text2.columns.name, provider.account],
-              [t108.machines, count(provider.machines)],
-              [t108.foreign, provider.foreign],
-              [t108.endpoint, provider.endpoint],
-              [t108.percent, provider.pricePercent && `${provider.pricePercent} %`],
-              [t108.entered, a(Time, { at: provider.credentialsAt })],
+              [t110.machines, count(provider.machines)],
+              [t110.foreign, provider.foreign],
+              [t110.endpoint, provider.endpoint],
+              [t110.percent, provider.pricePercent && `${provider.pricePercent} %`],
+              [t110.entered, a(Time, { at: provider.credentialsAt })],
               [text2.pages.images ?? "", provider.images?.map(({ image, called, region }) => `${image} = ${called} (${region})`).join(", ")]
             ]
           }
@@ -9622,8 +9749,8 @@ function ProviderPage({ names: [name = ""] }) {
       ] })
     ] }),
     a("section", { children: [
-      a("h2", { children: t108.zones }),
-      a(Table, { secondary: true, name: t108.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
+      a("h2", { children: t110.zones }),
+      a(Table, { secondary: true, name: t110.zones, columns: ZONES, rows: provider.zones ?? [], id: ({ host = "" }) => host, order: "zone" })
     ] }),
     a(Offers, { name }),
     a(Command, { line: novacron("provider get", [name]) })
@@ -9631,11 +9758,11 @@ function ProviderPage({ names: [name = ""] }) {
 }
 function Actions5({ provider }) {
   return a($, { children: [
-    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t108.confirm }),
-    a("button", { type: "button", onClick: () => changeProvider(provider), children: t108.change }),
-    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t108.adjust }),
-    a("button", { type: "button", onClick: () => mapImage(provider), children: t108.map }),
-    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t108.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
+    provider.status === "on_hold" && a("button", { type: "button", class: "main", onClick: () => confirmProvider(provider), children: t110.confirm }),
+    a("button", { type: "button", onClick: () => changeProvider(provider), children: t110.change }),
+    a("button", { type: "button", onClick: () => adjustPrices(provider), children: t110.adjust }),
+    a("button", { type: "button", onClick: () => mapImage(provider), children: t110.map }),
+    a("button", { type: "button", class: "danger-text", disabled: Boolean(provider.machines), title: provider.machines ? t110.inUse : void 0, onClick: () => removeProvider(provider), children: text2.form.delete })
   ] });
 }
 function Offers({ name }) {
@@ -9646,34 +9773,34 @@ function Offers({ name }) {
   const { value } = useFetch(`${urlPath`/v1/providers/${name}/offers`}?${query}`, { kinds: ["provider", "region"] });
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t108.offers }),
+      a("h2", { children: t110.offers }),
       a("label", { children: [
         text2.columns.cpus,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: vcpus, onInput: (event) => setVcpus(event.currentTarget.value) })
       ] }),
       a("label", { children: [
-        t108.gib,
+        t110.gib,
         " ",
         a("input", { class: "short", inputMode: "numeric", value: gib, onInput: (event) => setGib(event.currentTarget.value) })
       ] })
     ] }),
-    a(Table, { secondary: true, name: t108.offers, columns: columns5, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t108.noOffers }) })
+    a(Table, { secondary: true, name: t110.offers, columns: columns5, rows: value?.offers ?? [], id: ({ region, machine }) => `${region}/${machine}`, empty: value && a("p", { children: t110.noOffers }) })
   ] });
 }
 
 // src/pages/providers/page.tsx
-var t109 = text2.providers;
+var t111 = text2.providers;
 var cost = ({ priceMicrosPerHour = "0" }) => Number(priceMicrosPerHour);
-var COLUMNS24 = [
+var COLUMNS26 = [
   { id: "name", name: text2.columns.name, share: 1.4, sortKey: ({ name = "" }) => name, cell: ({ name }) => a("a", { href: urlPath`/providers/${name}`, children: name }) },
   { id: "state", name: text2.columns.state, sortKey: ({ status: status2 = "" }) => status2, cell: ({ status: status2 }) => a(State, { state: status2 }) },
-  { id: "kind", name: t109.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
-  { id: "machines", name: t109.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
+  { id: "kind", name: t111.kind, wide: true, sortKey: ({ kind = "" }) => kind, cell: ({ kind }) => kind },
+  { id: "machines", name: t111.machines, number: true, share: 0.8, sortKey: ({ machines = 0 }) => machines, cell: ({ machines }) => count(machines) },
   { id: "cpus", name: text2.columns.cpus, number: true, wide: true, sortKey: ({ vcpus = 0 }) => vcpus, cell: ({ vcpus, vcpusMax }) => text2.overview.of(count(vcpus), count(vcpusMax)) },
-  { id: "cost", name: t109.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
-  { id: "month", name: t109.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
-  { id: "most", name: t109.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
+  { id: "cost", name: t111.cost, number: true, share: 1.2, sortKey: cost, cell: (row) => perHour(cost(row)) },
+  { id: "month", name: t111.month, number: true, wide: true, cell: (row) => perMonth(cost(row)) },
+  { id: "most", name: t111.most, number: true, wide: true, cell: ({ priceMaxMicrosPerHour }) => perHour(priceMaxMicrosPerHour) }
 ];
 function Providers() {
   const { value } = useFetch("/v1/providers?page.pageSize=1000", { kinds: ["provider", "vm"] });
@@ -9688,43 +9815,43 @@ function Providers() {
         title: text2.pages.providers ?? "",
         actions: hasRole("admin", "cluster") && a($, { children: [
           currency && a("button", { type: "button", onClick: () => setCurrency(currency), children: [
-            t109.currency,
+            t111.currency,
             ": ",
             currency.code
           ] }),
-          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t109.add })
+          a("button", { type: "button", class: "main", "data-key": "c", onClick: addProvider, children: t111.add })
         ] }),
-        children: rows.length > 0 && t109.total(perHour(total2), perMonth(total2))
+        children: rows.length > 0 && t111.total(perHour(total2), perMonth(total2))
       }
     ),
     key && key.status !== "ready" && a("p", { class: "message", children: [
-      t109.key[key.status ?? ""],
+      t111.key[key.status ?? ""],
       " ",
-      a("a", { href: "/settings/secrets", children: t109.keyLink })
+      a("a", { href: "/settings/secrets", children: t111.keyLink })
     ] }),
-    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS24, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t109.none }) }),
+    a(Table, { name: text2.pages.providers ?? "", columns: COLUMNS26, rows, id: ({ id: id2 = "" }) => id2, order: "-cost", empty: value && a("p", { children: t111.none }) }),
     a(Command, { line: novacron("provider list") })
   ] });
 }
 
 // src/act/standby.tsx
-var t110 = text2.recovery;
+var t112 = text2.recovery;
 var path13 = (project) => urlPath`/v1/projects/${project}/standby`;
 var DEFAULTS = { rpoSeconds: 900, rtoSeconds: 1800, timeoutSeconds: 300 };
 var lines3 = (typed = "") => toLines(fromLines(typed)).split("\n");
 var time = (name, label3, seconds4, hint) => ({ name, label: label3, hint, required: true, value: interval(seconds4), format: [/^[1-9]\d*[smhd]$/, text2.backupPolicies.noInterval] });
 var fields8 = (spec, project) => [
   ...project ? [] : [{ name: "project", label: text2.columns.project, required: true }],
-  { name: "to", label: t110.to, hint: t110.toHint, value: spec.to, required: true },
-  time("rpoSeconds", t110.rpo, spec.rpoSeconds, t110.rpoHint),
-  time("rtoSeconds", t110.rto, spec.rtoSeconds, t110.rtoHint),
-  { name: "check", label: t110.allCheck, hint: t110.checkHint, value: spec.check },
-  { name: "checks", label: t110.checks, hint: t110.checksHint, kind: "area", value: toLines(spec.checks) },
-  time("timeoutSeconds", t110.timeout, spec.timeoutSeconds),
-  { name: "rehearsals", label: t110.rehearsals, hint: t110.rehearsalsHint, value: spec.rehearsals },
+  { name: "to", label: t112.to, hint: t112.toHint, value: spec.to, required: true },
+  time("rpoSeconds", t112.rpo, spec.rpoSeconds, t112.rpoHint),
+  time("rtoSeconds", t112.rto, spec.rtoSeconds, t112.rtoHint),
+  { name: "check", label: t112.allCheck, hint: t112.checkHint, value: spec.check },
+  { name: "checks", label: t112.checks, hint: t112.checksHint, kind: "area", value: toLines(spec.checks) },
+  time("timeoutSeconds", t112.timeout, spec.timeoutSeconds),
+  { name: "rehearsals", label: t112.rehearsals, hint: t112.rehearsalsHint, value: spec.rehearsals },
   { name: "timeZone", label: text2.backupPolicies.timeZone, value: spec.timeZone },
-  { name: "witness", label: t110.witness, hint: t110.witnessHint, value: spec.witness },
-  { name: "networks", label: t110.networks, hint: t110.networksHint, kind: "area", value: toLines(spec.remote?.networks), path: "remote.networks" }
+  { name: "witness", label: t112.witness, hint: t112.witnessHint, value: spec.witness },
+  { name: "networks", label: t112.networks, hint: t112.networksHint, kind: "area", value: toLines(spec.remote?.networks), path: "remote.networks" }
 ];
 var toSpec3 = (before, v2) => ({
   ...before,
@@ -9761,45 +9888,45 @@ function setStandby({ project, outbound, inbound } = {}) {
     a(
       ActionDialog,
       {
-        title: project && outbound ? t110.changeTitle(project) : t110.add,
+        title: project && outbound ? t112.changeTitle(project) : t112.add,
         verb: text2.form.save,
         large: true,
         fields: fields8(spec, project),
         command: (values) => setCommand(project ?? values.project, spec, values),
         run: (values) => change("PUT", path13(project ?? values.project), { spec: toSpec3(spec, values) }),
-        children: a("p", { children: t110.setEffect })
+        children: a("p", { children: t112.setEffect })
       }
     )
   );
 }
 function rehearse({ project = "" }) {
   openDialog(
-    a(ActionDialog, { title: t110.rehearseTitle(project), verb: t110.rehearse, command: () => novacron("standby rehearse", [project]), run: () => change("POST", `${path13(project)}:rehearse`), children: a("p", { children: t110.rehearseEffect }) })
+    a(ActionDialog, { title: t112.rehearseTitle(project), verb: t112.rehearse, command: () => novacron("standby rehearse", [project]), run: () => change("POST", `${path13(project)}:rehearse`), children: a("p", { children: t112.rehearseEffect }) })
   );
 }
 function switchOver({ project = "", outbound }) {
   const site = outbound?.cluster ?? "";
   openDialog(
-    a(ActionDialog, { title: `${t110.switchOver(site)}?`, verb: t110.switchOver(site), danger: true, confirm: site, command: () => novacron("standby switchover", [project]), run: () => change("POST", `${path13(project)}:switchOver`), children: a("p", { children: t110.switchOverEffect(outbound?.copies?.length ?? 0, site) }) })
+    a(ActionDialog, { title: `${t112.switchOver(site)}?`, verb: t112.switchOver(site), danger: true, confirm: site, command: () => novacron("standby switchover", [project]), run: () => change("POST", `${path13(project)}:switchOver`), children: a("p", { children: t112.switchOverEffect(outbound?.copies?.length ?? 0, site) }) })
   );
 }
 function failOver({ project = "", inbound }, loss) {
   const site = inbound?.cluster ?? "";
   openDialog(
-    a(ActionDialog, { title: t110.failOverTitle(site), verb: t110.failOver, danger: true, confirm: site, command: () => novacron("standby failover", [project], { "source-is-off": true }), run: () => change("POST", `${path13(project)}:failOver`, { sourceIsOff: true }), children: a("p", { children: t110.failOverEffect(site, loss) }) })
+    a(ActionDialog, { title: t112.failOverTitle(site), verb: t112.failOver, danger: true, confirm: site, command: () => novacron("standby failover", [project], { "source-is-off": true }), run: () => change("POST", `${path13(project)}:failOver`, { sourceIsOff: true }), children: a("p", { children: t112.failOverEffect(site, loss) }) })
   );
 }
 function cancelRun({ project = "" }) {
-  openDialog(a(ActionDialog, { title: t110.cancelTitle(project), verb: t110.cancel, dismiss: t110.dismiss, command: () => novacron("standby cancel", [project]), run: () => change("POST", `${path13(project)}:cancel`) }));
+  openDialog(a(ActionDialog, { title: t112.cancelTitle(project), verb: t112.cancel, dismiss: t112.dismiss, command: () => novacron("standby cancel", [project]), run: () => change("POST", `${path13(project)}:cancel`) }));
 }
 function deleteStandby({ project = "" }) {
   openDialog(
-    a(ActionDialog, { title: t110.deleteTitle(project), verb: text2.form.delete, danger: true, confirm: project, command: () => novacron("standby delete", [project]), run: () => change("DELETE", path13(project)), children: a("p", { children: t110.deleteEffect }) })
+    a(ActionDialog, { title: t112.deleteTitle(project), verb: text2.form.delete, danger: true, confirm: project, command: () => novacron("standby delete", [project]), run: () => change("DELETE", path13(project)), children: a("p", { children: t112.deleteEffect }) })
   );
 }
 
 // src/pages/recovery/tables.tsx
-var t111 = text2.recovery;
+var t113 = text2.recovery;
 var c12 = text2.columns;
 var RESULT_ICONS = { running: "underway", passed: "done", failed: "failed", cancelled: "stopped" };
 var seconds3 = (value = 0) => Number(value) < 60 ? `${value} s` : formatDuration(1e3 * Number(value));
@@ -9816,38 +9943,38 @@ function Copies2({ name, copies, run }) {
   const inRun = ({ vm }) => run?.vms?.find((other) => other.vm === vm);
   const upMs = (copy) => Number(inRun(copy)?.upMs ?? Infinity);
   const age2 = ({ ageSeconds, overdue, message }) => a("span", { title: message, children: [
-    a(State, { state: overdue ? "warning" : "done", word: ageSeconds === void 0 ? t111.noCopy : seconds3(ageSeconds) }),
+    a(State, { state: overdue ? "warning" : "done", word: ageSeconds === void 0 ? t113.noCopy : seconds3(ageSeconds) }),
     " ",
     a("span", { class: "reason wide", children: reason(message) })
   ] });
   const columns5 = [
     { id: "name", name: c12.name, sortKey: ({ vm = "" }) => vm, cell: ({ vm }) => vm },
-    { id: "age", name: t111.age, share: 2, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age2 },
-    { id: "after", name: t111.after, wide: true, cell: ({ after = [] }) => after.join(", ") },
-    { id: "check", name: t111.check, share: 1.2, wide: true, cell: ({ check }) => check || t111.noCheck }
+    { id: "age", name: t113.age, share: 2, descending: true, sortKey: ({ ageSeconds }) => Number(ageSeconds ?? Infinity), cell: age2 },
+    { id: "after", name: t113.after, wide: true, cell: ({ after = [] }) => after.join(", ") },
+    { id: "check", name: t113.check, share: 1.2, wide: true, cell: ({ check }) => check || t113.noCheck }
   ];
   const results = [
-    { id: "timeline", name: t111.timeline, share: 1.5, wide: true, cell: (copy) => a(Timeline, { vm: inRun(copy), totalMs: Number(run?.recoveryMs ?? 0) }) },
-    { id: "up", name: t111.up, number: true, sortKey: upMs, cell: (copy) => upMs(copy) < Infinity && formatDuration(upMs(copy)) }
+    { id: "timeline", name: t113.timeline, share: 1.5, wide: true, cell: (copy) => a(Timeline, { vm: inRun(copy), totalMs: Number(run?.recoveryMs ?? 0) }) },
+    { id: "up", name: t113.up, number: true, sortKey: upMs, cell: (copy) => upMs(copy) < Infinity && formatDuration(upMs(copy)) }
   ];
   return a(Table, { name, columns: run ? [...columns5, ...results] : columns5, rows: copies, id: ({ vm = "" }) => vm, order: run ? "up" : "name", empty: null, secondary: true });
 }
 var RUN_COLUMNS = [
-  { id: "when", name: t111.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
-  { id: "kind", name: t111.kind, cell: ({ kind }) => kind },
-  { id: "vms", name: t111.vmsUp, wide: true, cell: (run) => t111.of(...countUp(run)) },
-  { id: "took", name: t111.took, wide: true, cell: ({ recoveryMs }) => recoveryMs && formatDuration(Number(recoveryMs)) },
-  { id: "result", name: t111.result, share: 3, cell: ({ result, findings = [] }) => a("span", { title: findings.join("\n"), children: [
+  { id: "when", name: t113.when, cell: ({ begunAt }) => a(Time, { at: begunAt }) },
+  { id: "kind", name: t113.kind, cell: ({ kind }) => kind },
+  { id: "vms", name: t113.vmsUp, wide: true, cell: (run) => t113.of(...countUp(run)) },
+  { id: "took", name: t113.took, wide: true, cell: ({ recoveryMs }) => recoveryMs && formatDuration(Number(recoveryMs)) },
+  { id: "result", name: t113.result, share: 3, cell: ({ result, findings = [] }) => a("span", { title: findings.join("\n"), children: [
     a(State, { state: RESULT_ICONS[result], word: result }),
     " ",
     a("span", { class: "reason wide", children: result === "failed" && findings[0] })
   ] }) }
 ];
-var Runs = ({ runs: runs2 }) => a(Table, { name: t111.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t111.noRuns }), secondary: true });
+var Runs = ({ runs: runs2 }) => a(Table, { name: t113.runs, columns: RUN_COLUMNS, rows: runs2, id: ({ number: number2 }) => String(number2), empty: a("p", { children: t113.noRuns }), secondary: true });
 
 // src/pages/recovery/page.tsx
-var t112 = text2.recovery;
-var TITLE11 = text2.pages.recovery ?? "";
+var t114 = text2.recovery;
+var TITLE12 = text2.pages.recovery ?? "";
 var POLL_MS9 = 5e3;
 var SILENT_MS = 45e3;
 var copiesOf = (side) => side?.copies ?? [];
@@ -9855,31 +9982,31 @@ var oldest = (side) => seconds3(Math.max(0, ...copiesOf(side).map(({ ageSeconds 
 function Recovery({ names: [project] }) {
   const all = useList("/v1/standbys?page.pageSize=1000", "standbys", ["standby"], POLL_MS9);
   const standby = all?.find((row) => row.project === project) ?? all?.[0];
-  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t112.add });
+  const add2 = hasRole("operator") && a("button", { type: "button", onClick: () => setStandby(), children: t114.add });
   if (!all || !standby) {
     return a($, { children: [
-      a(Heading, { title: all ? t112.none : TITLE11, actions: all && add2, children: all ? a("p", { children: [
-        t112.what,
+      a(Heading, { title: all ? t114.none : TITLE12, actions: all && add2, children: all ? a("p", { children: [
+        t114.what,
         " ",
-        t112.needsProvider,
+        t114.needsProvider,
         " ",
-        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t112.openProviders })
+        hasRole("admin", "cluster") && a("a", { href: "/providers", children: t114.openProviders })
       ] }) : text2.footer.connecting }),
       a(Command, { line: novacron("standby list") })
     ] });
   }
-  const [title3, sign] = headline5(standby);
+  const [title3, sign2] = headline5(standby);
   return a($, { children: [
     a("div", { class: "verdict", children: [
-      sign && a(StateIcon, { state: sign }),
+      sign2 && a(StateIcon, { state: sign2 }),
       a(Heading, { title: title3, actions: add2, children: a("p", { children: summary2(standby) }) })
     ] }),
-    all.length > 1 && a(Tabs, { label: TITLE11, base: "/recovery", current: standby.project ?? "", tabs: all.map(({ project: project2 = "" }) => [project2, project2]) }),
-    a(Tasks, { label: t112.label, tasks: problems(standby) }),
+    all.length > 1 && a(Tabs, { label: TITLE12, base: "/recovery", current: standby.project ?? "", tabs: all.map(({ project: project2 = "" }) => [project2, project2]) }),
+    a(Tasks, { label: t114.label, tasks: problems(standby) }),
     a(Inbound, { of: standby }),
     a(Outbound, { of: standby }),
     standby.inbound && a("section", { children: [
-      a("h2", { children: t112.runs }),
+      a("h2", { children: t114.runs }),
       a(Runs, { runs: standby.runs ?? [] })
     ] }),
     a(Command, { line: novacron("standby get", [standby.project]) })
@@ -9887,44 +10014,44 @@ function Recovery({ names: [project] }) {
 }
 function headline5(standby) {
   const { project = "", state: state3, inbound, outbound } = standby;
-  const [underway, rehearsal, source] = [t112.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
+  const [underway, rehearsal, source] = [t114.underway[state3], lastRehearsal(standby), inbound?.cluster ?? ""];
   const overdue = [...copiesOf(inbound), ...copiesOf(outbound)].filter(({ overdue: overdue2 }) => overdue2).length;
   const silentMs = Date.now() - Date.parse(inbound?.heardAt ?? "");
   if (underway) return [underway, "underway"];
-  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t112.silent(source, formatDuration(silentMs)), "critical"];
-  if (overdue) return [t112.overdue(overdue), "warning"];
-  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t112.copied(project, outbound?.cluster ?? ""), "done"] : [t112.idle(project)];
-  if (!rehearsal) return [t112.unproven(project), "warning"];
-  return [t112.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
+  if (copiesOf(inbound).length && silentMs > SILENT_MS) return [t114.silent(source, formatDuration(silentMs)), "critical"];
+  if (overdue) return [t114.overdue(overdue), "warning"];
+  if (!copiesOf(inbound).length) return copiesOf(outbound).length ? [t114.copied(project, outbound?.cluster ?? ""), "done"] : [t114.idle(project)];
+  if (!rehearsal) return [t114.unproven(project), "warning"];
+  return [t114.promise(source, ...countUp(rehearsal), formatDuration(Number(rehearsal.recoveryMs ?? 0))), state3 === "ok" ? "done" : "warning"];
 }
 function summary2(standby) {
   const isStandbySite = copiesOf(standby.inbound).length > 0;
   const side = isStandbySite ? standby.inbound : standby.outbound ?? standby.inbound;
   const rehearsedAt = lastRehearsal(standby)?.begunAt;
   const parts = [
-    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t112.loss(oldest(side)),
-    t112.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
-    side?.spec.witness && standby.state !== "degraded" && t112.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
-    isStandbySite ? rehearsedAt && t112.rehearsed(ago(rehearsedAt)) : standby.outbound && t112.reportsThere(standby.outbound.cluster ?? "")
+    copiesOf(side).some(({ ageSeconds }) => ageSeconds) && t114.loss(oldest(side)),
+    t114.objectives(seconds3(side?.spec.rpoSeconds), seconds3(side?.spec.rtoSeconds)),
+    side?.spec.witness && standby.state !== "degraded" && t114.witnessed(side.spec.witness, seconds3(side.spec.leaseSeconds)),
+    isStandbySite ? rehearsedAt && t114.rehearsed(ago(rehearsedAt)) : standby.outbound && t114.reportsThere(standby.outbound.cluster ?? "")
   ];
   return parts.filter(Boolean).join(" · ");
 }
 function problems({ state: state3, message, outbound }) {
-  const all = [[t112.finding, state3 === "failing" && message], [t112.degraded, state3 === "degraded" && message], [t112.unreachable, outbound?.problem], [t112.rolledBack, outbound?.rolledBack]];
+  const all = [[t114.finding, state3 === "failing" && message], [t114.degraded, state3 === "degraded" && message], [t114.unreachable, outbound?.problem], [t114.rolledBack, outbound?.rolledBack]];
   return all.flatMap(([title3, why3]) => why3 ? [{ title: title3, level: "warning", effect: reason(why3), actions: null }] : []);
 }
-var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t112.cancel });
+var Cancel = ({ of: of2 }) => a("button", { type: "button", onClick: () => cancelRun(of2), children: t114.cancel });
 var Delete = ({ of: of2 }) => a("button", { type: "button", onClick: () => deleteStandby(of2), children: text2.form.delete });
 function Inbound({ of: of2 }) {
   const { inbound, outbound, state: state3, runs: runs2 = [] } = of2;
   if (!inbound || outbound && !copiesOf(inbound).length) return null;
-  const [title3, hasCopies] = [t112.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
+  const [title3, hasCopies] = [t114.here(inbound.cluster ?? ""), copiesOf(inbound).length > 0];
   return a("section", { children: [
     a("header", { children: [
       a("h2", { children: title3 }),
       hasRole("operator") && a(ActionGroup, { children: [
-        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t112.rehearse })),
-        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t112.failOver }),
+        hasCopies && (state3 === "rehearsal" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "primary", onClick: () => rehearse(of2), children: t114.rehearse })),
+        hasCopies && a("button", { type: "button", class: "danger", onClick: () => failOver(of2, oldest(inbound)), children: t114.failOver }),
         !outbound && a(Delete, { of: of2 })
       ] })
     ] }),
@@ -9937,19 +10064,22 @@ function Outbound({ of: of2 }) {
   const site = outbound.cluster ?? "";
   return a("section", { children: [
     a("header", { children: [
-      a("h2", { children: t112.there(site) }),
+      a("h2", { children: t114.there(site) }),
       hasRole("operator") && a(ActionGroup, { children: [
-        a("button", { type: "button", onClick: () => setStandby(of2), children: t112.change }),
+        a("button", { type: "button", onClick: () => setStandby(of2), children: t114.change }),
         a(Delete, { of: of2 }),
-        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t112.switchOver(site) }))
+        copiesOf(outbound).length > 0 && (state3 === "switchover" ? a(Cancel, { of: of2 }) : a("button", { type: "button", class: "danger", onClick: () => switchOver(of2), children: t114.switchOver(site) }))
       ] })
     ] }),
-    a(Copies2, { name: t112.there(site), copies: copiesOf(outbound) })
+    a(Copies2, { name: t114.there(site), copies: copiesOf(outbound) })
   ] });
 }
 
+// src/nav/link.tsx
+var PageLink = ({ to, children }) => isGranted(to) ? a("a", { href: to, children }) : a($, { children });
+
 // src/pages/vm/backups.tsx
-var TITLE12 = text2.pages.backups ?? "";
+var TITLE13 = text2.pages.backups ?? "";
 function VmBackups({ vm }) {
   const setup = useSetup();
   const status2 = useStatuses(vm.project, `vm=${vm.name}`)?.[0];
@@ -9959,11 +10089,11 @@ function VmBackups({ vm }) {
     status2 && status2.state !== "recent" && a(Tasks, { tasks: [aboutVm(status2, setup, true)] }),
     a("section", { children: [
       a("header", { children: [
-        a("h2", { children: TITLE12 }),
+        a("h2", { children: TITLE13 }),
         status2 && !vm.rental && canBackUp(status2, setup) && a(ActionGroup, { children: a("button", { type: "button", class: "small", onClick: () => backUp(status2, setup.stores), children: text2.backupActions.backUpNow }) }),
         setup.stores?.length === 0 && a("a", { href: "/backups", children: text2.backupTasks.noStore })
       ] }),
-      a(BackupTable, { name: TITLE12, backups, empty: text2.backups.none }),
+      a(BackupTable, { name: TITLE13, backups, empty: text2.backups.none }),
       a(Command, { line: novacron("backup list", [], { project: inProject(vm.project), selector: selector2 }) })
     ] })
   ] });
@@ -9977,7 +10107,7 @@ var VolumeName = ({ volume: { name, readOnly } }) => a($, { children: [
 ] });
 
 // src/pages/vm/disks.tsx
-var t113 = text2.volumes;
+var t115 = text2.volumes;
 var s3 = text2.snapshots;
 function keptFor({ expiresInSeconds = "0", takenForBackup, takenForPolicy }) {
   if (Number(expiresInSeconds)) return formatDuration(Number(expiresInSeconds) * 1e3);
@@ -9994,54 +10124,56 @@ var SNAPSHOTS = [
     id: "actions",
     name: text2.operations.actions,
     share: 1.4,
-    cell: (row) => hasRole("operator") && row.state === "ready" && a("span", { class: "actions", children: [
-      a("button", { type: "button", class: "small", onClick: () => rollBack(row), children: s3.rollBack }),
-      a("button", { type: "button", class: "small danger-text", onClick: () => deleteSnapshot(row), children: text2.form.delete })
+    cell: (row) => row.state === "ready" && a("span", { class: "actions", children: [
+      may("restore") && a("button", { type: "button", class: "small", onClick: () => rollBack(row), children: s3.rollBack }),
+      may("snapshot") && a("button", { type: "button", class: "small danger-text", onClick: () => deleteSnapshot(row), children: text2.form.delete })
     ] })
   }
 ];
 var VOLUMES = [
   { id: "name", name: text2.columns.name, share: 1.6, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: text2.columns.state, share: 1.2, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t113.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "size", name: t115.size, number: true, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
   {
     id: "actions",
     name: text2.operations.actions,
-    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t113.detach })
+    cell: (row) => hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => detach(row), children: t115.detach })
   }
 ];
 function Disks({ vm }) {
-  const path14 = urlPath`/v1/projects/${vm.project}`;
-  const taken2 = useFetch(`${path14}${urlPath`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
-  const volumes = useFetch(`${path14}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
-  const own2 = volumes.filter((volume) => volume.vm === vm.name);
-  const free = volumes.filter((volume) => !volume.vm);
+  const taken2 = useFetch(urlPath`/v1/projects/${vm.project}/vms/${vm.name}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
   return a($, { children: [
     a("section", { children: [
       a("header", { children: [
         a("h2", { children: s3.title }),
-        hasRole("operator") && a("button", { type: "button", class: "small", onClick: () => takeSnapshot(vm), children: s3.take })
+        may("snapshot") && a("button", { type: "button", class: "small", onClick: () => takeSnapshot(vm), children: s3.take })
       ] }),
       a(Table, { secondary: true, name: s3.title, columns: SNAPSHOTS, rows: taken2, id: ({ name = "" }) => name, order: "-created", empty: a("p", { children: s3.none }) }),
       a(Command, { line: novacron("snapshot list", [vm.name], { project: inProject(vm.project) }) })
     ] }),
-    a("section", { children: [
-      a("header", { children: [
-        a("h2", { children: t113.title }),
-        hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t113.attach })
-      ] }),
-      a(Table, { secondary: true, name: t113.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t113.noneHere }) })
-    ] })
+    !hasGrant() && a(Volumes, { vm })
+  ] });
+}
+function Volumes({ vm }) {
+  const volumes = useFetch(urlPath`/v1/projects/${vm.project}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
+  const own2 = volumes.filter((volume) => volume.vm === vm.name);
+  const free = volumes.filter((volume) => !volume.vm);
+  return a("section", { children: [
+    a("header", { children: [
+      a("h2", { children: t115.title }),
+      hasRole("operator") && free.length > 0 && a("button", { type: "button", class: "small", onClick: () => attach(free, [vm]), children: t115.attach })
+    ] }),
+    a(Table, { secondary: true, name: t115.title, columns: VOLUMES, rows: own2, id: ({ id: id2 = "" }) => id2, order: "name", empty: a("p", { children: t115.noneHere }) })
   ] });
 }
 
 // src/pages/vm/guest.tsx
-var t114 = text.vm;
+var t116 = text.vm;
 var Guest = ({ vm: { name = "", project = "" }, to }) => {
   const address2 = `/console?${new URLSearchParams({ project, vm: name, to })}`;
   return a("section", { children: [
-    a("iframe", { class: "guest", src: address2, title: t114[to] }),
-    a("p", { children: a("a", { href: address2, target: "_blank", children: t114.window }) }),
+    a("iframe", { class: "guest", src: address2, title: t116[to] }),
+    a("p", { children: a("a", { href: address2, target: "_blank", children: t116.window }) }),
     a(Command, { line: novacron(`vm ${to}`, [name], { project: inProject(project) }) })
   ] });
 };
@@ -10049,7 +10181,7 @@ var Console = ({ vm }) => a(Guest, { vm, to: "console" });
 var Screen = ({ vm }) => a(Guest, { vm, to: "screen" });
 
 // src/pages/vm/history.tsx
-var t115 = text2.history;
+var t117 = text2.history;
 var EVENTS_MAX = 1e3;
 var toEntry = (operation) => ({ key: operation.id, at: operation.createdAt, differences: [], change: { kind: "operation", object: operation.id, verb: operation.status, operation } });
 function History({ vm }) {
@@ -10065,50 +10197,50 @@ function History({ vm }) {
   const cut = events?.events?.length === EVENTS_MAX ? events.events[0]?.at : events?.keptSince;
   return a("section", { children: [
     a("div", { class: "toolbar", children: [
-      a(Choices, { name: t115.kind, current: show, choices: t115.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
-      a("select", { "aria-label": t115.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
-        a("option", { value: "", children: t115.anybody }),
+      a(Choices, { name: t117.kind, current: show, choices: t117.kinds.map(([value, label3]) => ({ value, label: label3 })), choose: (show2) => setQuery({ show: show2 }) }),
+      a("select", { "aria-label": t117.by, value: by, onChange: (event) => setQuery({ by: event.currentTarget.value }), children: [
+        a("option", { value: "", children: t117.anybody }),
         authors.map((author) => a("option", { children: author }, author))
       ] }),
       a(Command, { line: novacron("operation list", [], { selector: decodeURIComponent(filter) }) })
     ] }),
     events && operations2 && a(HistoryList, { entries: shown2, ofOne: true }),
-    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t115.keptSince(exactTime(cut)) })
+    cut && cut > vm.createdAt && a("p", { class: "hint older", children: t117.keptSince(exactTime(cut)) })
   ] });
 }
 
 // src/pages/vm/network.tsx
-var t116 = text2.vmNetwork;
+var t118 = text2.vmNetwork;
 var n2 = text2.networks;
 function VmNetwork({ vm }) {
   const { nics = [] } = vm.spec;
   return a("div", { class: "two", children: [
     a("div", { children: [
       nics.map((nic, position) => a(NicFacts, { vm, nic, position }, position)),
-      !nics.length && a("p", { class: "hint", children: t116.none }),
+      !nics.length && a("p", { class: "hint", children: t118.none }),
       a(Command, { line: novacron("vm describe", [vm.name], { project: inProject(vm.project) }) })
     ] }),
-    vm.nicAddresses && a(Access2, { vm })
+    vm.nicAddresses && !hasGrant() && a(Access2, { vm })
   ] });
 }
 function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit }, position }) {
   const address2 = vm.nicAddresses?.find(({ nic = 0 }) => nic === position);
   const isHostNat = network === "nat" && !address2;
   return a("section", { children: [
-    a("h2", { children: t116.nic(position + 1) }),
-    address2?.restartPending && a("p", { class: "message", children: t116.restartPending }),
+    a("h2", { children: t118.nic(position + 1) }),
+    address2?.restartPending && a("p", { class: "message", children: t118.restartPending }),
     a(
       Facts,
       {
         of: [
-          [n2.network, isHostNat ? t116.hostNat : network.startsWith("bridge:") ? network : a("a", { href: networkPage(vm.project, network), children: network })],
+          [n2.network, isHostNat ? t118.hostNat : network.startsWith("bridge:") ? network : a(PageLink, { to: networkPage(vm.project, network), children: network })],
           [n2.ipv4, address2?.ipv4],
           [n2.ipv6, address2?.ipv6],
           [n2.prefix, address2?.prefix],
           [n2.gateway, address2?.gateway],
           [n2.mac, vm.macs?.[position]],
-          [t116.allowed, allowed3?.join(", ")],
-          [t116.bandwidth, bandwidthMbit && t116.mbit(bandwidthMbit)]
+          [t118.allowed, allowed3?.join(", ")],
+          [t118.bandwidth, bandwidthMbit && t118.mbit(bandwidthMbit)]
         ]
       }
     )
@@ -10116,7 +10248,7 @@ function NicFacts({ vm, nic: { network = "", allowed: allowed3, bandwidthMbit },
 }
 function published(port) {
   const [, outer = "", inner = outer, protocol = ""] = /^(\d+)(?::(\d+))?(.*)$/.exec(port) ?? [];
-  return t116.published(outer + protocol, inner + protocol);
+  return t118.published(outer + protocol, inner + protocol);
 }
 function Access2({ vm }) {
   const addresses = useAddresses(vm.project);
@@ -10124,14 +10256,14 @@ function Access2({ vm }) {
   const firewalls = useFirewalls(vm.project)?.filter(({ project, spec }) => selects(project, spec.to, vm));
   return a("div", { children: [
     a("section", { children: [
-      a("h2", { children: t116.access }),
+      a("h2", { children: t118.access }),
       a(
         Facts,
         {
           of: [
             [text2.vm.dnsName, vm.dnsName],
-            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses && t116.nothing],
-            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t116.nothing]
+            [text2.addresses.address, external ? a("a", { href: namedIn("addresses", vm.project, external.name), children: external.ip }) : addresses && t118.nothing],
+            [text2.create.fields.publish, vm.spec.publish?.map((port) => a("div", { children: published(port) }, port)) ?? t118.nothing]
           ]
         }
       )
@@ -10159,7 +10291,7 @@ function Placement({ vm }) {
 }
 
 // src/pages/vm/summary.tsx
-var t117 = text2.vm;
+var t119 = text2.vm;
 var f3 = text2.create.fields;
 var RECENT_MAX3 = 5;
 function Summary3({ vm }) {
@@ -10173,9 +10305,9 @@ function Summary3({ vm }) {
     a(UsageCharts, { path: urlPath`/v1/projects/${vm.project}/vms/${vm.id}`, id: vm.id, cpus: spec.vcpus, memoryBytes: (spec.memoryMib ?? 0) * 1024 * 1024, forecastCommand }),
     a("div", { children: [
       a(Notes, { notes: spec.description, edit: hasRole("operator") ? () => editVmNotes(vm) : void 0 }),
-      a(VmReplica, { vm }),
+      !hasGrant() && a(VmReplica, { vm }),
       a("section", { children: [
-        a("h2", { children: t117.what }),
+        a("h2", { children: t119.what }),
         a(
           Facts,
           {
@@ -10186,40 +10318,40 @@ function Summary3({ vm }) {
               [f3.rootDisk, spec.rootDiskMib ? mib(spec.rootDiskMib) : ""],
               [f3.disks, spec.disks?.map(({ sizeMib }) => mib(sizeMib)).join(", ")],
               [f3.pool, spec.pool],
-              [f3.encrypt, spec.encrypt && t117.yes],
+              [f3.encrypt, spec.encrypt && t119.yes],
               [text2.devices.firmware, text2.devices.firmwares.find(([value]) => value === spec.firmware)?.[1]],
               [text2.devices.diskBus, spec.diskBus],
-              [text2.devices.tpm, spec.tpm && t117.yes],
+              [text2.devices.tpm, spec.tpm && t119.yes],
               [text2.devices.os, spec.os === "windows" && "Windows"],
               [text2.devices.version, spec.hardwareVersion],
               [text2.devices.model, spec.cpu],
               [text2.devices.cdrom, spec.cdroms?.join(", ")],
               [text2.devices.passed, hardwareValues(spec).devices],
-              [t117.addresses, vm.addresses?.join(", ")],
-              [t117.dnsName, vm.dnsName],
+              [t119.addresses, vm.addresses?.join(", ")],
+              [t119.dnsName, vm.dnsName],
               [f3.publish, spec.publish?.join(", ")],
               [f3.network, spec.nics?.map(({ network }, index) => `${network} ${vm.macs?.[index] ?? ""}`).join(", ")],
               [f3.labels, Object.keys(spec.labels ?? {}).length > 0 && a(Labels, { labels: spec.labels })],
-              [t117.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
-              [t117.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t117.rules, rules.length > 0 && a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
+              [t119.failover, text2.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
+              [t119.runPolicy, text2.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
+              [t119.rules, rules.length > 0 && a(PageLink, { to: urlPath`/vms/${vm.project}/${vm.name}/placement`, children: rules.map(([key, value]) => `${key}=${value}`).join(", ") })],
               [f3.countries, spec.placement?.countries?.join(", ")],
               [f3.attested, spec.placement?.attested?.join(", ")],
               [f3.latency, roundTrips(spec.placement?.latencyMs)],
-              [t117.protected, spec.deletionProtection && t117.yes],
-              [t117.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
-              [t117.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
+              [t119.protected, spec.deletionProtection && t119.yes],
+              [t119.rented, vm.rental && `${vm.rental.machine}, ${perHour(vm.rental.priceMicrosPerHour)}`],
+              [t119.price, vm.costMicrosPerHour && `${perHour(vm.costMicrosPerHour)}, ${text2.overview.month(monthly(vm.costMicrosPerHour))}`],
               [text2.groups.health, vm.membership && a(Health, { of: vm.membership })],
               [text2.vmSchedule.label, vm.schedule && `${vm.schedule.times} (${vm.schedule.timeZone ?? "UTC"})`],
-              [t117.until, spec.until && a(Time, { at: spec.until })],
+              [t119.until, spec.until && a(Time, { at: spec.until })],
               [text2.columns.created, a(Time, { at: vm.createdAt })],
-              [t117.id, a("code", { children: vm.id })]
+              [t119.id, a("code", { children: vm.id })]
             ]
           }
         )
       ] }),
       a("section", { children: [
-        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t117.recent }) }),
+        a("h2", { children: a("a", { href: urlPath`/vms/${vm.project}/${vm.name}/history`, children: t119.recent }) }),
         a("ul", { class: "lately", children: [
           recent2?.map((operation) => a("li", { children: a(OperationLine, { operation }) }, operation.id)),
           recent2?.length === 0 && a("li", { class: "hint", children: text2.overview.nothing })
@@ -10233,17 +10365,17 @@ function Summary3({ vm }) {
 // src/pages/vm/tabs.ts
 var TABS3 = [
   { id: "summary", name: text.vm.summary, view: Summary3 },
-  { id: "console", name: text.vm.console, view: Console, allowed: () => hasRole("operator") },
-  { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => hasRole("operator") && supports(vm, "screen") },
+  { id: "console", name: text.vm.console, view: Console, allowed: () => may("console") },
+  { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => may("console") && supports(vm, "screen") },
   { id: "disks", name: text.vm.disks, view: Disks },
   { id: "network", name: text.vm.network, view: VmNetwork },
   { id: "backups", name: text.pages.backups ?? "", view: VmBackups },
-  { id: "placement", name: text.vm.placement, view: Placement, allowed: () => !session.get()?.project },
+  { id: "placement", name: text.vm.placement, view: Placement, allowed: seesCluster },
   { id: "history", name: text.vm.history, view: History }
 ];
 
 // src/pages/vm/page.tsx
-var t118 = text2.vm;
+var t120 = text2.vm;
 function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const named2 = useRows(vms).find((vm2) => vm2.name === name && vm2.project === project);
   const shownId = _("");
@@ -10255,42 +10387,44 @@ function VmPage({ names: [project = "", name = "", part = "summary"] }) {
   const fetched = useFetch(live || !vms.complete ? void 0 : urlPath`/v1/projects/${project}/vms/${name}`, { showsError: true });
   const vm = live ?? fetched.value;
   const within = [text2.pages.vms ?? "", "/vms"];
-  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t118.missing(project)) });
+  if (!vm) return a(Heading, { title: name, within, children: placeholderText(fetched.error, t120.missing(project)) });
   const parts = TABS3.filter(({ allowed: allowed3 }) => allowed3?.(vm) ?? true);
   const current = parts.find(({ id: id2 }) => id2 === part) ?? parts[0];
   const View2 = current?.view;
   return a($, { children: [
-    a(Heading, { title: name, within, actions: hasRole("operator") && a(Actions6, { vm }), children: [
+    a(Heading, { title: name, within, actions: hasVmMenu() && a(Actions6, { vm }), children: [
       a(State, { state: vm.phase }),
       vm.host && a("span", { children: [
-        t118.on,
+        t120.on,
         " ",
         a(HostName, { name: vm.host })
       ] }),
       vm.group && a("span", { children: [
         text2.groups.group,
         " ",
-        a("a", { href: groupPage(project, vm.group), children: vm.group })
+        a(PageLink, { to: groupPage(project, vm.group), children: vm.group })
       ] }),
       a("span", { children: [
         text2.columns.project,
         " ",
-        a("a", { href: urlPath`/projects/${project}`, children: project })
+        a(PageLink, { to: urlPath`/projects/${project}`, children: project })
       ] })
     ] }),
     vm.message && a("p", { class: "message", children: formatMessage(vm.message) }),
     vm.membership?.message && a("p", { class: "message", children: formatMessage(vm.membership.message) }),
-    vm.misplacement && a("p", { class: "message", children: t118.misplaced(vm.misplacement) }),
-    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t118.startNeeded : t118.restartNeeded }),
+    vm.misplacement && a("p", { class: "message", children: t120.misplaced(vm.misplacement) }),
+    vm.restartNeeded && a("p", { class: "message", children: vm.phase === "stopped" ? t120.startNeeded : t120.restartNeeded }),
     a(Tabs, { label: name, base: urlPath`/vms/${project}/${name}`, tabs: parts.map(({ id: id2, name: name2 }) => [id2, name2]), current: current?.id ?? "" }),
     View2 && a(View2, { vm })
   ] });
 }
 function Actions6({ vm }) {
   return a($, { children: [
-    VM_ACTIONS.filter((action) => action !== "delete" && isAvailable(action, vm)).map((action) => a("button", { type: "button", onClick: () => actOn(action, vm), children: text2.vmActions.verbs[action] }, action)),
-    a("button", { type: "button", onClick: () => changeVm(vm), children: t118.change }),
-    a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text2.vmActions.verbs.delete }),
+    VM_ACTIONS.filter((action) => action !== "delete" && isAllowed(action) && isAvailable(action, vm)).map((action) => a("button", { type: "button", onClick: () => actOn(action, vm), children: text2.vmActions.verbs[action] }, action)),
+    hasRole("operator") && a($, { children: [
+      a("button", { type: "button", onClick: () => changeVm(vm), children: t120.change }),
+      a("button", { type: "button", class: "danger-text", disabled: !isAvailable("delete", vm), onClick: () => actOn("delete", vm), children: text2.vmActions.verbs.delete })
+    ] }),
     a(MenuButton, { name: vm.name, open: (at) => openVmMenu([vm], at) })
   ] });
 }
@@ -10309,18 +10443,18 @@ function labelKeys(vms3) {
   return [...keys].sort();
 }
 function candidates(vms3, term2) {
-  const [, name = "", sign, typed = ""] = /^([^:=]+)([:=])(.*)$/.exec(term2) ?? [];
+  const [, name = "", sign2, typed = ""] = /^([^:=]+)([:=])(.*)$/.exec(term2) ?? [];
   const field = name.toLowerCase();
   const starting = (terms3) => terms3.filter((other) => other.toLowerCase().startsWith(term2.toLowerCase())).map((term3) => ({ term: term3 }));
-  if (!sign) return starting([...Object.keys(text2.filters.examples), ...labelKeys(vms3).map((key) => `${key}=`)]);
+  if (!sign2) return starting([...Object.keys(text2.filters.examples), ...labelKeys(vms3).map((key) => `${key}=`)]);
   if (field === "has" || field === "no") return starting(Object.keys(PROPERTIES).map((property) => `${field}:${property}`));
   const own2 = (values, key) => Object.entries(values ?? {}).flatMap(([other, value]) => other === key ? value : []);
-  return counted3(vms3, (vm) => sign === "=" ? own2(vm.spec.labels, name) : own2(searchData2(vm).fields, field), name + sign, typed);
+  return counted3(vms3, (vm) => sign2 === "=" ? own2(vm.spec.labels, name) : own2(searchData2(vm).fields, field), name + sign2, typed);
 }
 var suggest = (vms3, term2) => candidates(vms3, term2).slice(0, SUGGESTIONS_MAX);
 
 // src/pages/vms/views.tsx
-var t119 = text2.filters;
+var t121 = text2.filters;
 var VIEWS_MAX = 12;
 var views = () => stored2("views", []);
 var lastColumns = () => stored2("columns", "");
@@ -10344,9 +10478,9 @@ function SaveView({ settings }) {
     setQuery(settings);
     closeDialog();
   };
-  return a(Dialog, { title: t119.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
-    a("p", { children: t119.saveEffect }),
-    a(Field, { name: "name", label: text2.columns.name, required: true, current: name, onChange: setName, error: full ? t119.full(VIEWS_MAX) : void 0 }),
+  return a(Dialog, { title: t121.save, onClose: closeDialog, children: a("form", { onSubmit: save2, children: [
+    a("p", { children: t121.saveEffect }),
+    a(Field, { name: "name", label: text2.columns.name, required: true, current: name, onChange: setName, error: full ? t121.full(VIEWS_MAX) : void 0 }),
     a("div", { class: "buttons", children: [
       a("button", { type: "button", onClick: closeDialog, children: text2.form.cancel }),
       a("button", { class: "main", disabled: full || !name.trim(), children: text2.form.save })
@@ -10355,7 +10489,7 @@ function SaveView({ settings }) {
 }
 function ViewButton() {
   const [settings, saved2] = useCurrent();
-  const label3 = saved2 ? t119.remove(saved2.name) : t119.save;
+  const label3 = saved2 ? t121.remove(saved2.name) : t121.save;
   return a("button", { type: "button", class: "quiet star", "aria-label": label3, title: label3, onClick: () => saved2 ? views().set(views().get().filter((view) => view !== saved2)) : openDialog(a(SaveView, { settings })), children: a("svg", { viewBox: "0 0 16 16", class: saved2 ? "on" : "", "aria-hidden": "true", children: a("path", { d: "m8 1.8 1.9 4 4.3.6-3.1 3 .7 4.4L8 11.7l-3.8 2.1.7-4.4-3.1-3 4.3-.6z" }) }) });
 }
 function ViewCount({ filter }) {
@@ -10369,7 +10503,7 @@ function ViewLinks() {
   const [, current] = useCurrent();
   const all = views().get();
   if (!all.length) return null;
-  return a("ul", { class: "views", "aria-label": t119.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
+  return a("ul", { class: "views", "aria-label": t121.views, children: all.map((view) => a("li", { children: a("a", { href: viewAddress(view), "aria-current": view === current && route.get().path === "/vms" ? "true" : void 0, children: [
     a("span", { children: view.name }),
     " ",
     a(ViewCount, { filter: view.q })
@@ -10378,24 +10512,24 @@ function ViewLinks() {
 function ColumnChoice({ at }) {
   const ids2 = useColumnIds();
   const [labels2] = s(() => /* @__PURE__ */ new Set([...labelKeys(vms.list()).map((key) => LABEL + key), ...ids2.filter((id2) => id2.startsWith(LABEL))]));
-  const options2 = [...allColumns().slice(1), ...[...labels2].map((id2) => ({ id: id2, name: t119.label(id2.slice(LABEL.length)) }))];
+  const options2 = [...allColumns().slice(1), ...[...labels2].map((id2) => ({ id: id2, name: t121.label(id2.slice(LABEL.length)) }))];
   const show = (columns5) => {
     lastColumns().set(columns5);
     setQuery({ columns: columns5 });
   };
   const toggle2 = (id2) => show(["name", ...options2.map(({ id: id3 }) => id3).filter((other) => ids2.includes(other) !== (other === id2))].join());
-  return a(Dialog, { title: t119.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
+  return a(Dialog, { title: t121.choose, at, onClose: closeDialog, children: a("div", { class: "column-choice", children: [
     options2.map(({ id: id2, name }) => a("label", { children: [
       a("input", { type: "checkbox", checked: ids2.includes(id2), onChange: () => toggle2(id2) }),
       name
     ] }, id2)),
-    a("button", { type: "button", class: "small", onClick: () => show(""), children: t119.reset })
+    a("button", { type: "button", class: "small", onClick: () => show(""), children: t121.reset })
   ] }) });
 }
-var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t119.choose, title: t119.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
+var ColumnsButton = () => a("button", { type: "button", class: "dots", "aria-haspopup": "dialog", "aria-label": t121.choose, title: t121.choose, onClick: (event) => openDialog(a(ColumnChoice, { at: below(event.currentTarget) })), children: a("svg", { viewBox: "0 0 16 16", "aria-hidden": "true", children: a("path", { d: "M2.5 3h11v10h-11zM6.2 3v10M9.8 3v10" }) }) });
 
 // src/pages/vms/page.tsx
-var t120 = text2.vms;
+var t122 = text2.vms;
 var id = ({ id: id2 = "" }) => id2;
 function search(parts) {
   const words2 = parts.filter(({ field, label: label3, not }) => !field && !label3 && !not);
@@ -10424,12 +10558,12 @@ function Vms() {
   const ready = vms.complete && !extras.pending;
   return a($, { children: [
     a(Heading, { title: text2.pages.vms ?? "", actions: hasRole("operator") && a(NewVm, {}), children: [
-      a("span", { children: vms.truncated ? t120.truncated(vms.size) : ready && t120.count(rows.length, cached.length) }),
+      a("span", { children: vms.truncated ? t122.truncated(vms.size) : ready && t122.count(rows.length, cached.length) }),
       selected !== void 0 && a("a", { href: selected ? urlPath`/vms/usage?selector=${selected}` : "/vms/usage", children: text2.charts.title }),
-      a("a", { href: "/vms/deleted", children: t120.deleted })
+      !hasGrant() && a("a", { href: "/vms/deleted", children: t122.deleted })
     ] }),
     a("div", { class: `toolbar ${picked.length ? "selecting" : ""}`, children: [
-      a(Filter, { label: t120.filter, suggest: suggestions }),
+      a(Filter, { label: t122.filter, suggest: suggestions }),
       a(ViewButton, {}),
       picked.length ? a(Selected4, { vms: picked, selector: picked.length === rows.length && !listOptions(selected ?? "").group ? selected : void 0, clear: () => choose(/* @__PURE__ */ new Set()) }) : a(States, { vms: cached, filter, extras }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("vm list"), [], listOptions(selected)) })
@@ -10442,21 +10576,21 @@ function Vms() {
         rows,
         id,
         order: "name",
-        selection: hasRole("operator") ? { chosen, choose } : void 0,
+        selection: actsOnManyVms() ? { chosen, choose } : void 0,
         menu: hasVmMenu() ? openVmMenu : void 0,
         corner: a(ColumnsButton, {}),
-        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t120.loading })
+        empty: ready ? a(EmptyState, { filtered: cached.length > 0 }) : a("p", { children: t122.loading })
       }
     )
   ] });
 }
 var NewVm = () => a("a", { class: "button main", href: "/vms/new", "data-key": "c", children: text2.create.title });
 function EmptyState({ filtered }) {
-  if (!filtered) return a("a", { href: "/vms/new", children: text2.create.first });
+  if (!filtered) return hasGrant() ? a("p", { children: t122.noneGranted }) : a("a", { href: "/vms/new", children: text2.create.first });
   return a("p", { children: [
-    t120.none,
+    t122.none,
     " ",
-    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t120.all })
+    a("button", { type: "button", class: "quiet", onClick: () => setQuery({ q: "" }), children: t122.all })
   ] });
 }
 function States({ vms: vms3, filter, extras }) {
@@ -10478,11 +10612,11 @@ function States({ vms: vms3, filter, extras }) {
   return a(Choices, { name: text2.columns.state, choices, current, choose: (phase) => setQuery({ q: toggle(filter, "state", phase) }) });
 }
 function Selected4({ vms: vms3, selector: selector2, clear }) {
-  return a(ActionGroup, { class: "selected", label: t120.selected(vms3.length), children: [
-    a("b", { children: t120.selected(vms3.length) }),
-    VM_ACTIONS.filter((action) => vms3.some((vm) => isAvailable(action, vm))).map((action) => a("button", { type: "button", class: action === "delete" ? "danger-text" : "", onClick: () => actOnMany(action, vms3, selector2), children: text2.vmActions.verbs[action] }, action)),
+  return a(ActionGroup, { class: "selected", label: t122.selected(vms3.length), children: [
+    a("b", { children: t122.selected(vms3.length) }),
+    VM_ACTIONS.filter((action) => isAllowed(action) && vms3.some((vm) => isAvailable(action, vm))).map((action) => a("button", { type: "button", class: action === "delete" ? "danger-text" : "", onClick: () => actOnMany(action, vms3, selector2), children: text2.vmActions.verbs[action] }, action)),
     a(MenuButton, { name: text2.verbs.vms(vms3), open: (at) => openVmMenu(vms3, at) }),
-    a("button", { type: "button", class: "quiet", onClick: clear, children: t120.clear })
+    a("button", { type: "button", class: "quiet", onClick: clear, children: t122.clear })
   ] });
 }
 
@@ -10497,27 +10631,27 @@ function UsagePage() {
 }
 
 // src/pages/volumes/page.tsx
-var t121 = text2.volumes;
+var t123 = text2.volumes;
 var c13 = text2.columns;
-var COLUMNS25 = [
+var COLUMNS27 = [
   { id: "name", name: c13.name, share: 2, sortKey: ({ name = "" }) => name, cell: (row) => a(VolumeName, { volume: row }) },
   { id: "state", name: c13.state, share: 1.1, sortKey: ({ state: state3 = "" }) => state3, cell: ({ state: state3 }) => a(State, { state: state3 }) },
-  { id: "size", name: t121.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
-  { id: "vm", name: t121.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/disks`, children: vm }) },
-  { id: "place", name: t121.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
+  { id: "size", name: t123.size, number: true, wide: true, share: 0.8, sortKey: ({ sizeMib = 0 }) => sizeMib, cell: ({ sizeMib }) => mib(sizeMib) },
+  { id: "vm", name: t123.vm, wide: true, sortKey: ({ vm = "" }) => vm, cell: ({ vm, project }) => vm && a("a", { href: urlPath`/vms/${project}/${vm}/disks`, children: vm }) },
+  { id: "place", name: t123.place, wide: true, sortKey: ({ pool, host }) => pool || host || "", cell: ({ pool, host }) => pool || host },
   { id: "project", name: c13.project, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project },
   { id: "actions", name: text2.operations.actions, share: 1.8, cell: (volume) => hasRole("operator") && a(Actions7, { volume }) }
 ];
 function Actions7({ volume }) {
   const guests = vms.list().filter(({ project }) => project === volume.project);
   return a("span", { class: "actions", children: [
-    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t121.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t121.attach }),
-    a("button", { type: "button", class: "small", disabled: volume.readOnly, onClick: () => grow(volume), children: t121.grow }),
-    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t121.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete })
+    volume.vm ? a("button", { type: "button", class: "small", onClick: () => detach(volume), children: t123.detach }) : a("button", { type: "button", class: "small", disabled: !guests.length, onClick: () => attach([volume], guests), children: t123.attach }),
+    a("button", { type: "button", class: "small", disabled: volume.readOnly, onClick: () => grow(volume), children: t123.grow }),
+    a("button", { type: "button", class: "small danger-text", disabled: Boolean(volume.vm), title: volume.vm ? t123.attached : void 0, onClick: () => deleteVolume(volume), children: text2.form.delete })
   ] });
 }
 var NAMES8 = { state: "state", vm: "vm", project: "project", host: "host", pool: "pool" };
-function Volumes() {
+function Volumes2() {
   const { value } = useFetch("/v1/projects/-/volumes?page.pageSize=1000", { kinds: ["volume"] });
   const projects = useFetch("/v1/projects?page.pageSize=1000", { kinds: ["project"] }).value?.projects ?? [];
   const pools = [...new Set(useRows(hosts).flatMap((host) => host.pools ?? []))].sort();
@@ -10534,16 +10668,16 @@ function Volumes() {
       Heading,
       {
         title: text2.pages.volumes ?? "",
-        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t121.add }),
-        children: t121.what
+        actions: hasRole("operator") && a("button", { type: "button", class: "main", "data-key": "c", onClick: () => createVolume(projects.map(({ name = "" }) => name), pools), children: t123.add }),
+        children: t123.what
       }
     ),
     a(StorageTabs, { current: "volumes" }),
     a("div", { class: "toolbar", children: [
-      a(Filter, { label: t121.filter }),
+      a(Filter, { label: t123.filter }),
       selected !== void 0 && a(Command, { line: novacron(allProjects("volume list"), [], { selector: selected }) })
     ] }),
-    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS25, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t121.none }) })
+    a(Table, { name: text2.pages.volumes ?? "", columns: COLUMNS27, rows, id: ({ id: id2 = "" }) => id2, order: "name", empty: value && a("p", { children: value.volumes?.length ? text2.vms.none : t123.none }) })
   ] });
 }
 
@@ -10559,13 +10693,13 @@ function Help() {
 }
 
 // src/nav/hits.ts
-var t122 = text2.search;
+var t124 = text2.search;
 var BY_NAME_MAX = 8;
-var page3 = (name, address2, about = t122.page) => ({ key: address2, name, about, address: address2 });
-var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t122.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
-var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t122.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
+var page3 = (name, address2, about = t124.page) => ({ key: address2, name, about, address: address2 });
+var vmHit = (vm) => ({ key: `vm ${vm.id}`, name: vm.name, about: t124.within("vm", vm.project), address: urlPath`/vms/${vm.project}/${vm.name}`, state: vm.phase, vm });
+var hostHit = (host) => ({ key: `host ${host.id}`, name: host.name, about: t124.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 function pages() {
-  const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"]];
+  const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...hasRole("admin") ? ["/audit"] : [], ...session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"]];
   return [
     ...navEntries().flat().map(({ id: id2, path: path14 }) => page3(text2.pages[id2] ?? id2, path14)),
     page3(text2.create.title, "/vms/new"),
@@ -10575,8 +10709,8 @@ function pages() {
     page3(text2.charts.ofVms, "/vms/usage"),
     ...["firewalls", "check", "addresses"].map((tab) => page3(text2.networks.parts[tab], `/networks/${tab}`)),
     ...tabs.map((path14) => page3(text2.pages[path14.split("/").at(-1) ?? ""] ?? path14, path14)),
-    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t122.view), key: `view ${view.name}` }))
-  ];
+    ...views().get().map((view) => ({ ...page3(view.name, viewAddress(view), t124.view), key: `view ${view.name}` }))
+  ].filter(({ address: address2 }) => isGranted(address2));
 }
 function byName(part, withPages) {
   const rank = ({ name }) => name.toLowerCase() === part ? 0 : name.toLowerCase().startsWith(part) ? 1 : 2;
@@ -10622,13 +10756,13 @@ function fromServer(found) {
   const { kind, object, name, project, state: state3, value } = found;
   const address2 = ADDRESSES[kind]?.(found);
   const [vm, host] = [kind === "vm" && vms.get(object), kind === "host" && hosts.get(object)];
-  if (!address2) return [];
-  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name || object, about: t122.within(kind, found.vm || project), address: address2, state: state3 };
+  if (!address2 || !isGranted(address2)) return [];
+  const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address2} ${object}`, name: name || object, about: t124.within(kind, found.vm || project), address: address2, state: state3 };
   return [value ? { ...hit, about: `${value} · ${hit.about}` } : hit];
 }
 function splitVerb(typed) {
   const [, word = "", rest = ""] = /^(\S+)\s+(.*)$/.exec(typed.trimStart().toLowerCase()) ?? [];
-  const id2 = t122.synonyms.get(word) ?? word;
+  const id2 = t124.synonyms.get(word) ?? word;
   return [...VM_VERBS, ...HOST_VERBS].some((verb2) => verb2.id === id2) ? [id2, rest.trim()] : [void 0, typed.trim().toLowerCase()];
 }
 function withVerb(id2, hit, blocker) {
@@ -10642,7 +10776,7 @@ function withVerb(id2, hit, blocker) {
 }
 
 // src/nav/search.tsx
-var t123 = text2.search;
+var t125 = text2.search;
 var HITS_MAX = 14;
 var DEBOUNCE_MS3 = 150;
 var QUERY_BYTES_MAX = 63;
@@ -10673,7 +10807,7 @@ function useHits(typed) {
   const local = part ? byName(part, !verb2) : recent();
   const found = [...local, ...(server?.hits ?? []).flatMap(fromServer).filter((hit) => !local.some(({ key }) => key === hit.key))];
   const hits = verb2 ? found.flatMap((hit) => withVerb(verb2, hit, blocker)) : found;
-  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t123.help : server ? t123.none(typed.trim()) : text2.vms.loading;
+  const message = server?.error ? errorMessage(server.error) : hits.length || !part ? t125.help : server ? t125.none(typed.trim()) : text2.vms.loading;
   return [hits.slice(0, HITS_MAX), message];
 }
 function open(hit) {
@@ -10737,6 +10871,7 @@ var pages2 = {
   Addresses,
   AdvicePage,
   Alerts,
+  Audit,
   BackupsPage,
   Capacity,
   CheckConnection,
@@ -10768,7 +10903,7 @@ var pages2 = {
   VmGroups,
   VmPage,
   Vms,
-  Volumes
+  Volumes: Volumes2
 };
 listenForMenus();
 recordVisits();

@@ -4,7 +4,7 @@ import { useCell } from "./live/cell";
 import { session } from "./api/session";
 import { start, vms } from "./live/cluster";
 import { freshness } from "./live/freshness";
-import { NAV_ENTRIES, find } from "./nav/pages";
+import { NAV_ENTRIES, find, isGranted } from "./nav/pages";
 import { route } from "./nav/route";
 import { PAGES } from "./pages/all";
 import { loadMore } from "./pages/lazy";
@@ -44,6 +44,7 @@ function CurrentPage() {
   const project = session.get()?.project;
   const navEntry = NAV_ENTRIES.flat().find(({ path: at, clusterWide }) => clusterWide && (path === at || path.startsWith(`${at}/`)));
   if (project && navEntry) return <Heading title={text.pages[navEntry.id] ?? ""}>{text.nav.scope(project)}</Heading>;
+  if (found && !isGranted(path)) return <Heading title={text.nav.closed}>{text.nav.granted}</Heading>;
   if (!found) return <Heading title={text.missing.title}>{text.missing.what(path)}</Heading>;
   const Page = found.page.page;
   // The key resets the page's state when it shows another object.

@@ -165,7 +165,7 @@ test("a viewer has no menus", async () => {
 
 const schedules = async () => (await call(cluster, "GET", "/v1/hosts")).hosts.map(({ schedule }) => schedule);
 
-test("hosts are maintained one after the other, each after its reboot or when the user continues", async () => {
+test("selected hosts are cordoned and opened together", async () => {
   const page = await browser.visit("/hosts");
   await select(page, "host-0001", "host-0002");
   for (const [button, verb, expected, shown] of [["Cordon", "Cordon", "cordoned", "cordoned"], ["Open for VMs", "Open", "open", "ready"]]) {
@@ -175,27 +175,6 @@ test("hosts are maintained one after the other, each after its reboot or when th
     assert.deepEqual(await schedules(), [expected, expected, "open"]);
     await page.locator("tr.chosen", { hasText: shown }).nth(1).waitFor();
   }
-  await act(page, "host-0002", "Maintain");
-  await result(page, "1 of 2: host-0001 is drained; reboot it now");
-  assert.deepEqual(await schedules(), ["drained", "open", "open"]);
-  // The only node cannot be rebooted, so the page is told that the host is away.
-  await page.route("**/v1/hosts/host-0001", (route) => route.fulfill({ json: { status: "ready", schedule: "drained", awayMs: "60000" } }));
-  await result(page, "waiting for host-0001 to come back");
-  await page.unroute("**/v1/hosts/host-0001");
-  await result(page, "2 of 2: host-0002 is drained");
-  assert.deepEqual(await schedules(), ["open", "drained", "open"]);
-  await press(page, "Continue without a reboot");
-  await result(page, "Maintain 2 hosts: done");
-  assert.deepEqual(await schedules(), ["open", "open", "open"]);
-
-  await page.locator("tr.chosen", { hasText: "ready" }).nth(1).waitFor();
-  await page.getByRole("button", { name: "Maintain" }).click();
-  await call(cluster, "POST", "/v1/hosts/host-0001:cordon", {});
-  await page.getByRole("dialog").getByRole("button", { name: "Maintain" }).click();
-  await result(page, "0 of 2 done, stopped at host-0001: the host is cordoned");
-  assert.deepEqual(await schedules(), ["cordoned", "open", "open"]);
-  await press(page, "Dismiss");
-  await page.getByRole("status").getByText("stopped at").waitFor({ state: "detached" });
 });
 
 test("the other verbs open their dialogs", async () => {

@@ -13,6 +13,15 @@ export const row = (page, table, text = "") => page.getByRole("table", { name: t
 export const fact = (page, name) => page.locator(".facts > div").filter({ has: page.getByText(name, { exact: true }) }).locator("dd");
 export const accessible = async (page) => assert.deepEqual(await audit(page), [], page.url());
 
+/** Opens a page with another credential than the browser's own. */
+export async function visitAs(browser, bearer, path, options) {
+  const page = await browser.visit(path, { signedIn: false, ...options });
+  await page.getByLabel("Credential").fill(bearer);
+  await button(page, "Sign in").click();
+  await button(page, "Sign out").waitFor();
+  return page;
+}
+
 /** Fills in fields by the beginnings of their labels. */
 export async function type(form, fields) {
   await form.locator("details").evaluateAll((groups) => groups.forEach((group) => (group.open = true)));

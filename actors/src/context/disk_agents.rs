@@ -28,11 +28,12 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
 
 type Side = (OperationId, Role);
 type Sign = Box<dyn Fn(&str) -> String + Send + Sync>;
+type Authorities = Box<dyn Fn() -> String + Send + Sync>;
 
 /// The disk agents that have connected to this node.
 pub struct DiskAgents {
     server_name: String,
-    ca_pem: String,
+    ca_pem: Authorities,
     sign: Sign,
     /// The newest connection of each side, until its job takes it.
     waiting: Mutex<BTreeMap<Side, DiskAgent>>,
@@ -54,7 +55,7 @@ pub(crate) enum AgentError {
 impl DiskAgents {
     /// `server_name` and `ca_pem` let agents verify the node. `sign` returns a text's signature by a secret of the cluster.
     #[must_use]
-    pub fn new(server_name: String, ca_pem: String, sign: Sign) -> DiskAgents {
+    pub fn new(server_name: String, ca_pem: Authorities, sign: Sign) -> DiskAgents {
         DiskAgents { server_name, ca_pem, sign, waiting: Mutex::default() }
     }
 
@@ -77,7 +78,8 @@ impl DiskAgents {
     /// Returns the script that starts the agent of one side.
     #[must_use]
     pub fn script(&self, state: &State, row: &CloudMigration, role: Role) -> String {
-        let (DiskAgents { server_name, ca_pem, .. }, key) = (self, &self.key((row.id, role)));
+        let (server_name, ca_pem) = (&self.server_name, &(self.ca_pem)());
+        let key = &self.key((row.id, role));
         let access = script::Access { address: &row.options.via, server_name, ca_pem, key };
         if role == Role::Target {
             return script::target(access);

@@ -1,5 +1,10 @@
 //! The cluster.
 
+mod authority;
+mod follow;
+mod maintain;
+mod shutdown;
+
 use std::{
     io::{IsTerminal, Write},
     path::{Path, PathBuf},
@@ -52,6 +57,33 @@ pub enum Verb {
         #[arg(long, value_name = "STORE", conflicts_with = "out")]
         store: Option<String>,
     },
+    /// Drain, patch, reboot and check one machine after the other.
+    ///
+    /// Each machine runs the `maintenance.program` of its cluster.toml. The cluster continues without this command,
+    /// and stops at the first failure.
+    #[command(
+        after_help = "Examples:\n  novacron cluster maintain --dry-run\n  novacron cluster maintain --hours 22:00-05:00 -l rack=a"
+    )]
+    Maintain(Box<maintain::Options>),
+    /// Replace the cluster's CA, while guests and clients go on.
+    RotateCa(authority::Options),
+    /// Show the cluster's CA, and what its rotation waits for.
+    Ca {
+        /// Print the certificates that a client should trust.
+        #[arg(long)]
+        pem: bool,
+    },
+    /// Stop all guests on the cluster's own machines, and power the machines off.
+    ///
+    /// A machine powers off if its cluster.toml has `maintenance.power_off`. The guests start again when the machines
+    /// have rebooted, or after `cluster start`.
+    Shutdown {
+        /// The time after which the power of the remaining guests is cut.
+        #[arg(long, value_name = "TIME", default_value = "5m", value_parser = crate::when::seconds)]
+        within: u32,
+    },
+    /// Start the guests of a shutdown now.
+    Start,
     /// Make another node the leader.
     TransferLeader {
         /// The new leader. It must be a voter. Default: any voter.
@@ -82,8 +114,15 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request =
                 v1::RemoveNodeRequest { mutation: session.client.new_mutation().await?, node };
             let outcome = call!(session, ClustersClient, remove_node, request).await?;
-            session.finish(&what, Some(outcome)).await
+            session.finish(&what, Some(outcome)).await?;
+            session.hint("Its disk has the key of the cluster's CA. Unless you wipe it, run `novacron cluster rotate-ca`.");
+            Ok(())
         }
+        Verb::Maintain(options) => maintain::run(session, *options).await,
+        Verb::RotateCa(options) => authority::rotate(session, options).await,
+        Verb::Ca { pem } => authority::show(session, pem).await,
+        Verb::Shutdown { within } => shutdown::shut_down(session, within).await,
+        Verb::Start => shutdown::start(session).await,
         Verb::Backup { out: Some(out), .. } if out.as_os_str() == "-" => {
             back_up_to_stdout(session).await
         }

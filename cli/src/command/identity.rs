@@ -1,5 +1,6 @@
 //! Users and programs, their credentials, and their locks.
 
+pub(crate) mod audit;
 pub(crate) mod credential;
 pub(crate) mod issuer;
 pub(crate) mod lock;

@@ -47,6 +47,9 @@ pub struct Node {
     /// Configured hosts that it does not drive, each with the reason.
     #[serde(rename = "hosts_not_taken_up", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub refused_hosts: BTreeMap<Name, String>,
+    /// Whether its configuration names a maintenance program. Since protocol 7.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_maintenance_program: bool,
     /// Wall time when it joined, Unix milliseconds.
     pub joined_wall_ms: u64,
     /// The entry that changed it last.

@@ -14,6 +14,7 @@
 
 mod cancel;
 mod class;
+mod cluster_wide;
 mod command;
 mod decide;
 mod job;
@@ -31,6 +32,7 @@ mod subject;
 mod volume;
 
 pub use class::Class;
+pub(crate) use cluster_wide::{Steering, begin_cluster_wide, report_progress};
 pub use command::OperationCommand;
 pub(crate) use job::{extend_deadline, job_done, job_failed, job_progress, open_job};
 pub use kind::{Kind, KindDefinition};

@@ -1,10 +1,12 @@
 //! Authorization. Commands are checked when they are applied, so a credential revoked in the meantime is refused.
 
+mod granted;
+
 use std::sync::Arc;
 
 use crate::{
     State,
-    credential::Credential,
+    credential::{Credential, Only},
     envelope::Command,
     principal::{Access, Principal, Role},
     rejected::{Reason, Rejected},
@@ -34,7 +36,9 @@ pub(crate) fn authorize(
             }
         }
         (Access::Role(needed), Principal::Credential(_)) => {
-            state.rights_of(principal, wall_ms)?.check(needed, || command.scope(state))?;
+            let rights = state.rights_of(principal, wall_ms)?;
+            rights.check(needed, || command.scope(state))?;
+            rights.grant.iter().try_for_each(|grant| granted::check(state, grant, command))?;
         }
         (Access::Role(_), Principal::Node(_) | Principal::Joiner | Principal::Founder)
         | (Access::Node, Principal::Credential(_) | Principal::Joiner | Principal::Founder)
@@ -67,12 +71,20 @@ impl State {
     ///
     /// # Errors
     /// [`Reason::Unauthenticated`] unless the principal is a valid credential. [`Reason::PermissionDenied`] if that is
-    /// limited to one action.
+    /// limited to posting a load.
     pub fn rights_of(&self, principal: &Principal, wall_ms: u64) -> Result<Rights, Rejected> {
         match self.credential_of(principal) {
             Some(credential) if credential.is_valid(wall_ms) => match &credential.only {
-                None => Ok(Rights { role: credential.role, scope: credential.scope.clone() }),
-                Some(only) => Err(only.refusal()),
+                Some(Only::Load(group)) => {
+                    let message =
+                        format!("the credential may only post the load of VM group {group}");
+                    Err(Rejected::new(Reason::PermissionDenied, message))
+                }
+                only => Ok(Rights {
+                    role: credential.role,
+                    scope: credential.scope.clone(),
+                    grant: only.as_ref().and_then(Only::grant).cloned(),
+                }),
             },
             Some(credential) if credential.login.is_some() => {
                 let message = "you are not signed in any more; sign in again";

@@ -6,7 +6,9 @@ use std::{
 };
 
 use crate::{
-    Draft, Feature, State, access, codec,
+    Draft, Feature, State, access,
+    audit::{self, Line},
+    codec,
     envelope::{Envelope, Outcome},
     event::Event,
     fingerprint::{self, Format},
@@ -44,6 +46,7 @@ pub struct Applier {
     /// `since_checkpoint`.
     checkpoint: State,
     since_checkpoint: Vec<(u64, Envelope)>,
+    audit_lines: Vec<Line>,
 }
 
 /// Entries between checkpoints: at most this many are kept in memory and replayed.
@@ -53,13 +56,23 @@ impl Applier {
     /// Creates an applier that starts from `state`.
     #[must_use]
     pub fn new(state: State) -> Applier {
-        Applier { checkpoint: state.clone(), state, since_checkpoint: Vec::new() }
+        Applier {
+            checkpoint: state.clone(),
+            state,
+            since_checkpoint: Vec::new(),
+            audit_lines: Vec::new(),
+        }
     }
 
     /// The state after the newest entry.
     #[must_use]
     pub fn state(&self) -> &State {
         &self.state
+    }
+
+    /// Takes the audit records of the entries since the last call.
+    pub fn take_audit_lines(&mut self) -> Vec<Line> {
+        std::mem::take(&mut self.audit_lines)
     }
 
     /// The state after the last entry.
@@ -81,6 +94,15 @@ impl Applier {
     /// If the command is refused. A command whose handler panics is refused as a bug. That happens on every node,
     /// because all run the handler on the same state.
     pub fn apply(&mut self, index: u64, envelope: Envelope) -> Result<Outcome, Rejected> {
+        let (record, head) = (audit::begin(&self.state, &envelope), self.state.audit_head);
+        let reply = self.apply_unrecorded(index, envelope);
+        // A replay does not rebuild the head.
+        self.state.audit_head = head;
+        self.audit_lines.extend(record.and_then(|it| audit::finish(&mut self.state, it, &reply)));
+        reply
+    }
+
+    fn apply_unrecorded(&mut self, index: u64, envelope: Envelope) -> Result<Outcome, Rejected> {
         let chain = self.state.chain;
         let reply = match apply_entry(&mut self.state, index, &envelope) {
             Ok(reply) => {

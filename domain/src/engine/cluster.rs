@@ -81,6 +81,7 @@ impl ClusterInit {
             disk_used_percent: 0,
             version: String::new(),
             refused_hosts: Default::default(),
+            has_maintenance_program: false,
             joined_wall_ms: wall_ms,
             revision: Revision::ZERO,
         }
@@ -198,6 +199,8 @@ pub(crate) fn tick(draft: &mut Draft) {
         advice::tick,
         crate::standby::tick,
         crate::cloud_migration::tick,
+        crate::authority::advance,
+        crate::shutdown::tick,
     ] {
         expire(draft);
         reconcile(draft);

@@ -238,7 +238,8 @@ impl State {
 
 impl State {
     /// Whether the cluster has created the VM for a boot test or as a canary, and deletes it by itself.
-    pub(crate) fn is_temporary(&self, vm: &Vm) -> bool {
+    #[must_use]
+    pub fn is_temporary(&self, vm: &Vm) -> bool {
         let canary = self.host_of(vm).and_then(|host| self.canaries.get(&host.id)?.vm);
         let mut tested = self.backups_under_test().filter_map(|backup| backup.test_vm());
         canary == Some(vm.id) || tested.any(|(id, _)| id == vm.id)

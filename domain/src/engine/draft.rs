@@ -1,5 +1,7 @@
 //! The working copy of the state on which one command is decided. It records the command's changes.
 
+mod nested;
+
 use std::{
     collections::{BTreeMap, VecDeque},
     sync::Arc,
@@ -8,6 +10,7 @@ use std::{
 use crate::{
     Feature, Revision, State,
     alert::{Subject, Trend, VoterHealth},
+    audit::{Head, Mark},
     canary::Canary,
     cluster::{Cluster, HistoryHash},
     envelope::Outcome,
@@ -335,6 +338,13 @@ impl Draft {
         match canary {
             Some(canary) => self.state_mut().canaries.insert(host, canary),
             None => self.state_mut().canaries.remove(&host),
+        };
+    }
+
+    pub(crate) fn set_audit_mark(&mut self, mark: Mark, head: Option<Head>) {
+        match head {
+            Some(head) => self.state_mut().audit_marks.insert(mark, head),
+            None => self.state_mut().audit_marks.remove(&mark),
         };
     }
 

@@ -1,10 +1,13 @@
 //! The payload of a log entry: a command and its context.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 pub use crate::resource::Command;
 use crate::{
     Revision,
+    audit::Origin,
     id::{Digest, RequestId},
     principal::Principal,
     trace::Trace,
@@ -40,6 +43,9 @@ pub struct Envelope {
     /// The request's trace context, if it is traced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
+    /// The call that has caused it, for the audit trail. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub origin: Option<Arc<Origin>>,
     /// The command to apply.
     #[serde(with = "crate::codec::shared")]
     pub command: Command,

@@ -7,16 +7,16 @@ mod data_places;
 use crate::{
     Draft, Feature, State,
     advice::{self, AdviceSubject},
-    alert, backup, backup_store, canary, cost, credential, deleted_vm, disk,
+    alert, authority, backup, backup_store, canary, cost, credential, deleted_vm, disk,
     host::Host,
     id::{HostId, OperationId},
     instance::{Action, Instance},
-    location, member,
+    location, maintenance, member,
     name::Name,
     network,
-    operation::{self, Kind, Operation, Subject},
+    operation::{self, Kind, Operation, Steering, Subject},
     rejected::Rejected,
-    remote, replica, restore,
+    remote, replica, restore, shutdown,
     snapshot::{self, Snapshot},
     standby,
     vm::{self, Vm},
@@ -84,6 +84,43 @@ pub(crate) fn is_attended(state: &State, operation: &Operation) -> bool {
         || operation.kind == Kind::RemoteMigrate && vm.is_some_and(|vm| vm.is_in_transit())
         || operation.kind == Kind::RestoreBackup && vm.is_some_and(|vm| vm.restore.is_some())
         || operation.is_upload_in_progress(state)
+        || operation.kind.is_cluster_wide()
+}
+
+/// Handles a user's request about an unfinished operation on the whole cluster.
+pub(crate) fn steer(draft: &mut Draft, kind: Kind, steering: Steering) -> Result<(), Rejected> {
+    if kind == Kind::Maintain {
+        maintenance::steer(draft, steering)
+    } else if kind == Kind::RotateCa {
+        authority::steer(draft, steering)
+    } else {
+        shutdown::steer(draft)
+    }
+}
+
+/// Refuses a user's change to the schedule of a host that a feature is working on.
+pub(crate) fn ensure_host_free(draft: &Draft, host: &Host) -> Result<(), Rejected> {
+    maintenance::ensure_not_in_turn(draft, host)
+}
+
+/// Returns why a host must stay on, apart from its own reasons.
+pub(crate) fn sleep_refusal(state: &State, host: &Host) -> Option<&'static str> {
+    state.awaits_maintenance(host.node).then_some("a maintenance has not finished with it")
+}
+
+/// Refuses a node that wants to join.
+pub(crate) fn ensure_joinable(state: &State) -> Result<(), Rejected> {
+    authority::ensure_joinable(state)
+}
+
+/// Names a VM whose migration would fail with a new CA, because a program in its guest knows only the present one.
+pub(crate) fn authority_user(state: &State) -> Option<&Name> {
+    state.cloud_migrations.values().find(|row| row.step.is_before_boot()).map(|row| &row.name)
+}
+
+/// Whether a host can get a canary now, out of turn.
+pub(crate) fn may_test(state: &State, host: HostId) -> bool {
+    canary::may_begin(state, host)
 }
 
 /// Whether an operation has given its VM to another site, so that it cannot be undone.

@@ -7,9 +7,9 @@ pub(crate) use facts::Facts;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Revision, State, advice, alert, backup, backup_policy, backup_store, canary,
-    cloud_migration, cluster, conditional, cost, credential, data_key, deleted_vm, host, image,
-    instance, issuer, location, lock, member, migration_policy,
+    Draft, Revision, State, advice, alert, audit, authority, backup, backup_policy, backup_store,
+    canary, cloud_migration, cluster, conditional, cost, credential, data_key, deleted_vm, host,
+    image, instance, issuer, location, lock, maintenance, member, migration_policy,
     name::Name,
     network, node, operation,
     principal::Access,
@@ -17,7 +17,7 @@ use crate::{
     rejected::Rejected,
     remote, replica, restore, schedule,
     scope::CommandScope,
-    session, setting, snapshot, standby,
+    session, setting, shutdown, snapshot, standby,
     table::{AnyRow, Resource, Row, Table},
     territory, token, vm, vm_group, volume,
 };
@@ -222,6 +222,9 @@ resources! {
     standbys: Standby(standby::Standby) = 47,
     cloud_migrations: CloudMigration(cloud_migration::CloudMigration) = 48,
     takeovers: Takeover(remote::Takeover) = 49,
+    rotations: Rotation(authority::Rotation) = 50,
+    maintenances: Maintenance(maintenance::Maintenance) = 51,
+    shutdowns: Shutdown(shutdown::Shutdown) = 52,
 }
 
 // `since` is the first protocol that has any of the commands. A handler changes other rows through an `Effect`.
@@ -295,6 +298,12 @@ commands! {
     ],
     CloudMigration(cloud_migration::CloudCommand) since 6 writes [cloud_migration::CloudMigration, vm::Vm],
     Conditional(conditional::Conditional) since 7 writes [],
+    Audit(audit::AuditCommand) since 7 writes [],
+    Rotation(authority::RotationCommand) since 7 writes [authority::Rotation, operation::Operation, data_key::DataKey],
+    Maintenance(maintenance::MaintenanceCommand) since 7 writes [
+        maintenance::Maintenance, operation::Operation, node::Node
+    ],
+    Shutdown(shutdown::ShutdownCommand) since 7 writes [shutdown::Shutdown, operation::Operation],
 }
 
 fn rows_of<'a, R>(state: &'a State) -> impl Iterator<Item = Change> + Send + 'a

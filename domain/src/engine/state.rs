@@ -17,6 +17,7 @@ use self::indexes::Indexes;
 use crate::{
     Revision, Tables,
     alert::{AlertKey, Trend, VoterHealth},
+    audit::{Head, Mark},
     canary::Canary,
     cluster::{Cluster, HistoryHash},
     event::EventRing,
@@ -72,6 +73,10 @@ pub struct State {
     pub pending_vm_events: OrdSet<VmId>,
     /// The time up to which own hosts are billed, Unix milliseconds. Not advanced while no host has a price.
     pub hosts_billed_wall_ms: u64,
+    /// The head of the audit trail's chain of changes.
+    pub audit_head: Head,
+    /// The heads of its other chains, and how far each is exported.
+    pub audit_marks: OrdMap<Mark, Head>,
     /// Recent requests with their responses, for retries.
     pub requests: Requests,
     /// The newest events.
@@ -102,6 +107,8 @@ impl Default for State {
             trends: OrdMap::new(),
             pending_vm_events: OrdSet::new(),
             hosts_billed_wall_ms: 0,
+            audit_head: Head::default(),
+            audit_marks: OrdMap::new(),
             requests: Requests::default(),
             events: EventRing::default(),
             tables: Tables::default(),
@@ -138,7 +145,7 @@ impl State {
         let State {
             epoch, index, now_ms, chain, last_tick_hash, protocol_version, protocol_since, cluster, leases,
             scaled_workers, conditions, canaries, voters, next_alert_evaluation_ms, trends, pending_vm_events, requests, events,
-            last_wall_ms, hosts_billed_wall_ms,
+            last_wall_ms, hosts_billed_wall_ms, audit_head, audit_marks,
             // Rows are records of their own, and indexes are rebuilt from them.
             tables: _, indexes: _,
         } = self;
@@ -166,6 +173,8 @@ impl State {
             events_floor: events.floor(),
             last_wall_ms: *last_wall_ms,
             hosts_billed_wall_ms: *hosts_billed_wall_ms,
+            audit_head: *audit_head,
+            audit_marks: audit_marks.iter().map(|(mark, head)| (mark.clone(), *head)).collect(),
         }
     }
 

@@ -58,7 +58,7 @@ pub struct Credential {
     /// The node whose removal revokes it, if that node registered it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<NodeId>,
-    /// The one action that it allows. Its role then grants nothing. Since protocol 6.
+    /// The limit that narrows its role. Since protocol 6.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub only: Option<Only>,
     /// The entry that changed it last.
@@ -131,7 +131,8 @@ impl ResourceCommand for CredentialCommand {
             CredentialCommand::Create { scope, only, .. } => Facts::ADMIN
                 .grows()
                 .needs_if(*scope != Scope::Cluster, Feature::Tenants)
-                .needs_if(only.is_some(), Feature::VmGroups),
+                .needs_if(only.is_some(), Feature::VmGroups)
+                .needs_if(matches!(only, Some(Only::Vms(_))), Feature::Grants),
             CredentialCommand::Revoke { .. } => Facts::ADMIN,
             // Not marked with `grows`, which would refuse them while a disk is full: users must sign in to see what
             // fills it.
@@ -175,7 +176,7 @@ impl ResourceCommand for CredentialCommand {
                 expires_wall_ms,
                 only,
             } => {
-                let role = if only.is_some() { Role::Viewer } else { role };
+                let role = if matches!(only, Some(Only::Load(_))) { Role::Viewer } else { role };
                 let (revoked, revision) = (false, Revision::ZERO);
                 create(
                     draft,

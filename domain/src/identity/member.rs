@@ -1,10 +1,14 @@
 //! Members: users and groups of an issuer that have a role in the cluster or in one project. A user who signs in gets
 //! the role of a matching member.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Draft, Revision, State, issuer,
+    Draft, Feature, Revision, State,
+    grant::Grant,
+    issuer,
     limit::{self, EXTERNAL_NAME_BYTES_MAX},
     name::Name,
     principal::Role,
@@ -48,6 +52,9 @@ pub struct Member {
     pub key: MemberKey,
     /// The role in the key's scope.
     pub role: Role,
+    /// The grant that narrows the role. Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grant: Option<Arc<Grant>>,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -62,6 +69,9 @@ pub enum MemberCommand {
         member: MemberKey,
         /// See [`Member::role`].
         role: Role,
+        /// See [`Member::grant`].
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        grant: Option<Arc<Grant>>,
     },
     /// Removes a member.
     Remove {
@@ -96,7 +106,9 @@ impl Resource for Member {
 impl ResourceCommand for MemberCommand {
     fn facts(&self) -> Facts {
         match self {
-            MemberCommand::Set { .. } => Facts::ADMIN.grows(),
+            MemberCommand::Set { grant, .. } => {
+                Facts::ADMIN.grows().needs_if(grant.is_some(), Feature::Grants)
+            }
             MemberCommand::Remove { .. } => Facts::ADMIN,
         }
     }
@@ -108,7 +120,7 @@ impl ResourceCommand for MemberCommand {
 
     fn decide(self, draft: &mut Draft) -> Result<(), Rejected> {
         match self {
-            MemberCommand::Set { member, role } => set(draft, member, role),
+            MemberCommand::Set { member, role, grant } => set(draft, member, role, grant),
             MemberCommand::Remove { member } => {
                 if !draft.state().members.contains_key(&member) {
                     return Err(Rejected::not_found(Member::KIND, member.2.as_str()));
@@ -122,7 +134,13 @@ impl ResourceCommand for MemberCommand {
     }
 }
 
-fn set(draft: &mut Draft, key: MemberKey, role: Role) -> Result<(), Rejected> {
+fn set(
+    draft: &mut Draft,
+    key: MemberKey,
+    role: Role,
+    grant: Option<Arc<Grant>>,
+) -> Result<(), Rejected> {
+    grant.iter().try_for_each(|grant| grant.validate(role))?;
     let state = draft.state();
     let (scope, issuer, identity) = &key;
     issuer::find_issuer(state, issuer)?;
@@ -138,7 +156,7 @@ fn set(draft: &mut Draft, key: MemberKey, role: Role) -> Result<(), Rejected> {
         project::may_have_credentials(state, project)?;
     }
     match state.members.get(&key) {
-        Some(old) if old.role == role => {}
+        Some(old) if old.role == role && old.grant == grant => {}
         Some(_) => draft.add_effect(Effect::MemberChanged(key.clone())),
         None => {
             project::check_row_limit::<Member>(
@@ -150,7 +168,7 @@ fn set(draft: &mut Draft, key: MemberKey, role: Role) -> Result<(), Rejected> {
         }
     }
     draft.reply_object(Member::KIND, key.2.as_str());
-    draft.put(Member { key, role, revision: Revision::ZERO });
+    draft.put(Member { key, role, grant, revision: Revision::ZERO });
     Ok(())
 }
 

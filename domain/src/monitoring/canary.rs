@@ -112,7 +112,7 @@ impl State {
 
     /// Returns the host for the next canary: among those that are due, the one whose last canary is oldest.
     fn next_canary_host(&self) -> Option<HostId> {
-        if !self.has_canaries() {
+        if !self.has_canaries() || self.shutdown().is_some() {
             return None;
         }
         let (interval_ms, memory_mib) =
@@ -152,6 +152,12 @@ impl State {
         });
         due.min().map(|(_, host)| host)
     }
+}
+
+pub(crate) fn may_begin(state: &State, host: HostId) -> bool {
+    state.has_canaries()
+        && state.hosts.get(&host).is_some_and(|host| host.is_schedulable())
+        && state.canaries.get(&host).is_none_or(|canary| canary.vm.is_none())
 }
 
 /// Returns the next step for a host's existing canary.

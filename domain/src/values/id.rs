@@ -21,8 +21,8 @@ macro_rules! uuid_kinds {
     )+};
 }
 
-// The proposer generates ids (UUID v7), never `decide`. The state machine has no randomness, and an id derived from a
-// log index could repeat after a recovery that loses the end of the log.
+// The proposer generates ids (UUID v7), with few exceptions. The state machine has no randomness, and an id derived from a
+// log index alone could repeat after a recovery that loses the end of the log.
 uuid_kinds! {
     /// A VM, as the user defined it.
     VmKind = "vm" => VmId;

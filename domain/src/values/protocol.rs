@@ -266,6 +266,12 @@ features! {
         VanishedHosts,
         /// A spec can choose a hardware version, the baseline CPU, CD drives, Windows and devices of its host.
         AnyGuest,
+        /// Entries name the call that caused them, and each has a record in the audit trail.
+        Audit,
+        /// A grant can limit a credential or a member to some actions on some VMs.
+        Grants,
+        /// Operations maintain the machines, rotate the CA, and shut the cluster down.
+        Upkeep,
     }
 }
 

@@ -200,6 +200,12 @@ reasons! {
     /// The cluster has already been initialized.
     /// Join it, or reset the node first.
     ClusterExists = "CLUSTER_EXISTS", Precondition;
+    /// A maintenance, a shutdown or a rotation of the CA is in the way.
+    /// Wait for its operation, or cancel it.
+    ClusterBusy = "CLUSTER_BUSY", Precondition;
+    /// A machine could not have its turn in the maintenance.
+    /// `novacron cluster maintain --dry-run` shows why.
+    MaintenanceBlocked = "MAINTENANCE_BLOCKED", Precondition;
     /// Some nodes run an older version that does not support this.
     /// Upgrade them first; `novacron cluster status` shows the versions.
     UpgradeFirst = "UPGRADE_FIRST", Precondition;

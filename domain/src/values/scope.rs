@@ -1,9 +1,12 @@
 //! The scope of a role: the whole cluster, or one project. A caller with a project role cannot act outside that
 //! project, or learn whether other projects and their objects exist.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    grant::Grant,
     name::Name,
     principal::Role,
     rejected::{Reason, Rejected},
@@ -56,6 +59,8 @@ pub struct Rights {
     pub role: Role,
     /// Where the role applies.
     pub scope: Scope,
+    /// The grant that narrows the role, if any.
+    pub grant: Option<Arc<Grant>>,
 }
 
 /// The target of a command, for authorization. An existing object's project comes from its row, never from the request.

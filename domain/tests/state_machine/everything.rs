@@ -10,6 +10,7 @@ mod nodes;
 mod samples;
 mod setup;
 mod stories;
+mod upkeep;
 mod users;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -132,7 +133,15 @@ impl Walk {
         };
         let (before, kind) = (self.state(at), command_name(&command));
         let (at_ms, wall_ms) = (self.now_ms, FIRST_WALL_MS + self.now_ms);
-        let envelope = Envelope { at_ms, wall_ms, principal, request: None, trace: None, command };
+        let envelope = Envelope {
+            at_ms,
+            wall_ms,
+            principal,
+            request: None,
+            origin: None,
+            trace: None,
+            command,
+        };
         let applied = before.apply(before.index + 1, envelope.clone());
         if std::env::var_os("TRACE").is_some() {
             let reply = applied.reply.as_ref().map(drop).map_err(|it| &it.message);
@@ -239,6 +248,7 @@ impl Walk {
         for step in 0..STEPS {
             walk.inject_or_heal_fault();
             walk.send_commands_of_users();
+            walk.keep_up(step);
             let passes = walk.rng.choose([1, 2, 6]).unwrap();
             walk.step(passes);
             if step % 40 == 39 {

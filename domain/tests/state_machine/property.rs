@@ -307,7 +307,7 @@ proptest! {
                 Access::Node => Principal::Node(1),
                 Access::Role(_) | Access::Token | Access::Init => Principal::Credential(id(1)),
             };
-            let envelope = Envelope { at_ms: world.now_ms, wall_ms: 5, principal, request: None, trace: None, command };
+            let envelope = Envelope { at_ms: world.now_ms, wall_ms: 5, principal, request: None, origin: None, trace: None, command };
             let index = world.state.index + 1;
             world.state = world.state.apply(index, envelope.clone()).state;
             restarted = restarted.apply(index, envelope.clone()).state;
@@ -357,7 +357,8 @@ fn applying_entries_in_batches_equals_applying_them_singly() {
         // One pause is long enough for the stored request ids to expire.
         let pause_ms = if count == 700 { limit::REQUEST_WINDOW_MS } else { 1 };
         let at_ms = singly.now_ms + pause_ms;
-        let envelope = Envelope { at_ms, wall_ms: 5, principal, request, trace: None, command };
+        let envelope =
+            Envelope { at_ms, wall_ms: 5, principal, request, origin: None, trace: None, command };
         let applied = singly.apply(index, envelope.clone());
         let reply = batched.apply(index, envelope.clone());
         assert_eq!(reply, applied.reply);

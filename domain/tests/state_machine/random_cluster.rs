@@ -187,7 +187,15 @@ impl RandomCluster {
             return;
         }
         let (at_ms, wall_ms) = (self.now_ms, self.wall_ms());
-        let envelope = Envelope { at_ms, wall_ms, principal, request: None, trace: None, command };
+        let envelope = Envelope {
+            at_ms,
+            wall_ms,
+            principal,
+            request: None,
+            origin: None,
+            trace: None,
+            command,
+        };
         let index = self.state().index + 1;
         let applied = self.applier.apply(index, envelope.clone());
         match applied {

@@ -14,6 +14,8 @@ pub mod networks;
 mod power;
 #[path = "sample/remote.rs"]
 pub mod remote;
+#[path = "sample/upkeep.rs"]
+mod upkeep;
 #[path = "sample/vm_groups.rs"]
 mod vm_groups;
 
@@ -104,6 +106,7 @@ pub fn commands() -> Vec<Command> {
     all.extend(conditional());
     all.push(import());
     all.extend(any_guest());
+    all.extend(upkeep::commands());
     all
 }
 
@@ -237,7 +240,7 @@ fn issuer() -> [IssuerCommand; 3] {
 fn member() -> [MemberCommand; 2] {
     let member = (Scope::Cluster, name("corp"), MemberIdentity::Group("team".to_owned()));
     [
-        MemberCommand::Set { member: member.clone(), role: Role::Operator },
+        MemberCommand::Set { member: member.clone(), role: Role::Operator, grant: None },
         MemberCommand::Remove { member },
     ]
 }

@@ -148,7 +148,7 @@ pub fn join(n: u128, secret_sha256: Digest, protocol_max: u32) -> Join {
     }
 }
 
-/// Checks that a refused command changed only the index, the time and the history's hash.
+/// Checks that a refused command changed only the index, the time, the history's hash and the audit trail.
 pub fn check_refusal(before: &State, applied: &Applied) {
     if applied.reply.is_ok() {
         return;
@@ -158,7 +158,8 @@ pub fn check_refusal(before: &State, applied: &Applied) {
     // Stored request ids may expire, but none is added.
     assert!(applied.state.requests.len() <= before.requests.len());
     (expected.now_ms, expected.requests) = (applied.state.now_ms, applied.state.requests.clone());
-    expected.last_wall_ms = applied.state.last_wall_ms;
+    (expected.last_wall_ms, expected.audit_head) =
+        (applied.state.last_wall_ms, applied.state.audit_head);
     assert_eq!(expected, applied.state);
 }
 
@@ -214,8 +215,15 @@ impl World {
         command: Command,
     ) -> Applied {
         let wall_ms = FIRST_WALL_MS + self.now_ms;
-        let envelope =
-            Envelope { at_ms: self.now_ms, wall_ms, principal, request, trace: None, command };
+        let envelope = Envelope {
+            at_ms: self.now_ms,
+            wall_ms,
+            principal,
+            request,
+            origin: None,
+            trace: None,
+            command,
+        };
         let applied = self.state.apply(self.state.index + 1, envelope.clone());
         if let Some(directory) = std::env::var_os("RECORD") {
             log_entry(directory.as_ref(), &self.state, &envelope, &applied.state);
@@ -367,5 +375,6 @@ pub fn apply_as(
     };
     let (index, at_ms) = (applier.state().index + 1, applier.state().now_ms);
     let (wall_ms, request, trace) = (FIRST_WALL_MS + at_ms, None, None);
-    applier.apply(index, Envelope { at_ms, wall_ms, principal, request, trace, command })
+    applier
+        .apply(index, Envelope { at_ms, wall_ms, principal, request, origin: None, trace, command })
 }

@@ -67,7 +67,7 @@ pub fn history() -> (Vec<Vec<u8>>, State) {
         let request = Request { id: id(index.into()), digest: Digest::ZERO, since: None };
         let request = (index > 1).then_some(request);
         let envelope =
-            Envelope { at_ms: index, wall_ms: index, principal, request, trace: None, command };
+            Envelope { at_ms: index, wall_ms: index, principal, request, origin: None, trace: None, command };
         samples.push(codec::encode(&envelope));
         state = state.apply(index, envelope).state;
     }

@@ -55,6 +55,12 @@ impl Ledger {
         self.0.iter().map(|boot| boot.ticks.len()).sum()
     }
 
+    /// The number of times that the guest has booted.
+    #[must_use]
+    pub const fn boots(&self) -> usize {
+        self.0.len()
+    }
+
     /// Checks that only one instance wrote at a time: each boot counts from 1 without gaps or repeats, and stops
     /// writing before the next one starts.
     ///

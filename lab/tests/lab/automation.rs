@@ -1,4 +1,5 @@
 //! Advice, VM groups, schedules, and the tools that provision a cluster.
 
 mod provision;
+mod upkeep;
 pub(crate) mod vm_groups;

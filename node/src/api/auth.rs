@@ -17,6 +17,7 @@ use std::{
 
 use axum::{body::Body, extract::Request, response::Response};
 use domain::{
+    grant::Action,
     name::Name,
     principal::{Principal, Role},
     scope::{Rights, Scope},
@@ -56,10 +57,15 @@ fn missing_credential() -> Status {
 }
 
 impl Caller {
-    /// Checks the caller's role and scope.
-    pub(crate) fn authorize(&self, access_rule: Needs) -> Result<(), Status> {
+    /// Checks the caller's role, scope and grant. `action` is the one that a grant needs for the call.
+    pub(crate) fn authorize(
+        &self,
+        access_rule: Needs,
+        action: Option<Action>,
+    ) -> Result<(), Status> {
         let Needs::Role(min_role, reach) = access_rule else { return Ok(()) };
-        let Rights { role, scope } = &self.rights;
+        let Rights { role, scope, grant } = &self.rights;
+        grant.iter().try_for_each(|grant| grant.check(action)).map_err(errors::rejected)?;
         if *role < min_role {
             let message = format!("this needs the role {min_role}; the credential has {role}");
             return Err(errors::denied(&message));
@@ -79,8 +85,8 @@ pub(super) fn needs_cluster_role(project: &Name) -> String {
 }
 
 /// Returns the authorization that a request needs. `/metrics` needs none from loopback.
-fn access_rule(verb: &Verb, path: &str, is_loopback: bool) -> Needs {
-    if let Some(method) = Method::of(verb.as_str(), path) {
+fn access_rule(method: Option<&Method>, verb: &Verb, path: &str, is_loopback: bool) -> Needs {
+    if let Some(method) = method {
         return method.needs;
     }
     match path {
@@ -103,22 +109,20 @@ fn access_rule(verb: &Verb, path: &str, is_loopback: bool) -> Needs {
 pub(crate) async fn admit<F: Future<Output = Response>>(
     store: &Store,
     limits: &RateLimits,
+    method: Option<&Method>,
     mut request: Request,
     next: impl FnOnce(Request) -> F,
 ) -> Response {
-    let address =
-        request.extensions().get::<TcpConnectInfo>().and_then(TcpConnectInfo::remote_addr);
-    let address = address.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |address| address.ip());
+    let address = client_address(request.extensions());
     let is_grpc_call = is_grpc(request.headers());
-    let refuse = |status: Status| {
-        if is_grpc_call { status.into_http::<Body>() } else { rest::response(&status) }
-    };
+    let refuse = |status| refusal(status, is_grpc_call);
     cookie::copy_to_header(&mut request);
     let mut identified = identify(&store.view(), request.headers());
     if let Err(status) = limits.count(identified.as_ref().ok(), address) {
         return refuse(status);
     }
-    let access_rule = access_rule(request.method(), request.uri().path(), address.is_loopback());
+    let access_rule =
+        access_rule(method, request.method(), request.uri().path(), address.is_loopback());
     let carries_secret = matches!(access_rule, Needs::JoinToken | Needs::SignIn);
     let is_public = carries_secret || access_rule == Needs::Nothing;
     // Join tokens and sign-in secrets can be guessed too, so the stricter limit applies.
@@ -149,7 +153,7 @@ pub(crate) async fn admit<F: Future<Output = Response>>(
         };
     }
     match identified {
-        Ok(caller) => match caller.authorize(access_rule) {
+        Ok(caller) => match caller.authorize(access_rule, method.and_then(|it| it.action)) {
             Ok(()) => {
                 CallerStore::new(store.clone()).renew_session_if_due(&caller);
                 CALLER.scope(caller, next(request)).await
@@ -161,19 +165,25 @@ pub(crate) async fn admit<F: Future<Output = Response>>(
             Ok(response) => response,
             Err(_) => refuse(Status::deadline_exceeded("the request timed out")),
         },
-        Err(AuthError::LoadOnly(_, caller)) if posts_load(&request) => {
-            CALLER.scope(caller, next(request)).await
+        Err(AuthError::LoadOnly(_, caller)) if method.is_some_and(|it| it.name == POST_LOAD) => {
+            CALLER.scope(*caller, next(request)).await
         }
         Err(error) => refuse(error.into()),
     }
 }
 
-/// Whether a request is for the one call that a credential with `only` may make. Its handler checks the group.
-fn posts_load(request: &Request) -> bool {
-    let method = Method::of(request.method().as_str(), request.uri().path());
-    method.is_some_and(|method| method.name == "VmGroups/PostVmGroupLoad")
+/// Returns the address of a request's client.
+pub(super) fn client_address(extensions: &http::Extensions) -> IpAddr {
+    let address = extensions.get::<TcpConnectInfo>().and_then(TcpConnectInfo::remote_addr);
+    address.map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |address| address.ip())
 }
 
+pub(super) fn refusal(status: Status, is_grpc_call: bool) -> Response {
+    if is_grpc_call { status.into_http::<Body>() } else { rest::response(&status) }
+}
+
+/// The one call that a credential for a load may make. Its handler checks the group.
+pub(super) const POST_LOAD: &str = "VmGroups/PostVmGroupLoad";
 /// How long a request without a credential may take, its body included.
 const ANONYMOUS_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a request with an unknown credential waits for this node to catch up.
@@ -227,7 +237,7 @@ pub(super) mod tests {
     pub(in crate::api) fn caller(project: &str) -> Caller {
         let scope = Name::new(project).map_or(Scope::Cluster, Scope::Project);
         let id = CredentialId::from_untyped_uuid(uuid::Uuid::nil());
-        let rights = Rights { role: Role::Operator, scope };
+        let rights = Rights { role: Role::Operator, scope, grant: None };
         Caller { principal: Principal::Credential(id), rights, session: None }
     }
 
@@ -253,8 +263,12 @@ pub(super) mod tests {
             ("POST", "/whatever", viewer(Reach::Project)),
             ("GET", "/whatever", Needs::Nothing),
         ] {
-            assert_eq!(access_rule(&verb.parse().unwrap(), path, false), expected, "{verb} {path}");
+            assert_eq!(
+                access_rule(Method::of(verb, path), &verb.parse().unwrap(), path, false),
+                expected,
+                "{verb} {path}"
+            );
         }
-        assert_eq!(access_rule(&Verb::GET, "/metrics", true), Needs::Nothing);
+        assert_eq!(access_rule(None, &Verb::GET, "/metrics", true), Needs::Nothing);
     }
 }

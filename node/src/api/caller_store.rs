@@ -1,6 +1,7 @@
 //! The handlers' only access to the cluster. Reads show what the caller may see, and commands are proposed as the
 //! caller.
 
+mod audit;
 mod join;
 mod session;
 mod sign_in;
@@ -12,15 +13,17 @@ use std::sync::Arc;
 
 use domain::{
     envelope::{Command, Outcome, Request},
-    id::{Digest, NodeId},
+    grant::Grant,
+    id::{Digest, NodeId, VmId},
+    principal::Principal,
 };
-use raft_store::{Consistency, Download, Status as Group, Store, View};
+use raft_store::{Consistency, Download, ProposeError, Status as Group, Store, View};
 use tokio::sync::watch;
 use tonic::Status;
 
 use super::{
     auth::{self, Caller},
-    errors,
+    call, errors,
     visible::CallerView,
 };
 
@@ -57,7 +60,21 @@ impl CallerStore {
         command: Command,
     ) -> Result<Outcome, Status> {
         let principal = auth::caller()?.principal;
-        self.0.propose(principal, request, command).await.map_err(errors::propose_failed)
+        self.propose_as(principal, request, command).await.map_err(errors::propose_failed)
+    }
+
+    /// Proposes a command for the current call.
+    async fn propose_as(
+        &self,
+        principal: Principal,
+        request: Option<Request>,
+        command: Command,
+    ) -> Result<Outcome, ProposeError> {
+        let result = self.0.propose_from(call::origin(), principal, request, command).await;
+        call::note(|facts| {
+            facts.is_in_log = matches!(result, Ok(_) | Err(ProposeError::Rejected(_)))
+        });
+        result
     }
 
     /// Returns the caller with its current rights. Streams call this repeatedly.
@@ -77,6 +94,12 @@ impl CallerStore {
     pub(super) fn ensure_valid(&self, caller: &Caller) -> Result<(), Status> {
         let invalid = |_| errors::unauthenticated("the credential is not valid any more");
         self.refresh_caller(caller).map(drop).map_err(invalid)
+    }
+
+    /// Whether a caller may go on using a connection to a VM. A grant ends with the VM's label.
+    pub(super) fn may_use(&self, caller: &Caller, vm: VmId) -> bool {
+        let selects = |grant: &Arc<Grant>| self.0.view().state.grant_selects(grant, vm);
+        self.ensure_valid(caller).is_ok() && caller.rights.grant.as_ref().is_none_or(selects)
     }
 
     pub(super) fn node(&self) -> NodeId {

@@ -17,7 +17,7 @@ use raft_store::Consistency;
 use tonic::{Response, Status};
 
 use super::{
-    Api, errors,
+    Api, call, errors,
     mask::{Keys, Mask},
     visible::CallerView,
 };
@@ -43,6 +43,7 @@ impl Api {
         build: impl Fn(&M, &CallerView, OperationId) -> Result<Command, Rejected> + Send + Sync + 'a,
     ) -> Pending<'a, v1::Outcome> {
         let mut message = request.into_inner();
+        call::note_subject(message.subject());
         let mutation = message.take_mutation().unwrap_or_default();
         let request = self::request(&mutation, M::DIGEST_NAME, &message);
         self.propose(mutation, request, 0, Box::new(move |view, id| build(&message, view, id)))
@@ -58,6 +59,7 @@ impl Api {
         build: fn(&M, &CallerView) -> Result<Command, Rejected>,
     ) -> Pending<'a, v1::Outcome> {
         let mut message = request.into_inner();
+        call::note_subject(message.subject());
         let mutation = message.take_mutation().unwrap_or_default();
         let request = self::request(&mutation, M::DIGEST_NAME, &message);
         let mask = Mask::read(&message, keys);
@@ -92,6 +94,7 @@ impl Api {
         retries: u64,
         build: Box<Build<'a>>,
     ) -> Pending<'a, v1::Outcome> {
+        call::note(|facts| facts.is_change = !mutation.validate_only);
         Box::pin(async move {
             let request = self.with_since(request.map_err(errors::rejected)?)?;
             let (mut since, mut failures) = (Revision::from_u64(mutation.since_revision), 0);

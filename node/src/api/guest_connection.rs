@@ -12,7 +12,7 @@ use std::{
 };
 
 use actors::LocalHost;
-use domain::{host::Capability, id::VmId, instance::Instance, limit::truncate_to};
+use domain::{host::Capability, id::VmId, instance::Instance, limit::truncate_to, vm::Vm};
 use drivers::guest_access::SshSocket;
 use futures_util::{Stream, StreamExt, future::BoxFuture, stream};
 use proto::{v1, v1::consoles_client::ConsolesClient};
@@ -26,7 +26,7 @@ use tonic::{Code, Status, metadata::MetadataMap};
 
 use super::{
     Api, auth, errors,
-    relay::{HostLocation, NODE_TIMEOUT, PeerClient, call_driver, refused},
+    relay::{HostLocation, NODE_TIMEOUT, PeerClient, call_driver, is_forwarded, refused},
     visible::CallerView,
 };
 
@@ -207,6 +207,17 @@ pub(super) fn find_instance<'a>(
 }
 
 impl Api {
+    /// Records an access to a VM. A forwarded one is recorded by both nodes, since a client could fake the header.
+    pub(super) async fn record_access(
+        &self,
+        vm: Option<&Vm>,
+        detail: &str,
+        metadata: &MetadataMap,
+    ) -> Result<(), Status> {
+        let forwarded = if is_forwarded(metadata) { "forwarded: " } else { "" };
+        self.recorder.access(vm, &format!("{forwarded}{detail}")).await
+    }
+
     /// Connects the caller to the guest that the stream's `first` message names. The future is boxed because the
     /// compiler cannot otherwise prove that it is `Send`.
     pub(super) fn open_connection<'a>(
@@ -227,6 +238,7 @@ impl Api {
             }
             let location = self.locate_host(&view, instance.host, metadata)?;
             let permit = self.guest_connections.acquire(instance.vm, GuestChannel::Port(port))?;
+            self.record_access(vm, port.as_str(), metadata).await?;
             let host = match location {
                 HostLocation::Local(host) => host,
                 HostLocation::Remote(node) => {
@@ -257,7 +269,7 @@ impl Api {
         let store = self.store.clone();
         tokio::spawn(async move {
             let until_invalid = async {
-                while store.ensure_valid(&caller).is_ok() {
+                while store.may_use(&caller, permit.target.0) {
                     tokio::time::sleep(CHECK_INTERVAL).await;
                 }
             };
@@ -270,7 +282,8 @@ impl Api {
             drop(permit);
             if revoked {
                 // Do not wait for a client that is not reading.
-                let invalid = errors::unauthenticated("the credential is not valid any more");
+                let invalid =
+                    errors::unauthenticated("the credential is not valid for this VM any more");
                 let _ = output.try_send(Err(invalid));
             }
         });

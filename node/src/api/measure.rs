@@ -99,8 +99,13 @@ pub(super) async fn measure<F: Future<Output = Response>>(
     let (context, mut timer) =
         RequestTimer::start(series, parent_trace.and_then(Trace::parse), Some(in_flight));
     let response = trace::within(context, next(request)).await;
-    timer.code = if grpc { grpc_code(&response) } else { rest_code(&response) };
+    timer.code = code_of(&response, grpc);
     response
+}
+
+/// Returns the name of a response's gRPC code.
+pub(super) fn code_of(response: &Response, grpc: bool) -> &'static str {
+    if grpc { grpc_code(response) } else { rest_code(response) }
 }
 
 /// A request in progress. It is recorded on drop, so cancelled requests count too.
@@ -164,7 +169,7 @@ fn grpc_code(response: &Response) -> &'static str {
     code_name(status.map_or(Code::Ok, |status| Code::from_bytes(status.as_bytes())))
 }
 
-fn code_name(code: Code) -> &'static str {
+pub(super) fn code_name(code: Code) -> &'static str {
     match code {
         Code::Ok => "OK",
         Code::Cancelled => "CANCELLED",

@@ -9,10 +9,14 @@ use axum::{
     middleware::Next,
     response::Response,
 };
+use http::header::{AUTHORIZATION, COOKIE};
+use proto::{Method, Needs};
 use raft_store::Store;
 
 use super::{
+    Recorder,
     auth::{self, RateLimits},
+    call::Call,
     measure::{self, MethodMetrics},
     pages, rest,
 };
@@ -22,23 +26,49 @@ pub(super) struct Middleware {
     methods: MethodMetrics,
     store: Store,
     limits: Arc<RateLimits>,
+    recorder: Arc<Recorder>,
 }
 
 impl Middleware {
-    pub(super) fn new(store: Store, limits: Arc<RateLimits>) -> Middleware {
-        Middleware { methods: MethodMetrics::new(), store, limits }
+    pub(super) fn new(
+        store: Store,
+        limits: Arc<RateLimits>,
+        recorder: Arc<Recorder>,
+    ) -> Middleware {
+        Middleware { methods: MethodMetrics::new(), store, limits, recorder }
     }
 }
 
-/// Measures, authorizes and serves a request.
+/// Measures, authorizes, serves and records a request.
 pub(super) async fn handle(
     State(shared): State<Arc<Middleware>>,
     request: Request,
     next: Next,
 ) -> Response {
-    let Middleware { methods, store, limits } = &*shared;
-    let admit = |request| auth::admit(store, limits, request, |request| serve(request, next));
-    measure::measure(methods, request, admit).await
+    measure::measure(&shared.methods, request, |request| record(&shared, request, next)).await
+}
+
+/// Serves a request as a call that the audit trail knows.
+async fn record(shared: &Middleware, request: Request, next: Next) -> Response {
+    let method = Method::of(request.method().as_str(), request.uri().path());
+    let call =
+        Call::new(method.map_or("", |it| it.name), auth::client_address(request.extensions()));
+    let is_grpc = auth::is_grpc(request.headers());
+    // A page that asks whether it is signed in has not been refused anything.
+    let is_anonymous = ![AUTHORIZATION, COOKIE].iter().any(|it| request.headers().contains_key(it))
+        && !method.is_some_and(|it| matches!(it.needs, Needs::JoinToken | Needs::SignIn));
+    let serve = |request| serve(request, next);
+    let response =
+        call.scope(auth::admit(&shared.store, &shared.limits, method, request, serve)).await;
+    if is_anonymous {
+        return response;
+    }
+    let code = measure::code_of(&response, is_grpc);
+    shared
+        .recorder
+        .finish(&call, code)
+        .await
+        .map_or_else(|status| auth::refusal(status, is_grpc), |()| response)
 }
 
 async fn serve(request: Request, next: Next) -> Response {

@@ -102,12 +102,13 @@ impl Api {
     /// Returns the cached client for an address. It reconnects by itself.
     fn cached_client(&self, address: &str) -> Result<Client, client::Error> {
         let mut cache = self.peer_client_cache.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(client) = cache.get(address) {
+        let ca_pem = self.files.authority.client_pem();
+        if let Some(client) = cache.get(address).filter(|client| client.ca_pem() == ca_pem) {
             return Ok(client.clone());
         }
         let client = Client::new(client::Options {
             endpoints: vec![address.to_owned()],
-            ca_pem: self.files.authority.certificate_pem().to_owned(),
+            ca_pem,
             server_name: identity::cluster_name(self.files.node.cluster),
             bearer: String::new(),
             deadline: NODE_TIMEOUT,

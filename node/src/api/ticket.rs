@@ -14,6 +14,7 @@ use tonic::{Request, Response, Status, metadata::MetadataMap};
 use super::{
     Api, Reply,
     auth::{self, Caller},
+    call::{self, Call},
     errors,
     guest_connection::{GuestPort, find_instance},
     secret,
@@ -29,6 +30,8 @@ const TICKETS_PER_CALLER_MAX: usize = 64;
 /// The guest and port that a ticket connects to, and its caller.
 pub(super) struct Ticket {
     pub(super) caller: Caller,
+    /// The call that has asked for the ticket.
+    pub(super) call: Arc<Call>,
     /// Headers of the request for the ticket, for forwarding to another node with the same credential.
     pub(super) metadata: MetadataMap,
     pub(super) vm: VmId,
@@ -78,7 +81,9 @@ impl Api {
         let node = view.node(self.store.node());
         let node = node.ok_or_else(|| Status::unavailable("the node is not yet a member"))?;
         let caller = auth::caller()?;
-        let ticket = Ticket { caller, metadata, vm, project: message.project, port };
+        let call =
+            call::current().ok_or_else(|| Status::internal("the ticket belongs to no call"))?;
+        let ticket = Ticket { caller, call, metadata, vm, project: message.project, port };
         let ticket = self.tickets.issue(ticket, Instant::now())?;
         Ok(Response::new(v1::Ticket { ticket, address: node.api_address.clone() }))
     }
@@ -95,9 +100,10 @@ mod tests {
     use super::*;
 
     fn ticket(node: u64) -> Ticket {
-        let rights = Rights { role: Role::Operator, scope: Scope::Cluster };
+        let rights = Rights { role: Role::Operator, scope: Scope::Cluster, grant: None };
         Ticket {
             caller: Caller { principal: Principal::Node(node), rights, session: None },
+            call: Call::new("", [127, 0, 0, 1].into()),
             metadata: MetadataMap::new(),
             vm: TypedUuid::nil(),
             project: String::new(),

@@ -3,12 +3,14 @@
 
 mod advice;
 mod alerts;
+mod audit;
 mod backups;
 mod cloud_migrations;
 mod costs;
 mod credentials;
 mod disks;
 mod events;
+mod grants;
 mod guests;
 mod images;
 mod losses;
@@ -27,7 +29,7 @@ pub(super) use events::EventCache;
 use std::sync::Arc;
 
 use domain::{
-    Feature, Revision, State,
+    Feature, Registered, Revision, State,
     envelope::{Command, Envelope, Outcome, Request},
     event::Change,
     lock::{Lock, LockKey},
@@ -37,7 +39,6 @@ use domain::{
     rejected::{Reason, Rejected},
     scope::Scope,
     setting::Key,
-    table::Resource,
     table::Row,
     vm::redact_hosts,
 };
@@ -69,6 +70,7 @@ impl CallerView {
 
     /// Returns the whole state. Needs a cluster role.
     pub(super) fn full_state(&self) -> Result<&State, Refused> {
+        self.grant().into_iter().try_for_each(|grant| grant.check(None))?;
         let Some(project) = self.caller_project() else { return Ok(&self.view.state) };
         Err(Rejected::new(Reason::PermissionDenied, needs_cluster_role(project)).into())
     }
@@ -83,8 +85,14 @@ impl CallerView {
         &self.view.state
     }
 
+    /// The role with which the caller reads. A grant shows no secrets.
     fn role(&self) -> Role {
-        self.caller.rights.role
+        if self.grant().is_some() { Role::Viewer } else { self.caller.rights.role }
+    }
+
+    /// Whether the caller may see hosts, and what else belongs to the whole cluster.
+    fn sees_cluster(&self) -> bool {
+        self.caller_project().is_none() && self.grant().is_none()
     }
 
     /// The caller's project; `None` for a cluster role.
@@ -101,8 +109,9 @@ impl CallerView {
     }
 
     /// Whether the caller may see a row. Rows without a project need a cluster role.
-    fn sees_row<R: Resource>(&self, row: &R) -> bool {
+    fn sees_row<R: Registered>(&self, row: &R) -> bool {
         self.caller_project().is_none_or(|own| row.project() == Some(own))
+            && (self.grant().is_none() || self.is_granted(&R::row_key(row.key())))
     }
 
     /// The revision at which the caller's project was created. Older data belongs to a deleted project of the same
@@ -115,7 +124,7 @@ impl CallerView {
     /// Removes details about hosts and stores from a message. A project must not learn how full hosts are, or where
     /// stores are.
     fn redact_message(&self, text: &mut String) {
-        if self.caller_project().is_some() {
+        if !self.sees_cluster() {
             *text = redact_hosts(redact_store_failure(text).as_deref().unwrap_or(text));
         }
     }
@@ -175,7 +184,14 @@ impl CallerView {
     }
 
     pub(super) fn show_project(&self, row: &Project) -> v1::Project {
-        convert::project::project(self.state(), row)
+        match self.grant() {
+            None => convert::project::project(self.state(), row),
+            Some(_) => v1::Project {
+                name: row.name.to_string(),
+                etag: row.revision.as_u64(),
+                ..Default::default()
+            },
+        }
     }
 
     /// Finds a held lock.
@@ -224,6 +240,7 @@ impl CallerView {
             wall_ms: crate::clock::wall_ms(),
             principal: self.caller.principal.clone(),
             request,
+            origin: None,
             trace: telemetry::trace::current(),
             command,
         };

@@ -75,10 +75,10 @@ pub(super) async fn open(
         let message = "the ticket has been used, has expired, or is another node's; ask this node for a new one";
         return rest::response(&errors::unauthenticated(message));
     };
-    upgrade
-        .protocols([PROTOCOL])
-        .max_message_size(MESSAGE_BYTES_MAX)
-        .on_upgrade(move |socket| auth::scope(ticket.caller.clone(), relay(api, ticket, socket)))
+    upgrade.protocols([PROTOCOL]).max_message_size(MESSAGE_BYTES_MAX).on_upgrade(move |socket| {
+        let (call, caller) = (ticket.call.clone(), ticket.caller.clone());
+        call.scope(auth::scope(caller, relay(api, ticket, socket)))
+    })
 }
 
 /// Whether `Origin` matches `Host`. Clients other than browsers send no origin, and pass.

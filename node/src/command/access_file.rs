@@ -37,7 +37,7 @@ pub(super) async fn grant(config: &Config, token: &str, path: &Path) -> Result<(
     let mut access = cli::Access {
         endpoints: JoinSecret::parse(token).map_err(anyhow::Error::msg)?.addresses,
         fixed_endpoints: false,
-        authority: files.authority.certificate_pem().to_owned(),
+        authority: files.authority.client_pem(),
         server_name: raft_store::identity::cluster_name(files.node.cluster),
         bearer: String::new(),
         project: None,

@@ -109,6 +109,8 @@ async fn serve(options: &Dev, common: &cli::GlobalOptions) -> Result<()> {
 async fn serve_in(directory: &Path, options: &Dev, common: &cli::GlobalOptions) -> Result<()> {
     let started = Instant::now();
     let plain = DevOptions {
+        upkeep: Default::default(),
+        api: Default::default(),
         name: "dev",
         nodes: usize::from(options.nodes),
         hosts: usize::from(options.hosts),

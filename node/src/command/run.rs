@@ -1,6 +1,6 @@
 //! `novacron run`: runs a node in the foreground until it gets a signal.
 
-use std::{path::Path, process::Stdio, sync::Arc, time::Duration};
+use std::{path::Path, sync::Arc};
 
 use actors::StopReason;
 use anyhow::Result;
@@ -13,6 +13,8 @@ use novacron::{
     logs,
     managed_tls::{self, ManagedTls},
     node_setup,
+    systemd::is_shutting_down,
+    upkeep::UpkeepOptions,
 };
 use raft_store::WalOptions;
 use tokio::{process::Command, task::JoinSet};
@@ -26,12 +28,7 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
     let data = config.node.data_directory.clone();
     let files = IdentityFiles::load(&data)?;
     logs::set_node_name(files.node.name.as_str());
-    if let Some(traces) = &config.traces {
-        let options_or_error = traces.export_options(files.node.name.as_str());
-        options_or_error
-            .and_then(telemetry::trace::start)
-            .map_err(|error| anyhow::anyhow!("cannot send traces: {error}"))?;
-    }
+    start_traces(&config, files.node.name.as_str())?;
     let tls = ManagedTls::of(&config, &files)?;
     let links = Arc::<PeerLinks>::default();
     let options = DaemonOptions {
@@ -48,6 +45,11 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
         power_programs: config.power_programs(),
         standby_program: config.standby_program(),
         receivers: config.receivers().map_err(anyhow::Error::msg)?,
+        upkeep: UpkeepOptions {
+            audit_receivers: config.audit_receivers().map_err(anyhow::Error::msg)?,
+            programs: config.maintenance,
+            config_file: Some(file.clone()),
+        },
         api: config.api,
         directory: data.clone(),
     };
@@ -86,6 +88,12 @@ pub(super) async fn run(file: &ConfigFile) -> Result<()> {
     end
 }
 
+fn start_traces(config: &Config, node: &str) -> Result<()> {
+    let Some(traces) = &config.traces else { return Ok(()) };
+    let started = traces.export_options(node).and_then(telemetry::trace::start);
+    started.map_err(|error| anyhow::anyhow!("cannot send traces: {error}"))
+}
+
 /// Closes the port after `managed_tls` was turned off. It would otherwise keep admitting nodes that are removed later.
 async fn close_migration_port() {
     if let Err(error) = managed_tls::close().await {
@@ -104,18 +112,6 @@ fn wal_options() -> WalOptions {
     WalOptions::default()
 }
 
-/// Whether `systemctl` reports that the machine is shutting down or rebooting. False without systemd.
-async fn is_shutting_down(mut systemctl: Command) -> bool {
-    // The timeout is long because systemd is slow during a shutdown, and without its response the node would not shut
-    // its guests down. It must stay below the unit's stop timeout of 120 s.
-    const TIMEOUT: Duration = Duration::from_secs(20);
-    systemctl.arg("is-system-running").stdin(Stdio::null()).kill_on_drop(true);
-    match tokio::time::timeout(TIMEOUT, systemctl.output()).await {
-        Ok(Ok(output)) => output.stdout.trim_ascii() == b"stopping",
-        Ok(Err(_)) | Err(_) => false,
-    }
-}
-
 /// Waits for SIGTERM or SIGINT, and returns the signal's name.
 pub(super) async fn stop_signal() -> Result<&'static str> {
     use tokio::signal::unix::{SignalKind, signal};
@@ -124,20 +120,4 @@ pub(super) async fn stop_signal() -> Result<&'static str> {
         _ = term.recv() => "SIGTERM",
         _ = int.recv() => "SIGINT",
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn machine_shutdown_is_detected_through_systemctl() {
-        for (state, expected) in [("stopping", true), ("running", false), ("degraded", false)] {
-            let mut systemctl = Command::new("sh");
-            let script = format!("test $0 = is-system-running && echo {state}; exit 1");
-            systemctl.args(["-c", &script]);
-            assert_eq!(is_shutting_down(systemctl).await, expected, "{state}");
-        }
-        assert!(!is_shutting_down(Command::new("/nobody/has/this")).await);
-    }
 }

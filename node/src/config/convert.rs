@@ -3,14 +3,36 @@
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
 use actors::{AlertReceiver, FencingAgent, PowerPrograms, ProgramCall};
-use domain::{host::Capacity, name::Name};
+use domain::{alert::Severity, host::Capacity, name::Name};
 use raft_store::Timing;
 
-use super::{Config, HostSection, ReceiverKind, TimingPreset, TracesSection};
+use super::{
+    AuditReceiverSection, Config, HostSection, ReceiverKind, ReceiverSection, TimingPreset,
+    TracesSection,
+};
 
 fn call(words: &[String]) -> ProgramCall {
     let (program, arguments) = words.split_first().expect("checked when the file was read");
     ProgramCall { program: program.into(), arguments: arguments.to_vec() }
+}
+
+fn receiver(section: &ReceiverSection) -> Result<AlertReceiver, String> {
+    let read = |path: &PathBuf| {
+        cli::read_text(path).map_err(|error| format!("{}: {error}", path.display()))
+    };
+    let bearer = section.bearer_file.as_ref().map(read).transpose()?;
+    Ok(AlertReceiver {
+        name: Name::new(section.name.get_ref()).expect("checked when the file was read"),
+        kind: match section.kind {
+            ReceiverKind::Alertmanager => actors::ReceiverKind::Alertmanager,
+            ReceiverKind::Webhook => actors::ReceiverKind::Webhook,
+        },
+        url: section.url.get_ref().clone(),
+        bearer_token: bearer.map(|bearer| bearer.trim().to_owned()),
+        ca_pem: section.authority.as_ref().map(read).transpose()?,
+        min_severity: section.least,
+        failure: Arc::default(),
+    })
 }
 
 impl Config {
@@ -96,25 +118,19 @@ impl Config {
     /// # Errors
     /// If a receiver's token or CA file cannot be read.
     pub fn receivers(&self) -> Result<Arc<[AlertReceiver]>, String> {
-        let read = |path: &PathBuf| {
-            cli::read_text(path).map_err(|error| format!("{}: {error}", path.display()))
+        self.receiver.iter().map(receiver).collect()
+    }
+
+    /// Returns the receivers of the audit trail.
+    ///
+    /// # Errors
+    /// As [`Config::receivers`].
+    pub fn audit_receivers(&self) -> Result<Arc<[AlertReceiver]>, String> {
+        let convert = |AuditReceiverSection { name, url, bearer_file, authority }| {
+            let (kind, least) = (ReceiverKind::Webhook, Severity::Info);
+            receiver(&ReceiverSection { name, kind, url, bearer_file, authority, least })
         };
-        let receivers = self.receiver.iter().map(|section| {
-            let bearer = section.bearer_file.as_ref().map(read).transpose()?;
-            Ok(AlertReceiver {
-                name: Name::new(section.name.get_ref()).expect("checked when the file was read"),
-                kind: match section.kind {
-                    ReceiverKind::Alertmanager => actors::ReceiverKind::Alertmanager,
-                    ReceiverKind::Webhook => actors::ReceiverKind::Webhook,
-                },
-                url: section.url.get_ref().clone(),
-                bearer_token: bearer.map(|bearer| bearer.trim().to_owned()),
-                ca_pem: section.authority.as_ref().map(read).transpose()?,
-                min_severity: section.least,
-                failure: Arc::default(),
-            })
-        });
-        receivers.collect()
+        self.audit_receiver.iter().cloned().map(convert).collect()
     }
 
     /// Gives the packaged `novacron-net` to a host that was set up before networks existed.

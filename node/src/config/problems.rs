@@ -63,6 +63,7 @@ pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
     problems.check_ip_port("node.api_listen", api);
     check_hosts(&mut problems, &config.host);
     check_power(&mut problems, &config.power);
+    check_upkeep(&mut problems, config);
     config.standby.iter().for_each(|section| check_standby(&mut problems, section));
     let mut fenced_hosts = BTreeSet::new();
     for agent in &config.fencing {
@@ -103,6 +104,40 @@ pub(super) fn check(config: &Config, text: &str) -> Result<(), ConfigError> {
         let _ = writeln!(problems.report, "  api.connections must be between 1 and 100000");
     }
     if problems.report.is_empty() { Ok(()) } else { Err(ConfigError(problems.report)) }
+}
+
+fn check_upkeep(problems: &mut Problems, config: &Config) {
+    let (maintenance, api) = (&config.maintenance, &config.api);
+    for (key, words) in [("program", &maintenance.program), ("power_off", &maintenance.power_off)] {
+        if words.first().is_some_and(|program| !program.starts_with('/')) {
+            let _ =
+                writeln!(problems.report, "  maintenance.{key} must begin with an absolute path");
+        }
+    }
+    if api.certificate.is_some() != api.key.is_some() {
+        let _ =
+            writeln!(problems.report, "  api.certificate and api.key belong together; set both");
+    }
+    let mut names: BTreeSet<_> = config.receiver.iter().map(|it| it.name.get_ref()).collect();
+    for receiver in &config.audit_receiver {
+        problems.check_name("audit_receiver.name", &receiver.name);
+        if !names.insert(receiver.name.get_ref()) {
+            problems.add(
+                "audit_receiver.name",
+                &receiver.name,
+                "is used twice; choose another name",
+            );
+        }
+        let problem = match receiver.url.get_ref().split_once("://") {
+            Some(("http" | "https", _)) => continue,
+            Some(("syslog+tls", _)) if receiver.authority.is_some() => continue,
+            Some(("syslog+tls", _)) => {
+                "uses TLS; set audit_receiver.authority to a PEM file with the server's CA certificate"
+            }
+            Some(_) | None => "is not a URL; use https://HOST/PATH or syslog+tls://HOST:PORT",
+        };
+        problems.add("audit_receiver.url", &receiver.url, problem);
+    }
 }
 
 fn check_power(problems: &mut Problems, sections: &[PowerSection]) {

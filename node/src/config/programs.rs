@@ -13,6 +13,7 @@ impl super::Config {
     pub fn unsplit_commands(&self) -> impl Iterator<Item = &Path> {
         let lists = self.power.iter().flat_map(|it| [&it.off, &it.wake]);
         let lists = lists.chain(self.standby.iter().map(|it| it.program.get_ref()));
+        let lists = lists.chain([&self.maintenance.program, &self.maintenance.power_off]);
         let programs = lists.filter_map(|words| words.first()).map(Path::new);
         let programs = programs.chain(self.fencing.iter().map(|it| it.program.as_path()));
         programs.filter(|it| it.to_string_lossy().contains(' ') && !it.exists())
@@ -61,6 +62,18 @@ pub struct StandbySection {
     /// How long it may run, in seconds. After that it is killed and started again.
     #[serde(default = "default_program_seconds")]
     pub timeout_seconds: NonZeroU32,
+}
+
+/// The programs that maintain this machine. Each is an absolute path and its arguments, and runs as the node's user.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct MaintenanceSection {
+    /// Patches the drained machine. It succeeds by exiting with 0, or by rebooting the machine. The package has
+    /// `/usr/lib/novacron/upgrade-debian`.
+    pub program: Vec<String>,
+    /// Powers the machine off after `cluster shutdown` has stopped all guests, as `["/usr/bin/systemctl", "poweroff"]`
+    /// does. Without it the machine stays on.
+    pub power_off: Vec<String>,
 }
 
 fn default_program_seconds() -> NonZeroU32 {

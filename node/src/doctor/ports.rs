@@ -65,7 +65,7 @@ pub async fn running_version(config: &Config) -> Option<String> {
     let files = files::is_set_up(data).then(|| IdentityFiles::load(data).ok()).flatten()?;
     let client = Client::new(Options {
         endpoints: vec![config.node.api_address.get_ref().clone()],
-        ca_pem: files.authority.certificate_pem().to_owned(),
+        ca_pem: files.authority.client_pem(),
         server_name: raft_store::identity::cluster_name(files.node.cluster),
         bearer: String::new(),
         deadline: Duration::from_secs(3),

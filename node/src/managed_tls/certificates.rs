@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::Result;
 use domain::id::NodeId;
-use raft_store::identity::CertAuthority;
+use raft_store::identity::{CertAuthority, common_name};
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa,
     KeyPair, KeyUsagePurpose,
@@ -18,6 +18,8 @@ use ring::hmac;
 const RENEWAL_INTERVAL_S: u64 = 30 * 24 * 3600;
 /// Its validity, in renewal intervals. It is long because libvirtd does not start with an expired certificate.
 const VALIDITY_INTERVALS: u64 = 13;
+/// The most bytes of CA certificates that libvirt reads, less the file's header.
+const AUTHORITIES_BYTES_MAX: usize = 63 << 10;
 
 /// An Ed25519 key in PKCS #8 is these bytes and the key's 32 (RFC 8410).
 const PKCS8_PREFIX: [u8; 16] = [
@@ -51,6 +53,10 @@ pub(super) struct Credentials {
 /// Issues the certificates of one node's host.
 pub(super) struct Issuer {
     secret: hmac::Key,
+    /// Tells the certificates of a rotated CA from those of its predecessor. Empty for a cluster's first CA.
+    tag: String,
+    /// The other trusted CA during a rotation.
+    pub(super) other: Option<Box<Issuer>>,
     node: NodeId,
     /// The name or IP address at which other hosts reach this one.
     address: String,
@@ -59,7 +65,11 @@ pub(super) struct Issuer {
 impl Issuer {
     pub(super) fn new(authority: &CertAuthority, node: NodeId, address: String) -> Result<Issuer> {
         let key = KeyPair::from_pem(authority.key_pem())?;
+        // The name is `NovaCron cluster NAME`, and after a rotation has one more word.
+        let name = common_name(authority.certificate_pem()).unwrap_or_default();
         Ok(Issuer {
+            tag: name.split(' ').nth(3).map(|tag| format!(" {tag}")).unwrap_or_default(),
+            other: None,
             secret: hmac::Key::new(hmac::HMAC_SHA256, key.serialized_der()),
             node,
             address,
@@ -74,11 +84,13 @@ impl Issuer {
         now_s: u64,
     ) -> Result<Credentials> {
         let (own_params, own_key) = self.authority(program, self.node)?;
-        // The node's own CA comes first: libvirt and QEMU check their certificate against only the first 16.
-        let mut authorities = own_params.self_signed(&own_key)?.pem();
-        for member in members.iter().filter(|member| **member != self.node) {
-            let (params, key) = self.authority(program, *member)?;
-            authorities.push_str(&params.self_signed(&key)?.pem());
+        let mut authorities = self.authorities(program, members)?;
+        if let Some(other) = &self.other {
+            let more = other.authorities(program, members)?;
+            // With too many members, migrations fail for the seconds in which the nodes change their certificates.
+            if authorities.len() + more.len() < AUTHORITIES_BYTES_MAX {
+                authorities.push_str(&more);
+            }
         }
         let name = format!("{} {}", program.as_str(), self.node);
         let (mut params, key) = self.subject(&name, vec![self.address.clone()])?;
@@ -93,10 +105,20 @@ impl Issuer {
         Ok(Credentials { authorities, certificate, key: key.serialize_pem() })
     }
 
+    fn authorities(&self, program: Program, members: &[NodeId]) -> Result<String> {
+        // The node's own CA comes first: libvirt and QEMU check their certificate against only the first 16.
+        let others = members.iter().copied().filter(|member| *member != self.node);
+        let pems = std::iter::once(self.node).chain(others).map(|member| {
+            let (params, key) = self.authority(program, member)?;
+            Ok(params.self_signed(&key)?.pem())
+        });
+        pems.collect()
+    }
+
     fn authority(&self, program: Program, node: NodeId) -> Result<(CertificateParams, KeyPair)> {
         let (mut params, key) =
-            self.subject(&format!("{} CA {node}", program.as_str()), Vec::new())?;
-        // Name and serial number are short: libvirt reads at most 64 KiB of CA certificates.
+            self.subject(&format!("{} CA {node}{}", program.as_str(), self.tag), Vec::new())?;
+        // Name and serial number are short, so that many certificates fit.
         params.serial_number = Some(1_u64.into());
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign];

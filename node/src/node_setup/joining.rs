@@ -29,7 +29,7 @@ pub async fn join(setup: &NodeSetup<'_>, token: &str) -> Result<Name> {
     let token = JoinSecret::parse(token).map_err(anyhow::Error::msg)?;
     if files::is_set_up(setup.directory) {
         let IdentityFiles { node, authority, .. } = IdentityFiles::load(setup.directory)?;
-        let is_same = identity::pin(authority.certificate_pem())? == token.ca_pin;
+        let is_same = identity::pin(authority.keys().current.certificate_pem())? == token.ca_pin;
         if is_same && setup.directory.join(JOIN_DIRECTORY).exists() {
             return Ok(node.cluster_name);
         }
@@ -159,6 +159,10 @@ fn write_identity(
         name: setup.name.clone(),
         store,
     };
+    if !joined.next_authority.is_empty() {
+        let next = CertAuthority::load(&joined.next_authority, &joined.next_authority_key)?;
+        files::write_next_authority(setup.directory, &next, domain::authority::Step::Wait)?;
+    }
     IdentityFiles::create(setup.directory, &node_file, &authority, &joined.certificate, key_pem)?;
     Ok(node_file.cluster_name)
 }

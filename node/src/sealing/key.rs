@@ -3,6 +3,7 @@
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{
     Feature, State,
+    authority::{RotationCommand, Step},
     data_key::{DataKeyCommand, Resealed},
     rejected::Rejected,
 };
@@ -10,7 +11,7 @@ use proto::convert::{format_time, invalid};
 
 use super::{
     DATA_KEY_LABEL, SECRET_LABEL, Sealer, derive_aead_key, disk_key::DISK_SECRET, locked_error,
-    random, seal, unwrap_key, wrap_key,
+    random, seal, unwrap_key, unwrap_with, wrap_key,
 };
 
 /// Prefix of recovery keys, which lets secret scanners recognise them.
@@ -35,7 +36,7 @@ impl Sealer {
             Err(_) if discard || state.data_key().is_none() => None,
             Err(reason) => return Err(locked_error(reason)),
         };
-        let by_authority = wrap_key(&self.wrapping_key, version, &data_key);
+        let by_authority = wrap_key(&self.aead_key(DATA_KEY_LABEL), version, &data_key);
         let by_recovery = wrap_key(&derive_aead_key(&recovery, DATA_KEY_LABEL), version, &data_key);
         let create = DataKeyCommand::Create { version, by_authority, by_recovery, resealed };
         Ok((create, format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(recovery))))
@@ -86,8 +87,20 @@ impl Sealer {
                 "does not match; use the one for data key {version}, created at {created}"
             ))
         })?;
-        let by_authority = wrap_key(&self.wrapping_key, row.version, &data_key);
+        let by_authority = wrap_key(&self.aead_key(DATA_KEY_LABEL), row.version, &data_key);
         Ok(DataKeyCommand::Wrap { version: row.version, by_authority })
+    }
+
+    /// Wraps the data key for the new authority of a rotation. `None` if that is done, or the key is missing or locked.
+    pub(crate) fn rewrap(&self, state: &State) -> Option<RotationCommand> {
+        // A node that is a step behind must not undo it.
+        if matches!(self.0.keys().next, Some((_, Step::Trust))) {
+            return None;
+        }
+        let (row, data_key) = self.unwrap_data_key(state).ok()?;
+        let by_authority = wrap_key(&self.aead_key(DATA_KEY_LABEL), row.version, &data_key);
+        let is_due = unwrap_with(self.0.keys().issuing(), row).is_none();
+        is_due.then_some(RotationCommand::Rewrap { version: row.version, by_authority })
     }
 
     /// Returns the data key's status: `missing`, `locked` or `ready`.

@@ -11,7 +11,7 @@ use super::*;
 const TEXT: &[u8] = b"hunter2";
 
 fn sealer() -> Sealer {
-    Sealer::new(&CertAuthority::create("c").unwrap())
+    Sealer::new(&CertAuthority::create("c").unwrap().into())
 }
 
 /// Returns the state that the state machine would have after the command.

@@ -345,6 +345,17 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         ("CreateCredential", json!({"name": "ci2", "role": "king"}), 400),
         ("ListCredentials", json!({}), 200),
         ("GetCredential", json!({"credential": "$credential"}), 200),
+        ("CheckCredential", json!({"credential": "$credential", "call": "Vms/StopVm"}), 200),
+        ("CheckCredential", json!({"credential": "$credential", "call": "Stop"}), 400),
+        ("ListAuditRecords", json!({"call": "CreateProject", "limit": 1}), 200),
+        ("ListAuditHeads", json!({}), 200),
+        ("ReadAuditChain", json!({"chain": "changes", "after": "1000000"}), 200),
+        ("PlanMaintenance", json!({"options": {"manual": true}}), 200),
+        ("StartMaintenance", json!({"options": {"hosts": ["none"]}}), 404),
+        ("GetMaintenance", json!({}), 200),
+        ("GetAuthority", json!({}), 200),
+        ("ConfirmAuthority", json!({}), 409),
+        ("StartCluster", json!({}), 404),
         ("CreateSession", json!({"secret": "$bearer"}), 200),
         ("CreateSession", json!({"secret": "no"}), 401),
         ("GetSession", json!({}), 200),
@@ -497,6 +508,8 @@ fn calls() -> Vec<(&'static str, Value, u16)> {
         // A revision of another epoch.
         ("ListEvents", json!({"sinceRevision": "1"}), 410),
         ("GetCluster", json!({}), 200),
+        ("RotateAuthority", json!({"mutation": {"validateOnly": true}}), 200),
+        ("ShutDownCluster", json!({"mutation": {"validateOnly": true}}), 200),
         ("TransferLeader", json!({"node": "n3"}), 200),
         ("RemoveNode", json!({"node": "none"}), 404),
         ("RemoveNode", json!({"node": "n1"}), 200),
@@ -613,6 +626,15 @@ const OPERATOR_CALLS: &[&str] = &[
 ];
 /// Calls that need the admin role.
 const ADMIN_CALLS: &[&str] = &[
+    "CheckCredential",
+    "ListAuditRecords",
+    "ListAuditHeads",
+    "ReadAuditChain",
+    "StartMaintenance",
+    "GetAuthority",
+    "RotateAuthority",
+    "ShutDownCluster",
+    "StartCluster",
     "CreateProject",
     "UpdateProject",
     "DeleteProject",
@@ -744,7 +766,9 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
         let mutates = call.input.get_field_by_name("mutation").is_some();
         if mutates {
             // The same request id goes over both transports, so it takes effect once and both get its outcome.
-            let mutation = client.new_mutation().await.unwrap().unwrap();
+            let validate_only = message["mutation"]["validateOnly"] == true;
+            let mutation =
+                v1::Mutation { validate_only, ..client.new_mutation().await.unwrap().unwrap() };
             message["mutation"] = serde_json::to_value(mutation).unwrap();
         }
         if unprivileged.are_refused(name, &call, &message).await {

@@ -61,6 +61,8 @@ impl Lab {
     pub async fn launch(nodes: usize, hosts: usize, change: impl FnOnce(&mut DevOptions)) -> Lab {
         let directory = tempfile::tempdir().unwrap();
         let mut options = DevOptions {
+            upkeep: Default::default(),
+            api: Default::default(),
             name: "dev",
             nodes,
             hosts,

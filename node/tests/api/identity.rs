@@ -1,5 +1,6 @@
 //! Users and programs, their credentials, and their locks.
 
+mod audit;
 pub(crate) mod isolation;
 pub(crate) mod locks;
 pub(crate) mod node_access;

@@ -41,3 +41,4 @@ mod tally;
 mod tasks;
 mod transports;
 mod update_masks;
+mod upkeep;

@@ -36,6 +36,7 @@ async fn request_id_alone_is_accepted_by_an_old_cluster() {
         wall_ms: event.wall_ms,
         principal: event.principal.clone(),
         request: event.request.clone(),
+        origin: None,
         trace: None,
         command: Command::Project(ProjectCommand::Create { name }),
     };

@@ -98,8 +98,11 @@ fn signals_of_alerts_are_documented() {
 
 #[test]
 fn the_configuration_is_documented() {
-    let source =
-        concat!(include_str!("../../src/config.rs"), include_str!("../../src/config/programs.rs"));
+    let source = concat!(
+        include_str!("../../src/config.rs"),
+        include_str!("../../src/config/programs.rs"),
+        include_str!("../../src/config/receivers.rs")
+    );
     let sections = [
         ("[cluster]", "ClusterSection"),
         ("[node]", "NodeSection"),
@@ -108,6 +111,8 @@ fn the_configuration_is_documented() {
         ("[[power]]", "PowerSection"),
         ("[standby]", "StandbySection"),
         ("[[receiver]]", "ReceiverSection"),
+        ("[[audit_receiver]]", "AuditReceiverSection"),
+        ("[maintenance]", "MaintenanceSection"),
         ("[log]", "LogSection"),
         ("[traces]", "TracesSection"),
         ("[api]", "ApiSection"),

@@ -75,6 +75,11 @@ impl Shell {
         std::fs::write(path, text).unwrap();
     }
 
+    /// The path of a file in the working directory.
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.directory.path().join(name)
+    }
+
     /// Runs a command on a terminal, which `script` of util-linux provides, and types `input`. All output is in `out`.
     pub fn on_terminal(&self, line: &str, input: &str) -> CommandOutput {
         let mut child = Command::new("script")

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use domain::{
     State,
-    host::Schedule,
+    host::{Host, Schedule},
     id::{HostId, VmId},
     limit,
     operation::Class,
@@ -106,6 +106,21 @@ pub fn plan_drain(state: &State, host: HostId) -> Vec<(VmId, DrainOutcome)> {
         outcomes.push((vm.id, outcome));
     }
     outcomes
+}
+
+/// Returns the VMs that were drained from `host`, can migrate now, and fit there.
+#[must_use]
+pub fn plan_return(state: &State, host: &Host) -> Vec<VmId> {
+    let (mut home, mut planned) = (Candidate::of(state, host), Vec::new());
+    for vm in state.vms.values().filter(|vm| vm.home == Some(host.id)) {
+        let Some(instance) = state.instance_of(vm.id) else { continue };
+        let request = PlacementRequest::of(state, vm, &planned).for_migration(state, instance);
+        if ensure_migratable(state, vm).is_ok() && filter::refusal(&home, &request).is_none() {
+            home.allocate(&request);
+            planned.push((vm.id, host.id));
+        }
+    }
+    planned.into_iter().map(|(vm, _)| vm).collect()
 }
 
 /// Returns at most `limit` VMs that should now begin to migrate off draining hosts. A VM whose last attempt failed is

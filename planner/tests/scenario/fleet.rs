@@ -76,8 +76,15 @@ fn size(text: &str) -> (u32, u32) {
 }
 
 fn apply(state: &mut State, principal: Principal, command: Command) {
-    let envelope =
-        Envelope { at_ms: 1, wall_ms: 1, principal, request: None, trace: None, command };
+    let envelope = Envelope {
+        at_ms: 1,
+        wall_ms: 1,
+        principal,
+        request: None,
+        origin: None,
+        trace: None,
+        command,
+    };
     let applied = state.apply(state.index + 1, envelope);
     applied.reply.unwrap();
     *state = applied.state;

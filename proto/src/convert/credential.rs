@@ -1,12 +1,15 @@
 //! Credentials.
 
+use std::{collections::BTreeMap, sync::Arc};
+
 use domain::{
     credential::{Credential, Only},
+    grant::Grant,
     principal::Role,
     rejected::Rejected,
 };
 
-use super::{format_time, invalid, text_or_empty};
+use super::{format_time, invalid, label_map, text_or_empty};
 use crate::v1;
 
 /// A credential as the API shows it.
@@ -18,6 +21,7 @@ pub fn credential(credential: &Credential) -> v1::Credential {
         role: credential.role.to_string(),
         expires_at: format_time(credential.expires_wall_ms),
         only: text_or_empty(credential.only.as_ref()),
+        labels: grant_labels(credential.only.as_ref().and_then(Only::grant)),
         revoked: credential.revoked,
         project: credential.scope.project().map(ToString::to_string).unwrap_or_default(),
         issuer: credential.login.as_ref().map_or_else(String::new, |it| it.issuer().to_string()),
@@ -26,16 +30,32 @@ pub fn credential(credential: &Credential) -> v1::Credential {
     }
 }
 
-/// Reads the role and the limit of a new credential.
+/// The labels that a grant selects.
+#[must_use]
+pub fn grant_labels(grant: Option<&Arc<Grant>>) -> BTreeMap<String, String> {
+    grant.map(|grant| label_map(&grant.labels)).unwrap_or_default()
+}
+
+/// Reads the role and the limit of a new credential or member.
 ///
 /// # Errors
-/// If either is invalid, or both are given.
+/// If either is invalid, or they conflict.
 pub fn read_rights(
-    request: &v1::CreateCredentialRequest,
+    role: &str,
+    only: &str,
+    labels: &BTreeMap<String, String>,
 ) -> Result<(Role, Option<Only>), Rejected> {
-    match super::network::parse_optional("only", &request.only)? {
-        None => Ok((read_role(&request.role)?, None)),
-        only if request.role.is_empty() => Ok((Role::Viewer, only)),
+    match super::network::parse_optional("only", only)? {
+        Some(Only::Vms(grant)) => {
+            let labels = super::labels("labels", labels.clone())?;
+            let role = if role.is_empty() { grant.role() } else { read_role(role)? };
+            Ok((role, Some(Only::Vms(Grant { labels, ..Grant::clone(&grant) }.into()))))
+        }
+        _ if !labels.is_empty() => {
+            Err(invalid("labels", "need a list of actions in only, such as view"))
+        }
+        None => Ok((read_role(role)?, None)),
+        load if role.is_empty() => Ok((Role::Viewer, load)),
         Some(_) => Err(invalid("role", "conflicts with only; leave it empty")),
     }
 }

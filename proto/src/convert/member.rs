@@ -5,7 +5,7 @@ use domain::{
     rejected::Rejected,
 };
 
-use super::invalid;
+use super::{credential::grant_labels, invalid, text_or_empty};
 use crate::v1;
 
 /// A member as the API shows it.
@@ -21,6 +21,8 @@ pub fn member(member: &Member) -> v1::Member {
         user,
         group,
         role: member.role.to_string(),
+        only: text_or_empty(member.grant.as_ref()),
+        labels: grant_labels(member.grant.as_ref()),
         project: scope.project().map(ToString::to_string).unwrap_or_default(),
     }
 }

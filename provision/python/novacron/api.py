@@ -22,6 +22,7 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "SetSetting": ("PUT", "/v1/settings/{setting}", True, True),
     "CreateCredential": ("POST", "/v1/credentials", True, True),
     "CreateEmergencyCredential": ("POST", "/v1/credentials:emergency", True, False),
+    "CheckCredential": ("GET", "/v1/credentials/{credential}:check", False, False),
     "GetCredential": ("GET", "/v1/credentials/{credential}", False, False),
     "ListCredentials": ("GET", "/v1/credentials", False, False),
     "RevokeCredential": ("POST", "/v1/credentials/{credential}:revoke", True, True),
@@ -50,6 +51,9 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "GetSilence": ("GET", "/v1/silences/{silence}", False, False),
     "ListSilences": ("GET", "/v1/silences", False, False),
     "DeleteSilence": ("DELETE", "/v1/silences/{silence}", False, True),
+    "ListAuditRecords": ("GET", "/v1/audit", False, False),
+    "ListAuditHeads": ("GET", "/v1/audit/heads", False, False),
+    "ReadAuditChain": ("GET", "/v1/audit/chains/{chain}", False, False),
     "CreateNetwork": ("POST", "/v1/projects/{project}/networks", True, True),
     "GetNetwork": ("GET", "/v1/projects/{project}/networks/{network}", False, False),
     "ListNetworks": ("GET", "/v1/projects/{project}/networks", False, False),
@@ -262,6 +266,14 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "AssignStoreBackups": ("POST", "/v1/stores/{store}:assign", True, True),
     "RunStoreJob": ("POST", "/v1/stores/{store}:run", True, True),
     "DeleteStore": ("DELETE", "/v1/stores/{store}", False, True),
+    "PlanMaintenance": ("POST", "/v1/maintenance:plan", True, False),
+    "StartMaintenance": ("POST", "/v1/maintenance", True, True),
+    "GetMaintenance": ("GET", "/v1/maintenance", False, False),
+    "GetAuthority": ("GET", "/v1/authority", False, False),
+    "RotateAuthority": ("POST", "/v1/authority:rotate", True, True),
+    "ConfirmAuthority": ("POST", "/v1/authority:confirm", True, True),
+    "ShutDownCluster": ("POST", "/v1/cluster:shutDown", True, True),
+    "StartCluster": ("POST", "/v1/cluster:start", True, True),
     "CreateVmGroup": ("POST", "/v1/projects/{project}/vm-groups", True, True),
     "GetVmGroup": ("GET", "/v1/projects/{project}/vm-groups/{vm_group}", False, False),
     "ListVmGroups": ("GET", "/v1/projects/{project}/vm-groups", False, False),
@@ -401,6 +413,42 @@ class AlertRule(TypedDict, total=False):
     severity: str
     summary: str
     etag: int | str
+
+
+class AuditHead(TypedDict, total=False):
+    chain: str
+    number: int | str
+    hash: str
+    node: str
+
+
+class AuditRecord(TypedDict, total=False):
+    chain: str
+    number: int | str
+    at: str
+    revision: int | str
+    credential: str
+    credentialId: str
+    person: str
+    address: str
+    call: str
+    project: str
+    object: str
+    objectId: str
+    detail: str
+    result: str
+    repeats: int
+
+
+class Authority(TypedDict, total=False):
+    certificate: str
+    nextCertificate: str
+    operation: str
+    step: str
+    awaitedNodes: list[str]
+    uninformedCredentials: list[str]
+    finishAt: str
+    secrets: list[str]
 
 
 class Backup(TypedDict, total=False):
@@ -551,6 +599,11 @@ class Change(TypedDict, total=False):
     hostBefore: Host
 
 
+class CheckCredentialResponse(TypedDict, total=False):
+    allowed: bool
+    reason: str
+
+
 class CheckGuestAccessResponse(TypedDict, total=False):
     pass
 
@@ -590,6 +643,7 @@ class Cluster(TypedDict, total=False):
     hostsAsleep: int
     zones: int
     zonesReady: int
+    authorities: list[str]
 
 
 class ClusterBackup(TypedDict, total=False):
@@ -713,6 +767,7 @@ class Credential(TypedDict, total=False):
     subject: str
     emergency: str
     only: str
+    labels: dict[str, str]
 
 
 class Currency(TypedDict, total=False):
@@ -976,6 +1031,8 @@ class JoinResponse(TypedDict, total=False):
     certificate: str
     authority: str
     authorityKey: str
+    nextAuthority: str
+    nextAuthorityKey: str
 
 
 class JoiningHost(TypedDict, total=False):
@@ -1022,6 +1079,15 @@ class ListAlertsResponse(TypedDict, total=False):
     alerts: list[Alert]
     nextPageToken: str
     revision: int | str
+
+
+class ListAuditHeadsResponse(TypedDict, total=False):
+    heads: list[AuditHead]
+
+
+class ListAuditRecordsResponse(TypedDict, total=False):
+    records: list[AuditRecord]
+    silentNodes: list[str]
 
 
 class ListBackupPoliciesResponse(TypedDict, total=False):
@@ -1294,6 +1360,36 @@ class Loss(TypedDict, total=False):
     message: str
 
 
+class Maintenance(TypedDict, total=False):
+    operation: str
+    status: str
+    turns: list[MaintenanceTurn]
+    manual: bool
+
+
+class MaintenanceOptions(TypedDict, total=False):
+    hosts: list[str]
+    labels: dict[str, str]
+    manual: bool
+    stopPinned: bool
+    atOnce: int
+    failureDomain: str
+    hours: str
+    timeZone: str
+    stepTimeoutSeconds: int
+
+
+class MaintenanceTurn(TypedDict, total=False):
+    node: str
+    hosts: list[str]
+    step: str
+    message: str
+    failed: bool
+    vms: list[DrainRow]
+    warnings: list[str]
+    memoryMib: int | str
+
+
 class MappedImage(TypedDict, total=False):
     image: str
     region: str
@@ -1316,6 +1412,8 @@ class Member(TypedDict, total=False):
     group: str
     role: str
     project: str
+    only: str
+    labels: dict[str, str]
 
 
 class MigrationEstimate(TypedDict, total=False):
@@ -1608,6 +1706,10 @@ class Quote(TypedDict, total=False):
     microsPerHour: int | str
 
 
+class ReadAuditChainResponse(TypedDict, total=False):
+    lines: list[str]
+
+
 class ReadGuestFileResponse(TypedDict, total=False):
     data: str
     sizeBytes: int | str
@@ -1791,6 +1893,8 @@ class Session(TypedDict, total=False):
     project: str
     expiresAt: str
     issuer: str
+    only: str
+    labels: dict[str, str]
 
 
 class SessionCode(TypedDict, total=False):
@@ -2329,13 +2433,17 @@ class Methods:
         """Changes a setting, or restores its default."""
         return cast(Outcome, self.call("SetSetting", {"mutation": mutation, "setting": setting, "value": value}))
 
-    def create_credential(self, *, mutation: Mutation | None = None, name: str | None = None, role: str | None = None, ttl_seconds: int | None = None, project: str | None = None, only: str | None = None) -> CreateCredentialResponse:
+    def create_credential(self, *, mutation: Mutation | None = None, name: str | None = None, role: str | None = None, ttl_seconds: int | None = None, project: str | None = None, only: str | None = None, labels: dict[str, str] | None = None) -> CreateCredentialResponse:
         """Creates a credential. Only this response contains its secret."""
-        return cast(CreateCredentialResponse, self.call("CreateCredential", {"mutation": mutation, "name": name, "role": role, "ttlSeconds": ttl_seconds, "project": project, "only": only}))
+        return cast(CreateCredentialResponse, self.call("CreateCredential", {"mutation": mutation, "name": name, "role": role, "ttlSeconds": ttl_seconds, "project": project, "only": only, "labels": labels}))
 
     def create_emergency_credential(self, *, proof: str | None = None) -> CreateCredentialResponse:
         """Creates a cluster admin credential, valid for an hour, for a user who is root on a node."""
         return cast(CreateCredentialResponse, self.call("CreateEmergencyCredential", {"proof": proof}))
+
+    def check_credential(self, *, credential: str, project: str | None = None, call: str | None = None, vm: str | None = None) -> CheckCredentialResponse:
+        """Tells whether a credential may make a call, and why. Quotas and the VM's state are not checked."""
+        return cast(CheckCredentialResponse, self.call("CheckCredential", {"credential": credential, "project": project, "call": call, "vm": vm}))
 
     def get_credential(self, *, credential: str, project: str | None = None, freshness: Freshness | None = None) -> Credential:
         """Returns a credential, without its secret."""
@@ -2448,6 +2556,18 @@ class Methods:
     def delete_silence(self, *, mutation: Mutation | None = None, silence: str) -> Outcome:
         """Ends a silence."""
         return cast(Outcome, self.call("DeleteSilence", {"mutation": mutation, "silence": silence}))
+
+    def list_audit_records(self, *, project: str | None = None, by: str | None = None, object: str | None = None, call: str | None = None, since: str | None = None, until: str | None = None, refused: bool | None = None, limit: int | None = None) -> ListAuditRecordsResponse:
+        """Lists records of all chains. A project's admin gets those of the project."""
+        return cast(ListAuditRecordsResponse, self.call("ListAuditRecords", {"project": project, "by": by, "object": object, "call": call, "since": since, "until": until, "refused": refused, "limit": limit}))
+
+    def list_audit_heads(self) -> ListAuditHeadsResponse:
+        """Lists the heads of all chains."""
+        return cast(ListAuditHeadsResponse, self.call("ListAuditHeads", {}))
+
+    def read_audit_chain(self, *, chain: str, after: int | str | None = None) -> ReadAuditChainResponse:
+        """Reads one chain, for an export."""
+        return cast(ReadAuditChainResponse, self.call("ReadAuditChain", {"chain": chain, "after": after}))
 
     def create_network(self, *, mutation: Mutation | None = None, project: str | None = None, name: str | None = None, private: bool | None = None, prefix: str | None = None, ipv6: str | None = None, routed: list[str] | None = None, vlan: Vlan | None = None) -> Outcome:
         """Creates a network."""
@@ -2949,9 +3069,9 @@ class Methods:
         """Deletes an issuer and its members. Users who signed in with it are signed out."""
         return cast(Outcome, self.call("DeleteIssuer", {"mutation": mutation, "issuer": issuer}))
 
-    def add_member(self, *, mutation: Mutation | None = None, issuer: str | None = None, user: str | None = None, group: str | None = None, role: str | None = None, project: str | None = None) -> Outcome:
+    def add_member(self, *, mutation: Mutation | None = None, issuer: str | None = None, user: str | None = None, group: str | None = None, role: str | None = None, project: str | None = None, only: str | None = None, labels: dict[str, str] | None = None) -> Outcome:
         """Gives a user or a group a role. It replaces any role that they have there; users who signed in with the old role must sign in again."""
-        return cast(Outcome, self.call("AddMember", {"mutation": mutation, "issuer": issuer, "user": user, "group": group, "role": role, "project": project}))
+        return cast(Outcome, self.call("AddMember", {"mutation": mutation, "issuer": issuer, "user": user, "group": group, "role": role, "project": project, "only": only, "labels": labels}))
 
     def get_member(self, *, issuer: str | None = None, user: str | None = None, group: str | None = None, project: str | None = None, freshness: Freshness | None = None) -> Member:
         """Returns the role of a user or a group."""
@@ -3296,6 +3416,38 @@ class Methods:
     def delete_store(self, *, mutation: Mutation | None = None, store: str) -> Outcome:
         """Removes a store from the cluster. Its repository stays as it is."""
         return cast(Outcome, self.call("DeleteStore", {"mutation": mutation, "store": store}))
+
+    def plan_maintenance(self, *, options: MaintenanceOptions | None = None) -> Maintenance:
+        """Tells what StartMaintenance would do now."""
+        return cast(Maintenance, self.call("PlanMaintenance", {"options": options}))
+
+    def start_maintenance(self, *, mutation: Mutation | None = None, options: MaintenanceOptions | None = None) -> Outcome:
+        """Drains, patches, reboots and checks one machine after the other. It is refused if the plan has an obstacle. The first failure makes the operation stuck."""
+        return cast(Outcome, self.call("StartMaintenance", {"mutation": mutation, "options": options}))
+
+    def get_maintenance(self, *, freshness: Freshness | None = None) -> Maintenance:
+        """Returns the current or the last maintenance."""
+        return cast(Maintenance, self.call("GetMaintenance", {"freshness": freshness}))
+
+    def get_authority(self, *, freshness: Freshness | None = None) -> Authority:
+        """Returns the cluster's CA, and the progress of its rotation."""
+        return cast(Authority, self.call("GetAuthority", {"freshness": freshness}))
+
+    def rotate_authority(self, *, mutation: Mutation | None = None, after_seconds: int | None = None) -> Outcome:
+        """Replaces the cluster's CA."""
+        return cast(Outcome, self.call("RotateAuthority", {"mutation": mutation, "afterSeconds": after_seconds}))
+
+    def confirm_authority(self, *, mutation: Mutation | None = None) -> Outcome:
+        """Reports that the caller has stored both CAs of GetCluster."""
+        return cast(Outcome, self.call("ConfirmAuthority", {"mutation": mutation}))
+
+    def shut_down_cluster(self, *, mutation: Mutation | None = None, within_seconds: int | None = None) -> Outcome:
+        """Stops the guests on all own machines, and powers off the machines that have a program for it. The guests start again when the machines are back."""
+        return cast(Outcome, self.call("ShutDownCluster", {"mutation": mutation, "withinSeconds": within_seconds}))
+
+    def start_cluster(self, *, mutation: Mutation | None = None) -> Outcome:
+        """Starts the guests of a shutdown, without waiting for the machines to reboot."""
+        return cast(Outcome, self.call("StartCluster", {"mutation": mutation}))
 
     def create_vm_group(self, *, mutation: Mutation | None = None, project: str | None = None, name: str | None = None, spec: VmGroupSpec | None = None) -> Outcome:
         """Creates a group. Its VMs follow within seconds."""

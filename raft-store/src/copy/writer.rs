@@ -15,7 +15,7 @@ use super::{
     pace::{Backlog, WriteThrottle},
     rows,
 };
-use crate::{environment, metrics, snapshot::Header, view::View};
+use crate::{audit::Trail, environment, metrics, snapshot::Header, view::View};
 use rows::{Fingerprint, Key, RowCompressor};
 
 /// Interval between checks for new entries.
@@ -47,7 +47,7 @@ impl Copier {
     /// longest wait for a small batch to grow.
     pub(crate) fn start(
         directory: PathBuf,
-        views: watch::Receiver<Arc<View>>,
+        (views, trail): (watch::Receiver<Arc<View>>, Arc<Trail>),
         written: Option<View>,
         wait: Duration,
     ) -> std::io::Result<Copier> {
@@ -55,7 +55,7 @@ impl Copier {
         let (end, ended) = mpsc::channel();
         std::thread::Builder::new().name(THREAD_NAME.to_owned()).spawn(move || {
             environment::lower_priority();
-            run_writer(&directory, views, written, wait, &stopped);
+            run_writer(&directory, views, &trail, written, wait, &stopped);
             drop(end);
         })?;
         Ok(Copier { stop, ended: Mutex::new(ended) })
@@ -77,6 +77,7 @@ impl Copier {
 fn run_writer(
     directory: &Path,
     mut views: watch::Receiver<Arc<View>>,
+    trail: &Arc<Trail>,
     written: Option<View>,
     wait: Duration,
     stopped: &mpsc::Receiver<()>,
@@ -84,7 +85,9 @@ fn run_writer(
     const RETRY_MAX: Duration = Duration::from_secs(300);
     let mut retry = Duration::ZERO;
     let mut written = written.map(Arc::new);
-    while let Err(error) = follow(directory, &mut views, written.take(), wait, stopped) {
+    while let Err(error) =
+        follow(directory, &mut views, trail.clone(), written.take(), wait, stopped)
+    {
         tracing::warn!(directory = %directory.display(), %error, "cannot update the copy of the state; rebuilding it");
         if stopped.recv_timeout(retry) != Err(mpsc::RecvTimeoutError::Timeout) {
             return;
@@ -98,12 +101,13 @@ fn run_writer(
 fn follow(
     directory: &Path,
     views: &mut watch::Receiver<Arc<View>>,
+    trail: Arc<Trail>,
     written: Option<Arc<View>>,
     wait: Duration,
     stopped: &mpsc::Receiver<()>,
 ) -> Result<(), CopyError> {
     let db = open(directory)?;
-    let mut copy = SledCopy { db, fingerprint: Fingerprint::default(), written: None };
+    let mut copy = SledCopy { db, trail, fingerprint: Fingerprint::default(), written: None };
     let resumed = written.map_or(Ok(()), |written| copy.resume(written));
     let ended = resumed.and_then(|()| copy.follow(views, wait, stopped));
     // sled syncs on drop, and panics if that fails.
@@ -115,6 +119,7 @@ fn follow(
 
 struct SledCopy {
     db: sled::Db,
+    trail: Arc<Trail>,
     fingerprint: Fingerprint,
     written: Option<Arc<View>>,
 }
@@ -169,6 +174,8 @@ impl SledCopy {
     }
 
     fn catch_up(&mut self, view: Arc<View>) -> Result<(), CopyError> {
+        // The entries up to this view will not be replayed.
+        self.trail.sync();
         let Some(before) = &self.written else { return self.write_all(view) };
         if before.last_applied == view.last_applied {
             return Ok(());

@@ -22,6 +22,30 @@ pub fn request_key_digest(request_pem: &str) -> Result<Digest, IdentityError> {
     Ok(Digest::sha256(&request.public_key.subject_public_key_info()))
 }
 
+/// Returns the SHA-256 of a certificate's public key.
+pub(crate) fn key_digest(der: &[u8]) -> Result<Digest, IdentityError> {
+    let (_, parsed) = x509_parser::parse_x509_certificate(der).map_err(read_error)?;
+    Ok(Digest::sha256(parsed.public_key().raw))
+}
+
+/// Returns the common name of a certificate's subject. `None` if it is not a certificate.
+#[must_use]
+pub fn common_name(certificate_pem: &str) -> Option<String> {
+    let der = certificate(certificate_pem).ok()?;
+    let (_, parsed) = x509_parser::parse_x509_certificate(&der).ok()?;
+    Some(parsed.subject().iter_common_name().next()?.as_str().ok()?.to_owned())
+}
+
+/// Whether a certificate names this CA as its issuer. The signature is not verified.
+#[must_use]
+pub fn is_issued_by(certificate_pem: &str, authority_pem: &str) -> bool {
+    let issuer = certificate(certificate_pem).ok().and_then(|der| {
+        let (_, parsed) = x509_parser::parse_x509_certificate(&der).ok()?;
+        Some(parsed.issuer().iter_common_name().next()?.as_str().ok()?.to_owned())
+    });
+    issuer.is_some() && issuer == common_name(authority_pem)
+}
+
 /// Returns the node id in a verified certificate.
 ///
 /// # Errors

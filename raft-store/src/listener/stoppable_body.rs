@@ -147,7 +147,7 @@ mod tests {
         });
         let (stop, stopped) = watch::channel(false);
         let limits = Limits { drain_timeout: Duration::from_secs(60), ..Limits::default() };
-        let tls = identity.server_config(false).unwrap();
+        let (_, tls) = watch::channel(Arc::new(identity.server_config(false).unwrap()));
         let serving = tokio::spawn(serve(listener, tls, service, limits, stopped));
         let mut config = identity.client_config().unwrap();
         config.alpn_protocols.clear();

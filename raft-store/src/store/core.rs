@@ -3,7 +3,7 @@
 use std::{
     path::PathBuf,
     sync::{
-        Arc, OnceLock,
+        Arc, Mutex, OnceLock,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
@@ -18,6 +18,7 @@ use tokio::{
 
 use super::{StoreError, Timing, confirm::LeadershipCheck, read::CachedReadIndex};
 use crate::{
+    audit::Trail,
     clock::LeaseClock,
     environment::Environment,
     error::DataDirError,
@@ -37,6 +38,7 @@ pub(crate) struct Directories {
     pub(crate) snapshots: PathBuf,
     /// See [`super::Options::shared`].
     pub(crate) shared: PathBuf,
+    pub(crate) trail: Arc<Trail>,
 }
 
 /// State shared by the store and its listeners.
@@ -46,6 +48,8 @@ pub(crate) struct Core {
     pub(crate) views: watch::Receiver<Arc<View>>,
     pub(crate) pool: Arc<PeerPool>,
     pub(crate) directories: Directories,
+    /// The key of the cluster's next CA, PEM. Empty if there is none.
+    pub(crate) authority_key: Mutex<String>,
     pub(crate) environment: Environment,
     pub(super) timing: Timing,
     pub(super) cached_read_index: CachedReadIndex,
@@ -84,6 +88,7 @@ impl Core {
             raft,
             views,
             pool,
+            authority_key: Mutex::default(),
             directories,
             environment,
             timing,

@@ -1,11 +1,13 @@
 //! Proposals. The leader appends them itself; other nodes forward them to it, with one hop at most.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use backon::{BackoffBuilder, ExponentialBuilder};
 use bytes::Bytes;
 use domain::{
-    Feature, codec,
+    Feature,
+    audit::Origin,
+    codec,
     envelope::{Command, Envelope, Outcome, Request},
     id::NodeId,
     limit,
@@ -76,6 +78,7 @@ impl Core {
     /// Proposes with retries until the outcome is known or the deadline passes.
     pub(super) async fn propose(
         &self,
+        origin: Option<Arc<Origin>>,
         principal: Principal,
         request: Option<Request>,
         command: Command,
@@ -84,8 +87,9 @@ impl Core {
         let deadline = Instant::now() + self.timing.request_timeout;
         let safe_to_repeat = request.is_some();
         let trace = telemetry::trace::current();
+        let origin = origin.filter(|_| self.views.borrow().state.has(Feature::Audit));
         let mut propose =
-            ProposeRequest { principal, request, trace, pinned_leader: None, command };
+            ProposeRequest { principal, request, trace, origin, pinned_leader: None, command };
         let mut hint = None;
         let mut retry_delays = retry_delays();
         let mut unknown: Option<UnknownAttempts> = None;
@@ -211,6 +215,7 @@ impl Core {
             principal: propose.principal,
             request: propose.request,
             trace: propose.trace,
+            origin: propose.origin,
             command: propose.command,
         };
         let bytes = codec::encode(&envelope);

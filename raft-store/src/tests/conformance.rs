@@ -32,8 +32,13 @@ impl StoreBuilder<TypeConfig, Log, StateMachine, tempfile::TempDir> for Builder 
             .map_err(|error| failed(&error))?;
         let snapshots = directory.path().join("snapshot");
         std::fs::create_dir(&snapshots).map_err(|error| failed(&error))?;
-        let (machine, views) =
-            StateMachine::new(View::default(), None, snapshots, BlockingWork::Thread);
+        let (machine, views) = StateMachine::new(
+            View::default(),
+            None,
+            super::trail(),
+            snapshots,
+            BlockingWork::Thread,
+        );
         // Nothing reads the views in this test.
         drop(views);
         Ok((directory, Log(Arc::new(wal)), machine))

@@ -22,7 +22,9 @@ fn run_writer(directory: &Path, views: &[u64], written: Option<View>) {
 fn run_writer_on(directory: &Path, views: Vec<View>, written: Option<View>) {
     let mut views = views.into_iter().map(Arc::new);
     let (sender, receiver) = watch::channel(views.next().unwrap());
-    let copier = Copier::start(directory.to_owned(), receiver, written, Duration::ZERO).unwrap();
+    let copier =
+        Copier::start(directory.to_owned(), (receiver, super::trail()), written, Duration::ZERO)
+            .unwrap();
     for view in views {
         std::thread::sleep(Duration::from_millis(400));
         sender.send_replace(view);
@@ -131,8 +133,13 @@ fn damaged_copy_is_rebuilt() {
     assert!(load(directory.path()).is_err());
     // The thread rebuilds the copy after its first error.
     let (_sender, receiver) = watch::channel(Arc::new(view(40)));
-    let copier =
-        Copier::start(directory.path().to_owned(), receiver, None, Duration::ZERO).unwrap();
+    let copier = Copier::start(
+        directory.path().to_owned(),
+        (receiver, super::trail()),
+        None,
+        Duration::ZERO,
+    )
+    .unwrap();
     std::thread::sleep(std::time::Duration::from_secs(2));
     copier.stop();
     assert_eq!(load(directory.path()).unwrap(), view(40));

@@ -30,7 +30,7 @@ fn apply_entry(
 
 fn by_node(command: Command) -> Envelope {
     let (principal, request) = (Principal::Node(1), None);
-    Envelope { at_ms: 9, wall_ms: 9, principal, request, trace: None, command }
+    Envelope { at_ms: 9, wall_ms: 9, principal, request, origin: None, trace: None, command }
 }
 
 fn has_remedy(stopped: &std::io::Result<ApplyResult>) -> bool {

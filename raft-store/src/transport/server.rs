@@ -26,6 +26,7 @@ use tonic::{Request, Response, Status, Streaming, metadata::MetadataValue};
 
 use super::{MESSAGE_BYTES_MAX, RUN_ID, file, peer_auth::PeerAuth, pipe, wire};
 use crate::{
+    identity::Identity,
     listener::{self, Limits},
     snapshot,
     state_machine::SnapshotContent,
@@ -33,14 +34,28 @@ use crate::{
     types::{Ballot, SnapshotMeta, StoredMembership},
 };
 
-/// Serves other nodes on `listener` until `stop`.
+/// Serves other nodes on `listener` until `stop`. When the trusted CAs change, all peers must connect again.
 pub(crate) async fn serve(
     listener: TcpListener,
     tls: rustls::ServerConfig,
+    identity: Arc<Identity>,
     core: Arc<Core>,
     stop: watch::Receiver<bool>,
 ) {
-    listener::serve(listener, tls, routes(core), Limits::default(), stop).await;
+    let (configs, tls) = watch::channel(Arc::new(tls));
+    let mut roots = identity.watch_roots();
+    let follow = async {
+        while roots.changed().await.is_ok() {
+            match identity.server_config(true) {
+                Ok(config) => drop(configs.send_replace(config.into())),
+                Err(error) => tracing::error!(%error, "cannot trust the new CA"),
+            }
+        }
+    };
+    tokio::select! {
+        () = listener::serve(listener, tls, routes(core), Limits::default(), stop) => {}
+        () = follow => {}
+    }
 }
 
 /// Returns the routes of the peer service.
@@ -275,6 +290,21 @@ impl Peer for Service {
         super::layers::deliver(&self.core.layer_inbox, request.into_inner())
             .await
             .map(Response::new)
+    }
+
+    async fn read_audit(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {
+        self.peer_auth.caller(&request)?;
+        let (chain, query) = wire::decode(request.get_ref())?;
+        let lines = self.core.read_audit(self.core.me.node, chain, query).await.map_err(fatal)?;
+        Ok(Response::new(wire::encode(&lines)))
+    }
+
+    async fn fetch_authority_key(
+        &self,
+        request: Request<Frame>,
+    ) -> Result<Response<Frame>, Status> {
+        let caller = self.peer_auth.caller(&request)?;
+        super::authority_key::respond(&self.core, caller, &request).map(Response::new)
     }
 
     async fn read_index(&self, request: Request<Frame>) -> Result<Response<Frame>, Status> {

@@ -1,7 +1,10 @@
 //! The bodies of the messages between nodes, in the encoding of [`domain::codec`].
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use domain::{
+    audit::Origin,
     codec,
     envelope::{Command, Outcome, Request},
     id::NodeId,
@@ -175,6 +178,9 @@ pub(crate) struct ProposeRequest {
     pub(crate) request: Option<Request>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trace: Option<Trace>,
+    /// Since protocol 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) origin: Option<Arc<Origin>>,
     /// The ballot of the only leader that may append it, so that an attempt lost with one leader is not executed by a
     /// later one. Since protocol 5.
     #[serde(rename = "only_by", default, skip_serializing_if = "Option::is_none")]

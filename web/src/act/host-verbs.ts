@@ -22,7 +22,6 @@ const isDrained = (host: Host) => isAwake(host) && (host.schedule === "drained" 
 const isLost = ({ status }: Host) => status === "lost";
 const isUp = (host: Host) => isAwake(host) && !isLost(host);
 const notSwitchable = (host: Host) => (host.hasOffProgram ? unless(isUp)(host) : text.power.noProgram);
-const notMaintainable = (host: Host) => (isZone(host) ? why.zone : unless((host) => hostState(host) === "ready")(host));
 
 export const HOST_VERBS: Verb<Host>[] = [
   { id: "confirm", label: t.confirm, allowed, obstacle: unless(isUnfenced), run: one(confirmDead) },
@@ -30,7 +29,7 @@ export const HOST_VERBS: Verb<Host>[] = [
   { id: "restore", label: t.restore, allowed, obstacle: unless(isDrained), run: (hosts) => reopen("restore", hosts) },
   { id: "cordon", label: t.cordon, allowed, many: true, obstacle: unless(isOpen), run: (hosts) => cordon(hosts.filter(isOpen)) },
   { id: "drain", label: t.drain, allowed, obstacle: unless((host) => isUp(host) && !isDrained(host)), run: one(drain) },
-  { id: "maintain", label: text.maintenance.verb, allowed, many: true, obstacle: notMaintainable, run: (hosts) => maintain(hosts.filter((host) => !notMaintainable(host)), hosts.length) },
+  { id: "maintain", label: text.maintenance.verb, allowed, many: true, obstacle: (host) => isZone(host) && why.zone, run: (hosts) => maintain(hosts.filter((host) => !isZone(host))) },
   { id: "sleep", label: text.power.sleep, allowed, obstacle: notSwitchable, run: one(sleep) },
   { id: "wake", label: text.power.wake, allowed, obstacle: unless(({ power }) => power === "asleep" || power === "emptying"), run: one(wake) },
   { id: "test-wake", label: text.power.test, allowed, obstacle: notSwitchable, run: one((host) => wake(host, true)) },

@@ -29,6 +29,7 @@ function VerbMenu<T extends Vm | Host>({ title, verbs, rows: opened, cache, at }
 }
 
 export const hasVmMenu = () => VM_VERBS.some(({ allowed }) => allowed());
+export const actsOnManyVms = () => VM_VERBS.some(({ allowed, many }) => many && allowed());
 export const hasHostMenu = () => HOST_VERBS.some(({ allowed }) => allowed());
 
 export function openVmMenu(rows: Vm[], at: Point): void {

@@ -4,7 +4,7 @@ import type { Operation } from "../api/schema";
 import { urlPath } from "../nav/route";
 import { operationName } from "../pages/operations/line";
 import { showNotice } from "../shell/notice";
-import { text } from "../text";
+import { text } from "../text/more";
 import { ActionDialog } from "../ui/action-dialog";
 import { novacron } from "../ui/command";
 import { openDialog } from "../ui/dialog";
@@ -28,7 +28,7 @@ export const resume = (operation: Operation) => void send("resume", operation).t
 export function cancel(operation: Operation): void {
   openDialog(
     <ActionDialog title={t.cancelTitle(operationName(operation))} verb={t.cancelVerb} dismiss={t.letRun} command={() => novacron("operation cancel", [operation.id])} run={() => send("cancel", operation)}>
-      <p>{t.cancelEffect}</p>
+      <p>{operation.kind === "maintain" ? text.maintenance.cancelEffect : t.cancelEffect}</p>
     </ActionDialog>,
   );
 }

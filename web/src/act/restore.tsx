@@ -2,6 +2,7 @@
 import { useId, useState } from "preact/hooks";
 import { get } from "../api/call";
 import type { Backup, Network } from "../api/schema";
+import { hasGrant } from "../api/session";
 import { vms } from "../live/cluster";
 import { groupBy } from "../live/group";
 import { listPath, readAll } from "../pages/backups/data";
@@ -74,11 +75,11 @@ function Restore({ backups, first }: { backups: Backup[]; first: Backup }) {
   const [newName] = useState(() => freeName(first.project, vm));
   const [backup, choose] = useState(first);
   const [wantedStore, setStore] = useState("");
-  const [target, setTarget] = useState<Target>("newVm");
+  const [target, setTarget] = useState<Target>(hasGrant() ? "inPlace" : "newVm");
   const networks = useNetworks(first.project);
   const stores = (backup.copies ?? []).filter(({ state }) => state === "complete").map(({ store }) => store);
   const store = stores.includes(wantedStore) ? wantedStore : "";
-  const targets: Target[] = backup.vmExists ? ["newVm", "inPlace", "attach"] : namesIn(backup.project).length ? ["newVm", "attach"] : ["newVm"];
+  const targets: Target[] = hasGrant() ? ["inPlace"] : backup.vmExists ? ["newVm", "inPlace", "attach"] : namesIn(backup.project).length ? ["newVm", "attach"] : ["newVm"];
   return (
     <ActionDialog
       title={t.title(vm)}

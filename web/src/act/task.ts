@@ -5,7 +5,7 @@ import { operations } from "../live/cluster";
 import { older } from "../live/rows";
 import { urlPath } from "../nav/route";
 import { readAll } from "../pages/backups/data";
-import { canRetry } from "../pages/operations/line";
+import { canRetry, maySteer } from "../pages/operations/line";
 import { type Notice, newNoticeId, removeNotice, setNotice } from "../shell/notice";
 import { text } from "../text/more";
 import { errorMessage } from "../ui/errors";
@@ -107,15 +107,15 @@ async function untilEnded({ operation: id, revision }: Outcome, onProgress?: (op
 const failureOf = ({ status, message }: Operation) => t.failed(text.states[status] ?? status, message);
 
 /** Waits for an outcome's operation, and throws unless it succeeds. */
-export async function completion(outcome: Outcome, onProgress?: (operation: Operation) => void): Promise<void> {
-  const operation = await untilEnded(outcome, onProgress);
+export async function completion(outcome: Outcome): Promise<void> {
+  const operation = await untilEnded(outcome);
   if (operation && operation.status !== "done") throw new Error(failureOf(operation));
 }
 
 const childrenOf = (ids: (string | undefined)[]) => operations.list().filter(({ parent }) => parent && ids.includes(parent));
 
 /** Returns a function that describes an operation's progress. It estimates the time left from the first call on. */
-export function progressMeter(): (operation: Operation) => string {
+function progressMeter(): (operation: Operation) => string {
   let first: { at: number; remaining: number } | undefined;
   return ({ id, progress, message = "" }) => {
     const [total, remaining] = [Number(progress?.totalBytes ?? 0), Number(progress?.remainingBytes ?? 0)];
@@ -142,7 +142,7 @@ export function follow(label: string, outcome: Outcome, result?: () => string | 
   task.progress("", { address });
   untilEnded(outcome, (operation) => task.progress(describe(operation), { address })).then((operation) => {
     if (!operation || operation.status === "done") task.succeed(result?.(), { address });
-    else task.fail(failureOf(operation), { address, buttons: canRetry(operation) ? [[t.again, () => again(operation)]] : [] });
+    else task.fail(failureOf(operation), { address, buttons: canRetry(operation) && maySteer(operation) ? [[t.again, () => again(operation)]] : [] });
   }, fail);
 }
 

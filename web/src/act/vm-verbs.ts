@@ -1,6 +1,6 @@
 // The verbs for VMs, in the order of every menu.
 import type { Vm } from "../api/schema";
-import { hasRole } from "../api/session";
+import { hasRole, may } from "../api/session";
 import { navigate, urlPath } from "../nav/route";
 import { changeVm } from "../pages/vm/change";
 import { text } from "../text/more";
@@ -9,7 +9,7 @@ import { changeCd, hasCd, rescue } from "./cdrom";
 import { takeSnapshot } from "./disk";
 import { editVmNotes } from "./notes";
 import { type Verb, one } from "./verb";
-import { VM_ACTIONS, type VmAction, actOn, actOnMany, obstacle, supports } from "./vm";
+import { VM_ACTIONS, type VmAction, actOn, actOnMany, isAllowed, obstacle, supports } from "./vm";
 import { clone, rebuild, rename } from "./vm-copy";
 import { editFailover, editLabels, editProtection, editSchedule, takeSnapshots } from "./vm-edits";
 
@@ -20,7 +20,7 @@ const allowed = () => hasRole("operator");
 const power = (id: VmAction): Verb<Vm> => ({
   id,
   label: text.vmActions.verbs[id],
-  allowed,
+  allowed: () => isAllowed(id),
   many: true,
   danger: id === "delete",
   obstacle: (vm) => obstacle(id, vm),
@@ -34,7 +34,7 @@ const noSnapshot = (vm: Vm) => needs("disks")(vm) || busy(vm);
 
 export const VM_VERBS: Verb<Vm>[] = [
   ...VM_ACTIONS.filter((id) => id !== "delete").map(power),
-  { id: "console", label: text.vm.console, allowed, obstacle: ({ host }) => !host && why.noHost, run: one((vm) => navigate(urlPath`/vms/${vm.project}/${vm.name}/console`)) },
+  { id: "console", label: text.vm.console, allowed: () => may("console"), obstacle: ({ host }) => !host && why.noHost, run: one((vm) => navigate(urlPath`/vms/${vm.project}/${vm.name}/console`)) },
   { id: "change", label: text.vm.change, allowed, run: one((vm) => changeVm(vm)) },
   { id: "cd", label: text.devices.changeCd, allowed, obstacle: (vm) => inGroup(vm) || needs("hardware")(vm), run: one(changeCd) },
   { id: "rescue", label: text.devices.rescue, allowed, obstacle: (vm) => obstacle("start", vm) || (!hasCd(vm) && text.devices.hasNoCd), run: one(rescue) },
@@ -43,7 +43,7 @@ export const VM_VERBS: Verb<Vm>[] = [
   { id: "protect", label: t.protect, allowed, many: true, obstacle: inGroup, run: editProtection },
   { id: "failover", label: text.vm.failover, allowed, many: true, obstacle: inGroup, run: editFailover },
   { id: "schedule", label: text.vmSchedule.label, allowed, many: true, obstacle: inGroup, run: editSchedule },
-  { id: "snapshot", label: t.snapshot, allowed, many: true, obstacle: noSnapshot, run: (vms) => (vms.length === 1 && vms[0] ? takeSnapshot(vms[0]) : takeSnapshots(vms)) },
+  { id: "snapshot", label: t.snapshot, allowed: () => may("snapshot"), many: true, obstacle: noSnapshot, run: (vms) => (vms.length === 1 && vms[0] ? takeSnapshot(vms[0]) : takeSnapshots(vms)) },
   { id: "silence", label: text.alerts.silence, allowed: () => hasRole("operator", "cluster"), run: one(({ name, project }) => silence({ name, project })) },
   { id: "rename", label: t.rename, allowed, obstacle: busy, run: one(rename) },
   { id: "clone", label: t.clone, allowed, obstacle: noSnapshot, run: one(clone) },

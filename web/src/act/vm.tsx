@@ -1,6 +1,6 @@
 // Actions on one VM or many.
 import { change } from "../api/call";
-import { session } from "../api/session";
+import { hasGrant, hasRole, may, seesCluster } from "../api/session";
 import type { ExplainVmResponse, ListProvidersResponse, Operation, Outcome, Vm } from "../api/schema";
 import { hostNamed, vms as cache } from "../live/cluster";
 import { groupBy } from "../live/group";
@@ -22,6 +22,9 @@ export const VM_ACTIONS = ["start", "resume", "stop", "reboot", "pause", "migrat
 export type VmAction = (typeof VM_ACTIONS)[number];
 
 const t = text.vmActions;
+
+/** Whether the user's role or grant has the action. */
+export const isAllowed = (action: VmAction) => (action === "migrate" || action === "delete" ? hasRole("operator") : may("power"));
 
 /** The phases in which each action is offered. */
 const ALLOWED_PHASES: Record<VmAction, Vm["phase"][]> = {
@@ -135,7 +138,7 @@ const CLUSTER = "cluster:";
 
 /** Offers the hosts that can take the VM now, and the other clusters. */
 function Migrate({ vm }: { vm: Vm }) {
-  const clusterWide = !session.get()?.project;
+  const clusterWide = seesCluster();
   const { value } = useFetch<ExplainVmResponse>(clusterWide ? `${vmPath(vm)}:explain` : undefined);
   const hosts = value?.hosts?.filter(({ fits, here }) => fits && !here) ?? [];
   const options = hosts.map(({ host = "", freePpm = 0 }): [string, string] => [host, t.load(host, percent(1e6 - freePpm, 1e6))]);
@@ -211,7 +214,7 @@ function repeat(action: VmAction, vms: Vm[], options: Options, parts: Operation[
   const partOf = ({ project, name }: Vm) => byName.get(`${project}/${name}`);
   const act = async (vm: Vm) => {
     const part = partOf(vm);
-    await completion(await (part?.status === "stuck" ? retried(part) : request(action, cache.get(vm.id) ?? vm, options)));
+    await completion(await (part?.status === "stuck" && !hasGrant() ? retried(part) : request(action, cache.get(vm.id) ?? vm, options)));
   };
   forEach(task.label, vms.filter(partOf), act, task);
 }

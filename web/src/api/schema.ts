@@ -85,7 +85,13 @@ export interface components {
             /** @description A group, as it appears in the issuer's groups claim. */
             group?: string;
             issuer?: string;
+            /** @description With `only`: they see only the VMs with all these labels. */
+            labels?: {
+                [key: string]: string;
+            };
             mutation?: components["schemas"]["Mutation"];
+            /** @description A list of actions, as in CreateCredential. `role` may be empty then. */
+            only?: string;
             /** @description The only project in which they have the role. Empty for the scope of the caller's own credential. */
             project?: string;
             /** @description viewer, operator or admin. */
@@ -414,6 +420,80 @@ export interface components {
             vm?: string;
             /** @description Name or id. */
             volume?: string;
+        };
+        /** @description The newest record of a chain that the cluster's state knows. */
+        AuditHead: {
+            chain?: string;
+            /** @description The SHA-256 of the record's line, hexadecimal. */
+            hash?: string;
+            /** @description The name of the chain's node. Empty for the changes, and for a node that was removed. */
+            node?: string;
+            /** Format: uint64 */
+            number?: string;
+        };
+        /** @description A record of the audit trail. */
+        AuditRecord: {
+            /** @description The client's IP address. */
+            address?: string;
+            /**
+             * Format: date-time
+             * @description RFC 3339.
+             */
+            at?: string;
+            /** @description Such as `Vms/StopVm`. */
+            call?: string;
+            /** @description `changes`, or `access-` and the id of the node that has served the call. */
+            chain?: string;
+            /** @description The name of the caller's credential; empty if the caller had none. */
+            credential?: string;
+            credentialId?: string;
+            /** @description The kind of access, a program or a path, or the reason for emergency access. */
+            detail?: string;
+            /**
+             * Format: uint64
+             * @description Its position in the chain, from 1.
+             */
+            number?: string;
+            /** @description The object, as the request has named it. */
+            object?: string;
+            objectId?: string;
+            /** @description ISSUER/SUBJECT of a user who has signed in. */
+            person?: string;
+            project?: string;
+            /**
+             * Format: uint32
+             * @description If not 0, the record stands for this many repetitions of an earlier one.
+             */
+            repeats?: number;
+            /** @description OK, REPEATED for a retry, or the reason of a refusal. */
+            result?: string;
+            /**
+             * Format: uint64
+             * @description The revision of the change, or of the state at the time of the access.
+             */
+            revision?: string;
+        };
+        /** @description The cluster's CA, and its rotation. */
+        Authority: {
+            /** @description The nodes that have not reached the step. */
+            awaitedNodes?: string[];
+            /** @description The CA certificate with which the nodes answer clients, PEM. */
+            certificate?: string;
+            /**
+             * Format: date-time
+             * @description When the old CA is dropped, RFC 3339; empty if an admin decides that.
+             */
+            finishAt?: string;
+            /** @description During a rotation: the new one, PEM. */
+            nextCertificate?: string;
+            /** @description The rotation's operation; empty if there is none. */
+            operation?: string;
+            /** @description The secrets that a thief of the CA's key and of the state can read, such as `provider aws`. */
+            secrets?: string[];
+            /** @description trust, issue, wait or retire. */
+            step?: string;
+            /** @description The credentials with which no client has stored the new CA, as NAME or PROJECT/NAME. */
+            uninformedCredentials?: string[];
         };
         /** @description The disks of a VM at one moment, in a store. It outlives the VM. */
         Backup: {
@@ -759,10 +839,10 @@ export interface components {
             /** @description Equals `key` in the outcome of the request. The same as `object`, except that a snapshot, lock or member has only its own name here, and an alert that of its rule. */
             key?: string;
             /**
-             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan, commitment, standby or cloud migration. A change of a VM's instance is a change of the VM. Bills and savings have no events.
+             * @description project, node, token, credential, session, issuer, member, setting, migration policy, alert rule, alert, silence, image, data key, provider, region, currency, host, vm, volume, snapshot, operation, lock, host price, power price, territory, location, store, backup policy, backup, deleted vm, network, host link, firewall, address pool, address, vm group, replica, advice, advice plan, commitment, standby, cloud migration, rotation, maintenance or shutdown. A change of a VM's instance is a change of the VM. Bills and savings have no events.
              * @enum {string}
              */
-            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment" | "standby" | "cloud migration";
+            kind: "project" | "node" | "token" | "credential" | "session" | "issuer" | "member" | "setting" | "migration policy" | "alert rule" | "alert" | "silence" | "image" | "data key" | "provider" | "region" | "currency" | "host" | "vm" | "volume" | "snapshot" | "operation" | "lock" | "host price" | "power price" | "territory" | "location" | "store" | "backup policy" | "backup" | "deleted vm" | "network" | "host link" | "firewall" | "address pool" | "address" | "vm group" | "replica" | "advice" | "advice plan" | "commitment" | "standby" | "cloud migration" | "rotation" | "maintenance" | "shutdown";
             lock?: components["schemas"]["Lock"];
             /** @description The object's name. For a deleted object it is known only while older events with the name are kept. An operation has the name of its VM or host. */
             name?: string;
@@ -777,6 +857,10 @@ export interface components {
             vm?: components["schemas"]["Vm"];
             /** @description The VM before this change, also if the change deleted it. Only with `before` in ListEventsRequest, and while the VM's previous event is kept. */
             vmBefore?: components["schemas"]["Vm"];
+        };
+        CheckCredentialResponse: {
+            allowed?: boolean;
+            reason?: string;
         };
         CheckGuestAccessResponse: Record<string, never>;
         CheckTermsRequest: {
@@ -818,6 +902,8 @@ export interface components {
         Cluster: {
             /** @description The node that responded. */
             answeredBy: string;
+            /** @description The CA certificates that a client should trust, PEM. There are two while the CA is rotated. */
+            authorities?: string[];
             /** @description Hash of the history up to this revision, the same on all nodes. */
             chain?: string;
             /** @description Whether the fields that only the leader knows are set: losable, and silent_ms and behind of each node. The leader is asked unless the request accepts an older response. */
@@ -922,6 +1008,9 @@ export interface components {
             omitted?: string[];
             /** @description The cheapest first. */
             quotes?: components["schemas"]["Quote"][];
+        };
+        ConfirmAuthorityRequest: {
+            mutation?: components["schemas"]["Mutation"];
         };
         ConfirmHostDeadRequest: {
             /** @description Name or id. */
@@ -1112,9 +1201,13 @@ export interface components {
             vm?: string;
         };
         CreateCredentialRequest: {
+            /** @description With a list of actions: it sees only the VMs with all these labels. */
+            labels?: {
+                [key: string]: string;
+            };
             mutation?: components["schemas"]["Mutation"];
             name: string;
-            /** @description `load:GROUP` for a credential that may only post the load of that VM group of the project. Leave `role` empty then, so that a node of an older release refuses the request. */
+            /** @description A limit. `load:GROUP`: it may only post the load of that VM group of the project. A list such as `power,console`: it sees nothing but VMs, and may take only these actions: view, power, console, exec, snapshot, backup or restore. Leave `role` empty with a limit, so that a node of an older release refuses the request. */
             only?: string;
             /** @description The only project in which it holds the role: it is then a service account of the project, and sees nothing else. Empty for the scope of the caller's own credential. */
             project?: string;
@@ -1360,8 +1453,12 @@ export interface components {
             readonly id: string;
             /** @description The issuer, if the credential was created by a sign-in. */
             readonly issuer?: string;
+            /** @description With a list of actions in `only`: the labels of the VMs that it sees. */
+            labels?: {
+                [key: string]: string;
+            };
             name: string;
-            /** @description `load:GROUP` if it may only post the load of that VM group; empty if it may do all that its role allows. */
+            /** @description Its limit, as in CreateCredential; empty if it may do all that its role allows. */
             only?: string;
             /** @description The only project in which it holds the role; empty for the whole cluster. */
             project?: string;
@@ -2059,6 +2156,9 @@ export interface components {
             certificate?: string;
             clusterId?: string;
             clusterName?: string;
+            /** @description While the CA is rotated: the new one's certificate and key, PEM. */
+            nextAuthority?: string;
+            nextAuthorityKey?: string;
             /** Format: uint64 */
             nodeId?: string;
         };
@@ -2151,6 +2251,15 @@ export interface components {
             nextPageToken?: string;
             /** Format: uint64 */
             revision?: string;
+        };
+        ListAuditHeadsResponse: {
+            heads?: components["schemas"]["AuditHead"][];
+        };
+        ListAuditRecordsResponse: {
+            /** @description The newest that match, oldest first. */
+            records?: components["schemas"]["AuditRecord"][];
+            /** @description The nodes whose records of accesses are missing, because they did not respond. */
+            silentNodes?: string[];
         };
         ListBackupPoliciesResponse: {
             backupPolicies?: components["schemas"]["BackupPolicy"][];
@@ -2513,6 +2622,64 @@ export interface components {
              */
             what: "backups" | "snapshots" | "replica" | "failover" | "standby" | "firewall" | "nic" | "address" | "external_address" | "port" | "dns_name" | "schedule" | "deletion_protection" | "volume" | "vms" | "budget";
         };
+        Maintenance: {
+            /** @description Whether an admin reboots the machines. */
+            manual?: boolean;
+            /** @description Empty in a plan, and if there was no maintenance yet. */
+            operation?: string;
+            /** @description The operation's status: running, stuck, done or rolled_back. */
+            status?: string;
+            /** @description In the order in which they begin. */
+            turns?: components["schemas"]["MaintenanceTurn"][];
+        };
+        /** @description The machines of a maintenance, and how it treats them. */
+        MaintenanceOptions: {
+            /**
+             * Format: uint32
+             * @description The most machines at a time; 0 for 1. A voter always goes alone.
+             */
+            atOnce?: number;
+            /** @description A host label. Machines go together only if they have the same value. */
+            failureDomain?: string;
+            /** @description Names or ids of hosts, or of nodes. Empty, and without `labels`: all machines. */
+            hosts?: string[];
+            /** @description The times at which a turn may begin, such as `22:00-05:00` or `sat 02:00-06:00`; empty for any. */
+            hours?: string;
+            /** @description Only the hosts with all these labels. */
+            labels?: {
+                [key: string]: string;
+            };
+            /** @description Do not run the machines' programs; wait until an admin has rebooted each one. */
+            manual?: boolean;
+            /**
+             * Format: uint32
+             * @description The time after which a step fails; 0 for an hour, or a day with `manual`.
+             */
+            stepTimeoutSeconds?: number;
+            /** @description Shut down the VMs that cannot leave, and start them again after their machine's turn. */
+            stopPinned?: boolean;
+            /** @description The time zone of the hours, such as Europe/Berlin; empty for UTC. */
+            timeZone?: string;
+        };
+        /** @description One machine's part of a maintenance. A machine is a node with its hosts. */
+        MaintenanceTurn: {
+            failed?: boolean;
+            hosts?: string[];
+            /**
+             * Format: uint64
+             * @description In a plan: the memory that its migrations copy in one direction, MiB.
+             */
+            memoryMib?: string;
+            /** @description What it waits for, or why it has failed. In a plan: why it would not begin. */
+            message?: string;
+            node?: string;
+            /** @description pending, waking, inspecting, draining, running, checking, recovering, testing, returning or done. */
+            step?: string;
+            /** @description In a plan: what happens to each of its VMs. */
+            vms?: components["schemas"]["DrainRow"][];
+            /** @description In a plan: what an admin should know. */
+            warnings?: string[];
+        };
         MapImageRequest: {
             /** @description Its name or id there, or a filter as in `newest:name=debian-13-*`; empty to remove the mapping. */
             called?: string;
@@ -2554,6 +2721,12 @@ export interface components {
         Member: {
             group?: string;
             issuer: string;
+            /** @description With `only`: the labels of the VMs that they see. */
+            labels?: {
+                [key: string]: string;
+            };
+            /** @description The actions to which the role is limited, as in CreateCredential; empty for no limit. */
+            only?: string;
             /** @description The only project in which they have the role; empty for the whole cluster. */
             project?: string;
             /**
@@ -2931,10 +3104,10 @@ export interface components {
             host?: string;
             id: string;
             /**
-             * @description create, start, stop, kill, reboot, pause, resume, delete, migrate, failover, drain, probe, restore, notify, snapshot, rollback, attach, detach, batch, move, backup, restore_backup, store_job, rebuild or remote_migrate.
+             * @description create, start, stop, kill, reboot, pause, resume, delete, migrate, failover, drain, probe, restore, notify, snapshot, rollback, attach, detach, batch, move, backup, restore_backup, store_job, rebuild, remote_migrate, maintain, rotate_ca or shut_down.
              * @enum {string}
              */
-            kind: "create" | "start" | "stop" | "kill" | "reboot" | "pause" | "resume" | "delete" | "migrate" | "failover" | "drain" | "probe" | "restore" | "notify" | "snapshot" | "rollback" | "attach" | "detach" | "batch" | "move" | "backup" | "restore_backup" | "store_job" | "rebuild" | "remote_migrate";
+            kind: "create" | "start" | "stop" | "kill" | "reboot" | "pause" | "resume" | "delete" | "migrate" | "failover" | "drain" | "probe" | "restore" | "notify" | "snapshot" | "rollback" | "attach" | "detach" | "batch" | "move" | "backup" | "restore_backup" | "store_job" | "rebuild" | "remote_migrate" | "maintain" | "rotate_ca" | "shut_down";
             /** @description How it ended, or what it is waiting for. */
             message?: string;
             /** @description The migration policy that applies; empty if none does. */
@@ -3074,6 +3247,9 @@ export interface components {
              * @enum {string}
              */
             scoring?: "spread" | "pack";
+        };
+        PlanMaintenanceRequest: {
+            options?: components["schemas"]["MaintenanceOptions"];
         };
         PlanVmGroupRequest: {
             /** @description The name of a new or an existing group. */
@@ -3427,6 +3603,10 @@ export interface components {
             region?: string;
             /** Format: uint32 */
             vcpus?: number;
+        };
+        ReadAuditChainResponse: {
+            /** @description The next records as they are stored, each a JSON object. Empty at the end. */
+            lines?: string[];
         };
         ReadGuestFileRequest: {
             /**
@@ -3800,6 +3980,14 @@ export interface components {
             /** @description The project that the name is looked up in; empty for the scope of the caller's own credential. */
             project?: string;
         };
+        RotateAuthorityRequest: {
+            /**
+             * Format: uint32
+             * @description The time that clients have to get the new CA. Absent: until the operation is resumed.
+             */
+            afterSeconds?: number;
+            mutation?: components["schemas"]["Mutation"];
+        };
         /** @description The round trip between a location and an own host or a provider's region. */
         RoundTrip: {
             /** @description The host's name, or `PROVIDER/REGION`. */
@@ -4067,6 +4255,12 @@ export interface components {
             expiresAt?: string;
             /** @description For a user who has signed in: the issuer. */
             issuer?: string;
+            /** @description With `only`: the labels of the VMs that the caller sees. */
+            labels?: {
+                [key: string]: string;
+            };
+            /** @description The actions to which the role is limited, such as `power,console`; empty for no limit. */
+            only?: string;
             /** @description The only project in which it holds the role; empty for the whole cluster. */
             project?: string;
             /**
@@ -4288,6 +4482,14 @@ export interface components {
             name: string;
             /** Format: uint64 */
             value?: string;
+        };
+        ShutDownClusterRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            /**
+             * Format: uint32
+             * @description The time after which the power of the remaining guests is cut; 0 for 300.
+             */
+            withinSeconds?: number;
         };
         /** @description Suppresses the notifications of certain alerts for a while. */
         Silence: {
@@ -4548,6 +4750,13 @@ export interface components {
             to?: string;
             /** @description A third cluster, as `PROVIDER[/PROJECT]`. With it the standby site fails over by itself, and the source ends its guests if it reaches neither of the two. */
             witness?: string;
+        };
+        StartClusterRequest: {
+            mutation?: components["schemas"]["Mutation"];
+        };
+        StartMaintenanceRequest: {
+            mutation?: components["schemas"]["Mutation"];
+            options?: components["schemas"]["MaintenanceOptions"];
         };
         StopVmRequest: {
             /** @description Power the guest off at once, without a shutdown. Data that it has not written to disk is lost. */
@@ -5571,7 +5780,7 @@ export interface components {
             deletionProtection?: boolean;
             /** @description Notes for people, at most 4 KiB. They can change at any time, and neither the guest nor a provider gets them. */
             description?: string;
-            /** @description The number of its host's devices that it gets, by kind. It needs a quota for each. USB devices change at once. */
+            /** @description The number of its host's devices that it gets, by kind. It needs a quota for each. USB devices change at once, and PCI devices at the next start. */
             devices?: {
                 [key: string]: number;
             };
@@ -5875,6 +6084,9 @@ export type AlertRule = components['schemas']['AlertRule'];
 export type ApplyAdviceRequest = components['schemas']['ApplyAdviceRequest'];
 export type AssignStoreBackupsRequest = components['schemas']['AssignStoreBackupsRequest'];
 export type AttachVolumeRequest = components['schemas']['AttachVolumeRequest'];
+export type AuditHead = components['schemas']['AuditHead'];
+export type AuditRecord = components['schemas']['AuditRecord'];
+export type Authority = components['schemas']['Authority'];
 export type Backup = components['schemas']['Backup'];
 export type BackupCopy = components['schemas']['BackupCopy'];
 export type BackupDisk = components['schemas']['BackupDisk'];
@@ -5892,6 +6104,7 @@ export type CancelOperationRequest = components['schemas']['CancelOperationReque
 export type CancelStandbyRequest = components['schemas']['CancelStandbyRequest'];
 export type CapacityForecast = components['schemas']['CapacityForecast'];
 export type Change = components['schemas']['Change'];
+export type CheckCredentialResponse = components['schemas']['CheckCredentialResponse'];
 export type CheckGuestAccessResponse = components['schemas']['CheckGuestAccessResponse'];
 export type CheckTermsRequest = components['schemas']['CheckTermsRequest'];
 export type CheckTermsResponse = components['schemas']['CheckTermsResponse'];
@@ -5900,6 +6113,7 @@ export type Cluster = components['schemas']['Cluster'];
 export type ClusterBackup = components['schemas']['ClusterBackup'];
 export type Commitment = components['schemas']['Commitment'];
 export type ComparePricesResponse = components['schemas']['ComparePricesResponse'];
+export type ConfirmAuthorityRequest = components['schemas']['ConfirmAuthorityRequest'];
 export type ConfirmHostDeadRequest = components['schemas']['ConfirmHostDeadRequest'];
 export type ConfirmProviderRequest = components['schemas']['ConfirmProviderRequest'];
 export type ConfirmStandbyRequest = components['schemas']['ConfirmStandbyRequest'];
@@ -5984,6 +6198,8 @@ export type ListAddressesResponse = components['schemas']['ListAddressesResponse
 export type ListAdviceResponse = components['schemas']['ListAdviceResponse'];
 export type ListAlertRulesResponse = components['schemas']['ListAlertRulesResponse'];
 export type ListAlertsResponse = components['schemas']['ListAlertsResponse'];
+export type ListAuditHeadsResponse = components['schemas']['ListAuditHeadsResponse'];
+export type ListAuditRecordsResponse = components['schemas']['ListAuditRecordsResponse'];
 export type ListBackupPoliciesResponse = components['schemas']['ListBackupPoliciesResponse'];
 export type ListBackupStatusesResponse = components['schemas']['ListBackupStatusesResponse'];
 export type ListBackupsResponse = components['schemas']['ListBackupsResponse'];
@@ -6028,6 +6244,9 @@ export type ListVolumesResponse = components['schemas']['ListVolumesResponse'];
 export type Location = components['schemas']['Location'];
 export type Lock = components['schemas']['Lock'];
 export type Loss = components['schemas']['Loss'];
+export type Maintenance = components['schemas']['Maintenance'];
+export type MaintenanceOptions = components['schemas']['MaintenanceOptions'];
+export type MaintenanceTurn = components['schemas']['MaintenanceTurn'];
 export type MapImageRequest = components['schemas']['MapImageRequest'];
 export type MappedImage = components['schemas']['MappedImage'];
 export type MarkDeviceCleanedRequest = components['schemas']['MarkDeviceCleanedRequest'];
@@ -6058,6 +6277,7 @@ export type Outcome = components['schemas']['Outcome'];
 export type PauseVmGroupRequest = components['schemas']['PauseVmGroupRequest'];
 export type Picture = components['schemas']['Picture'];
 export type PlacementRules = components['schemas']['PlacementRules'];
+export type PlanMaintenanceRequest = components['schemas']['PlanMaintenanceRequest'];
 export type PlanVmGroupRequest = components['schemas']['PlanVmGroupRequest'];
 export type PlanVmsRequest = components['schemas']['PlanVmsRequest'];
 export type PlanVmsResponse = components['schemas']['PlanVmsResponse'];
@@ -6074,6 +6294,7 @@ export type Provider = components['schemas']['Provider'];
 export type Queue = components['schemas']['Queue'];
 export type Quota = components['schemas']['Quota'];
 export type Quote = components['schemas']['Quote'];
+export type ReadAuditChainResponse = components['schemas']['ReadAuditChainResponse'];
 export type ReadGuestFileRequest = components['schemas']['ReadGuestFileRequest'];
 export type ReadGuestFileResponse = components['schemas']['ReadGuestFileResponse'];
 export type ReadSnapshotResponse = components['schemas']['ReadSnapshotResponse'];
@@ -6098,6 +6319,7 @@ export type ResumeVmGroupRequest = components['schemas']['ResumeVmGroupRequest']
 export type Retention = components['schemas']['Retention'];
 export type RetryOperationRequest = components['schemas']['RetryOperationRequest'];
 export type RevokeCredentialRequest = components['schemas']['RevokeCredentialRequest'];
+export type RotateAuthorityRequest = components['schemas']['RotateAuthorityRequest'];
 export type RoundTrip = components['schemas']['RoundTrip'];
 export type RunGuestCommandRequest = components['schemas']['RunGuestCommandRequest'];
 export type RunGuestCommandResponse = components['schemas']['RunGuestCommandResponse'];
@@ -6131,6 +6353,7 @@ export type SetSilenceRequest = components['schemas']['SetSilenceRequest'];
 export type SetStandbyRequest = components['schemas']['SetStandbyRequest'];
 export type SetTerritoryRequest = components['schemas']['SetTerritoryRequest'];
 export type Setting = components['schemas']['Setting'];
+export type ShutDownClusterRequest = components['schemas']['ShutDownClusterRequest'];
 export type Silence = components['schemas']['Silence'];
 export type SkippedVolume = components['schemas']['SkippedVolume'];
 export type SleepHostRequest = components['schemas']['SleepHostRequest'];
@@ -6143,6 +6366,8 @@ export type StandbyRun = components['schemas']['StandbyRun'];
 export type StandbyRunVm = components['schemas']['StandbyRunVm'];
 export type StandbySide = components['schemas']['StandbySide'];
 export type StandbySpec = components['schemas']['StandbySpec'];
+export type StartClusterRequest = components['schemas']['StartClusterRequest'];
+export type StartMaintenanceRequest = components['schemas']['StartMaintenanceRequest'];
 export type StopVmRequest = components['schemas']['StopVmRequest'];
 export type Store = components['schemas']['Store'];
 export type StoreJobResult = components['schemas']['StoreJobResult'];

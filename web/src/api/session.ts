@@ -11,6 +11,10 @@ export interface Session {
   expiresAt?: string;
   /** The identity provider, if the user signed in through one. */
   issuer?: string;
+  /** The actions of a grant, such as `power,console`; absent if the role has no limit. */
+  only?: string;
+  /** With `only`: the labels of the VMs that the user sees. */
+  labels?: Record<string, string>;
 }
 
 /** `undefined` until the cluster has responded; `null` if the user is not signed in. */
@@ -113,8 +117,17 @@ export async function initSession(): Promise<void> {
 
 const RANKS = ["viewer", "operator", "admin"];
 
-/** Whether the credential has at least this role, in the whole cluster if that is needed. */
+/** Whether a grant limits the user to some actions on VMs. Most calls are then closed, even for reading. */
+export const hasGrant = () => Boolean(session.get()?.only);
+
+/** Whether the user may read hosts, nodes and the other objects of the whole cluster. */
+export const seesCluster = () => !session.get()?.project && !hasGrant();
+
+/** Whether the user may take an action that a grant can allow. */
+export const may = (action: "power" | "console" | "snapshot" | "backup" | "restore") => hasRole("operator") || Boolean(session.get()?.only?.split(",").includes(action));
+
+/** Whether the credential has at least this role and no grant, in the whole cluster if that is needed. */
 export function hasRole(role: "operator" | "admin", where: "anywhere" | "cluster" = "anywhere"): boolean {
   const user = session.get();
-  return RANKS.indexOf(user?.role ?? "") >= RANKS.indexOf(role) && (where === "anywhere" || !user?.project);
+  return !hasGrant() && RANKS.indexOf(user?.role ?? "") >= RANKS.indexOf(role) && (where === "anywhere" || !user?.project);
 }

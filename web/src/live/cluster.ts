@@ -1,7 +1,7 @@
 // The dashboard's cache of the cluster's objects: listed once, then updated by events.
 import { useEffect } from "preact/hooks";
 import { get, lastSeen } from "../api/call";
-import { session } from "../api/session";
+import { seesCluster, session } from "../api/session";
 import type { Alert, Change, Currency, Event, Host, Operation, Project, Vm } from "../api/schema";
 import { setPriceCurrency } from "../ui/units";
 import { Cell } from "./cell";
@@ -72,14 +72,14 @@ type Page<T> = { revision?: string; nextPageToken?: string } & Record<string, T[
 /** Reads all lists. The watch resumes from the oldest list's revision, and newer rows are kept. */
 async function listAll(): Promise<void> {
   const project = session.get()?.project;
-  const clusterWide = !project;
+  const clusterWide = seesCluster();
   const open = "page.filter=done!%3Dtrue";
   const recent = "page.orderBy=created_at%20desc";
   // Operations that ran before an interruption may have ended since.
   operations.retain(({ done }) => Boolean(done));
   // The credential of a project may not read the currency, but its budget names it.
-  const currency = project ? get<Project>(`/v1/projects/${project}`).then(({ budget }) => budget?.currency) : get<Currency>("/v1/currency").then(({ code }) => code);
-  void currency.then(setPriceCurrency, () => undefined);
+  const currency = project ? get<Project>(`/v1/projects/${project}`).then(({ budget }) => budget?.currency) : clusterWide ? get<Currency>("/v1/currency").then(({ code }) => code) : undefined;
+  void currency?.then(setPriceCurrency, () => undefined);
   const revisions = await Promise.all([
     clusterWide ? list(hosts, "/v1/hosts", "hosts") : hosts.finish(false),
     list(alerts, "/v1/alerts", "alerts"),
@@ -164,7 +164,7 @@ export function useHostsWithAllocation(): Host[] {
 }
 
 async function refreshAllocations(): Promise<void> {
-  if (!outdated || document.hidden || session.get()?.project) return;
+  if (!outdated || document.hidden || !seesCluster()) return;
   outdated = false;
   const now = new Rows(hostId);
   await list(now, "/v1/hosts", "hosts").catch(() => (outdated = true));

@@ -3,14 +3,14 @@ import { HOST_VERBS } from "../act/host-verbs";
 import { type Verb, whyNot } from "../act/verb";
 import { VM_VERBS } from "../act/vm-verbs";
 import type { Host, SearchHit, Vm } from "../api/schema";
-import { session } from "../api/session";
+import { hasRole, session } from "../api/session";
 import { hostNamed, hosts, vmNamed, vms } from "../live/cluster";
 import { groupPage } from "../pages/groups/data";
 import { hostState } from "../pages/hosts/load";
 import { namedIn, networkPage } from "../pages/networks/data";
 import { viewAddress, views } from "../pages/vms/views";
 import { text } from "../text/more";
-import { navEntries } from "./pages";
+import { isGranted, navEntries } from "./pages";
 import { recentPaths } from "./recent";
 import { urlPath } from "./route";
 
@@ -38,7 +38,7 @@ const vmHit = (vm: Vm): Hit => ({ key: `vm ${vm.id}`, name: vm.name, about: t.wi
 const hostHit = (host: Host): Hit => ({ key: `host ${host.id}`, name: host.name, about: t.within("host"), address: urlPath`/hosts/${host.name}`, state: hostState(host), host });
 
 function pages(): Hit[] {
-  const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...(session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"])];
+  const tabs = ["/cost/advice", "/cost/savings", "/cost/budgets", ...(hasRole("admin") ? ["/audit"] : []), ...(session.get()?.project ? [] : ["/cost/prices", "/backups/stores", "/pools", "/policies", "/settings/nodes", "/settings/secrets", "/settings/places"])];
   return [
     ...navEntries().flat().map(({ id, path }) => page(text.pages[id] ?? id, path)),
     page(text.create.title, "/vms/new"),
@@ -49,7 +49,7 @@ function pages(): Hit[] {
     ...(["firewalls", "check", "addresses"] as const).map((tab) => page(text.networks.parts[tab], `/networks/${tab}`)),
     ...tabs.map((path) => page(text.pages[path.split("/").at(-1) ?? ""] ?? path, path)),
     ...views().get().map((view) => ({ ...page(view.name, viewAddress(view), t.view), key: `view ${view.name}` })),
-  ];
+  ].filter(({ address }) => isGranted(address));
 }
 
 /** Finds names that contain the text. Whole names come first, then prefixes. */
@@ -102,7 +102,7 @@ export function fromServer(found: SearchHit): Hit[] {
   const { kind, object, name, project, state, value } = found;
   const address = ADDRESSES[kind]?.(found);
   const [vm, host] = [kind === "vm" && vms.get(object), kind === "host" && hosts.get(object)];
-  if (!address) return [];
+  if (!address || !isGranted(address)) return [];
   const hit = vm ? vmHit(vm) : host ? hostHit(host) : { key: `${kind} ${address} ${object}`, name: name || object, about: t.within(kind, found.vm || project), address, state };
   return [value ? { ...hit, about: `${value} · ${hit.about}` } : hit];
 }

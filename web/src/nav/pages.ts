@@ -1,6 +1,6 @@
 // Matches paths to pages, and lists the navigation's entries.
 import type { ComponentType } from "preact";
-import { session } from "../api/session";
+import { hasGrant, seesCluster } from "../api/session";
 
 export interface PageProps {
   /** The values of the path's `*` segments, in order. */
@@ -50,13 +50,21 @@ export const NAV_ENTRIES: NavEntry[][] = [
   ],
   [
     { id: "projects", path: "/projects", key: "j" },
-    { id: "access", path: "/access", key: "c" },
+    { id: "access", path: "/access", also: "/audit", key: "c" },
     { id: "settings", path: "/settings", also: "/policies", key: "s", clusterWide: true },
   ],
 ];
 
+/** The pages whose calls are open to the holder of a grant. */
+const GRANTED = /^\/(|vms(\/usage|\/[^/]+\/[^/]+(\/(?!placement)[^/]+)?)?|operations(\/[^/]+)?|alerts|events|backups(\/restores)?|access)(\?|$)/;
+
+/** Whether the user's grant, if there is one, allows the page at this address. */
+export const isGranted = (address: string) => !hasGrant() || GRANTED.test(address);
+
+const isOffered = ({ path, clusterWide }: NavEntry) => isGranted(path) && (!clusterWide || seesCluster());
+
 /** The navigation entries that the credential may see. */
-export const navEntries = () => NAV_ENTRIES.map((group) => group.filter(({ clusterWide }) => !clusterWide || !session.get()?.project)).filter((group) => group.length);
+export const navEntries = () => NAV_ENTRIES.map((group) => group.filter(isOffered)).filter((group) => group.length);
 
 /** Finds the page for a path, and the values of its `*` segments. */
 export function find(pages: Page[], path: string): { page: Page; names: string[] } | undefined {

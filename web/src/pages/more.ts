@@ -1,6 +1,7 @@
 // The second bundle: all pages except the overview, and all actions.
 import { listenForMenus } from "../act/menus";
 import { recordVisits } from "../nav/recent";
+import { Audit } from "./access/audit";
 import { Access } from "./access/page";
 import { AdvicePage } from "./advice/page";
 import { SavingsPage } from "./advice/savings";
@@ -50,6 +51,7 @@ export const pages = {
   Addresses,
   AdvicePage,
   Alerts,
+  Audit,
   BackupsPage,
   Capacity,
   CheckConnection,

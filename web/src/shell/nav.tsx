@@ -79,7 +79,7 @@ function CurrentUser() {
     <div class="who">
       <span title={user?.project ? text.nav.scope(user.project) : undefined}>
         {user?.credential}
-        <small>{user?.project ? `${user.role} · ${user.project}` : user?.role}</small>
+        <small>{[user?.only ? text.nav.only(user.only) : user?.role, user?.project].filter(Boolean).join(" · ")}</small>
       </span>
       <button type="button" class="quiet small" onClick={signOut}>
         {text.nav.signOut}

@@ -29,6 +29,7 @@ const pages: Labels = {
   policies: "Policies",
   projects: "Projects",
   access: "Access",
+  audit: "Audit",
   settings: "Settings",
   nodes: "Nodes",
   secrets: "Secrets",
@@ -87,6 +88,9 @@ const kinds: Labels = {
   restore_backup: "Restore backup",
   store_job: "Job in store",
   remote_migrate: "Migrate to another site",
+  maintain: "Maintain hosts",
+  rotate_ca: "Replace the CA",
+  shut_down: "Shut down the cluster",
 };
 
 const shortcuts: [string, string][] = [
@@ -109,6 +113,9 @@ export const common = {
     skip: "Skip to the page",
     signOut: "Sign out",
     scope: (project: string) => `Your credential is for the project ${project} only.`,
+    closed: "This page is closed to you",
+    granted: "Your credential is limited to VMs, and to some actions on them.",
+    only: (actions: string) => `only ${actions.replaceAll(",", ", ")}`,
   },
   signIn: {
     title: "Sign in to NovaCron",

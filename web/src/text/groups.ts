@@ -106,7 +106,6 @@ export const groupTexts = {
     unprotectEffect: "The group may delete or replace it at once.",
     only: "Only post the load of the group",
     onlyHint: "A VM group of the project. The credential can then do nothing else, whatever its role.",
-    onlyLoad: (limit: string) => `only ${limit}`,
     onlyCreated: "It is not shown again. It works only for “novacron vm-group load”, and for that call of the API.",
   },
   vmSchedule: {

@@ -19,6 +19,7 @@ export const vmTexts = {
     filter: "Filter VMs",
     count: (shown: number, all: number) => (shown === all ? `${n(all)} in total` : `${n(shown)} of ${n(all)}`),
     truncated: (count: number) => `The first ${n(count)}. Filter to look through all.`,
+    noneGranted: "There are no VMs that your credential may see.",
     loading: "Loading…",
     none: "Nothing matches the filter.",
     all: "Show all",

@@ -22,6 +22,8 @@ interface Props {
   confirm?: string;
   /** Whether the dialog is wide. One with groups always is. */
   large?: boolean;
+  /** Whether the action is not possible with the current values. The preview says why. */
+  disabled?: boolean;
   fields?: FieldSpec[];
   /** Further fields, in groups that can be opened. */
   groups?: Group[];
@@ -38,7 +40,7 @@ interface Props {
   children?: ComponentChildren;
 }
 
-export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, fields: first = [], groups = [], preset, preview, command, run, children }: Props) {
+export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, confirm, large, disabled, fields: first = [], groups = [], preset, preview, command, run, children }: Props) {
   const fields = [...first, ...groups.flatMap((group) => group.fields)];
   const { typed, set, discard } = useDraft(title, preset);
   const values = filled(fields, typed);
@@ -98,7 +100,7 @@ export function ActionDialog({ title, verb, dismiss = text.form.cancel, danger, 
             {run ? dismiss : text.form.close}
           </button>
           {run && (
-            <button class={danger ? "danger" : "main"} autofocus={direct} disabled={busy || blocker !== undefined || (confirm !== undefined && confirmation !== confirm)}>
+            <button class={danger ? "danger" : "main"} autofocus={direct} disabled={disabled || busy || blocker !== undefined || (confirm !== undefined && confirmation !== confirm)}>
               {busy ? text.form.busy : verb}
             </button>
           )}

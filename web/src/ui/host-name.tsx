@@ -1,5 +1,5 @@
 // A host's name. It links to the host only for cluster-wide credentials.
-import { session } from "../api/session";
+import { seesCluster } from "../api/session";
 import { hostNamed } from "../live/cluster";
 import { urlPath } from "../nav/route";
 
@@ -7,7 +7,7 @@ import { urlPath } from "../nav/route";
 export const firstLine = (notes?: string) => notes?.split("\n", 1)[0];
 
 export const HostName = ({ name }: { name?: string }) =>
-  session.get()?.project ? (
+  !seesCluster() ? (
     <>{name}</>
   ) : (
     <a href={urlPath`/hosts/${name}`} title={firstLine(hostNamed(name)?.description)}>

@@ -29,7 +29,7 @@ impl PeriodicTask for AdvicePolicies {
     async fn run(&mut self, context: &NodeContext) {
         let state = context.store.view().state.clone();
         // One node's wrong clock must not restart VMs outside their window.
-        if state.advice.is_empty() || !state.is_wall_time_confirmed() {
+        if state.advice.is_empty() || state.is_in_upkeep() || !state.is_wall_time_confirmed() {
             return;
         }
         let now_ms = state.last_wall_ms;

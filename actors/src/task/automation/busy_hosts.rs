@@ -29,7 +29,7 @@ impl PeriodicTask for BusyHosts {
 
     async fn run(&mut self, context: &NodeContext) {
         let state = context.store.view().state.clone();
-        if !state.has(Feature::Advice) {
+        if !state.has(Feature::Advice) || state.is_in_upkeep() {
             return;
         }
         let mut loads = Loads::default();

@@ -22,6 +22,9 @@ impl PeriodicTask for VmSchedules {
 
     async fn run(&mut self, NodeContext { store, .. }: &NodeContext) {
         let view = store.view();
+        if view.state.shutdown().is_some() {
+            return;
+        }
         // One node's wrong clock must not stop VMs.
         if !view.state.has_scheduled_vms() || !view.state.is_wall_time_confirmed() {
             return;

@@ -1,9 +1,11 @@
 //! Credentials.
 
-use std::path::PathBuf;
+mod can;
+
+use std::{collections::BTreeMap, path::PathBuf};
 
 use anyhow::{Error, Result};
-use clap::{Subcommand, builder::NonEmptyStringValueParser};
+use clap::{Args, Subcommand, builder::NonEmptyStringValueParser};
 use client::v1::{self, credentials_client::CredentialsClient};
 use domain::Feature;
 use jiff::Timestamp;
@@ -14,7 +16,8 @@ use crate::{
     access::NewAccessFile,
     all_pages, call,
     command::compute::project::Owner,
-    output::{Column, at, column, wide},
+    output::{Column, at, column, labels, wide},
+    spec::read_selector,
     when,
 };
 
@@ -23,7 +26,7 @@ use crate::{
 pub enum CredentialVerb {
     /// Create a credential, and print its secret. The secret is shown only once.
     #[command(
-        after_help = "Examples:\n  novacron credential create alice --role operator --ttl 90d --access-out alice.json\n  novacron credential create ci --role operator --project red --access-out ci.json\n  novacron credential create queue --only load:web --project shop\n\nWith the file, alice runs `novacron context add NAME alice.json`."
+        after_help = "Examples:\n  novacron credential create alice --role operator --ttl 90d --access-out alice.json\n  novacron credential create ci --role operator --project red --access-out ci.json\n  novacron credential create queue --only load:web --project shop\n  novacron credential create support --only power,console -l team=shop\n\nWith the file, alice runs `novacron context add NAME alice.json`."
     )]
     #[command(mut_arg(
         "project",
@@ -40,14 +43,26 @@ pub enum CredentialVerb {
         /// The role: viewer, operator or admin.
         #[arg(long, default_value = "viewer")]
         role: String,
-        /// Instead of a role: allow nothing but posting the load of this VM group.
-        #[arg(long, value_name = "load:GROUP", conflicts_with = "role", value_parser = NonEmptyStringValueParser::new())]
-        only: Option<String>,
+        #[command(flatten)]
+        limit: Limit,
         #[command(flatten)]
         owner: Owner,
         /// How long the credential is valid: seconds, or with a unit as in 90d; 0 for 90 days.
         #[arg(long, value_name = "TIME", default_value = "0", value_parser = when::seconds)]
         ttl: u32,
+    },
+    /// Tell whether a credential may do something, and why. The exit code is 6 if it may not.
+    #[command(
+        after_help = "Examples:\n  novacron credential can support vm reboot web\n  novacron credential can ci Hosts/DrainHost"
+    )]
+    Can {
+        /// The name or id of the credential.
+        name: String,
+        /// A command and its VM, as NAME or PROJECT/NAME. A call of the API can stand for the command.
+        #[arg(required = true, num_args = 1..=3, value_name = "WORD")]
+        words: Vec<String>,
+        #[command(flatten)]
+        owner: Owner,
     },
     /// List credentials, without their secrets.
     #[command(visible_alias = "ls")]
@@ -62,6 +77,38 @@ pub enum CredentialVerb {
     },
 }
 
+/// The limit of a credential or a member.
+#[derive(Args, Clone, Debug)]
+pub struct Limit {
+    /// Instead of a role: show only VMs, and allow only these actions: view, power, console, exec, snapshot, backup,
+    /// restore. For a credential, `load:GROUP` allows nothing but posting the load of that VM group.
+    #[arg(long, value_name = "ACTION,…", conflicts_with = "role", value_parser = NonEmptyStringValueParser::new())]
+    pub(super) only: Option<String>,
+    /// With --only: show only the VMs with this label. Repeat it for VMs with all of them.
+    #[arg(short = 'l', long, value_name = "KEY=VALUE", requires = "only")]
+    label: Vec<String>,
+}
+
+impl Limit {
+    fn is_load(&self) -> bool {
+        self.only.as_ref().is_some_and(|only| only.starts_with("load:"))
+    }
+
+    /// Returns the fields `role`, `only` and `labels` of a request.
+    pub(super) async fn read(
+        self,
+        session: &Session,
+        role: String,
+    ) -> Result<(String, String, BTreeMap<String, String>)> {
+        let feature = if self.is_load() { Feature::VmGroups } else { Feature::Grants };
+        let mut labels = BTreeMap::new();
+        let Some(only) = self.only else { return Ok((role, String::new(), labels)) };
+        session.ensure_protocol("--only", feature.protocol()).await?;
+        read_selector(&self.label, &mut labels)?;
+        Ok((String::new(), only, labels))
+    }
+}
+
 const COLUMNS: &[Column] = &[
     column("NAME", |row| at(row, "name")),
     column("ROLE", |row| at(row, if row["only"].is_string() { "only" } else { "role" })),
@@ -73,6 +120,7 @@ const COLUMNS: &[Column] = &[
     wide("SUBJECT", |row| at(row, "subject")),
     wide("EMERGENCY", |row| at(row, "emergency")),
     column("EXPIRED", |row| if is_past(&at(row, "expiresAt")) { "yes" } else { "no" }.to_owned()),
+    wide("LABELS", labels),
 ];
 
 fn is_past(time: &str) -> bool {
@@ -120,16 +168,14 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             name,
             access_out,
             role,
-            only,
+            limit,
             owner: Owner { mut project },
             ttl,
         } => {
-            if only.is_some() {
-                session.ensure_protocol("--only", Feature::VmGroups.protocol()).await?;
-                if project.is_empty() {
-                    session.project().clone_into(&mut project);
-                }
+            if limit.is_load() && project.is_empty() {
+                session.project().clone_into(&mut project);
             }
+            let (role, only, labels) = limit.read(session, role).await?;
             session.ensure_project_option(&project).await?;
             let file = access_out.map(NewAccessFile::prepare).transpose()?;
             let what = format!("credential {name} created");
@@ -138,8 +184,9 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             let request = v1::CreateCredentialRequest {
                 mutation,
                 name: name.clone(),
-                role: if only.is_some() { String::new() } else { role },
-                only: only.unwrap_or_default(),
+                role,
+                only,
+                labels,
                 ttl_seconds: ttl,
                 project: project.clone(),
             };
@@ -166,6 +213,9 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
                 "This secret is shown only once. Clients send it as `Authorization: Bearer …`."
             );
             Ok(())
+        }
+        CredentialVerb::Can { name, words, owner } => {
+            can::run(session, name, owner.project, &words).await
         }
         CredentialVerb::List => session.output.rows(&list(session).await?, COLUMNS),
         CredentialVerb::Revoke { name, owner: Owner { project } } => {

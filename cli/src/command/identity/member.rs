@@ -4,10 +4,11 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 use client::v1::{self, members_client::MembersClient};
 
+use super::credential::Limit;
 use crate::{
     Session, all_pages, call,
     command::compute::project::Owner,
-    output::{Column, at, column},
+    output::{Column, at, column, labels, wide},
 };
 
 /// Subcommands for members.
@@ -25,6 +26,8 @@ pub enum Verb {
         /// The role: viewer, operator or admin.
         #[arg(long, default_value = "viewer")]
         role: String,
+        #[command(flatten)]
+        limit: Limit,
     },
     /// List people and groups with a role.
     #[command(visible_alias = "ls")]
@@ -69,18 +72,25 @@ const COLUMNS: &[Column] = &[
     column("ISSUER", |row| at(row, "issuer")),
     column("USER", |row| at(row, "user")),
     column("GROUP", |row| at(row, "group")),
-    column("ROLE", |row| at(row, "role")),
+    column("ROLE", |row| at(row, if row["only"].is_string() { "only" } else { "role" })),
     column("PROJECT", |row| at(row, "project")),
+    wide("LABELS", labels),
 ];
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
-        Verb::Add { who, role } => {
-            let what = format!("{} has the role {role}", who.name());
+        Verb::Add { who, role, limit } => {
+            let rights = limit
+                .only
+                .as_ref()
+                .map_or(format!("the role {role}"), |only| format!("the actions {only}"));
+            let what = format!("{} has {rights}", who.name());
+            let (role, only, labels) = limit.read(session, role).await?;
             let mutation = session.client.new_mutation().await?;
             let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
-            let request = v1::AddMemberRequest { mutation, issuer, user, group, role, project };
+            let request =
+                v1::AddMemberRequest { mutation, issuer, user, group, role, project, only, labels };
             let outcome = call!(session, MembersClient, add_member, request).await?;
             session.finish(&what, Some(outcome)).await
         }

@@ -72,6 +72,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     }
 }
 
+/// Replaces the data key, if the cluster has one.
+pub(crate) async fn rotate_if_any(session: &Session) -> Result<()> {
+    match data_key(session).await?.version {
+        0 => Ok(()),
+        version => create_key(session, version, false).await,
+    }
+}
+
 async fn data_key(session: &Session) -> Result<v1::DataKey> {
     let request = v1::GetDataKeyRequest::default();
     Ok(call!(session, SecretsClient, get_data_key, request).await?)

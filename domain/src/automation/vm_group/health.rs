@@ -161,7 +161,10 @@ pub(crate) fn reconcile_member(draft: &mut Draft, id: VmId) {
     if old.version == group.template.version {
         new.health_check.clone_from(&group.rules.health_check);
     }
-    match state.instance_of(id) {
+    match state
+        .instance_of(id)
+        .filter(|_| !state.is_shut_down(id) && !state.is_stopped_for_turn(id))
+    {
         // A kept member still shows why it failed.
         _ if old.kept => {}
         None => {

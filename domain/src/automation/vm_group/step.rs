@@ -66,7 +66,7 @@ impl State {
 
 pub(super) fn plan(state: &State, group: &VmGroup, needed: u32) -> Step {
     let mut step = Step { desired: group.desired_for(needed), ..Step::default() };
-    if group.on_hold {
+    if group.on_hold || state.shutdown().is_some() {
         return step;
     }
     let members = ranked(state, remove_failed(state, group, &mut step));

@@ -58,6 +58,7 @@ pub(super) fn set(
 ) -> Result<(), Rejected> {
     let state = draft.state();
     let host = state.hosts.get(&id).ok_or_else(|| Rejected::not_found("host", id))?;
+    crate::hooks::ensure_host_free(draft, host)?;
     let mut host = Host { schedule, ..Host::clone(host) };
     if host.is_emptying() {
         let reason = "an admin changed its schedule";

@@ -43,6 +43,7 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
         let message = "the join token was used by another machine; create a new one";
         return Err(Rejected::new(Reason::TokenUsed, message));
     }
+    crate::hooks::ensure_joinable(state)?;
     if state.node_named(&join.name).is_some() {
         let message = format!(
             "the cluster already has a node named {}; remove it first, or choose another name",
@@ -71,6 +72,7 @@ fn admit(draft: &mut Draft, join: Join) -> Result<(), Rejected> {
         disk_used_percent: 0,
         version: String::new(),
         refused_hosts: BTreeMap::new(),
+        has_maintenance_program: false,
         joined_wall_ms: draft.wall_ms(),
         revision: Revision::ZERO,
     });

@@ -2,6 +2,7 @@
 
 mod backups;
 mod batch;
+mod cluster_wide;
 mod create;
 mod delete;
 mod disks;
@@ -87,6 +88,12 @@ pub enum Kind {
     Rebuild,
     /// Migrate the VM to another cluster.
     RemoteMigrate,
+    /// Patch and reboot the cluster's machines, one after the other.
+    Maintain,
+    /// Replace the cluster's CA.
+    RotateCa,
+    /// Shut the whole cluster down, and start it again.
+    ShutDown,
 }
 
 variants!(Kind: ALL);
@@ -156,7 +163,16 @@ impl Kind {
             Kind::RestoreBackup => &backups::RESTORE,
             Kind::StoreJob => &backups::STORE_JOB,
             Kind::RemoteMigrate => &remote_migrate::DEFINITION,
+            Kind::Maintain => &cluster_wide::MAINTAIN,
+            Kind::RotateCa => &cluster_wide::ROTATE_CA,
+            Kind::ShutDown => &cluster_wide::SHUT_DOWN,
         }
+    }
+
+    /// Whether it acts on the whole cluster, and has its progress in a row of its own.
+    #[must_use]
+    pub const fn is_cluster_wide(self) -> bool {
+        matches!(self, Kind::Maintain | Kind::RotateCa | Kind::ShutDown)
     }
 
     /// The name in the API and the CLI.

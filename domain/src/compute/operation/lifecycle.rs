@@ -151,6 +151,9 @@ pub(crate) fn guest_ended(draft: &mut Draft, vm: VmId, ended: EndReason) {
         | Kind::Backup
         | Kind::StoreJob
         | Kind::RemoteMigrate
+        | Kind::Maintain
+        | Kind::RotateCa
+        | Kind::ShutDown
         | Kind::Restore => {}
     }
 }

@@ -49,6 +49,12 @@ pub enum StepName {
     Reconfigure,
     /// The action is applied to each VM of a batch.
     Each,
+    /// The nodes get a new CA.
+    Trust,
+    /// The nodes get certificates from the new CA.
+    Issue,
+    /// The operation waits for clients, or for machines.
+    Wait,
 }
 
 variants!(StepName: as_str);
@@ -98,6 +104,9 @@ fn current_step(operation: &Operation, phase: impl FnOnce() -> Option<Phase>) ->
         | Kind::Move
         | Kind::Backup
         | Kind::StoreJob
+        | Kind::Maintain
+        | Kind::RotateCa
+        | Kind::ShutDown
         | Kind::Restore => operation.kind.definition().steps[0],
     }
 }

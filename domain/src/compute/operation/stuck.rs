@@ -162,7 +162,11 @@ pub(super) fn resumable_operation(draft: &Draft, id: OperationId) -> Option<Oper
         let mut others = others.filter_map(|(_, other)| state.operations.get(other));
         others.all(|other| other.accepted_revision <= operation.accepted_revision)
     };
-    let operation = stuck_operation(draft, id).ok().filter(|operation| !operation.is_parent());
+    let operation = stuck_operation(draft, id).ok();
+    if operation.as_ref().is_some_and(|operation| operation.kind.is_cluster_wide()) {
+        return operation;
+    }
+    let operation = operation.filter(|operation| !operation.is_parent());
     operation.filter(|operation| !state.has(Feature::OneStuckOperation) || is_newest(operation))
 }
 

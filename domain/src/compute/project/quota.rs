@@ -119,6 +119,7 @@ pub(crate) fn check_operation_quota(
         Kind::Kill | Kind::Delete | Kind::Migrate | Kind::Move | Kind::Failover => false,
         // These belong to no project.
         Kind::Drain | Kind::Restore | Kind::Probe | Kind::Notify | Kind::StoreJob => false,
+        Kind::Maintain | Kind::RotateCa | Kind::ShutDown => false,
         // The operation that takes its snapshot is counted instead.
         Kind::Backup => false,
         // Its children are counted instead.

@@ -64,6 +64,9 @@ pub(crate) fn restore_desired(draft: &mut Draft, operation: &Operation) {
         | Kind::RestoreBackup
         | Kind::StoreJob
         | Kind::RemoteMigrate
+        | Kind::Maintain
+        | Kind::RotateCa
+        | Kind::ShutDown
         | Kind::Restore => return,
     }
     vm.desired_since_ms = state.now_ms;

@@ -9,6 +9,7 @@ use super::State;
 use crate::{
     Revision,
     alert::{AlertKey, Trend, VoterHealth},
+    audit::{Head, Mark},
     canary::Canary,
     cluster::{Cluster, HistoryHash},
     event::{Change, Event, RowKey},
@@ -77,6 +78,12 @@ pub struct Meta {
     /// See [`State::hosts_billed_wall_ms`].
     #[serde(default, skip_serializing_if = "is_zero")]
     pub hosts_billed_wall_ms: u64,
+    /// See [`State::audit_head`].
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub audit_head: Head,
+    /// See [`State::audit_marks`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub audit_marks: Vec<(Mark, Head)>,
 }
 
 pub(crate) fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
@@ -201,6 +208,8 @@ fn from_meta(meta: Meta) -> State {
         pending_vm_events: meta.pending_vm_events.into_iter().collect(),
         last_wall_ms: meta.last_wall_ms,
         hosts_billed_wall_ms: meta.hosts_billed_wall_ms,
+        audit_head: meta.audit_head,
+        audit_marks: meta.audit_marks.into_iter().collect(),
         ..State::default()
     };
     state.requests.set_floor(meta.requests_floor);

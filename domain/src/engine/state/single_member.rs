@@ -54,7 +54,13 @@ impl State {
             credential::revoke_of_node(&mut draft, other);
             draft.delete::<Node>(other);
         }
+        let has_keys =
+            self.nodes.get(&node.id).is_some_and(|old| old.key_sha256 == node.key_sha256);
         draft.put(node);
+        if !has_keys {
+            crate::authority::abandon(&mut draft, "the restored cluster has a new CA");
+        }
+        crate::maintenance::hold(&mut draft);
         for token in self.tokens.keys().copied() {
             draft.delete::<JoinToken>(token);
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Credential, create, is_past_retention, mark_revoked};
+use super::{Credential, Only, create, is_past_retention, mark_revoked};
 use crate::{
     Draft, Revision, State,
     id::{CredentialId, Digest},
@@ -80,7 +80,7 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
         return Err(Rejected::new(Reason::LimitReached, message));
     }
     let (scope, member) = choose_member(state, &sign_in)?;
-    let (role, member) = (member.role, member.key());
+    let (role, only, member) = (member.role, member.grant.clone().map(Only::Vms), member.key());
     let SignIn { credential: id, name, subject, secret_sha256, token_sha256, .. } = sign_in;
     let new = Credential {
         id,
@@ -93,13 +93,14 @@ pub(super) fn sign_in(draft: &mut Draft, sign_in: SignIn) -> Result<(), Rejected
         login: Some(Login { subject, member, token_sha256 }),
         emergency: None,
         node: None,
-        only: None,
+        only,
         revision: Revision::ZERO,
     };
     create(draft, new)
 }
 
-/// Chooses the login's scope, and the member with the highest role among those that match the user in that scope.
+/// Chooses the login's scope, and the member with the highest role among those that match the user in that scope. With
+/// equal roles, a member without a grant comes first.
 fn choose_member<'a>(
     state: &'a State,
     sign_in: &SignIn,
@@ -126,7 +127,8 @@ fn choose_member<'a>(
         Scope::Cluster => member.key.0.is_cluster(),
         Scope::Project(project) => member.key.0.covers(project),
     };
-    let best = memberships.into_iter().filter(applies).max_by_key(|member| member.role);
+    let rank = |member: &&Arc<Member>| (member.role, member.grant.is_none());
+    let best = memberships.into_iter().filter(applies).max_by_key(rank);
     best.map(|member| (scope, member)).ok_or_else(|| no_role_error(sign_in))
 }
 

@@ -1,4 +1,4 @@
-//! Credentials that may do only one thing. [`State::rights_of`] refuses them, so every other call is closed to them.
+//! Credentials that may do less than a role allows.
 
 use std::{fmt, str::FromStr, sync::Arc};
 
@@ -7,26 +7,34 @@ use serde::{Deserialize, Serialize};
 use super::Credential;
 use crate::{
     State,
+    grant::{Action, Grant},
+    label::Labels,
     name::Name,
     principal::{Principal, Role},
-    rejected::{Reason, Rejected, Violation},
+    rejected::{Rejected, Violation},
     scope::CommandScope,
     vm_group::VmGroup,
 };
 
-/// The one action that a limited credential allows, written as `load:web`.
+/// The limit of a credential, written as `load:web` or `power,console`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Only {
-    /// Posting the load of the VM group with this name in the credential's project.
+    /// Posting the load of the VM group with this name in the credential's project. [`State::rights_of`] refuses such
+    /// a credential, so every other call is closed to it.
     Load(Name),
+    /// The actions of a grant. Since protocol 7.
+    Vms(Arc<Grant>),
 }
 
 impl Only {
-    pub(crate) fn refusal(&self) -> Rejected {
-        let Only::Load(group) = self;
-        let message = format!("the credential may only post the load of VM group {group}");
-        Rejected::new(Reason::PermissionDenied, message)
+    /// The grant, unless the limit is a load.
+    #[must_use]
+    pub const fn grant(&self) -> Option<&Arc<Grant>> {
+        match self {
+            Only::Load(_) => None,
+            Only::Vms(grant) => Some(grant),
+        }
     }
 }
 
@@ -35,20 +43,30 @@ impl FromStr for Only {
 
     fn from_str(text: &str) -> Result<Only, String> {
         let group = text.strip_prefix("load:").and_then(|name| Name::new(name).ok());
-        group.map(Only::Load).ok_or_else(|| "must be load:GROUP, such as load:web".to_owned())
+        let grant = || Grant::parse(text, Labels::new()).map(|grant| Only::Vms(grant.into()));
+        group.map(Only::Load).or_else(grant).ok_or_else(|| {
+            let actions = Action::ALL.map(Action::as_str).join(", ");
+            format!("must be load:GROUP, such as load:web, or a list of {actions}")
+        })
     }
 }
 
 impl fmt::Display for Only {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Only::Load(group) = self;
-        write!(f, "load:{group}")
+        match self {
+            Only::Load(group) => write!(f, "load:{group}"),
+            Only::Vms(grant) => grant.fmt(f),
+        }
     }
 }
 
-/// Checks that the limit of a new credential names an existing group.
+/// Checks the limit of a new credential.
 pub(super) fn check(state: &State, new: &Credential) -> Result<(), Rejected> {
-    let Some(Only::Load(group)) = &new.only else { return Ok(()) };
+    let group = match &new.only {
+        None => return Ok(()),
+        Some(Only::Vms(grant)) => return grant.validate(new.role),
+        Some(Only::Load(group)) => group,
+    };
     let message = match new.scope.project() {
         Some(project) if state.vm_group_named(project, group).is_some() => return Ok(()),
         Some(project) => format!("project {project} has no VM group {group}; create it first"),
@@ -76,7 +94,9 @@ impl State {
         };
         if !self.credential_of(principal).is_some_and(is_for_this) {
             let target = || CommandScope::object("VM group", group, Some(project));
-            self.rights_of(principal, wall_ms)?.check(Role::Operator, target)?;
+            let rights = self.rights_of(principal, wall_ms)?;
+            rights.grant.iter().try_for_each(|grant| grant.check(None))?;
+            rights.check(Role::Operator, target)?;
         }
         self.vm_group_named(project, group).ok_or_else(|| Rejected::not_found("VM group", group))
     }

@@ -221,7 +221,8 @@ fn project_gets_only_its_share_of_volumes() {
             encrypt: false,
         };
         let (request, trace, command) = (None, None, Command::Volume(create));
-        let envelope = Envelope { at_ms, wall_ms: 1, principal, request, trace, command };
+        let envelope =
+            Envelope { at_ms, wall_ms: 1, principal, request, origin: None, trace, command };
         applier.apply(index, envelope)
     };
     let share = limit::VOLUMES_MAX * limit::PROJECT_SHARE_PERCENT / 100;

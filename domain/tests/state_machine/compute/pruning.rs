@@ -39,7 +39,8 @@ fn stuck_operation_is_not_pruned() {
     let mut apply = |command: VmCommand| {
         let (index, principal) = (applier.state().index + 1, Principal::Credential(id(1)));
         let (request, trace, command) = (None, None, Command::Vm(command));
-        let envelope = Envelope { at_ms, wall_ms: 1, principal, request, trace, command };
+        let envelope =
+            Envelope { at_ms, wall_ms: 1, principal, request, origin: None, trace, command };
         applier.apply(index, envelope).unwrap();
     };
     // Ends twice as many operations as the cluster keeps.

@@ -129,7 +129,8 @@ fn backlog_of_one_project_does_not_delay_another() {
         let (mut applier, at_ms) = (Applier::new(world.state.clone()), world.now_ms);
         let mut apply = |principal: Principal, command: Command| {
             let (index, request, trace) = (applier.state().index + 1, None, None);
-            let envelope = Envelope { at_ms, wall_ms: 1, principal, request, trace, command };
+            let envelope =
+                Envelope { at_ms, wall_ms: 1, principal, request, origin: None, trace, command };
             applier.apply(index, envelope).unwrap();
             applier.state().clone()
         };

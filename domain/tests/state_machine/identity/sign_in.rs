@@ -39,7 +39,9 @@ fn member(project: &str, identity: &str) -> MemberKey {
 
 fn set_member(world: &mut World, project: &str, identity: &str, role: Role) {
     let member = member(project, identity);
-    world.apply_as_admin(Command::Member(MemberCommand::Set { member, role })).unwrap();
+    world
+        .apply_as_admin(Command::Member(MemberCommand::Set { member, role, grant: None }))
+        .unwrap();
 }
 
 fn issuer(issuer_name: &str) -> Command {
@@ -132,7 +134,7 @@ fn user_gets_the_highest_role_in_the_chosen_scope() {
 
 #[test]
 fn login_ends_when_its_role_changes() {
-    let change = |member, role| Command::Member(MemberCommand::Set { member, role });
+    let change = |member, role| Command::Member(MemberCommand::Set { member, role, grant: None });
     let remove = |member| Command::Member(MemberCommand::Remove { member });
     let staff = member("", "#staff");
     // An admin's command, and whether it ends ann's login as a viewer of the cluster through the group `staff`.

@@ -7,7 +7,7 @@ use tonic::Status;
 
 use super::{Caller, missing_credential};
 use crate::{
-    api::{errors, secret::PresentedSecret},
+    api::{call, errors, secret::PresentedSecret},
     clock::wall_ms,
 };
 
@@ -17,7 +17,7 @@ pub(in crate::api) enum AuthError {
     Unknown(Box<Status>),
     Refused(Box<Status>),
     /// The credential is valid, but only for posting a load. The status refuses everything else.
-    LoadOnly(Box<Status>, Caller),
+    LoadOnly(Box<Status>, Box<Caller>),
 }
 
 impl From<Status> for AuthError {
@@ -72,6 +72,7 @@ pub(in crate::api) fn identify_secret(
             return unknown(errors::unauthenticated("the session has ended; sign in again"));
         }
     };
+    call::note(|facts| facts.credential = Some(id));
     let principal = Principal::Credential(id);
     let status = match state.rights_of(&principal, now) {
         Ok(rights) => return Ok(Caller { principal, rights, session }),
@@ -79,8 +80,9 @@ pub(in crate::api) fn identify_secret(
     };
     Err(match state.credentials.get(&id).filter(|it| it.only.is_some() && it.is_valid(now)) {
         Some(credential) => {
-            let rights = Rights { role: credential.role, scope: credential.scope.clone() };
-            AuthError::LoadOnly(status, Caller { principal, rights, session })
+            let rights =
+                Rights { role: credential.role, scope: credential.scope.clone(), grant: None };
+            AuthError::LoadOnly(status, Caller { principal, rights, session }.into())
         }
         None => AuthError::Refused(status),
     })

@@ -14,7 +14,10 @@ use raft_store::{Consistency, View};
 use tonic::Status;
 
 use super::CallerStore;
-use crate::{api::errors, clock};
+use crate::{
+    api::{call, errors},
+    clock,
+};
 
 impl CallerStore {
     /// Proposes to admit a machine that presents a join token.
@@ -23,12 +26,13 @@ impl CallerStore {
         join: Join,
         hosts: &[v1::JoiningHost],
     ) -> Result<Outcome, Status> {
+        call::note_subject(["", join.name.as_str()]);
         self.check_token(&join).await?;
         let view = self.0.view();
         let checked = hosts.iter().try_for_each(|host| check_host_name(&view.state, host));
         checked.map_err(errors::rejected)?;
         let command = Command::Node(NodeCommand::Join(Box::new(join)));
-        self.0.propose(Principal::Joiner, None, command).await.map_err(errors::propose_failed)
+        self.propose_as(Principal::Joiner, None, command).await.map_err(errors::propose_failed)
     }
 
     /// Refuses an unknown token before proposing, so that anonymous callers cannot add entries to the log.

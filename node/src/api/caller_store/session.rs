@@ -64,7 +64,7 @@ impl CallerStore {
         let principal = caller.principal.clone();
         let command = Command::Session(command(key));
         let outcome =
-            self.0.propose(principal, None, command).await.map_err(errors::propose_failed)?;
+            self.propose_as(principal, None, command).await.map_err(errors::propose_failed)?;
         let view = self
             .0
             .read(Consistency::AtLeast(outcome.revision))

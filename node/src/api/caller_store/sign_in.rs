@@ -75,16 +75,18 @@ impl CallerStore {
         };
         let has_no_group_role = command.groups.is_empty();
         let command = Command::Credential(CredentialCommand::SignIn(Box::new(command)));
-        let outcome = self.0.propose_as_node(command).await.map_err(|mut error| {
-            // The state machine cannot explain this: the log has only the groups that have a role.
-            if let ProposeError::Rejected(rejected) = &mut error
-                && rejected.reason == Reason::PermissionDenied
-                && has_no_group_role
-            {
-                rejected.message = format!("{}; {}", rejected.message, groups.explain(issuer));
-            }
-            errors::propose_failed(error)
-        })?;
+        let outcome = self.propose_as(Principal::Node(self.node()), None, command).await.map_err(
+            |mut error| {
+                // The state machine cannot explain this: the log has only the groups that have a role.
+                if let ProposeError::Rejected(rejected) = &mut error
+                    && rejected.reason == Reason::PermissionDenied
+                    && has_no_group_role
+                {
+                    rejected.message = format!("{}; {}", rejected.message, groups.explain(issuer));
+                }
+                errors::propose_failed(error)
+            },
+        )?;
         let view = self
             .0
             .read(Consistency::AtLeast(outcome.revision))
@@ -100,7 +102,9 @@ impl CallerStore {
         &self,
         command: CredentialCommand,
     ) -> Result<Outcome, Status> {
-        self.0.propose_as_node(Command::Credential(command)).await.map_err(errors::propose_failed)
+        self.propose_as(Principal::Node(self.node()), None, Command::Credential(command))
+            .await
+            .map_err(errors::propose_failed)
     }
 
     /// Opens a session for a user who has just signed in. The credential's own secret is discarded.

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use domain::principal::Principal;
 use futures_util::StreamExt;
 use proto::{
     Method, v1,
@@ -15,11 +16,13 @@ use proto::{
         make_changes_response::Answer, vms_server::Vms,
     },
 };
-use tonic::{Request, Response, Status, Streaming, transport::server::TcpConnectInfo};
+use tonic::{Code, Request, Response, Status, Streaming};
 
 use crate::api::{
-    Api, Reply, auth, errors,
-    measure::{MethodSeries, RequestTimer, STREAM},
+    Api, Reply, auth,
+    call::Call,
+    errors,
+    measure::{MethodSeries, RequestTimer, STREAM, code_name},
 };
 
 /// Most changes of one stream that are in progress at once.
@@ -31,17 +34,14 @@ impl Changes for Api {
         request: Request<Streaming<v1::MakeChangesRequest>>,
     ) -> Reply<proto::Messages<v1::MakeChangesResponse>> {
         let caller = auth::caller()?;
-        let connection = request.extensions().get::<TcpConnectInfo>();
-        let address = connection.and_then(TcpConnectInfo::remote_addr).map(|it| it.ip());
+        let address = auth::client_address(request.extensions());
         let permit = Arc::new(self.change_stream_permits.acquire(&caller)?);
         let (limits, limited_caller) = (self.rate_limits.clone(), caller.clone());
         // The rate limit applies backpressure: while one message waits, no more are read.
         let incoming = request.into_inner().then(move |message| {
             let (limits, limited_caller) = (limits.clone(), limited_caller.clone());
             async move {
-                if let Some(address) = address {
-                    limits.wait(&limited_caller, address).await;
-                }
+                limits.wait(&limited_caller, address).await;
                 message
             }
         });
@@ -51,7 +51,14 @@ impl Changes for Api {
             async move {
                 let _permit = permit;
                 let v1::MakeChangesRequest { id, change } = message?;
-                let answer = api.handle_change(caller, change).await;
+                let call =
+                    Call::new(change.as_ref().map_or("Changes/MakeChanges", method), address);
+                if let Principal::Credential(id) = caller.principal {
+                    call.facts().credential = Some(id);
+                }
+                let answer = call.scope(api.handle_change(caller, change)).await;
+                let code = code_name(answer.as_ref().map_or_else(Status::code, |_| Code::Ok));
+                let answer = api.recorder.finish(&call, code).await.and(answer);
                 let answer = answer.unwrap_or_else(|status| Answer::Refusal(to_refusal(&status)));
                 Ok(v1::MakeChangesResponse { id, answer: Some(answer) })
             }
@@ -72,7 +79,7 @@ impl Api {
         let caller = self.store.refresh_caller(&caller)?;
         let method = method(&change);
         if let Some(call) = Method::named(method) {
-            caller.authorize(call.needs)?;
+            caller.authorize(call.needs, call.action)?;
         }
         let series =
             SERIES.get(method).cloned().unwrap_or_else(|| MethodSeries::new(STREAM, method));

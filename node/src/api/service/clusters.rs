@@ -1,6 +1,8 @@
 //! The cluster's status, its nodes, and joining.
 
 mod backups;
+mod maintenance;
+mod upkeep;
 
 use std::time::Duration;
 
@@ -94,6 +96,7 @@ impl Api {
     /// Returns the part that every caller may see: the cluster's identity and its nodes' addresses.
     fn cluster_summary(&self, view: &CallerView) -> v1::Cluster {
         let group = self.store.raft_status();
+        let keys = self.files.authority.keys();
         let name = |id: NodeId| view.node(id).map(|node| node.name.to_string()).unwrap_or_default();
         let (id, cluster_name) = match view.cluster() {
             Some(cluster) => (cluster.id.to_string(), cluster.name.to_string()),
@@ -115,6 +118,7 @@ impl Api {
             nodes: view.nodes().map(address).collect(),
             answered_by: name(group.node),
             protocol_version: view.protocol_version(),
+            authorities: keys.all().map(|it| it.certificate_pem().to_owned()).collect(),
             ..Default::default()
         }
     }
@@ -168,7 +172,8 @@ impl Clusters for Api {
         let receiver_failures = match &leader_status {
             Some(leader_status) => leader_status.receiver_failures.clone(),
             None => {
-                let receivers = self.receivers.iter().filter(|_| group.is_leader);
+                let receivers = self.receivers.iter().chain(&*self.audit_receivers);
+                let receivers = receivers.filter(|_| group.is_leader);
                 receivers.filter_map(|it| Some((it.name.to_string(), it.last_failure()?))).collect()
             }
         };
@@ -198,7 +203,7 @@ impl Clusters for Api {
         Ok(Response::new(v1::Version {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             protocol_version: PROTOCOL_VERSION,
-            authority: self.files.authority.certificate_pem().to_owned(),
+            authority: self.files.authority.client_pem(),
             cluster_id: self.files.node.cluster.to_string(),
         }))
     }
@@ -262,9 +267,10 @@ impl Clusters for Api {
         let node_id: NodeId =
             joined.object.parse().map_err(|_| Status::internal("the outcome has no node id"))?;
         let subject = Subject { cluster: self.files.node.cluster, node: node_id, addresses };
-        let certificate = self
-            .files
-            .authority
+        let keys = self.files.authority.keys();
+        let next = Some(keys.issuing()).filter(|it| !std::sync::Arc::ptr_eq(it, &keys.current));
+        let certificate = keys
+            .current
             .sign(&message.signing_request, &subject)
             .map_err(|error| invalid("signing_request", &error))?;
         Ok(Response::new(v1::JoinResponse {
@@ -272,8 +278,10 @@ impl Clusters for Api {
             cluster_id: self.files.node.cluster.to_string(),
             cluster_name: self.files.node.cluster_name.to_string(),
             certificate,
-            authority: self.files.authority.certificate_pem().to_owned(),
-            authority_key: self.files.authority.key_pem().to_owned(),
+            authority: keys.current.certificate_pem().to_owned(),
+            authority_key: keys.current.key_pem().to_owned(),
+            next_authority: next.map_or("", |it| it.certificate_pem()).to_owned(),
+            next_authority_key: next.map_or("", |it| it.key_pem()).to_owned(),
         }))
     }
 }

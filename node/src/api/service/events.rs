@@ -25,6 +25,7 @@ impl Events for Api {
         let (mut events, revision) = (view.events(request.get_ref())?, view.revision());
         if request.get_ref().omit_secrets {
             events.iter_mut().for_each(omit_secrets);
+            crate::api::call::note(|facts| facts.user_data_of.clear());
         }
         let kept_since = view.events_kept_since();
         Ok(Response::new(v1::ListEventsResponse { events, revision, kept_since }))
@@ -47,6 +48,9 @@ impl Events for Api {
         };
         // If the revision is compacted, fail the call itself instead of the stream's first message.
         view.ensure_not_compacted(cursor)?;
+        if !message.omit_secrets {
+            view.note_watch_of_user_data(&message.project);
+        }
         let authors = (!message.by.is_empty()).then(|| view.author_names(&message.by));
         // A watch that starts now gets a bookmark at once, so that it can resume.
         let first_bookmark = v1::WatchResponse { event: None, bookmark: cursor.as_u64() };

@@ -1,5 +1,6 @@
 //! Users and programs, their credentials, and their locks.
 
+pub(crate) mod audit;
 pub(crate) mod credentials;
 pub(crate) mod issuers;
 pub(crate) mod locks;

@@ -1,9 +1,26 @@
 //! Credentials and members. A project sees its own.
 
-use domain::{credential::Credential, id::CredentialId, member::Member, name::Name, scope::Scope};
+use domain::{
+    credential::{Credential, Only},
+    id::CredentialId,
+    member::Member,
+    name::Name,
+    principal::Principal,
+    scope::Scope,
+    vm::Vm,
+};
+use proto::Method;
 
 use super::CallerView;
-use crate::api::{change::not_found, errors::Refused, find_by_id_or_name};
+use crate::{
+    api::{
+        auth::{Caller, POST_LOAD},
+        change::not_found,
+        errors::Refused,
+        find_by_id_or_name,
+    },
+    clock::wall_ms,
+};
 
 impl CallerView {
     pub(in crate::api) fn credentials(&self) -> impl Iterator<Item = &Credential> {
@@ -33,6 +50,48 @@ impl CallerView {
         let Some(own) = self.caller_project() else { return false };
         let row = self.state().credentials.get(&id);
         row.is_none_or(|row| row.scope.project().is_some_and(|project| project != own))
+    }
+
+    /// Tells why a credential may make a call about a VM, or why not. It asks the same checks as the call.
+    pub(in crate::api) fn check_credential(
+        &self,
+        row: &Credential,
+        method: &Method,
+        vm: Option<&Vm>,
+    ) -> Result<String, String> {
+        let (principal, now) = (Principal::Credential(row.id), wall_ms());
+        if let Some(Only::Load(group)) =
+            row.only.as_ref().filter(|_| method.name == POST_LOAD && row.is_valid(now))
+        {
+            return Ok(format!("it may post the load of VM group {group}"));
+        }
+        let rights = self.state().rights_of(&principal, now).map_err(|error| error.message)?;
+        let holder =
+            CallerView::new(self.view.clone(), Caller { principal, rights, session: None });
+        let allowed = holder.caller.authorize(method.needs, method.action);
+        allowed.map_err(|status| status.message().to_owned())?;
+        let labels = holder.grant().into_iter().flat_map(|grant| &grant.labels);
+        let labels =
+            labels.map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(",");
+        let scope =
+            row.scope.project().map_or("the cluster".to_owned(), |it| format!("project {it}"));
+        match (vm.filter(|vm| !holder.sees_row(*vm)), holder.grant()) {
+            (Some(vm), _) if !holder.sees_project(&vm.project) => Err(format!(
+                "VM {} is in project {}; the credential has a role in {scope} only",
+                vm.name, vm.project
+            )),
+            (Some(vm), _) => Err(format!(
+                "the credential sees only VMs with {labels}, and VM {} is not one",
+                vm.name
+            )),
+            (None, None) => Ok(format!("it has the role {} in {scope}", row.role)),
+            (None, Some(grant)) if labels.is_empty() => {
+                Ok(format!("it has {grant} for all VMs in {scope}"))
+            }
+            (None, Some(grant)) => {
+                Ok(format!("it has {grant} for the VMs with {labels} in {scope}"))
+            }
+        }
     }
 
     /// A credential by its id, or by its name in a scope.

@@ -140,7 +140,15 @@ impl CallerView {
         let events = self.state().events.after(since).map_err(errors::compacted)?;
         let events = events.take(max_events).map(|event| {
             let revision = event.revision;
-            let event = cache.event(self.state(), event);
+            let event = match self.grant() {
+                None => cache.event(self.state(), event),
+                Some(_) => {
+                    let names = DeletedNames::of(self.state(), [&**event]);
+                    let is_shown =
+                        |it: &Change| self.is_change_granted(it) || self.is_granted_deletion(it);
+                    convert::event::event(self.state(), &names, event, is_shown).into()
+                }
+            };
             let sees = |it: &&v1::Change| self.sees_change(revision, &it.project, &it.kind);
             let is_foreign = self.is_foreign_author(&event.author);
             let matches = |it: &&v1::Change| filter(it, visible_author(is_foreign, it));

@@ -3,7 +3,7 @@
 use domain::{
     name::Name,
     network::{self, Address, AddressPool, Firewall, Network, ProjectKey, Question, Source},
-    table::{Resource, Table},
+    table::Table,
     vm::Vm,
 };
 use proto::{convert, v1};
@@ -17,7 +17,7 @@ impl CallerView {
         Ok((self.project(project)?, convert::name("name", name)?))
     }
 
-    fn find_in<'a, R: Resource<Key = ProjectKey>>(
+    fn find_in<'a, R: domain::Registered<Key = ProjectKey>>(
         &self,
         table: &'a Table<R>,
         project: &str,
@@ -29,7 +29,7 @@ impl CallerView {
     }
 
     /// The visible rows of one project or of all, ordered by project and name.
-    fn rows_in<'a, R: Resource<Key = ProjectKey>>(
+    fn rows_in<'a, R: domain::Registered<Key = ProjectKey>>(
         &'a self,
         table: &'a Table<R>,
         project: Option<Name>,

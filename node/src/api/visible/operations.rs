@@ -25,9 +25,9 @@ impl CallerView {
 
     /// Converts an operation. A project does not see the queue's length, which would reveal the cluster's load.
     pub(in crate::api) fn show_operation(&self, row: &Operation) -> v1::Operation {
-        match self.caller_project() {
-            None => convert::operation::operation_with_reason(self.state(), row),
-            Some(_) => {
+        match self.sees_cluster() {
+            true => convert::operation::operation_with_reason(self.state(), row),
+            false => {
                 let mut operation = convert::operation::operation_for_project(self.state(), row);
                 self.redact_operation(&mut operation);
                 operation

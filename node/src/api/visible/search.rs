@@ -100,7 +100,16 @@ impl CallerView {
         let is_new = |vm: &&Vm| !vm.name.as_str().starts_with(prefix) && self.sees_row(*vm);
         let vms = by_name.chain(by_id.filter(is_new));
         hits.add(Vm::KIND, vms.map(|vm| (Some(&vm.project), vm.name.as_str(), vm.id, phase(vm))));
+        if self.grant().is_none() {
+            self.search_others(&mut hits);
+        }
+        hits.found
+    }
 
+    /// Searches everything but VMs.
+    fn search_others(&self, hits: &mut Hits<'_>) {
+        let (state, prefix) = (self.state(), hits.prefix);
+        let first = Name::new(prefix).ok();
         let by_name = self.projects().flat_map(|project| {
             let rows = first.clone().map(|first| state.volumes_from(&project.name, first));
             let rows = rows.into_iter().flatten();
@@ -146,11 +155,10 @@ impl CallerView {
             hits.add(Credential::KIND, rows);
         }
         hits.add_named(self.vm_groups(None));
-        self.search_networks(&mut hits);
+        self.search_networks(hits);
         if self.caller_project().is_none() {
-            self.search_cluster(&mut hits);
+            self.search_cluster(hits);
         }
-        hits.found
     }
 
     fn search_networks(&self, hits: &mut Hits<'_>) {

@@ -13,7 +13,7 @@ use planner::place::Placement;
 use proto::{convert, v1};
 
 use super::CallerView;
-use crate::api::{errors::Refused, find_by_id_or_name, search_terms::SearchTerms};
+use crate::api::{call, errors::Refused, find_by_id_or_name, search_terms::SearchTerms};
 
 impl CallerView {
     /// Whether a VM's guest is being copied away from a host, or is on another one by now.
@@ -26,6 +26,7 @@ impl CallerView {
     /// A VM by its name in a project, or by its id.
     pub(in crate::api) fn vm(&self, project: &str, text: &str) -> Result<&Vm, Refused> {
         let project = self.project(project)?;
+        call::note_default_subject(&project, text);
         let found = find_by_id_or_name(
             text,
             |id: VmId| self.vm_by_id(id).filter(|vm| vm.project == project),
@@ -174,11 +175,15 @@ impl CallerView {
             convert::vm::omit_secrets(vm);
             vm.user_data_sha256.clear();
         }
+        call::note_spec(&vm.project, vm.spec.as_ref());
     }
 
     /// Clears the secrets of the spec at `path` for viewers. Returns the paths of those that had a value.
     pub(super) fn redact_spec(&self, spec: Option<&mut v1::VmSpec>, path: &str) -> Vec<String> {
-        let spec = spec.filter(|_| self.role() < Role::Operator);
+        if self.role() >= Role::Operator {
+            call::note_spec("", spec.as_deref());
+            return Vec::new();
+        }
         spec.map(|spec| convert::vm::hide_secrets(spec, path)).unwrap_or_default()
     }
 }

@@ -150,6 +150,9 @@ pub async fn request_vm_action(
         Kind::Detach => disks::detach(client, &vm).await,
         Kind::Failover
         | Kind::RemoteMigrate
+        | Kind::Maintain
+        | Kind::RotateCa
+        | Kind::ShutDown
         | Kind::Drain
         | Kind::Restore
         | Kind::Probe
@@ -295,7 +298,8 @@ async fn every_operation_completes_or_rolls_back_under_faults() {
     // The work of the last three is done by `novacron-backup`, which this cluster does not have.
     let is_injectable = |kind: &Kind| {
         use Kind::{Backup, Batch, Move, RemoteMigrate, RestoreBackup, StoreJob};
-        !matches!(kind, Batch | Move | RemoteMigrate | Backup | RestoreBackup | StoreJob)
+        !kind.is_cluster_wide()
+            && !matches!(kind, Batch | Move | RemoteMigrate | Backup | RestoreBackup | StoreJob)
     };
     for kind in Kind::ALL.into_iter().filter(is_injectable) {
         assert!(injected_kinds.contains(kind.as_str()), "no fault was injected into {kind:?}");

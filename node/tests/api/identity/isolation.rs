@@ -5,6 +5,7 @@
 //! firewall and external address, all named `xenon`; nothing is named `argon`. A `Target` fills any request with such
 //! names. The cluster runs in this process, with simulated hosts.
 
+mod grants;
 mod target;
 
 use std::{collections::BTreeSet, time::Duration};

@@ -159,7 +159,7 @@ async fn secret_never_appears_in_plain_text() {
     }
 
     // The secret is in the backup, sealed: the current recovery key opens it.
-    let sealer = Sealer::new(&CertAuthority::create("another").unwrap());
+    let sealer = Sealer::new(&CertAuthority::create("another").unwrap().into());
     assert_eq!(sealer.status(&state), "locked");
     // The first recovery key became invalid when the data key was replaced.
     assert!(sealer.unlock(&state, &first).is_err());

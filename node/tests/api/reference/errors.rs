@@ -11,7 +11,7 @@ use super::check_part;
 
 /// Reasons that come from the responding node, not from the state machine.
 /// Columns: reason, gRPC code, meaning, remedy.
-const NODE_REASONS: [(&str, Code, &str, &str); 21] = [
+const NODE_REASONS: [(&str, Code, &str, &str); 22] = [
     (
         "COMPACTED",
         Code::OutOfRange,
@@ -95,6 +95,12 @@ const NODE_REASONS: [(&str, Code, &str, &str); 21] = [
         Code::FailedPrecondition,
         "The guest's agent is missing, does not respond, or cannot run commands.",
         "Install and start `qemu-guest-agent` in the guest, or [use SSH](../vms/guest-access.md).",
+    ),
+    (
+        "AUDIT_FAILED",
+        Code::Unavailable,
+        "The node cannot write an access to its audit trail, and so refuses it.",
+        "Free some space on its data disk. Emergency access works meanwhile.",
     ),
     (
         "NO_GUEST_SSH",

@@ -1,5 +1,5 @@
 // Lists, creates and revokes credentials.
-import { change, get } from "../../api/call";
+import { ApiError, change, get } from "../../api/call";
 import type { CreateCredentialResponse, Credential, ListProjectsResponse, Version } from "../../api/schema";
 import { session } from "../../api/session";
 import { cluster } from "../../live/freshness";
@@ -9,10 +9,13 @@ import { ActionDialog } from "../../ui/action-dialog";
 import { useFetch } from "../../ui/fetch";
 import { novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
+import type { Values } from "../../ui/draft";
+import { Labels } from "../../ui/facts";
 import { Secret } from "../../ui/secret";
 import { State } from "../../ui/state";
 import { type Column, Table } from "../../ui/table";
 import { Time } from "../../ui/time";
+import { fromLines, words } from "../create/pairs";
 
 const t = text.access;
 const DAY = 86_400;
@@ -30,8 +33,27 @@ function address(): string {
   return /^(127\.|localhost$)/.test(location.hostname) && node ? `https://${node}/` : `${location.origin}/`;
 }
 
-/** A credential that only posts a load has no role, so that a node of an older release refuses to create it. */
-const rights = (role?: string, group = "") => (group.trim() ? { only: `load:${group.trim()}` } : { role });
+/** A credential with a limit has no role, so that a node of an older release refuses to create it. */
+function rights({ role, group = "", actions }: Values): { role?: string; only?: string } {
+  const only = group.trim() ? `load:${group.trim()}` : words(actions).join();
+  return only ? { only } : { role };
+}
+
+async function create(values: Values) {
+  const { name, project, days, group = "", actions } = values;
+  const [labels, isGrant] = [fromLines(values.labels), words(actions).length > 0];
+  if (isGrant && group.trim()) throw ApiError.invalid("only", t.actionsOrLoad);
+  if (!isGrant && Object.keys(labels).length) throw ApiError.invalid("labels", t.needsActions);
+  const created = await change<CreateCredentialResponse>("POST", "/v1/credentials", { name, ...rights(values), labels, project, ttlSeconds: Number(days || 90) * DAY });
+  const content = await accessFile(created.bearer, project).catch(() => "");
+  return <Secret title={t.created(name ?? "")} hint={group.trim() ? text.groupActions.onlyCreated : t.createdHint(address())} secret={created.bearer ?? ""} file={content ? { name: `${name}.json`, content } : undefined} />;
+}
+
+function command(values: Values): string {
+  const { name, project, days, labels } = values;
+  const label = Object.entries(fromLines(labels)).map((pair) => pair.join("="));
+  return novacron("credential create", [name], { ...rights(values), label, project, ttl: `${days || 90}d`, "access-out": `${name || "NAME"}.json` });
+}
 
 function NewCredential({ project: first }: { project: string }) {
   const { value } = useFetch<ListProjectsResponse>("/v1/projects?page.pageSize=1000");
@@ -46,14 +68,12 @@ function NewCredential({ project: first }: { project: string }) {
         { name: "role", label: t.role, kind: "select", options: t.roles, value: "viewer" },
         { name: "project", label: text.columns.project, kind: "select", options: own ? [[own, own]] : [["", t.whole], ...projects], value: first || own || "" },
         { name: "days", label: t.days, kind: "number", value: "90", path: "ttlSeconds" },
-        { name: "only", label: text.groupActions.only, hint: text.groupActions.onlyHint },
+        { name: "actions", label: t.actions, hint: t.actionsHint, path: "only" },
+        { name: "labels", label: t.labels, hint: t.labelsHint },
+        { name: "group", label: text.groupActions.only, hint: text.groupActions.onlyHint },
       ]}
-      command={({ name, role, project, days, only }) => novacron("credential create", [name], { ...rights(role, only), project, ttl: `${days || 90}d`, "access-out": `${name || "NAME"}.json` })}
-      run={async ({ name, role, project, days, only }) => {
-        const created = await change<CreateCredentialResponse>("POST", "/v1/credentials", { name, ...rights(role, only), project, ttlSeconds: Number(days || 90) * DAY });
-        const content = await accessFile(created.bearer, project).catch(() => "");
-        return <Secret title={t.created(name ?? "")} hint={only ? text.groupActions.onlyCreated : t.createdHint(address())} secret={created.bearer ?? ""} file={content ? { name: `${name}.json`, content } : undefined} />;
-      }}
+      command={command}
+      run={create}
     />
   );
 }
@@ -80,7 +100,8 @@ const state = ({ revoked, expiresAt }: Credential) => (revoked ? "revoked" : exp
 const COLUMNS: Column<Credential>[] = [
   { id: "name", name: text.columns.name, share: 1.5, sortKey: ({ name = "" }) => name, cell: ({ name }) => name },
   { id: "state", name: text.columns.state, sortKey: state, cell: (row) => <State state={state(row)} /> },
-  { id: "role", name: t.role, sortKey: ({ role = "" }) => role, cell: ({ role, only }) => (only ? text.groupActions.onlyLoad(only) : role) },
+  { id: "role", name: t.role, share: 1.5, sortKey: ({ role = "" }) => role, cell: ({ role, only }) => (only ? <span title={only}>{text.nav.only(only)}</span> : role) },
+  { id: "labels", name: t.vmLabels, wide: true, cell: ({ labels }) => <Labels labels={labels} /> },
   { id: "project", name: text.columns.project, share: 1.2, wide: true, sortKey: ({ project = "" }) => project, cell: ({ project }) => project || t.whole },
   { id: "expires", name: t.expires, wide: true, sortKey: ({ expiresAt = "" }) => expiresAt, cell: ({ expiresAt }) => (expiresAt ? <Time at={expiresAt} /> : t.never) },
   {

@@ -9,7 +9,7 @@ import { ActionDialog } from "../../ui/action-dialog";
 import { useFetch } from "../../ui/fetch";
 import { Command, novacron } from "../../ui/command";
 import { openDialog } from "../../ui/dialog";
-import { Facts } from "../../ui/facts";
+import { Facts, Labels } from "../../ui/facts";
 import { Heading } from "../../ui/heading";
 import { Secret } from "../../ui/secret";
 import { State } from "../../ui/state";
@@ -17,6 +17,7 @@ import { type Column, Table } from "../../ui/table";
 import { Time } from "../../ui/time";
 import { errorMessage } from "../../ui/errors";
 import { CredentialTable, createCredential } from "./credentials";
+import { AccessTabs } from "./tabs";
 
 const t = text.access;
 
@@ -33,6 +34,7 @@ export function Access() {
           </button>
         }
       />
+      <AccessTabs current="access" />
       {error !== undefined && <p class="wrong">{errorMessage(error)}</p>}
       <section>
         <h2>{t.credentials}</h2>
@@ -51,7 +53,8 @@ function OwnCredential() {
     <Facts
       of={[
         [t.own, own?.credential],
-        [t.role, own?.role],
+        [t.role, own?.only ? text.nav.only(own.only) : own?.role],
+        [t.vmLabels, Object.keys(own?.labels ?? {}).length > 0 && <Labels labels={own?.labels} />],
         [text.columns.project, own?.project || t.whole],
         [t.expires, own?.expiresAt ? <Time at={own.expiresAt} /> : t.never],
       ]}

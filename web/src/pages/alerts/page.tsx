@@ -2,7 +2,7 @@
 import { acknowledge, silence, testReceivers } from "../../act/alert";
 import { deleteRule, deleteSilence, setRule } from "../../act/alert-rule";
 import type { Alert, AlertRule, ListAlertRulesResponse, ListSilencesResponse, Silence } from "../../api/schema";
-import { hasRole, session } from "../../api/session";
+import { hasRole, seesCluster } from "../../api/session";
 import { alertId, alerts } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import { urlPath, useQuery } from "../../nav/route";
@@ -79,7 +79,7 @@ export function Alerts() {
     matchesFilter(parts, { words: [row.rule, row.name, row.summary, row.project, text.states[alertState(row)] ?? alertState(row), row.severity].join(" ").toLowerCase(), fields: { state: alertState(row), severity: row.severity, rule: row.rule } }),
   );
   const selected = selector(parts, NAMES, all, rows);
-  const clusterWide = !session.get()?.project;
+  const clusterWide = seesCluster();
   return (
     <>
       <Heading

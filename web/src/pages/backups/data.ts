@@ -1,7 +1,7 @@
 // Reads backups, their statuses, policies and stores.
 import { get } from "../../api/call";
 import type { Backup, BackupPolicy, BackupStatus, Store } from "../../api/schema";
-import { session } from "../../api/session";
+import { seesCluster } from "../../api/session";
 import { VMS_MAX } from "../../live/cluster";
 import { urlPath } from "../../nav/route";
 import { useFetch } from "../../ui/fetch";
@@ -36,14 +36,14 @@ export const useStatuses = (project = "-", filter = "") =>
 
 export const useBackups = (project: string, filter: string) => useList<Backup>(listPath(project, "backups", filter), "backups", ["backup", "vm"]);
 
-/** The cluster's stores and policies. Each is absent until it is read, and always for a project's members. */
+/** The cluster's stores and policies. Each is absent until it is read, and always for a project's members and with a grant. */
 export interface Setup {
   stores?: Store[];
   policies?: BackupPolicy[];
 }
 
 export function useSetup(): Setup {
-  const path = (list: string) => (session.get()?.project ? undefined : `/v1/${list}?page.pageSize=1000`);
+  const path = (list: string) => (seesCluster() ? `/v1/${list}?page.pageSize=1000` : undefined);
   return {
     stores: useList<Store>(path("stores"), "stores", ["store", "backup"]),
     policies: useList<BackupPolicy>(path("backup-policies"), "backupPolicies", ["backup policy", "vm"]),

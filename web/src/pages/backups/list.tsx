@@ -2,7 +2,7 @@
 import { deleteBackup, testBackup, toggleProtection } from "../../act/backup";
 import { restore } from "../../act/restore";
 import type { Backup } from "../../api/schema";
-import { hasRole } from "../../api/session";
+import { hasRole, may } from "../../api/session";
 import { text } from "../../text/more";
 import { formatMessage } from "../../ui/message";
 import { State } from "../../ui/state";
@@ -41,6 +41,7 @@ function Actions({ backup }: { backup: Backup }) {
     </button>
   );
   const isComplete = backup.state === "complete";
+  if (!hasRole("operator")) return isComplete && backup.vmExists && may("restore") ? button(text.restore.verb, restore) : null;
   return (
     <span class="actions">
       {isComplete && button(text.restore.verb, restore)}
@@ -55,7 +56,7 @@ const taken: Column<Backup> = { id: "taken", name: t.taken, sortKey: ({ takenAt 
 const state: Column<Backup> = { id: "state", name: text.columns.state, share: 1.6, cell: (row) => <BackupState backup={row} /> };
 const stores: Column<Backup> = { id: "stores", name: t.parts.stores, wide: true, share: 1.2, cell: (row) => <Copies backup={row} /> };
 const test: Column<Backup> = { id: "test", name: t.test, share: 1.2, wide: true, cell: (row) => <Test backup={row} /> };
-const actions: Column<Backup> = { id: "actions", name: text.operations.actions, share: 2.6, cell: (row) => hasRole("operator") && <Actions backup={row} /> };
+const actions: Column<Backup> = { id: "actions", name: text.operations.actions, share: 2.6, cell: (row) => <Actions backup={row} /> };
 
 const OF_ONE_VM: Column<Backup>[] = [
   taken,

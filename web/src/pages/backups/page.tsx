@@ -1,6 +1,6 @@
 // The page Backups: which VMs are not safe and what to do, then VMs, policies, stores and restores.
 import type { BackupStatus } from "../../api/schema";
-import { session } from "../../api/session";
+import { hasGrant, seesCluster, session } from "../../api/session";
 import type { PageProps } from "../../nav/pages";
 import { text } from "../../text/more";
 import { Heading } from "../../ui/heading";
@@ -20,7 +20,7 @@ const t = text.backups;
 const TITLE = text.pages.backups ?? "";
 
 export function BackupsPage({ names: [part] }: PageProps) {
-  const tabs: (keyof typeof t.parts)[] = session.get()?.project ? ["vms", "deleted", "replicas", "restores"] : ["vms", "deleted", "replicas", "policies", "stores", "restores"];
+  const tabs: (keyof typeof t.parts)[] = hasGrant() ? ["vms", "restores"] : session.get()?.project ? ["vms", "deleted", "replicas", "restores"] : ["vms", "deleted", "replicas", "policies", "stores", "restores"];
   const tab = tabs.find((id) => id === part) ?? "vms";
   const statuses = useStatuses();
   const setup = useSetup();
@@ -62,7 +62,7 @@ function summary(statuses: BackupStatus[], { stores = [] }: Setup): string {
     needed && t.tested(statuses.filter(({ state, testedAt }) => testedAt && state !== "exempt").length),
     exempt && t.exempted(exempt),
     stores.length && t.stored(bytes(stores.reduce((sum, { usedBytes = 0 }) => sum + Number(usedBytes), 0)), stores.length),
-    session.get()?.project && t.managed,
+    !seesCluster() && t.managed,
   ];
   return parts.filter(Boolean).join(" · ");
 }

@@ -3,7 +3,7 @@ import { useMemo } from "preact/hooks";
 import { backUp } from "../../act/backup";
 import { restore } from "../../act/restore";
 import type { BackupStatus } from "../../api/schema";
-import { hasRole } from "../../api/session";
+import { may } from "../../api/session";
 import { groupBy } from "../../live/group";
 import { setQuery, useQuery } from "../../nav/route";
 import { text } from "../../text/more";
@@ -58,7 +58,7 @@ const columns = (setup: Setup): Column<BackupStatus>[] => [
     share: 1.3,
     cell: (row) => (
       <span class="actions">
-        {row.newestBackup && hasRole("operator") && (
+        {row.newestBackup && may("restore") && (
           <button type="button" class="small" onClick={() => restore({ project: row.project, id: row.newestBackup })}>
             {text.restore.verb}
           </button>

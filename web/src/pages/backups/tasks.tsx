@@ -4,7 +4,7 @@ import { adopt, adoptable, backUp, exempt } from "../../act/backup";
 import { setPolicy } from "../../act/backup-policy";
 import { addStore, confirmStore, needsConfirmation } from "../../act/store";
 import type { BackupStatus, DataKey, Store } from "../../api/schema";
-import { hasRole } from "../../api/session";
+import { hasRole, may } from "../../api/session";
 import { vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import { urlPath } from "../../nav/route";
@@ -41,7 +41,7 @@ const isAdmin = () => hasRole("admin", "cluster");
 export const backupsOf = ({ project, vm }: BackupStatus) => urlPath`/vms/${project}/${vm}/backups`;
 
 /** Whether the user can back up the VM. A project's members can use only the store of its policy. */
-export const canBackUp = ({ policy }: BackupStatus, { stores }: Setup) => hasRole("operator") && Boolean(policy || stores?.length);
+export const canBackUp = ({ policy }: BackupStatus, { stores }: Setup) => may("backup") && Boolean(policy || stores?.length);
 
 const noStore = (hasKey: boolean): Task => ({
   title: t.noStore,
@@ -80,14 +80,14 @@ export function aboutVm(status: BackupStatus, setup: Setup, inTab = false): Task
     <>
       {!inTab && isReadable && canBackUp(status, setup) && button(a.backUpNow, () => backUp(status, setup.stores))}
       {policies.length > 0 && button(policies.length === 1 ? a.adopt(policies[0]?.name ?? "") : a.adoptAny, () => adopt(status, policies))}
-      {button(a.exempt, () => exempt(status))}
+      {hasRole("operator") && button(a.exempt, () => exempt(status))}
     </>
   );
   return {
     title: t.states[state]?.(name) ?? name,
     level: state === "failed_test" || (state === "missing" && policy) ? "critical" : state === "missing" ? "warning" : "info",
     effect: reason(message),
-    actions: state === "missing" ? hasRole("operator") && remedies : !inTab && link(t.showBackups, backupsOf(status)),
+    actions: state === "missing" ? may("backup") && remedies : !inTab && link(t.showBackups, backupsOf(status)),
   };
 }
 

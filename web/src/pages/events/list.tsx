@@ -3,6 +3,7 @@ import { createAgain } from "../../act/vm-copy";
 import type { Change } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { hosts, vms } from "../../live/cluster";
+import { isGranted } from "../../nav/pages";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { ActionGroup } from "../../ui/outdated";
@@ -94,5 +95,5 @@ function ObjectLink({ change }: { change: Change }) {
   const name = change.name || (change.kind === "host link" ? hosts.get(change.object)?.name : undefined);
   if (change.kind === "advice plan") return null;
   const address = change.deleted || !name ? undefined : PAGES[change.kind]?.({ ...change, name });
-  return address ? <a href={address}>{name}</a> : <span>{name || change.object}</span>;
+  return address && isGranted(address) ? <a href={address}>{name}</a> : <span>{name || change.object}</span>;
 }

@@ -1,6 +1,7 @@
 // The history of the cluster, by kind, name, author and period.
 import { useMemo } from "preact/hooks";
 import type { ListEventsResponse } from "../../api/schema";
+import { hasGrant } from "../../api/session";
 import { setQuery, useQuery } from "../../nav/route";
 import { text } from "../../text/more";
 import { Command, novacron } from "../../ui/command";
@@ -15,6 +16,8 @@ const t = text.history;
 const KINDS = ["vm", "vm group", "host", "node", "image", "project", "credential", "session", "setting", "alert", "backup", "store", "network", "firewall", "address", "provider", "territory", "location"];
 /** They are so frequent that they are shown only when chosen. */
 const HIDDEN = ["session", "alert"];
+/** The kinds that the holder of a grant sees. */
+const GRANTED = ["vm", "alert", "backup"];
 const LIMIT = 300;
 
 export function EventsPage() {
@@ -35,7 +38,7 @@ export function EventsPage() {
         {field("name", t.name, name)}
         {field("by", t.by, by)}
         <Choices name={text.charts.period} current={period} choices={t.periods.map(([value, label]) => ({ value, label }))} choose={(period) => set({ period })} />
-        <Choices name={t.kind} current={kind} choices={KINDS.map((value) => ({ value, label: value }))} choose={(value) => set({ kind: value === kind ? "" : value })} />
+        <Choices name={t.kind} current={kind} choices={(hasGrant() ? GRANTED : KINDS).map((value) => ({ value, label: value }))} choose={(value) => set({ kind: value === kind ? "" : value })} />
         {/* Without a kind, the CLI prints the hidden ones too. */}
         {kind && !untilRevision && <Command line={novacron("event list", [], { selector: name && `${kind}=${name}`, kind: name ? "" : kind, by, since: period, limit: LIMIT })} />}
       </div>

@@ -1,12 +1,14 @@
 // All hosts, with their state and allocation.
 import { useState } from "preact/hooks";
 import { HOST_VERBS } from "../../act/host-verbs";
+import { maintain } from "../../act/maintain";
 import { hasHostMenu, openHostMenu } from "../../act/menus";
 import { whyNot } from "../../act/verb";
 import type { Host } from "../../api/schema";
 import { hasRole } from "../../api/session";
-import { hosts, useHostsWithAllocation } from "../../live/cluster";
-import { useQuery } from "../../nav/route";
+import { hosts, operations, useHostsWithAllocation } from "../../live/cluster";
+import { useRows } from "../../live/rows";
+import { urlPath, useQuery } from "../../nav/route";
 import { text } from "../../text/more";
 import { Command, novacron } from "../../ui/command";
 import { Labels } from "../../ui/facts";
@@ -75,7 +77,10 @@ export function Hosts() {
   const picked = rows.filter(({ id }) => chosen.has(id));
   return (
     <>
-      <Heading title={text.pages.hosts ?? ""}>{hosts.complete && t.count(rows.length, all.length)}</Heading>
+      <Heading title={text.pages.hosts ?? ""} actions={hasRole("admin", "cluster") && <MaintainAll />}>
+        {hosts.complete && t.count(rows.length, all.length)}
+      </Heading>
+      <MaintenanceNote />
       <div class={`toolbar ${picked.length ? "selecting" : ""}`}>
         <Filter label={t.filter} />
         {picked.length > 0 && <Selected hosts={picked} clear={() => choose(new Set())} />}
@@ -98,6 +103,22 @@ export function Hosts() {
         </section>
       )}
     </>
+  );
+}
+
+const MaintainAll = () => (
+  <button type="button" onClick={() => maintain([])}>
+    {text.maintenance.all}
+  </button>
+);
+
+function MaintenanceNote() {
+  const open = useRows(operations).find(({ kind, status }) => kind === "maintain" && (status === "running" || status === "stuck"));
+  if (!open) return null;
+  return (
+    <p class="message">
+      <a href={urlPath`/operations/${open.id}`}>{open.status === "stuck" ? text.maintenance.stopped : text.maintenance.underway}</a>
+    </p>
   );
 }
 

@@ -1,11 +1,12 @@
 // Reads networks, firewalls and external addresses, and relates them to the cached VMs.
 import type { Address, AddressPool, Firewall, FirewallSpec, Network, NetworkName, Project, Vm } from "../../api/schema";
+import { hasGrant } from "../../api/session";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { listPath, useList } from "../backups/data";
 
 // The lists name VMs, which change without an event of the network, firewall or address.
-export const useNetworks = (project = "-") => useList<Network>(listPath(project, "networks"), "networks", ["network", "vm"]);
+export const useNetworks = (project = "-") => useList<Network>(hasGrant() ? undefined : listPath(project, "networks"), "networks", ["network", "vm"]);
 export const useFirewalls = (project = "-") => useList<Firewall>(listPath(project, "firewalls"), "firewalls", ["firewall", "vm"]);
 export const useAddresses = (project = "-") => useList<Address>(listPath(project, "addresses"), "addresses", ["address", "vm"]);
 export const usePools = () => useList<AddressPool>("/v1/address-pools?page.pageSize=1000", "pools", ["address pool", "address"]);

@@ -1,16 +1,17 @@
 // The action buttons for an operation, depending on its status.
 import { abandon, cancel, resume, retry } from "../../act/operation";
 import type { Operation } from "../../api/schema";
-import { hasRole } from "../../api/session";
 import { text } from "../../text";
-import { canRetry } from "./line";
+import { canRetry, isClusterWide, maySteer } from "./line";
 
 const t = text.operations;
 
 export function OperationActions({ operation, small }: { operation: Operation; small?: boolean }) {
   const stuck = operation.status === "stuck";
   // A stuck operation counts as done, but the user can still retry or abandon it.
-  if (!hasRole("operator") || (operation.done && !stuck)) return null;
+  if (!maySteer(operation) || (operation.done && !stuck)) return null;
+  // An operation on the whole cluster can be cancelled even when it is stuck.
+  const givesUp = stuck && !isClusterWide(operation);
   const style = small ? "small" : "";
   return (
     <span class="actions">
@@ -26,12 +27,12 @@ export function OperationActions({ operation, small }: { operation: Operation; s
           )}
         </>
       )}
-      {stuck && (
+      {givesUp && (
         <button type="button" class={`danger-text ${style}`} onClick={() => abandon(operation)}>
           {t.abandon}
         </button>
       )}
-      {!stuck && operation.status !== "unwinding" && (
+      {!givesUp && operation.status !== "unwinding" && (
         <button type="button" class={style} onClick={() => cancel(operation)}>
           {t.cancel}
         </button>

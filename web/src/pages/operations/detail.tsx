@@ -16,6 +16,7 @@ import { formatDuration, Time } from "../../ui/time";
 import { OperationActions } from "./actions";
 import { operationName, OperationState, operationState, Subject } from "./line";
 import { StepList } from "./steps";
+import { Turns } from "./turns";
 
 const t = text.operations;
 
@@ -51,6 +52,7 @@ export function OperationPage({ names: [id = ""] }: PageProps) {
       <section>
         <StepList operation={operation} />
       </section>
+      {operation.kind === "maintain" && <Turns operation={operation} />}
       <Facts
         of={[
           [text.columns.project, operation.project],

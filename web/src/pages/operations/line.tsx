@@ -1,5 +1,6 @@
 // A one-line summary of an operation: kind, subject and progress.
 import type { Operation } from "../../api/schema";
+import { hasRole } from "../../api/session";
 import { operations } from "../../live/cluster";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text";
@@ -13,6 +14,11 @@ export const operationState = ({ status }: Operation) => (status === "running" ?
 
 /** Whether the operation is stuck and can continue. One that consists of others cannot: its parts are retried. */
 export const canRetry = ({ status, kind }: Operation) => status === "stuck" && !["batch", "drain", "restore"].includes(kind);
+
+export const isClusterWide = ({ kind }: Operation) => ["maintain", "rotate_ca", "shut_down"].includes(kind);
+
+/** Whether the user may retry, resume or cancel the operation. */
+export const maySteer = (operation: Operation) => (isClusterWide(operation) ? hasRole("admin", "cluster") : hasRole("operator"));
 
 /** The operation's kind. A batch is named after its parts, if one of them is cached. */
 export function kindName({ id, kind }: Operation): string {

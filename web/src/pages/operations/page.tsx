@@ -1,7 +1,7 @@
 // All operations, live, and the queues.
 import { useMemo } from "preact/hooks";
 import type { ListOperationsResponse, ListQueuesResponse, Operation } from "../../api/schema";
-import { session } from "../../api/session";
+import { seesCluster } from "../../api/session";
 import { operations } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import { setQuery, useQuery } from "../../nav/route";
@@ -85,7 +85,7 @@ export function Operations() {
         {selected !== undefined && <Command line={novacron("operation list", [], { selector: selected })} />}
       </div>
       <Table name={text.pages.operations ?? ""} columns={COLUMNS} rows={rows} id={({ id = "" }) => id} order="-created" empty={<p>{operations.complete ? t.none : text.vms.loading}</p>} rowLabel={operationName} />
-      {!session.get()?.project && <Queues />}
+      {seesCluster() && <Queues />}
     </>
   );
 }

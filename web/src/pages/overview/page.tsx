@@ -1,6 +1,6 @@
 // The overview: the cluster's health, and its problems by urgency.
 import type { ListProvidersResponse } from "../../api/schema";
-import { session } from "../../api/session";
+import { seesCluster } from "../../api/session";
 import { useCell } from "../../live/cell";
 import { alerts, hosts, operations, useHostsWithAllocation, vms } from "../../live/cluster";
 import { asOf, cluster, unreachableSince, freshness } from "../../live/freshness";
@@ -22,7 +22,7 @@ const t = text.overview;
 const RECENT_MAX = 6;
 
 export function Overview() {
-  const clusterWide = !useCell(session)?.project;
+  const clusterWide = seesCluster();
   const clusterInfo = useCell(cluster);
   const machines = useHostsWithAllocation();
   const guests = useRows(vms);

@@ -1,11 +1,13 @@
 // One problem, with its actions.
 import { useState } from "preact/hooks";
 import { hasRole } from "../../api/session";
+import { isGranted } from "../../nav/pages";
 import { text } from "../../text";
 import { ActionGroup } from "../../ui/outdated";
 import { formatMessage } from "../../ui/message";
 import { StateIcon } from "../../ui/state";
 import { withMore } from "../lazy";
+import { maySteer } from "../operations/line";
 import type { Problem } from "./problems";
 
 export function ProblemRow({ problem }: { problem: Problem }) {
@@ -24,7 +26,7 @@ export function ProblemRow({ problem }: { problem: Problem }) {
             {text.hosts.confirm}
           </button>
         )}
-        {Boolean(stuck?.length) && hasRole("operator") && (
+        {Boolean(stuck?.length) && stuck?.every(maySteer) && (
           <button type="button" onClick={() => withMore((more) => void more.retry(...(stuck ?? [])))}>
             {text.operations.retry}
           </button>
@@ -34,7 +36,7 @@ export function ProblemRow({ problem }: { problem: Problem }) {
             {text.alerts.acknowledge}
           </button>
         )}
-        {link && (
+        {link && (isGranted(link[1]) || !link[1].startsWith("/")) && (
           <a class="button" href={link[1]}>
             {link[0]}
           </a>

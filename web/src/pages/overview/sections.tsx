@@ -1,6 +1,6 @@
 // The overview's sections: VM phases, capacity, hosts and nodes.
 import type { Cluster, Host, Provider, Vm } from "../../api/schema";
-import { hasRole, session } from "../../api/session";
+import { hasGrant, hasRole, session } from "../../api/session";
 import { unreachableSince } from "../../live/freshness";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text";
@@ -42,7 +42,7 @@ export function Phases({ vms }: { vms: Vm[] }) {
         ))}
       </ul>
       {!vms.length && hasRole("operator") && <a href="/vms/new">{text.create.first}</a>}
-      {session.get()?.project && <ExpectedCost />}
+      {!hasGrant() && session.get()?.project && <ExpectedCost />}
     </section>
   );
 }

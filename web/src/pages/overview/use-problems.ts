@@ -1,6 +1,6 @@
 // Collects the cluster's problems, for the overview and its badge in the navigation.
 import type { CapacityForecast, ListBackupStatusesResponse, ListProvidersResponse, ListStandbysResponse } from "../../api/schema";
-import { session } from "../../api/session";
+import { hasGrant, seesCluster } from "../../api/session";
 import { useCell } from "../../live/cell";
 import { alerts, hosts, operations, vms } from "../../live/cluster";
 import { cluster, unreachableSince, freshness } from "../../live/freshness";
@@ -26,13 +26,13 @@ function useFindings(clusterWide: boolean) {
   const kinds = ["backup", "backup policy", "vm", "alert"];
   const backups = useFetch<ListBackupStatusesResponse>("/v1/projects/-/backup-statuses?page.pageSize=3", { kinds, minIntervalMs: MIN_INTERVAL_MS });
   const capacity = useFetch<CapacityForecast>(clusterWide ? "/v1/capacity" : undefined, { pollMs: POLL_MS });
-  const standbys = useFetch<ListStandbysResponse>("/v1/standbys", { kinds: ["standby", "alert"], minIntervalMs: MIN_INTERVAL_MS, pollMs: POLL_MS });
-  const isLoaded = [backups, standbys, ...(clusterWide ? [capacity] : [])].every(({ value, error }) => value || error);
+  const standbys = useFetch<ListStandbysResponse>(hasGrant() ? undefined : "/v1/standbys", { kinds: ["standby", "alert"], minIntervalMs: MIN_INTERVAL_MS, pollMs: POLL_MS });
+  const isLoaded = [backups, ...(hasGrant() ? [] : [standbys]), ...(clusterWide ? [capacity] : [])].every(({ value, error }) => value || error);
   return { isLoaded, backups: backups.value, capacity: capacity.value, standbys: standbys.value?.standbys };
 }
 
 export function useProblems(): ProblemList {
-  const clusterWide = !useCell(session)?.project;
+  const clusterWide = seesCluster();
   const clusterInfo = useCell(cluster);
   const state = useCell(freshness);
   const rows = { hosts: useRows(hosts), vms: useRows(vms), operations: useRows(operations), alerts: useRows(alerts) };

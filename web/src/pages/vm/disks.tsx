@@ -1,7 +1,7 @@
 // A VM's snapshots and volumes.
 import { attach, deleteSnapshot, detach, rollBack, takeSnapshot } from "../../act/disk";
 import type { ListSnapshotsResponse, ListVolumesResponse, Snapshot, Vm, Volume } from "../../api/schema";
-import { hasRole } from "../../api/session";
+import { hasGrant, hasRole, may } from "../../api/session";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { useFetch } from "../../ui/fetch";
@@ -32,15 +32,18 @@ const SNAPSHOTS: Column<Snapshot>[] = [
     name: text.operations.actions,
     share: 1.4,
     cell: (row) =>
-      hasRole("operator") &&
       row.state === "ready" && (
         <span class="actions">
-          <button type="button" class="small" onClick={() => rollBack(row)}>
-            {s.rollBack}
-          </button>
-          <button type="button" class="small danger-text" onClick={() => deleteSnapshot(row)}>
-            {text.form.delete}
-          </button>
+          {may("restore") && (
+            <button type="button" class="small" onClick={() => rollBack(row)}>
+              {s.rollBack}
+            </button>
+          )}
+          {may("snapshot") && (
+            <button type="button" class="small danger-text" onClick={() => deleteSnapshot(row)}>
+              {text.form.delete}
+            </button>
+          )}
         </span>
       ),
   },
@@ -63,17 +66,13 @@ const VOLUMES: Column<Volume>[] = [
 ];
 
 export function Disks({ vm }: { vm: Vm }) {
-  const path = urlPath`/v1/projects/${vm.project}`;
-  const taken = useFetch<ListSnapshotsResponse>(`${path}${urlPath`/vms/${vm.name}`}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
-  const volumes = useFetch<ListVolumesResponse>(`${path}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
-  const own = volumes.filter((volume) => volume.vm === vm.name);
-  const free = volumes.filter((volume) => !volume.vm);
+  const taken = useFetch<ListSnapshotsResponse>(urlPath`/v1/projects/${vm.project}/vms/${vm.name}/snapshots?page.pageSize=1000`, { kinds: ["snapshot"] }).value?.snapshots ?? [];
   return (
     <>
       <section>
         <header>
           <h2>{s.title}</h2>
-          {hasRole("operator") && (
+          {may("snapshot") && (
             <button type="button" class="small" onClick={() => takeSnapshot(vm)}>
               {s.take}
             </button>
@@ -82,17 +81,26 @@ export function Disks({ vm }: { vm: Vm }) {
         <Table secondary name={s.title} columns={SNAPSHOTS} rows={taken} id={({ name = "" }) => name} order="-created" empty={<p>{s.none}</p>} />
         <Command line={novacron("snapshot list", [vm.name], { project: inProject(vm.project) })} />
       </section>
-      <section>
-        <header>
-          <h2>{t.title}</h2>
-          {hasRole("operator") && free.length > 0 && (
-            <button type="button" class="small" onClick={() => attach(free, [vm])}>
-              {t.attach}
-            </button>
-          )}
-        </header>
-        <Table secondary name={t.title} columns={VOLUMES} rows={own} id={({ id = "" }) => id} order="name" empty={<p>{t.noneHere}</p>} />
-      </section>
+      {!hasGrant() && <Volumes vm={vm} />}
     </>
+  );
+}
+
+function Volumes({ vm }: { vm: Vm }) {
+  const volumes = useFetch<ListVolumesResponse>(urlPath`/v1/projects/${vm.project}/volumes?page.pageSize=1000`, { kinds: ["volume"] }).value?.volumes ?? [];
+  const own = volumes.filter((volume) => volume.vm === vm.name);
+  const free = volumes.filter((volume) => !volume.vm);
+  return (
+    <section>
+      <header>
+        <h2>{t.title}</h2>
+        {hasRole("operator") && free.length > 0 && (
+          <button type="button" class="small" onClick={() => attach(free, [vm])}>
+            {t.attach}
+          </button>
+        )}
+      </header>
+      <Table secondary name={t.title} columns={VOLUMES} rows={own} id={({ id = "" }) => id} order="name" empty={<p>{t.noneHere}</p>} />
+    </section>
   );
 }

@@ -1,5 +1,7 @@
 // A VM's NICs with their addresses, its ways in, and its firewalls.
 import type { Nic, Vm } from "../../api/schema";
+import { hasGrant } from "../../api/session";
+import { PageLink } from "../../nav/link";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { Command, inProject, novacron } from "../../ui/command";
@@ -21,7 +23,7 @@ export function VmNetwork({ vm }: { vm: Vm }) {
         {!nics.length && <p class="hint">{t.none}</p>}
         <Command line={novacron("vm describe", [vm.name], { project: inProject(vm.project) })} />
       </div>
-      {vm.nicAddresses && <Access vm={vm} />}
+      {vm.nicAddresses && !hasGrant() && <Access vm={vm} />}
     </div>
   );
 }
@@ -35,7 +37,7 @@ function NicFacts({ vm, nic: { network = "", allowed, bandwidthMbit }, position 
       {address?.restartPending && <p class="message">{t.restartPending}</p>}
       <Facts
         of={[
-          [n.network, isHostNat ? t.hostNat : network.startsWith("bridge:") ? network : <a href={networkPage(vm.project, network)}>{network}</a>],
+          [n.network, isHostNat ? t.hostNat : network.startsWith("bridge:") ? network : <PageLink to={networkPage(vm.project, network)}>{network}</PageLink>],
           [n.ipv4, address?.ipv4],
           [n.ipv6, address?.ipv6],
           [n.prefix, address?.prefix],

@@ -1,11 +1,12 @@
 // One VM: its state, actions and tabs.
 import { useEffect, useRef } from "preact/hooks";
-import { openVmMenu } from "../../act/menus";
-import { VM_ACTIONS, actOn, isAvailable } from "../../act/vm";
+import { hasVmMenu, openVmMenu } from "../../act/menus";
+import { VM_ACTIONS, actOn, isAllowed, isAvailable } from "../../act/vm";
 import type { Vm } from "../../api/schema";
 import { hasRole } from "../../api/session";
 import { vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
+import { PageLink } from "../../nav/link";
 import type { PageProps } from "../../nav/pages";
 import { replacePath, urlPath } from "../../nav/route";
 import { text } from "../../text/more";
@@ -43,7 +44,7 @@ export function VmPage({ names: [project = "", name = "", part = "summary"] }: P
   const View = current?.view;
   return (
     <>
-      <Heading title={name} within={within} actions={hasRole("operator") && <Actions vm={vm} />}>
+      <Heading title={name} within={within} actions={hasVmMenu() && <Actions vm={vm} />}>
         <State state={vm.phase} />
         {vm.host && (
           <span>
@@ -52,11 +53,11 @@ export function VmPage({ names: [project = "", name = "", part = "summary"] }: P
         )}
         {vm.group && (
           <span>
-            {text.groups.group} <a href={groupPage(project, vm.group)}>{vm.group}</a>
+            {text.groups.group} <PageLink to={groupPage(project, vm.group)}>{vm.group}</PageLink>
           </span>
         )}
         <span>
-          {text.columns.project} <a href={urlPath`/projects/${project}`}>{project}</a>
+          {text.columns.project} <PageLink to={urlPath`/projects/${project}`}>{project}</PageLink>
         </span>
       </Heading>
       {vm.message && <p class="message">{formatMessage(vm.message)}</p>}
@@ -73,17 +74,21 @@ export function VmPage({ names: [project = "", name = "", part = "summary"] }: P
 function Actions({ vm }: { vm: Vm }) {
   return (
     <>
-      {VM_ACTIONS.filter((action) => action !== "delete" && isAvailable(action, vm)).map((action) => (
+      {VM_ACTIONS.filter((action) => action !== "delete" && isAllowed(action) && isAvailable(action, vm)).map((action) => (
         <button key={action} type="button" onClick={() => actOn(action, vm)}>
           {text.vmActions.verbs[action]}
         </button>
       ))}
-      <button type="button" onClick={() => changeVm(vm)}>
-        {t.change}
-      </button>
-      <button type="button" class="danger-text" disabled={!isAvailable("delete", vm)} onClick={() => actOn("delete", vm)}>
-        {text.vmActions.verbs.delete}
-      </button>
+      {hasRole("operator") && (
+        <>
+          <button type="button" onClick={() => changeVm(vm)}>
+            {t.change}
+          </button>
+          <button type="button" class="danger-text" disabled={!isAvailable("delete", vm)} onClick={() => actOn("delete", vm)}>
+            {text.vmActions.verbs.delete}
+          </button>
+        </>
+      )}
       <MenuButton name={vm.name} open={(at) => openVmMenu([vm], at)} />
     </>
   );

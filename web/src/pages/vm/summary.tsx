@@ -1,8 +1,9 @@
 // A VM's usage, configuration and latest operations.
 import { editVmNotes } from "../../act/notes";
 import type { ListOperationsResponse, Vm } from "../../api/schema";
-import { hasRole } from "../../api/session";
+import { hasGrant, hasRole } from "../../api/session";
 import { UsageCharts, useShowsForecast } from "../../chart/usage";
+import { PageLink } from "../../nav/link";
 import { urlPath } from "../../nav/route";
 import { text } from "../../text/more";
 import { useFetch } from "../../ui/fetch";
@@ -33,7 +34,7 @@ export function Summary({ vm }: { vm: Vm }) {
       <UsageCharts path={urlPath`/v1/projects/${vm.project}/vms/${vm.id}`} id={vm.id} cpus={spec.vcpus} memoryBytes={(spec.memoryMib ?? 0) * 1024 * 1024} forecastCommand={forecastCommand} />
       <div>
         <Notes notes={spec.description} edit={hasRole("operator") ? () => editVmNotes(vm) : undefined} />
-        <VmReplica vm={vm} />
+        {!hasGrant() && <VmReplica vm={vm} />}
         <section>
           <h2>{t.what}</h2>
           <Facts
@@ -60,7 +61,7 @@ export function Summary({ vm }: { vm: Vm }) {
               [f.labels, Object.keys(spec.labels ?? {}).length > 0 && <Labels labels={spec.labels} />],
               [t.failover, text.create.failovers.find(([value]) => value === (spec.failover || "stay"))?.[1]],
               [t.runPolicy, text.create.runPolicies.find(([value]) => value === (spec.runPolicy || "on_failure"))?.[1]],
-              [t.rules, rules.length > 0 && <a href={urlPath`/vms/${vm.project}/${vm.name}/placement`}>{rules.map(([key, value]) => `${key}=${value}`).join(", ")}</a>],
+              [t.rules, rules.length > 0 && <PageLink to={urlPath`/vms/${vm.project}/${vm.name}/placement`}>{rules.map(([key, value]) => `${key}=${value}`).join(", ")}</PageLink>],
               [f.countries, spec.placement?.countries?.join(", ")],
               [f.attested, spec.placement?.attested?.join(", ")],
               [f.latency, roundTrips(spec.placement?.latencyMs)],

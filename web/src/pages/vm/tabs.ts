@@ -2,7 +2,7 @@
 import type { ComponentType } from "preact";
 import { supports } from "../../act/vm";
 import type { Vm } from "../../api/schema";
-import { hasRole, session } from "../../api/session";
+import { may, seesCluster } from "../../api/session";
 import { text } from "../../text";
 import { VmBackups } from "./backups";
 import { Disks } from "./disks";
@@ -22,11 +22,11 @@ export interface Tab {
 
 export const TABS: Tab[] = [
   { id: "summary", name: text.vm.summary, view: Summary },
-  { id: "console", name: text.vm.console, view: Console, allowed: () => hasRole("operator") },
-  { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => hasRole("operator") && supports(vm, "screen") },
+  { id: "console", name: text.vm.console, view: Console, allowed: () => may("console") },
+  { id: "screen", name: text.vm.screen, view: Screen, allowed: (vm) => may("console") && supports(vm, "screen") },
   { id: "disks", name: text.vm.disks, view: Disks },
   { id: "network", name: text.vm.network, view: VmNetwork },
   { id: "backups", name: text.pages.backups ?? "", view: VmBackups },
-  { id: "placement", name: text.vm.placement, view: Placement, allowed: () => !session.get()?.project },
+  { id: "placement", name: text.vm.placement, view: Placement, allowed: seesCluster },
   { id: "history", name: text.vm.history, view: History },
 ];

@@ -1,9 +1,9 @@
 // All VMs in a live table, with filter, sorting and bulk actions.
 import { useCallback, useMemo, useState } from "preact/hooks";
-import { hasVmMenu, openVmMenu } from "../../act/menus";
-import { VM_ACTIONS, actOnMany, isAvailable } from "../../act/vm";
+import { actsOnManyVms, hasVmMenu, openVmMenu } from "../../act/menus";
+import { VM_ACTIONS, actOnMany, isAllowed, isAvailable } from "../../act/vm";
 import type { ListVmsResponse, Vm } from "../../api/schema";
-import { hasRole } from "../../api/session";
+import { hasGrant, hasRole } from "../../api/session";
 import { vms } from "../../live/cluster";
 import { useRows } from "../../live/rows";
 import { setQuery, urlPath, useQuery } from "../../nav/route";
@@ -63,7 +63,7 @@ export function Vms() {
       <Heading title={text.pages.vms ?? ""} actions={hasRole("operator") && <NewVm />}>
         <span>{vms.truncated ? t.truncated(vms.size) : ready && t.count(rows.length, cached.length)}</span>
         {selected !== undefined && <a href={selected ? urlPath`/vms/usage?selector=${selected}` : "/vms/usage"}>{text.charts.title}</a>}
-        <a href="/vms/deleted">{t.deleted}</a>
+        {!hasGrant() && <a href="/vms/deleted">{t.deleted}</a>}
       </Heading>
       <div class={`toolbar ${picked.length ? "selecting" : ""}`}>
         <Filter label={t.filter} suggest={suggestions} />
@@ -77,7 +77,7 @@ export function Vms() {
         rows={rows}
         id={id}
         order="name"
-        selection={hasRole("operator") ? { chosen, choose } : undefined}
+        selection={actsOnManyVms() ? { chosen, choose } : undefined}
         menu={hasVmMenu() ? openVmMenu : undefined}
         corner={<ColumnsButton />}
         empty={ready ? <EmptyState filtered={cached.length > 0} /> : <p>{t.loading}</p>}
@@ -93,7 +93,7 @@ const NewVm = () => (
 );
 
 function EmptyState({ filtered }: { filtered: boolean }) {
-  if (!filtered) return <a href="/vms/new">{text.create.first}</a>;
+  if (!filtered) return hasGrant() ? <p>{t.noneGranted}</p> : <a href="/vms/new">{text.create.first}</a>;
   return (
     <p>
       {t.none}{" "}
@@ -128,7 +128,7 @@ function Selected({ vms, selector, clear }: { vms: Vm[]; selector?: string; clea
   return (
     <ActionGroup class="selected" label={t.selected(vms.length)}>
       <b>{t.selected(vms.length)}</b>
-      {VM_ACTIONS.filter((action) => vms.some((vm) => isAvailable(action, vm))).map((action) => (
+      {VM_ACTIONS.filter((action) => isAllowed(action) && vms.some((vm) => isAvailable(action, vm))).map((action) => (
         <button key={action} type="button" class={action === "delete" ? "danger-text" : ""} onClick={() => actOnMany(action, vms, selector)}>
           {text.vmActions.verbs[action]}
         </button>

@@ -31,7 +31,8 @@ impl AlertReceiver {
         self.failure.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    pub(super) fn set_failure(&self, failure: Option<String>) {
+    /// Records the result of a delivery.
+    pub fn set_failure(&self, failure: Option<String>) {
         *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = failure;
     }
 
@@ -50,8 +51,26 @@ impl AlertReceiver {
             }
             ReceiverKind::Webhook => (self.url.clone(), payload.for_webhook()),
         };
-        let request = self.client().map_err(describe)?.post(url);
-        let mut request = request.header("content-type", "application/json").body(body.to_string());
+        self.post_text(url, ("application/json", body.to_string()), key).await
+    }
+
+    /// Posts lines of JSON to a webhook.
+    ///
+    /// # Errors
+    /// If the receiver is unreachable, or does not accept them.
+    pub async fn post_lines(&self, lines: &[String]) -> Result<(), String> {
+        self.post_text(self.url.clone(), ("application/x-ndjson", lines.join("\n") + "\n"), None)
+            .await
+    }
+
+    async fn post_text(
+        &self,
+        url: String,
+        (kind, body): (&str, String),
+        key: Option<String>,
+    ) -> Result<(), String> {
+        let mut request =
+            self.client().map_err(describe)?.post(url).header("content-type", kind).body(body);
         if let Some(key) = key {
             request = request.header("idempotency-key", key);
         }

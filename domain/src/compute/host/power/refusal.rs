@@ -23,6 +23,9 @@ impl State {
             let mut machines = self.hosts.values().filter(|other| other.machine().is_some());
             machines.any(|other| other.node == host.node && other.id != host.id)
         };
+        if let Some(reason) = crate::hooks::sleep_refusal(self, host) {
+            return Some(reason.to_owned());
+        }
         let reason = match power.wakeability {
             _ if host.zone().is_some() => "it is a zone of a provider",
             _ if host.is_waking() => "it is being woken",
@@ -112,7 +115,8 @@ impl State {
 
     /// Whether the failover reserve is kept once the other hosts have taken this one's VMs. It is not known yet where
     /// they go, so their failover demand counts only in the last check, before the power-off.
-    fn keeps_reserve_without(&self, host: &Host) -> bool {
+    #[must_use]
+    pub fn keeps_reserve_without(&self, host: &Host) -> bool {
         let others = self.hosts.values().filter(|other| other.id != host.id);
         let shares = others.filter_map(|it| ReserveShare::of(self, it, self.allocated_on(it.id)));
         FailoverReserve::of(self, shares).is_none_or(|it| it.holds_with(self.allocated_on(host.id)))

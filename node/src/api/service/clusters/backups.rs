@@ -42,6 +42,7 @@ impl Backups for Api {
         };
         let permit = self.backup_permits.clone().try_acquire_owned().map_err(busy)?;
         let view = self.view(None).await?.into_full_view()?;
+        self.recorder.access(None, "backup of the cluster").await?;
         let data = self.directory.clone();
         // The disk may be full; `UNAVAILABLE` makes the client try another node.
         let backup_error =

@@ -62,7 +62,12 @@ fn drain_failures(state: &State, host: &Host) -> BTreeMap<VmId, String> {
     reasons
 }
 
-fn drain_row(state: &State, vm: &Vm, fate: DrainOutcome, failed: Option<String>) -> v1::DrainRow {
+pub(in crate::api) fn drain_row(
+    state: &State,
+    vm: &Vm,
+    fate: DrainOutcome,
+    failed: Option<String>,
+) -> v1::DrainRow {
     let failed = failed.unwrap_or_default();
     let (fate, host, reason) = match fate {
         DrainOutcome::Leaving => ("leaving", None, failed),

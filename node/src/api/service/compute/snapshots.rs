@@ -62,6 +62,8 @@ impl Snapshots for Api {
         let vm = view.vm(&message.project, &message.vm)?;
         let row = view.snapshot(vm, &message.snapshot)?;
         let (host, launch) = view.readable(row, &self.images)?;
+        self.record_access(Some(vm), &format!("disk of snapshot {}", row.name), request.metadata())
+            .await?;
         let host = match self.locate_host(&view, host, request.metadata())? {
             HostLocation::Local(host) => host,
             HostLocation::Remote(node) => {

@@ -5,7 +5,7 @@ use domain::{
     envelope::Command,
     id::{CredentialId, Digest},
 };
-use proto::{convert, v1, v1::credentials_server::Credentials};
+use proto::{Method, convert, v1, v1::credentials_server::Credentials};
 use tonic::{Request, Response};
 
 use crate::{
@@ -30,7 +30,9 @@ impl Credentials for Api {
     ) -> Reply<v1::CreateCredentialResponse> {
         let message = request.get_ref();
         let name = convert::name("name", &message.name).map_err(errors::rejected)?;
-        let (role, only) = convert::credential::read_rights(message).map_err(errors::rejected)?;
+        let rights =
+            convert::credential::read_rights(&message.role, &message.only, &message.labels);
+        let (role, only) = rights.map_err(errors::rejected)?;
         let ttl_s = match message.ttl_seconds {
             0 => CREDENTIAL_TTL_DEFAULT_S,
             seconds => seconds,
@@ -70,6 +72,24 @@ impl Credentials for Api {
             self.store.propose_as_node(CredentialCommand::Emergency(Box::new(emergency))).await?;
         let (outcome, bearer) = (Some(outcome.into()), format_bearer(credential, &secret));
         Ok(Response::new(v1::CreateCredentialResponse { outcome, bearer }))
+    }
+
+    async fn check_credential(
+        &self,
+        request: Request<v1::CheckCredentialRequest>,
+    ) -> Reply<v1::CheckCredentialResponse> {
+        let (view, message) = (self.view(None).await?, request.into_inner());
+        let row = view.credential(&message.project, &message.credential)?;
+        let unknown = || convert::invalid("call", "is not a call; name one such as Vms/RebootVm");
+        let method = Method::named(&message.call).ok_or_else(unknown).map_err(errors::rejected)?;
+        let vm = match message.vm.split_once('/') {
+            _ if message.vm.is_empty() => None,
+            Some((project, name)) => Some(view.vm(project, name)?),
+            None => Some(view.vm(row.scope.project().map_or("", |it| it.as_str()), &message.vm)?),
+        };
+        let verdict = view.check_credential(row, method, vm);
+        let (allowed, reason) = (verdict.is_ok(), verdict.unwrap_or_else(|reason| reason));
+        Ok(Response::new(v1::CheckCredentialResponse { allowed, reason }))
     }
 
     async fn get_credential(

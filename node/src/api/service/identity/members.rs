@@ -30,10 +30,18 @@ fn member_key(
 impl Members for Api {
     async fn add_member(&self, request: Request<v1::AddMemberRequest>) -> Reply {
         self.change(request, |message, view, _| {
-            let v1::AddMemberRequest { project, issuer, user, group, role, .. } = message;
+            let v1::AddMemberRequest { project, issuer, user, group, role, only, labels, .. } =
+                message;
             let member = member_key(view, project, issuer, [user, group])?;
-            let role = convert::credential::read_role(role)?;
-            Ok(Command::Member(MemberCommand::Set { member, role }))
+            let (role, only) = convert::credential::read_rights(role, only, labels)?;
+            let load = || {
+                convert::invalid(
+                    "only",
+                    "must be a list of actions; only a credential can post a load",
+                )
+            };
+            let grant = only.map(|only| only.grant().cloned().ok_or_else(load)).transpose()?;
+            Ok(Command::Member(MemberCommand::Set { member, role, grant }))
         })
         .await
     }

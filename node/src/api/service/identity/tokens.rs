@@ -80,7 +80,7 @@ impl Tokens for Api {
 impl Api {
     /// Formats the token for `novacron join`, with the API addresses of all nodes.
     fn join_secret(&self, secret: String) -> Result<String, Status> {
-        let ca_pin = identity::pin(self.files.authority.certificate_pem())
+        let ca_pin = identity::pin(self.files.authority.keys().current.certificate_pem())
             .map_err(|error| Status::internal(error.to_string()))?;
         let view = self.store.latest()?;
         let addresses = view

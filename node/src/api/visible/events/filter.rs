@@ -105,6 +105,7 @@ impl<'a> EventFilter<'a> {
         let (project, name) = name_of(self.view.state(), names, event, change);
         let is_kind = |kind: &String| kinds(change).contains(&kind.as_str());
         self.view.sees_change(event.revision, project, change.kind())
+            && self.view.is_change_granted(change)
             && (self.kinds.is_empty() || self.kinds.iter().any(is_kind))
             && self.authors.as_ref().is_none_or(|all| all.contains(author_of(event, change)))
             && (self.name.is_empty() || name == self.name)

@@ -60,6 +60,9 @@ impl CallerView {
         let mut more = Hits { prefix: text, is_anywhere: true, max_hits, found: Vec::new() };
         self.search_names(&mut more);
         self.search_fields(&mut more);
+        more.found.retain(|hit| {
+            self.grant().is_none() || [Vm::KIND, Snapshot::KIND].contains(&&*hit.kind)
+        });
         for hit in more.found {
             let same_kind = || found.iter().filter(|it| it.kind == hit.kind);
             if same_kind().count() < max_hits && same_kind().all(|it| it.object != hit.object) {

@@ -10,7 +10,7 @@ use crate::call::Reply;
 
 /// Text fields that name no object of a project.
 const PLAIN_TEXTS: &str = "\
-    add api_address at attested author bought_at by called class client_id client_secret \
+    add api_address at attested author bought_at by call called class client_id client_secret \
     cmdline code console_text copy_to cost_label countries cpu disk_bus endpoint extra failover failover_after filter \
     firmware group groups_claim holder hosts hours job kind kinds latency machine month \
     network_config of origin peer_address profile proof query reason recovery_key region regions \
@@ -19,7 +19,7 @@ const PLAIN_TEXTS: &str = "\
     unset until update_mask upload url user_data when_silent \
     description group_by order_by parts receiver \
     first from_prefixes ip ipv6 last port ports prefix publish routed \
-    health_check import_disks machine_type only os unattend schedule target when";
+    failure_domain health_check import_disks machine_type only os unattend schedule target when";
 
 /// The project and objects that a request names.
 #[derive(Clone, Debug)]
@@ -67,6 +67,10 @@ impl Target {
             }
             "plan" if field.kind() == Kind::String => text("{}"),
             "part" => text("root"),
+            "chain" => text("changes"),
+            "call" if field.parent_message().name() == "CheckCredentialRequest" => {
+                text("Vms/GetVm")
+            }
             "check" if field.kind() == Kind::String => text("agent"),
             "rehearsals" => text("sun 3-5"),
             "new_name" => text("renamed"),

@@ -31,6 +31,7 @@ impl Api {
         let Some(instance) = view.instance(view.vm(&message.project, &message.vm)?) else {
             return Ok(Response::new(v1::ConsoleLog::default()));
         };
+        self.record_access(view.vm_by_id(instance.vm), "console log", request.metadata()).await?;
         let host = match self.locate_host(&view, instance.host, request.metadata())? {
             HostLocation::Local(host) => host,
             HostLocation::Remote(node) => {
@@ -55,6 +56,7 @@ impl Api {
         let message = request.get_ref();
         let view = self.view(None).await?;
         let instance = find_instance(&view, &message.project, &message.vm, Capability::Screen)?;
+        self.record_access(view.vm_by_id(instance.vm), "screenshot", request.metadata()).await?;
         match self.locate_host(&view, instance.host, request.metadata())? {
             HostLocation::Local(host) => {
                 let screenshot = async { host.driver.screen()?.screenshot(instance.vm).await };

@@ -201,6 +201,12 @@ impl Guests for Api {
         let (metadata, _, message) = request.into_parts();
         let guest = self.find_guest(&message.project, &message.vm, &metadata).await?;
         check_command(&message)?;
+        self.record_access(
+            guest.view.vm_by_id(guest.vm),
+            &format!("run {}", message.command[0]),
+            &metadata,
+        )
+        .await?;
         let timeout_seconds = match message.timeout_seconds {
             0 => COMMAND_SECONDS_DEFAULT,
             seconds => seconds,
@@ -237,6 +243,12 @@ impl Guests for Api {
         check_path(&message.path)?;
         let is_aligned = message.offset.is_multiple_of(CHUNK_BYTES as u64);
         require(is_aligned, "offset", "must be a multiple of 524288, which is 512 KiB")?;
+        self.record_access(
+            guest.view.vm_by_id(guest.vm),
+            &format!("read {}", message.path),
+            &metadata,
+        )
+        .await?;
         let host = match &guest.location {
             HostLocation::Local(host) => host,
             HostLocation::Remote(node) => {
@@ -260,6 +272,12 @@ impl Guests for Api {
         let (metadata, _, message) = request.into_parts();
         let guest = self.find_guest(&message.project, &message.vm, &metadata).await?;
         check_write(&message)?;
+        self.record_access(
+            guest.view.vm_by_id(guest.vm),
+            &format!("write {}", message.path),
+            &metadata,
+        )
+        .await?;
         let host = match &guest.location {
             HostLocation::Local(host) => host,
             HostLocation::Remote(node) => {

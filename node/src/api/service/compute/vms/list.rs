@@ -8,7 +8,7 @@ use tonic::Status;
 
 use super::{Api, MESSAGE};
 use crate::api::{
-    errors,
+    call, errors,
     filter::Filter,
     list::{LazyRow, page_after},
     search_terms::SearchTerms,
@@ -21,12 +21,17 @@ impl Api {
         message: v1::ListVmsRequest,
     ) -> Result<v1::ListVmsResponse, Status> {
         let view = self.view(message.freshness.as_ref()).await?;
-        if !message.counts {
-            return list_vm_page(&view, message);
-        }
-        // Counting visits every VM, which may take long.
-        let counted = tokio::task::spawn_blocking(move || list_vm_page(&view, message));
-        counted.await.map_err(|_| Status::internal("listing failed unexpectedly"))?
+        let page = if message.counts {
+            // Counting visits every VM, which may take long.
+            let counted = tokio::task::spawn_blocking(move || list_vm_page(&view, message));
+            counted.await.map_err(|_| Status::internal("listing failed unexpectedly"))?
+        } else {
+            list_vm_page(&view, message)
+        }?;
+        // Only the VMs of the page count, not those that its filter has seen.
+        call::note(|facts| facts.user_data_of.clear());
+        page.vms.iter().for_each(|vm| call::note_spec(&vm.project, vm.spec.as_ref()));
+        Ok(page)
     }
 }
 

@@ -17,7 +17,7 @@ use proto::{
 use tonic::Status;
 
 use super::{create_command, explain::show_host_fit, update};
-use crate::api::{Api, change::new_id, errors, filter::camel_case, visible::CallerView};
+use crate::api::{Api, call, change::new_id, errors, filter::camel_case, visible::CallerView};
 
 /// Most VMs in one plan, and most networks.
 const VMS_MAX: usize = 1_000;
@@ -59,7 +59,12 @@ impl Api {
             Ok(plan.rows)
         });
         let vms = planned.await.map_err(|_| Status::internal("planning failed unexpectedly"))?;
-        Ok(v1::PlanVmsResponse { vms: vms.map_err(errors::rejected)?, revision })
+        let vms = vms.map_err(errors::rejected)?;
+        let is_shown = |it: &v1::FieldChange| it.field.contains("user_data") && !it.old.is_empty();
+        if vms.iter().flat_map(|row| &row.changes).any(is_shown) {
+            call::note_user_data("");
+        }
+        Ok(v1::PlanVmsResponse { vms, revision })
     }
 }
 

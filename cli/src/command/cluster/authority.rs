@@ -1,0 +1,156 @@
+//! `cluster rotate-ca` and `cluster ca`.
+
+use anyhow::{Result, ensure};
+use clap::Args;
+use client::v1::{self, operations_client::OperationsClient, upkeep_client::UpkeepClient};
+
+use crate::{Exit, Session, call, command::identity::secret, output::plain, protocol, when};
+
+/// When a rotation ends.
+#[derive(Args, Clone, Debug)]
+#[group(multiple = false)]
+pub struct Options {
+    /// Drop the old CA after this time, such as 30d. Default: with --finish.
+    #[arg(long, value_name = "TIME", value_parser = when::seconds)]
+    after: Option<u32>,
+    /// Drop the old CA of the rotation in progress. Clients without the new one are locked out.
+    #[arg(long)]
+    finish: bool,
+    /// The old key was stolen: rotate and finish at once, and replace the data key too.
+    #[arg(long)]
+    compromised: bool,
+}
+
+async fn authority(session: &Session) -> Result<v1::Authority, client::Error> {
+    call!(session, UpkeepClient, get_authority, v1::GetAuthorityRequest::default()).await
+}
+
+pub(super) async fn show(session: &Session, is_pem: bool) -> Result<()> {
+    session.ensure_protocol("cluster ca", protocol::UPKEEP).await?;
+    let row = authority(session).await?;
+    if is_pem {
+        print!("{}{}", row.certificate, row.next_certificate);
+    } else if session.output.is_structured() {
+        session.output.row(&row, &[])?;
+    } else if row.operation.is_empty() {
+        println!("rotation   none; `novacron cluster ca --pem` prints the CA's certificate");
+    } else {
+        let list =
+            |names: &[String]| if names.is_empty() { "none".to_owned() } else { names.join(", ") };
+        let end = if row.finish_at.is_empty() {
+            "with `novacron cluster rotate-ca --finish`".to_owned()
+        } else {
+            when::local(&row.finish_at)
+        };
+        println!("rotation   step {}, operation {}\nends       {end}", row.step, row.operation);
+        println!("nodes that have not reached the step: {}", list(&row.awaited_nodes));
+        println!("credentials without the new CA: {}", list(&row.uninformed_credentials));
+    }
+    Ok(())
+}
+
+pub(super) async fn rotate(session: &Session, options: Options) -> Result<()> {
+    session.ensure_protocol("cluster rotate-ca", protocol::UPKEEP).await?;
+    ensure!(
+        !(session.no_wait && options.compromised),
+        Exit::Usage("--compromised has several steps; leave out --async".to_owned())
+    );
+    let earlier = authority(session).await?.operation;
+    ensure!(
+        !options.finish || !earlier.is_empty(),
+        Exit::NotFound("the CA is not being rotated".to_owned())
+    );
+    if options.compromised {
+        session
+            .confirm
+            .ask("Lock out all other clients until they get the new CA by hand?")
+            .await?;
+    }
+    // The thief may have the new key of an earlier rotation too, so --compromised never continues one.
+    let operation = if options.finish { earlier } else { begin(session, options.after).await? };
+    if session.no_wait && !options.finish {
+        return session.print_accepted(
+            &operation,
+            v1::Outcome { operation: operation.clone(), ..Default::default() },
+        );
+    }
+    await_nodes(session, &operation).await?;
+    // This stores the new CA in the access file.
+    let later = session.reconnect().await?;
+    let row = authority(&later).await?;
+    let without = row.uninformed_credentials.join(", ");
+    if !options.finish && !options.compromised {
+        let missing = if without.is_empty() {
+            String::new()
+        } else {
+            format!(" These credentials have not got it yet: {without}.")
+        };
+        let text = format!(
+            "the nodes use the new CA, and clients store it when they connect.{missing} `novacron cluster ca` shows the end"
+        );
+        return session.report(&text, row);
+    }
+    if !without.is_empty() {
+        let warning = format!(
+            "these credentials need the new CA by hand, from `novacron cluster ca --pem`: {without}"
+        );
+        if options.finish {
+            session.confirm.warn(&warning).await?
+        } else {
+            eprintln!("warning: {warning}")
+        }
+    }
+    let request = v1::ResumeOperationRequest {
+        mutation: later.mutation(false).await?,
+        operation: operation.clone(),
+    };
+    call!(later, OperationsClient, resume_operation, request).await?;
+    let (text, ended) = later.watch_operation("the CA replaced", &operation).await?;
+    if options.compromised {
+        eprintln!("{text}");
+        for secret in &row.secrets {
+            eprintln!("replace the secret of {secret}: the thief can read it");
+        }
+        return secret::rotate_if_any(&later).await;
+    }
+    session.report(&text, ended)
+}
+
+async fn begin(session: &Session, after_seconds: Option<u32>) -> Result<String> {
+    /// The time that this command needs to get the new CA itself.
+    const AFTER_SECONDS_MIN: u32 = 600;
+    let is_long = after_seconds.is_none_or(|it| it >= AFTER_SECONDS_MIN);
+    ensure!(
+        is_long,
+        Exit::Usage("--after must be at least 10m; --finish ends a rotation at once".to_owned())
+    );
+    let request =
+        v1::RotateAuthorityRequest { mutation: session.mutation(false).await?, after_seconds };
+    Ok(call!(session, UpkeepClient, rotate_authority, request).await?.operation)
+}
+
+/// Waits until all nodes trust only the new CA.
+async fn await_nodes(session: &Session, operation: &str) -> Result<()> {
+    /// The number of polls after which a step counts as slow.
+    const PATIENCE: u32 = 20;
+    let mut polls = 0;
+    let ended = session.follow("the CA rotated", operation, async || {
+        let row = authority(session).await?;
+        polls += 1;
+        if polls == PATIENCE {
+            let request =
+                v1::GetOperationRequest { operation: operation.to_owned(), freshness: None };
+            eprintln!(
+                "{}",
+                plain(&call!(session, OperationsClient, get_operation, request).await?.message)
+            );
+        }
+        let is_reached = row.step == "wait" && row.awaited_nodes.is_empty();
+        Ok((is_reached || row.step == "retire" || row.operation != operation).then_some(row))
+    });
+    ensure!(
+        ended.await?.operation == operation,
+        Exit::Stuck(format!("operation {operation} has ended meanwhile"))
+    );
+    Ok(())
+}

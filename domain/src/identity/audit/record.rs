@@ -1,0 +1,113 @@
+//! The format of a record. The head in the state covers its JSON, so the format is part of the protocol.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Chain, Head};
+use crate::{credential::Credential, id::Digest};
+
+/// One record. Empty fields are left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Record {
+    /// See [`Chain`].
+    pub chain: String,
+    /// Its position in the chain, from 1.
+    pub number: u64,
+    /// The hash of the record before it, hexadecimal.
+    pub previous: String,
+    /// RFC 3339, in UTC and with milliseconds, so that the texts sort by time.
+    pub at: String,
+    /// The revision of its entry, or of the state at an access.
+    pub revision: u64,
+    /// The name of the caller's credential.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub credential: String,
+    /// Its id.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub credential_id: String,
+    /// `ISSUER/SUBJECT` of a user who has signed in.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub person: String,
+    /// The client's IP address.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub address: String,
+    /// `Service/Method`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub call: String,
+    /// The project whose admins may read the record.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub project: String,
+    /// The object, as the request has named it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub object: String,
+    /// The object's id.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub object_id: String,
+    /// The kind of access, a program or a path, or the reason for emergency access.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub detail: String,
+    /// `OK`, `REPEATED` for a retry, or the reason of a refusal.
+    pub result: String,
+    /// If not 0, the record stands for this many repetitions of an earlier one.
+    #[serde(skip_serializing_if = "crate::state::is_zero")]
+    pub repeats: u32,
+}
+
+/// A record as it is stored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Line {
+    /// The head of its chain after it.
+    pub head: Head,
+    /// Its JSON, without a newline.
+    pub text: String,
+}
+
+impl Record {
+    /// The result of an accepted call.
+    pub const OK: &str = "OK";
+    /// The result of a retry, which got the first response again.
+    pub const REPEATED: &str = "REPEATED";
+
+    /// Reads a line. `None` if it is not a record.
+    #[must_use]
+    pub fn parse(line: &str) -> Option<Record> {
+        serde_json::from_str(line).ok().filter(|record: &Record| record.number > 0)
+    }
+
+    /// The head of its chain before it. `None` if the record is malformed.
+    #[must_use]
+    pub fn predecessor(&self) -> Option<Head> {
+        Some(Head { number: self.number.checked_sub(1)?, hash: Digest::from_hex(&self.previous)? })
+    }
+
+    /// Formats a time for [`Record::at`].
+    #[must_use]
+    pub fn time(wall_ms: u64) -> String {
+        let time = jiff::Timestamp::from_millisecond(wall_ms.try_into().unwrap_or(i64::MAX));
+        format!("{:.3}", time.unwrap_or_default())
+    }
+
+    /// Names the caller. A caller with a role in one project acts in that project.
+    pub fn set_caller(&mut self, credential: &Credential) {
+        (self.credential, self.credential_id) =
+            (credential.name.to_string(), credential.id.to_string());
+        if let Some(login) = &credential.login {
+            self.person = format!("{}/{}", login.issuer(), login.subject);
+        }
+        if let Some(project) = credential.scope.project() {
+            self.project = project.to_string();
+        }
+    }
+
+    /// Makes it the next record of a chain.
+    #[must_use]
+    pub fn link(self, chain: Chain, after: Head) -> Line {
+        let (number, previous) = (after.number + 1, after.hash.to_string());
+        let record = Record { chain: chain.to_string(), number, previous, ..self };
+        let mut bytes = Vec::with_capacity(512);
+        // Texts and numbers always serialize, and as UTF-8.
+        let _ = serde_json::to_writer(&mut bytes, &record);
+        let text = String::from_utf8(bytes).unwrap_or_default();
+        Line { head: Head::of(number, &text), text }
+    }
+}

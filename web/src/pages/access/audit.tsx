@@ -1,0 +1,66 @@
+// The audit trail: changes, refusals and accesses, by caller, object, call and period.
+import { useMemo } from "preact/hooks";
+import type { AuditRecord, ListAuditRecordsResponse } from "../../api/schema";
+import { hasRole } from "../../api/session";
+import { setQuery, useQuery } from "../../nav/route";
+import { text } from "../../text/more";
+import { Command, novacron } from "../../ui/command";
+import { errorMessage } from "../../ui/errors";
+import { useFetch } from "../../ui/fetch";
+import { Choices } from "../../ui/filter";
+import { Heading } from "../../ui/heading";
+import { State } from "../../ui/state";
+import { type Column, Table } from "../../ui/table";
+import { Time, toMs } from "../../ui/time";
+import { AccessTabs } from "./tabs";
+
+const t = text.audit;
+const TITLE = text.pages.audit ?? "";
+const LIMIT = 1000;
+
+/** A cell whose text may be too long for its column. */
+const whole = (value?: string) => <span title={value}>{value}</span>;
+const isAccepted = ({ result }: AuditRecord) => result === "OK" || result === "REPEATED";
+
+const COLUMNS: Column<AuditRecord>[] = [
+  { id: "at", name: t.at, cell: ({ at }) => <Time at={at} /> },
+  { id: "by", name: t.by, share: 1.4, cell: ({ person, credential }) => whole(person || credential) },
+  { id: "address", name: t.address, wide: true, cell: ({ address }) => whole(address) },
+  { id: "call", name: t.call, share: 2, cell: ({ call }) => whole(call) },
+  { id: "object", name: t.object, share: 1.5, wide: true, cell: ({ project, object, objectId }) => whole([project, object || objectId].filter(Boolean).join("/")) },
+  { id: "detail", name: t.detail, share: 1.3, wide: true, cell: ({ detail, repeats }) => whole([repeats && t.repeats(repeats), detail].filter(Boolean).join(": ")) },
+  { id: "result", name: t.result, share: 1.7, cell: (row) => <State state={isAccepted(row) ? "done" : "refused"} word={row.result?.toLowerCase().replaceAll("_", " ")} /> },
+];
+
+export const Audit = () => (hasRole("admin") ? <Records /> : <Heading title={TITLE}>{text.access.adminsOnly}</Heading>);
+
+function Records() {
+  const [by, object, call, refused, requested] = [useQuery("by"), useQuery("object"), useQuery("call"), useQuery("refused") && "true", useQuery("period")];
+  const { periods } = text.history;
+  const period = periods.find(([value]) => value === requested)?.[0] ?? "";
+  const since = useMemo(() => period && new Date(Date.now() - toMs(period)).toISOString(), [period]);
+  const query = new URLSearchParams(Object.entries({ limit: String(LIMIT), by, object, call, refused, since }).filter(([, value]) => value));
+  // Accesses have no events, and every node searches its files for them. So the page does not poll.
+  const { value, error, refetch } = useFetch<ListAuditRecordsResponse>(`/v1/audit?${query}`, { showsError: true });
+  const rows = useMemo(() => [...(value?.records ?? [])].reverse(), [value]);
+  const field = (id: "by" | "object" | "call", value: string) => <input type="search" aria-label={t[id]} placeholder={t[id]} value={value} onChange={(event) => setQuery({ [id]: event.currentTarget.value.trim() })} />;
+  return (
+    <>
+      <Heading title={TITLE}>{rows.length === LIMIT && t.cut(LIMIT)}</Heading>
+      <AccessTabs current="audit" />
+      <div class="toolbar">
+        {field("by", by)}
+        {field("object", object)}
+        {field("call", call)}
+        <Choices name={t.result} current={refused} choices={t.results.map(([value, label]) => ({ value, label }))} choose={(refused) => setQuery({ refused })} />
+        <Choices name={text.charts.period} current={period} choices={periods.map(([value, label]) => ({ value, label }))} choose={(period) => setQuery({ period })} />
+        <button type="button" onClick={() => refetch()}>
+          {t.refresh}
+        </button>
+        <Command line={novacron("audit list", [], { by, object, call, refused: Boolean(refused), since: period, limit: LIMIT })} />
+      </div>
+      {value?.silentNodes?.length ? <p class="message">{t.silent(value.silentNodes)}</p> : null}
+      <Table name={TITLE} columns={COLUMNS} rows={rows} id={({ chain, number }) => `${chain} ${number}`} rowLabel={({ call = "" }) => call} empty={value ? <p>{t.none}</p> : error === undefined ? <p>{text.vms.loading}</p> : <p class="wrong">{errorMessage(error)}</p>} />
+    </>
+  );
+}

@@ -1,0 +1,7 @@
+// The tabs of Access, for admins.
+import { text } from "../../text/more";
+import { Tabs } from "../../ui/tabs";
+
+export const AccessTabs = ({ current }: { current: "access" | "audit" }) => (
+  <Tabs label={text.pages.access ?? ""} base="/access" current={current} tabs={[["access", text.access.credentials], ["audit", text.pages.audit ?? "", "/audit"]]} />
+);
