@@ -92,8 +92,14 @@ pub(super) fn note_default_subject(project: &Name, vm: &str) {
 /// Describes the current call for a log entry.
 pub(super) fn origin() -> Option<Arc<Origin>> {
     let origin = CALL.try_with(|call| {
-        let object =
-            call.facts().object.as_ref().map(|it| it.as_str().to_owned()).unwrap_or_default();
+        let facts = call.facts();
+        // A request without another object is about its project.
+        let object = facts
+            .object
+            .as_ref()
+            .or(facts.project.as_ref())
+            .map(|it| it.as_str().to_owned())
+            .unwrap_or_default();
         Origin { call: call.name.to_owned(), address: call.address.to_string(), object }
     });
     origin.ok().map(Arc::new)

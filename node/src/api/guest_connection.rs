@@ -282,8 +282,7 @@ impl Api {
             drop(permit);
             if revoked {
                 // Do not wait for a client that is not reading.
-                let invalid =
-                    errors::unauthenticated("the credential is not valid for this VM any more");
+                let invalid = errors::unauthenticated("the credential is not valid any more");
                 let _ = output.try_send(Err(invalid));
             }
         });

@@ -51,10 +51,10 @@ async fn accepts(lab: &Lab, shell: &Shell, files: &IdentityFiles) -> bool {
         &authority,
         Some(files),
     );
-    // With TLS 1.3 a refusal arrives after the handshake. A server that accepts waits for a request.
-    tokio::time::timeout(std::time::Duration::from_secs(3), stream.await.unwrap().read_u8())
-        .await
-        .is_err()
+    // With TLS 1.3 a refusal arrives after the handshake. A server that accepts waits for a request, or closes.
+    let read = async { stream.await?.read_u8().await };
+    let read = tokio::time::timeout(std::time::Duration::from_secs(3), read).await;
+    !matches!(read, Ok(Err(error)) if error.to_string().contains("UnknownCA"))
 }
 
 #[tokio::test(flavor = "multi_thread")]
