@@ -43,6 +43,17 @@ fn await_tick(cluster: &Cluster, vm: &str) {
     });
 }
 
+/// Checks that each guest runs, has booted this often, and has never run twice.
+fn assert_boots(cluster: &Cluster, guests: &[TickingGuest], boots: usize) {
+    for guest in guests {
+        await_tick(cluster, &guest.name);
+        assert_eq!(cluster.execution_history(&guest.id).unwrap().overlaps(), []);
+        let ledger = cluster.ledger(&guest.id).unwrap();
+        ledger.assert_one_instance().unwrap();
+        assert_eq!(ledger.boots(), boots, "{}", guest.name);
+    }
+}
+
 /// Starts a cluster whose maintenance programs ask this test for a reboot.
 async fn start_cluster() -> Cluster {
     let mut options =
@@ -125,21 +136,18 @@ async fn guests_outlive_a_maintenance_and_a_new_ca_and_return_after_a_shutdown()
     let before = hosts(&cluster);
     maintain(&mut cluster).await;
     assert_eq!(hosts(&cluster), before);
+    assert_boots(&cluster, &guests, 1);
+
+    run(&cluster, "cluster shutdown --within 30s");
+    reboot(&mut cluster, &Vec::from_iter(0..NODES)).await;
+    until(|| Some(hosts(&cluster)).filter(|it| *it == before).ok_or_else(|| hosts(&cluster)));
+    assert_boots(&cluster, &guests, 2);
+
+    // This comes last, since the lab's own clients keep the old CA.
     for line in
         ["cluster rotate-ca", "vm migrate one", "cluster rotate-ca --finish", "vm migrate two"]
     {
         run(&cluster, line);
     }
-    for guest in &guests {
-        await_tick(&cluster, &guest.name);
-        assert_eq!(cluster.execution_history(&guest.id).unwrap().overlaps(), []);
-        let ledger = cluster.ledger(&guest.id).unwrap();
-        ledger.assert_one_instance().unwrap();
-        assert_eq!(ledger.boots(), 1, "{} has stopped", guest.name);
-    }
-    let before = hosts(&cluster);
-    run(&cluster, "cluster shutdown --within 30s");
-    reboot(&mut cluster, &Vec::from_iter(0..NODES)).await;
-    until(|| Some(hosts(&cluster)).filter(|it| *it == before).ok_or_else(|| hosts(&cluster)));
-    guests.iter().for_each(|guest| await_tick(&cluster, &guest.name));
+    assert_boots(&cluster, &guests, 2);
 }
