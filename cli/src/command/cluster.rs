@@ -216,8 +216,8 @@ async fn status(session: &Session) -> Result<()> {
             return session.output.row(&cluster, COLUMNS);
         }
     };
-    // A project's credential sees only the nodes' addresses.
-    let sees_all = session.own_project.is_none();
+    // A project's credential and a grant see only the nodes' API addresses.
+    let sees_all = cluster.nodes.iter().any(|node| !node.peer_address.is_empty());
     if is_text {
         println!("cluster    {} ({})", cluster.name, cluster.id);
         println!("leader     {} (term {})", cluster.leader, cluster.term);

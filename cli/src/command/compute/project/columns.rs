@@ -10,8 +10,11 @@ use crate::{
     price,
 };
 
-/// Formats the usage, with the quota if there is one.
+/// Formats the usage, with the quota if there is one. A grant sees neither.
 fn used(row: &Value, of: &str, format: fn(u64) -> String) -> String {
+    if row["usage"].is_null() {
+        return "-".to_owned();
+    }
     let amount = |field: &str| number(row, field).parse::<u64>().unwrap_or(0);
     let used = format(amount(&format!("usage.{of}")));
     if row["quota"][of].is_null() {

@@ -123,6 +123,10 @@ async fn grant_allows_its_actions_on_its_vms() {
         ("--access help.json snapshot create blue one", 6, "the action snapshot"),
         ("vm update blue -p blue --label team=mail", 0, ""),
         ("--access help.json vm stop blue", 4, "no VM blue"),
+        ("credential create all --only power --access-out all.json", 0, ""),
+        // What a grant cannot see is not shown as zero.
+        ("--access all.json cluster status -o csv", 0, "NAME,API"),
+        ("--access all.json project get blue", 0, "blue  -    -"),
     ]);
     lab.cluster.stop().await;
 }
