@@ -74,9 +74,8 @@ pub(super) async fn rotate(session: &Session, options: Options) -> Result<()> {
             v1::Outcome { operation: operation.clone(), ..Default::default() },
         );
     }
-    await_nodes(session, &operation).await?;
-    // This stores the new CA in the access file.
-    let later = session.reconnect().await?;
+    let next = await_nodes(session, &operation).await?;
+    let later = reconnect_with(session, &next).await?;
     let row = authority(&later).await?;
     let without = row.uninformed_credentials.join(", ");
     if !options.finish && !options.compromised {
@@ -129,8 +128,19 @@ async fn begin(session: &Session, after_seconds: Option<u32>) -> Result<String> 
     Ok(call!(session, UpkeepClient, rotate_authority, request).await?.operation)
 }
 
-/// Waits until all nodes trust only the new CA.
-async fn await_nodes(session: &Session, operation: &str) -> Result<()> {
+/// Connects again, which stores the new CA in the access file, and tells the cluster that this credential has it.
+async fn reconnect_with(session: &Session, certificate: &str) -> Result<Session> {
+    let later = session.reconnect().await?;
+    // Connecting confirms only a CA that the file lacked. On a node, the file has it already.
+    if later.access.read()?.authority.contains(certificate) {
+        let request = v1::ConfirmAuthorityRequest::default();
+        call!(later, UpkeepClient, confirm_authority, request).await?;
+    }
+    Ok(later)
+}
+
+/// Waits until all nodes trust only the new CA, and returns its certificate.
+async fn await_nodes(session: &Session, operation: &str) -> Result<String> {
     /// The number of polls after which a step counts as slow.
     const PATIENCE: u32 = 20;
     let mut polls = 0;
@@ -148,9 +158,10 @@ async fn await_nodes(session: &Session, operation: &str) -> Result<()> {
         let is_reached = row.step == "wait" && row.awaited_nodes.is_empty();
         Ok((is_reached || row.step == "retire" || row.operation != operation).then_some(row))
     });
+    let row = ended.await?;
     ensure!(
-        ended.await?.operation == operation,
+        row.operation == operation,
         Exit::Stuck(format!("operation {operation} has ended meanwhile"))
     );
-    Ok(())
+    Ok(row.next_certificate)
 }

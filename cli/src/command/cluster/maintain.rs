@@ -154,5 +154,8 @@ async fn follow(session: &Session, id: &str) -> Result<()> {
         ))
         .into());
     }
+    if row.operation == id && row.status == "done" {
+        return session.report(&format!("{} maintained", count(row.turns.len(), "machine")), row);
+    }
     session.await_operation("the machines maintained", id).await
 }
