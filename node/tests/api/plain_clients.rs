@@ -29,7 +29,7 @@ async fn request_id_alone_is_accepted_by_an_old_cluster() {
     assert_eq!(post().await, post().await);
     // Replay the request on the earlier state, after its window.
     let state = store.view().state.clone();
-    let event = state.events.iter().filter(|event| event.request.is_some()).last().unwrap();
+    let event = state.events.iter().rfind(|event| event.request.is_some()).unwrap();
     let name = Name::new("late").unwrap();
     let envelope = Envelope {
         at_ms: before.now_ms + 2 * REQUEST_WINDOW_MS,
