@@ -180,3 +180,37 @@ async fn only_machines_without_a_vote_go_together() {
     it.set("hold", false);
     it.lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn vm_that_cannot_return_stays_and_the_run_goes_on() {
+    let it = Fixture::start(3).await;
+    it.set("hold", true);
+    it.begin("host-0001");
+    it.await_step("running").await;
+    let during = vms(&it.shell, "HOST");
+    assert!(!during.contains("host-0001"), "{during}");
+    let host = it.shell.ok("vm get a -o csv --no-headers --columns HOST").out;
+    it.shell.ok(&format!("host label {} rack=b", host.trim()));
+    it.shell.ok("vm update a --host-label rack=b");
+    it.set("hold", false);
+    it.shell.check(&[("cluster maintain --follow", 0, "maintained")]);
+    assert_eq!(vms(&it.shell, "HOST"), during);
+    it.lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn turn_begins_only_within_the_hours() {
+    let it = Fixture::start(3).await;
+    let hours = |from: i64, to: i64| {
+        let time = |hours| jiff::Timestamp::now() + jiff::SignedDuration::from_hours(hours);
+        format!("--hours {}-{}", time(from).strftime("%H:%M"), time(to).strftime("%H:%M"))
+    };
+    let id = it.begin(&hours(2, 3));
+    let waits = async || it.shell.ok("api /v1/maintenance").out.contains("the next hours");
+    until("the wait for the hours", waits).await;
+    it.shell.run(&format!("operation cancel {id}"));
+    assert_eq!(it.runs(), 0);
+    it.shell.ok(&format!("cluster maintain host-0001 {}", hours(-1, 1)));
+    assert_eq!(it.runs(), 1);
+    it.lab.cluster.stop().await;
+}
