@@ -16,7 +16,7 @@ pub(super) fn updated(stored: &str, offered: &[String]) -> Option<String> {
     (is_related && !stored.starts_with(&bodies.concat())).then(|| offered.concat())
 }
 
-/// Writes the access file. With `is_rotating`, tells the cluster that this credential has the new CA.
+/// Writes the access file. With `is_rotating`, also confirms the new CA for this credential.
 pub(super) async fn store(client: &Client, file: &Path, access: &Access, is_rotating: bool) {
     const TIMEOUT: Duration = Duration::from_secs(5);
     match rewrite(file, access) {
@@ -52,7 +52,7 @@ impl Access {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn file_follows_a_rotation_and_never_goes_back() {
+    fn access_file_gets_the_new_ca_and_never_an_older_one() {
         // The file, the node's offer, and the file afterwards.
         for (stored, offered, expected) in [
             ("old", "old", None),

@@ -65,7 +65,7 @@ pub enum Verb {
         after_help = "Examples:\n  novacron cluster maintain --dry-run\n  novacron cluster maintain --hours 22:00-05:00 -l rack=a"
     )]
     Maintain(Box<maintain::Options>),
-    /// Replace the cluster's CA, while guests and clients go on.
+    /// Replace the cluster's CA without interrupting guests or clients.
     RotateCa(authority::Options),
     /// Show the cluster's CA, and what its rotation waits for.
     Ca {

@@ -128,7 +128,7 @@ async fn begin(session: &Session, after_seconds: Option<u32>) -> Result<String> 
     Ok(call!(session, UpkeepClient, rotate_authority, request).await?.operation)
 }
 
-/// Connects again, which stores the new CA in the access file, and tells the cluster that this credential has it.
+/// Connects again, which stores the new CA in the access file, and confirms it for this credential.
 async fn reconnect_with(session: &Session, certificate: &str) -> Result<Session> {
     let later = session.reconnect().await?;
     // Connecting confirms only a CA that the file lacked. On a node, the file has it already.
@@ -142,12 +142,12 @@ async fn reconnect_with(session: &Session, certificate: &str) -> Result<Session>
 /// Waits until all nodes trust only the new CA, and returns its certificate.
 async fn await_nodes(session: &Session, operation: &str) -> Result<String> {
     /// The number of polls after which a step counts as slow.
-    const PATIENCE: u32 = 20;
+    const SLOW_POLLS: u32 = 20;
     let mut polls = 0;
     let ended = session.follow("the CA rotated", operation, async || {
         let row = authority(session).await?;
         polls += 1;
-        if polls == PATIENCE {
+        if polls == SLOW_POLLS {
             let request =
                 v1::GetOperationRequest { operation: operation.to_owned(), freshness: None };
             eprintln!(

@@ -8,7 +8,7 @@ use client::Error;
 use crate::{Exit, Session, progress::still_running_text};
 
 impl Session {
-    /// Polls until `poll` returns a result, for an operation whose nodes restart. An unreachable cluster is no error.
+    /// Polls an operation until `poll` returns a result. Retries while the cluster is unreachable.
     pub(super) async fn follow<T>(
         &self,
         what: &str,

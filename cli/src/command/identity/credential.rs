@@ -51,7 +51,7 @@ pub enum CredentialVerb {
         #[arg(long, value_name = "TIME", default_value = "0", value_parser = when::seconds)]
         ttl: u32,
     },
-    /// Tell whether a credential may do something, and why. The exit code is 6 if it may not.
+    /// Show whether a credential may do something, and why. The exit code is 6 if it may not.
     #[command(
         after_help = "Examples:\n  novacron credential can support vm reboot web\n  novacron credential can ci Hosts/DrainHost"
     )]

@@ -10,7 +10,7 @@ use crate::{
     price,
 };
 
-/// Formats the usage, with the quota if there is one. A grant sees neither.
+/// Formats the usage, with the quota if there is one. The API hides both from a grant.
 fn used(row: &Value, of: &str, format: fn(u64) -> String) -> String {
     if row["usage"].is_null() {
         return "-".to_owned();

@@ -33,7 +33,7 @@ pub struct Options {
     /// An earlier export, or a file with a receiver's records. Records with the same number must be equal.
     #[arg(long, value_name = "PATH")]
     against: Vec<PathBuf>,
-    /// Accept that a chain, or its start, is missing. That is normal for one node's directory, and after a restore.
+    /// Accept a missing chain or start of a chain, as in one node's directory or after a restore.
     #[arg(long)]
     partial: bool,
 }
