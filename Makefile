@@ -43,6 +43,8 @@ check: ## Check formatting, systemd units and lints; changes nothing.
 	! command -v shellcheck >/dev/null || shellcheck -x .ci/{build-costs,run,timed-rustc} lab/{ceph,installer,machine} packaging/upgrade-debian scripts/{cargo-all,offline,plan,suite,suite-table,test} provision/dev/run
 	! command -v shellcheck >/dev/null || shellcheck --shell=dash provision/dev/build-guest
 	scripts/cargo-all clippy --all-targets -- -D warnings
+# Built alone, `novacron` lacks the features that other crates enable in its dependencies.
+	cargo check
 
 .PHONY: fix
 fix: ## Format the code.
