@@ -30,6 +30,28 @@ pub(crate) fn create(
     bytes: Option<u64>,
     key: Option<DiskKeyId>,
 ) -> Result<(), DriverError> {
+    repeat_if_too_fast(|| create_once(file, backing, bytes, key))
+}
+
+/// QEMU times the derivation of a LUKS key. Some releases give up if that took less than a tick of the kernel's clock,
+/// which is a matter of chance on a fast CPU.
+fn repeat_if_too_fast(create: impl Fn() -> Result<(), DriverError>) -> Result<(), DriverError> {
+    const RETRIES: usize = 20;
+    for _ in 0..RETRIES {
+        match create() {
+            Err(error) if error.message.contains("Unable to get accurate CPU usage") => {}
+            result => return result,
+        }
+    }
+    create()
+}
+
+fn create_once(
+    file: &Path,
+    backing: Option<ImageFile>,
+    bytes: Option<u64>,
+    key: Option<DiskKeyId>,
+) -> Result<(), DriverError> {
     let below = backing.map(|(name, kind)| (file.with_file_name("").join(name), kind));
     let layer = below.as_ref().filter(|(path, _)| encryption::is_layer(path));
     let key = layer.map_or(Ok(None), |(path, _)| encryption::key_of(path))?.or(key);
@@ -109,4 +131,29 @@ pub(crate) fn rebase(layer: &Path, backing: &Path) -> Result<(), DriverError> {
     let mut rebase = command("rebase", &name)?;
     rebase.args(["-f", "qcow2", "-F", "qcow2", "-b"]).args([qemu_name(backing)?, name]);
     run_command(rebase)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use drivers::{DriverError, ErrorKind};
+
+    #[test]
+    fn only_a_failed_timing_of_the_key_is_repeated() {
+        const TOO_FAST: &str = "qemu-img: root.partial: Unable to get accurate CPU usage";
+        for (message, failures, expected) in [
+            (TOO_FAST, 3, (true, 4)),
+            (TOO_FAST, 99, (false, 21)),
+            ("No space left", 3, (false, 1)),
+        ] {
+            let calls = Cell::new(0);
+            let result = super::repeat_if_too_fast(|| {
+                calls.set(calls.get() + 1);
+                let error = DriverError::new(ErrorKind::Transient, message);
+                if calls.get() > failures { Ok(()) } else { Err(error) }
+            });
+            assert_eq!((result.is_ok(), calls.get()), expected, "{message}");
+        }
+    }
 }
