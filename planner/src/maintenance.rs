@@ -18,6 +18,8 @@ use domain::{
 
 use crate::place::{DrainOutcome, can_wake_for_migration, plan_drain};
 
+const STALE_REPLICAS: &str = "replicas that are not current";
+
 /// The voters of the Raft group.
 #[derive(Clone, Debug, Default)]
 pub struct Voters {
@@ -130,7 +132,7 @@ fn problems(state: &State) -> Problems {
             machines().map(|host| pools.iter().filter(|pool| lacks_pool(host, pool)).count()).sum(),
         ),
         (
-            "replicas that are not current",
+            STALE_REPLICAS,
             replicas
                 .filter(|it| matches!(it.state, ReplicaState::Copying | ReplicaState::Overdue))
                 .count(),

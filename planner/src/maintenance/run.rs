@@ -8,7 +8,7 @@ use domain::{
     vm::Desired,
 };
 
-use super::{Voters, failure_domain, machine_obstacle, plan_turn, problems};
+use super::{STALE_REPLICAS, Voters, failure_domain, machine_obstacle, plan_turn, problems};
 use crate::place::plan_return;
 
 /// How long an obstacle may last before it stops the maintenance, ms. The last turn's machine may still be settling.
@@ -77,7 +77,8 @@ impl Run<'_> {
             // The node ends these steps.
             Step::Inspecting | Step::Running | Step::Checking => self.wait(&self.turn.message),
             Step::Draining => self.drain(),
-            Step::Recovering => self.recover(),
+            // A replica may need this host, which is still cordoned.
+            Step::Recovering => self.recover(&[STALE_REPLICAS]),
             Step::Testing => self.test(),
             Step::Returning => self.bring_back(),
             Step::Done => None,
@@ -160,9 +161,12 @@ impl Run<'_> {
         }
     }
 
-    fn recover(&self) -> Option<Next> {
+    /// Waits until no problem is worse than before the turn, except for those that are `ignored`.
+    fn recover(&self, ignored: &[&str]) -> Option<Next> {
         let before = |what: &String| self.turn.problems.get(what).copied().unwrap_or_default();
-        let worse = problems(self.state).into_iter().find(|(what, count)| *count > before(what));
+        let worse = problems(self.state)
+            .into_iter()
+            .find(|(what, count)| *count > before(what) && !ignored.contains(&what.as_str()));
         let Some((what, count)) = worse else { return Some(Next::Continue) };
         self.wait(&format!("{what}: {count}, and {} before", before(&what)))
     }
@@ -206,6 +210,6 @@ impl Run<'_> {
         if operations().any(|operation| !operation.status.is_final()) {
             return self.show("it waits for the VMs to come back");
         }
-        self.recover()
+        self.recover(&[])
     }
 }

@@ -214,3 +214,62 @@ async fn turn_begins_only_within_the_hours() {
     assert_eq!(it.runs(), 1);
     it.lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn turn_ends_when_a_replica_is_current_again_even_with_two_hosts() {
+    let it = Fixture::start(3).await;
+    it.shell.check(&[
+        ("vm delete b c --now", 0, ""),
+        ("host cordon host-0003", 0, ""),
+        ("backup-policy set mirror --replica", 0, ""),
+    ]);
+    let replica = || it.shell.ok("replica list -o csv --no-headers --columns HOST,STATE").out;
+    until("the replica", async || replica() == "host-0002,ok\n").await;
+    it.set("hold", true);
+    it.begin("host-0001");
+    it.await_step("running").await;
+    // The VM will return, and then no host can take its replica.
+    it.shell.ok("host cordon host-0002");
+    it.set("hold", false);
+    until("the wait for the replica", async || {
+        let message = it.shell.ok("api /v1/maintenance").out;
+        message.contains("replicas that are not current") && vms(&it.shell, "HOST") == "a,host-0001"
+    })
+    .await;
+    it.shell.check(&[
+        ("host uncordon host-0002", 0, ""),
+        ("cluster maintain --follow", 0, "maintained"),
+    ]);
+    assert_eq!(replica(), "host-0002,ok\n");
+    it.lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn advice_and_groups_leave_the_emptied_host_alone() {
+    let it = Fixture::start(3).await;
+    it.set("hold", true);
+    it.begin("host-0001");
+    it.await_step("running").await;
+    // The large VM fits on the emptied host, or on another one once `d` and `e` share a host.
+    for vm in ["d --memory 400G", "e --memory 400G", "large --memory 800G --async"] {
+        it.shell.ok(&format!("vm create {vm} --image tiny"));
+    }
+    until("advice", async || it.shell.ok("advice refresh").out.contains("room for a large VM"))
+        .await;
+    assert!(!it.shell.ok("advice get 1").out.contains("host-0001"));
+    it.shell.ok("advice apply 1");
+    it.shell.ok("vm-group create web --image tiny --memory 64 --max 6 --target load=5 --drain 0");
+    for size in [6, 1] {
+        it.shell.ok(&format!("vm-group scale web {size}"));
+        until("the group", async || {
+            let phases = vms(&it.shell, "PHASE");
+            let counts = (phases.matches(',').count(), phases.matches(",running").count());
+            counts == (6 + size, 6 + size)
+        })
+        .await;
+        assert!(!vms(&it.shell, "HOST").contains("host-0001"));
+    }
+    it.set("hold", false);
+    it.shell.check(&[("cluster maintain --follow", 0, "maintained")]);
+    it.lab.cluster.stop().await;
+}
