@@ -10,6 +10,7 @@ use std::{
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts};
 
 use crate::{
+    compute::ceph,
     harness::{guest, options, programs, start},
     protection::replicas::until,
     ticking_guest::{TickingGuest, can_run},
@@ -150,4 +151,33 @@ async fn guests_outlive_a_maintenance_and_a_new_ca_and_return_after_a_shutdown()
         run(&cluster, line);
     }
     assert_boots(&cluster, &guests, 2);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn turn_waits_for_ceph_before_and_after_the_reboot() {
+    if !ceph::can_run("a maintenance with Ceph") {
+        return;
+    }
+    let lab = ceph::Lab::start(1).await;
+    // The only OSD cannot hold two copies.
+    let set_copies = |copies: u8, state: &str| {
+        lab.ceph()
+            .run(&format!("ceph osd pool set vms size {copies} --yes-i-really-mean-it"))
+            .unwrap();
+        until(|| {
+            let groups = lab.ceph().run("ceph pg stat").unwrap();
+            groups.contains(state).then_some(()).ok_or(groups)
+        });
+    };
+    set_copies(2, "undersized");
+    let id = lab.try_run("cluster maintain --manual --async").unwrap();
+    let await_message = |text| lab.await_output(&format!("operation get {}", id.trim()), text);
+    await_message("step inspecting: pool ceph");
+    set_copies(1, "4 active+clean");
+    await_message("reboot the machine now");
+    set_copies(2, "undersized");
+    lab.run(&format!("operation resume {} --async", id.trim()));
+    await_message("step checking: pool ceph");
+    set_copies(1, "4 active+clean");
+    lab.run("cluster maintain --follow");
 }

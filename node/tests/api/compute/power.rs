@@ -286,3 +286,23 @@ async fn host_is_woken_instead_of_renting_and_for_a_failover() {
     );
     site.lab.cluster.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn maintenance_wakes_a_host_and_keeps_it_awake() {
+    let mut site = Site::start(2, 1).await;
+    site.sleep(1).await;
+    let id = site.shell.ok(&format!("cluster maintain {} --manual --async", host(1))).out;
+    site.await_run("wake", 1).await;
+    site.lab.cluster.start_node(1).await.unwrap();
+    site.await_output("api /v1/maintenance", "reboot the machine now").await;
+    site.check(
+        1,
+        &[
+            ("host sleep HOST", 1, "a maintenance has not finished with it"),
+            (&format!("operation resume {} --async", id.trim()), 0, ""),
+            ("cluster maintain --follow", 0, "maintained"),
+        ],
+    );
+    site.sleep(1).await;
+    site.lab.cluster.stop().await;
+}

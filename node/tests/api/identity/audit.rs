@@ -140,6 +140,25 @@ async fn verify_finds_every_changed_removed_and_appended_record() {
     lab.cluster.stop().await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn access_that_cannot_be_recorded_is_refused_and_changes_go_on() {
+    let lab = Lab::start(1, 1, 0).await;
+    let shell = use_cluster(&lab).await;
+    let [audit, aside] = ["n1/audit", "aside"].map(|it| lab.directory().join(it));
+    std::fs::rename(&audit, &aside).unwrap();
+    std::fs::write(&audit, "").unwrap();
+    shell.check(&[
+        ("vm create db --image tiny --memory 64", 0, ""),
+        ("vm logs db --timeout 3s", 1, "free some space"),
+    ]);
+    std::fs::remove_file(&audit).unwrap();
+    std::fs::rename(aside, audit).unwrap();
+    shell.check(&[("vm logs db", 0, ""), ("audit list --object db", 0, "CreateVm")]);
+    await_heads(&lab).await;
+    shell.check(&[("audit export a", 0, ""), ("audit verify a", 0, "")]);
+    lab.cluster.stop().await;
+}
+
 /// Starts a webhook and a syslog server, which append to one text.
 async fn start_receivers() -> (Arc<Mutex<String>>, [AlertReceiver; 2]) {
     let received = Arc::new(Mutex::new(String::new()));

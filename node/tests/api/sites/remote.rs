@@ -200,3 +200,25 @@ async fn migration_waits_for_space_at_the_target() {
     muc.await_output(PHASE, "web,running").await;
     tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn peer_follows_the_manual_to_a_new_ca() {
+    let (ber, mut muc) = sites(1).await;
+    let file = ber.lab.directory().join("muc.json");
+    let file = file.display();
+    muc.shell.check(&[("cluster rotate-ca", 0, "peer-")]);
+    ber.shell.check(&[
+        ("vm create early -p shop --image tiny", 0, ""),
+        ("vm create late -p shop --image tiny", 0, ""),
+        ("vm migrate early -p shop --to muc", 0, "migrated"),
+        (&format!("--access {file} vm list"), 0, "early"),
+        (&format!("provider update muc --credentials {file}"), 0, ""),
+    ]);
+    muc.shell.ok("cluster rotate-ca --finish");
+    // A restart ends the connections that began with the old CA.
+    muc.lab.cluster.stop_node(0).await;
+    muc.lab.cluster.start_node(0).await.unwrap();
+    ber.await_output("vm migrate late -p shop --to muc", "migrated").await;
+    muc.shell.check(&[(PHASE, 0, "early,running\nlate,running")]);
+    tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
+}

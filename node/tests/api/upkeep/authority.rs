@@ -2,7 +2,12 @@
 
 use std::sync::Arc;
 
-use novacron::{dev::Access, files::IdentityFiles};
+use domain::name::Name;
+use novacron::{
+    dev::Access,
+    files::IdentityFiles,
+    node_setup::{self, NodeSetup},
+};
 use tokio::{io::AsyncReadExt, net::TcpStream};
 use tokio_rustls::{
     TlsConnector,
@@ -121,6 +126,46 @@ async fn old_keys_open_nothing_after_a_rotation_and_clients_go_on() {
     assert!(
         accepts(&lab, &shell, &IdentityFiles::load(&lab.directory().join("n2")).unwrap()).await
     );
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn node_joins_during_a_rotation_once_the_others_use_the_new_ca() {
+    let mut lab = Lab::start(2, 1, 0).await;
+    let shell = Shell::new(&lab);
+    lab.await_voters(2).await;
+    shell.check(&[("secret init", 0, ""), ("setting set voters-max 1", 0, "")]);
+    lab.await_voters(1).await;
+    let old = json(&shell, "cluster status -o json")["nodes"][1].clone();
+    lab.cluster.stop_node(1).await;
+    // A new machine takes the directory and the addresses of n2.
+    let directory = lab.directory().join("n2");
+    std::fs::remove_dir_all(&directory).unwrap();
+    let setup = NodeSetup {
+        directory: &directory,
+        name: Name::new("n3").unwrap(),
+        peer_address: old["peerAddress"].as_str().unwrap(),
+        api_address: old["apiAddress"].as_str().unwrap(),
+        hosts: Vec::new(),
+    };
+    let join = async || {
+        let token = json(&shell, "token create -o json")["token"].clone();
+        node_setup::join(&setup, token.as_str().unwrap()).await.map_err(|it| format!("{it:#}"))
+    };
+    shell.ok("cluster rotate-ca --async");
+    let refusal = join().await.unwrap_err();
+    assert!(refusal.contains("the nodes are changing their CA"), "{refusal}");
+    shell.ok("cluster remove n2");
+    until("the step wait", async || json(&shell, "cluster ca -o json")["step"] == "wait").await;
+    join().await.unwrap();
+    lab.cluster.start_node(1).await.unwrap();
+    shell.check(&[("cluster rotate-ca --finish", 0, ""), ("setting set voters-max 2", 0, "")]);
+    lab.cluster.stop_node(1).await;
+    lab.cluster.start_node(1).await.unwrap();
+    until("its vote", async || shell.run("cluster transfer-leader n3").code == Some(0)).await;
+    shell.check(&[("secret rotate", 0, "ncr."), ("secret status", 0, "ready")]);
+    let authority = shell.ok("cluster ca --pem").out;
+    connect(setup.api_address, &lab.cluster.access.server_name, &authority, None).await.unwrap();
     lab.cluster.stop().await;
 }
 

@@ -6,7 +6,7 @@ use actors::ProgramCall;
 use serde_json::Value;
 
 use super::{PHASE, Site};
-use crate::harness::Lab;
+use crate::{harness::Lab, scripted::until};
 
 /// Starts a site whose program for DNS writes its input to `dns`.
 async fn site(dns: &Path) -> Site {
@@ -205,4 +205,30 @@ async fn standby_with_a_witness_fails_over_by_itself() {
     ber.lab.cluster.start_node(0).await.unwrap();
     ber.await_output(PHASE, "db,passive\nweb,passive").await;
     tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop(), ham.lab.cluster.stop());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn project_switches_over_after_both_sites_are_maintained() {
+    let (ber, muc) = super::sites(3).await;
+    ber.shell.check(&[
+        ("vm create db -p shop --image tiny --disk 8", 0, ""),
+        ("standby set shop --to muc --rpo 10s", 0, ""),
+    ]);
+    muc.await_output(STATE, "shop,ok,1").await;
+    for site in [&ber, &muc] {
+        site.lab.await_voters(3).await;
+        let id = site.shell.ok("cluster maintain --manual --async").out;
+        for done in 0..3 {
+            until("the reboot", async || {
+                let text = site.shell.ok(&format!("operation get {}", id.trim())).out;
+                text.contains(&format!("{done} of 3 done")) && text.contains("reboot the machine")
+            })
+            .await;
+            site.shell.ok(&format!("operation resume {} --async", id.trim()));
+        }
+        site.shell.check(&[("cluster maintain --follow", 0, "maintained")]);
+    }
+    ber.await_output("standby switchover shop", "handed over to cluster muc").await;
+    muc.await_output(PHASE, "db,running").await;
+    tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
 }
