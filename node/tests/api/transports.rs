@@ -277,7 +277,12 @@ async fn grpc_and_rest_give_the_same_response() {
                 .replace(['{', '}'], "")
                 .replace("/v1/projects/project", "/v1/projects/default");
             let method: Method = method.to_uppercase().parse().unwrap();
-            let (status, response) = rest(&lab, method.clone(), &filled, Some(json!({}))).await;
+            // A new CA ends the connections between the nodes, and with them the next calls.
+            let body = match path.as_str() {
+                "/v1/authority:rotate" => json!({ "mutation": { "validateOnly": true } }),
+                _ => json!({}),
+            };
+            let (status, response) = rest(&lab, method.clone(), &filled, Some(body)).await;
             assert!(status.as_u16() < 500, "{method} {filled}: {status} {response}");
             paths += 1;
         }
