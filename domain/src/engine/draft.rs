@@ -379,6 +379,9 @@ impl Draft {
 
     /// Returns the changed state, each changed row once, and the response.
     pub(crate) fn finish(self) -> (State, Vec<Change>, Outcome) {
-        (self.state, self.changed_rows.into_values().collect(), self.outcome)
+        // The event keeps this list, and `collect` would reserve four places for one row.
+        let mut changes = Vec::with_capacity(self.changed_rows.len());
+        changes.extend(self.changed_rows.into_values());
+        (self.state, changes, self.outcome)
     }
 }

@@ -2,7 +2,7 @@
 
 mod selectors;
 
-pub(crate) use selectors::{Label, Selectors, label_pairs};
+pub(crate) use selectors::Selectors;
 
 use std::collections::BTreeMap;
 

@@ -6,21 +6,45 @@ use newtype_uuid::GenericUuid;
 
 use super::Vm;
 use crate::{
-    id::VmId,
-    label::{Label, Labels, Selectors, label_pairs},
+    id::{Digest, VmId},
+    label::{LabelKey, Labels, Selectors},
     name::Name,
 };
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LabelIndex {
-    /// One entry for each label of a VM, by project.
-    labels: OrdSet<(Name, Label, VmId)>,
+    /// One entry for each label of a VM. A change copies dozens of entries, so they are small and plain.
+    labels: OrdSet<(LabelHash, VmId)>,
     /// The `apart_from` of each VM that has one.
     selectors: Selectors<VmId>,
 }
 
+/// Stands for a project, a key and a value. It is cryptographic, so that nobody can forge another project's label.
+type LabelHash = u128;
+
+fn hash(project: &Name, (key, value): (&LabelKey, &String)) -> LabelHash {
+    // Neither a name nor a key has a `=`.
+    let digest = Digest::sha256([project.as_str(), key.as_str(), value].join("=").as_bytes());
+    digest.as_bytes().first_chunk().copied().map_or(0, u128::from_be_bytes)
+}
+
+/// The entries that one version of a VM has and the other has not.
+fn entries_only_in(vm: Option<&Vm>, other: Option<&Vm>) -> impl Iterator<Item = (LabelHash, VmId)> {
+    vm.into_iter().flat_map(move |vm| {
+        let shared = other.filter(|other| other.project == vm.project).map(|it| &it.spec.labels);
+        let labels = vm.spec.labels.iter();
+        let own =
+            labels.filter(move |(key, value)| shared.is_none_or(|it| it.get(*key) != Some(*value)));
+        own.map(|label| (hash(&vm.project, label), vm.id))
+    })
+}
+
 fn first_id() -> VmId {
     VmId::from_untyped_uuid(uuid::Uuid::nil())
+}
+
+fn last_id() -> VmId {
+    VmId::from_untyped_uuid(uuid::Uuid::max())
 }
 
 /// Collects the shortest list. All advance together, so a common label is read only as far as the rarest one.
@@ -46,13 +70,10 @@ impl LabelIndex {
         if old.map(indexed) == new.map(indexed) {
             return;
         }
-        let labels = |vm: &Vm| -> Vec<_> {
-            label_pairs(&vm.spec.labels).map(|label| (vm.project.clone(), label, vm.id)).collect()
-        };
-        for entry in old.into_iter().flat_map(labels) {
+        for entry in entries_only_in(old, new) {
             self.labels.remove(&entry);
         }
-        self.labels.extend(new.into_iter().flat_map(labels));
+        self.labels.extend(entries_only_in(new, old));
         let avoiding =
             [old, new].map(|vm| vm.filter(|vm| !vm.spec.placement.apart_from.is_empty()));
         self.selectors.shift(
@@ -62,26 +83,23 @@ impl LabelIndex {
 
     /// The VMs of a project that have the rarest label of a selector. They include all VMs that match it.
     pub(crate) fn candidates(&self, project: &Name, selector: &Labels) -> Vec<VmId> {
-        let vms_with = |label: Label| {
-            let found = self.labels.range((project.clone(), label.clone(), first_id())..);
-            found
-                .take_while(move |(owner, it, _)| owner == project && *it == label)
-                .map(|entry| entry.2)
+        let vms_with = |label| {
+            let label = hash(project, label);
+            self.labels.range((label, first_id())..=(label, last_id())).map(|entry| entry.1)
         };
-        shortest(label_pairs(selector).map(vms_with))
+        shortest(selector.iter().map(vms_with))
     }
 
     /// Like [`LabelIndex::candidates`], but without `vm` and at most `max`: first the older VMs, newest first, then the
     /// newer ones.
     pub(super) fn neighbours(&self, vm: &Vm, selector: &Labels, max: usize) -> Vec<VmId> {
-        let last_id = VmId::from_untyped_uuid(uuid::Uuid::max());
-        let vms_with = |label: Label| {
-            let key = |id| (vm.project.clone(), label.clone(), id);
-            let older = self.labels.range(key(first_id())..=key(vm.id)).rev();
-            let newer = self.labels.range(key(vm.id)..=key(last_id));
-            older.chain(newer).map(|entry| entry.2).filter(|id| *id != vm.id).take(max)
+        let vms_with = |label| {
+            let label = hash(&vm.project, label);
+            let older = self.labels.range((label, first_id())..=(label, vm.id)).rev();
+            let newer = self.labels.range((label, vm.id)..=(label, last_id()));
+            older.chain(newer).map(|entry| entry.1).filter(|id| *id != vm.id).take(max)
         };
-        shortest(label_pairs(selector).map(vms_with))
+        shortest(selector.iter().map(vms_with))
     }
 
     /// The VMs of a project whose `apart_from` matches these labels.

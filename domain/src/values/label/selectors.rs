@@ -6,9 +6,9 @@ use smol_str::SmolStr;
 use super::{LabelKey, Labels};
 use crate::{name::Name, table::shift};
 
-pub(crate) type Label = (LabelKey, SmolStr);
+type Label = (LabelKey, SmolStr);
 
-pub(crate) fn label_pairs(labels: &Labels) -> impl Iterator<Item = Label> {
+fn label_pairs(labels: &Labels) -> impl Iterator<Item = Label> {
     labels.iter().map(|(key, value)| (key.clone(), SmolStr::new(value)))
 }
 

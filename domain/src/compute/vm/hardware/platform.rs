@@ -125,7 +125,9 @@ fn has_common_machine(spec: &VmSpec) -> bool {
 
 /// Gives a placed Windows VM a fixed machine type. With another one, Windows may take its NICs for new ones.
 pub(crate) fn pin_machine_type(state: &State, vm: &Vm, spec: &mut VmSpec) {
-    if let Some(host) = state.host_of(vm).filter(|_| spec.os == Os::Windows) {
+    if spec.os == Os::Windows
+        && let Some(host) = state.host_of(vm)
+    {
         spec.machine_type = state.platform(spec, host).machine_type;
     }
 }
