@@ -27,6 +27,9 @@ impl Attempts<'_> {
     pub(crate) fn begin(&mut self) -> (Channel, Request<()>) {
         self.node = self.client.nodes.current();
         let left = self.deadline.saturating_duration_since(Instant::now());
+        // In whole milliseconds, most calls have the same header, which HTTP/2 then sends as one byte.
+        let left =
+            left + Duration::from_nanos((1_000_000 - left.subsec_nanos() % 1_000_000).into());
         (self.client.nodes.get(self.node).channel, self.client.request((), left))
     }
 

@@ -57,12 +57,12 @@ pub(crate) use permits::PermitPool;
 pub(crate) use recorder::Recorder;
 pub use secret::{JoinSecret, format_bearer, random_secret};
 
-use std::{collections::BTreeSet, path::PathBuf, sync::Arc, time::Duration};
+use std::{convert::Infallible, path::PathBuf, sync::Arc, time::Duration};
 
-use futures_util::FutureExt as _;
 use proto::{AnyApi, v1};
 use raft_store::{Consistency, Store};
 use tonic::Status;
+use tower::util::BoxCloneSyncService;
 
 use crate::{files::IdentityFiles, metrics::ScrapeSources, sign_in::SignInFlows};
 use middleware::Middleware;
@@ -164,7 +164,10 @@ pub(crate) fn rate_limits(per_second: std::num::NonZeroU32) -> Arc<auth::RateLim
 }
 
 /// Builds the whole API as one service. Paths that are not API calls, such as `/readyz`, use the store directly.
-pub(crate) fn router(api: Api, store: Store) -> axum::Router {
+pub(crate) fn service(
+    api: Api,
+    store: Store,
+) -> BoxCloneSyncService<axum::extract::Request, axum::response::Response, Infallible> {
     let (health, health_service) = tonic_health::server::health_reporter();
     drop(health);
     let mut grpc = tonic::service::Routes::default().add_service(health_service);
@@ -180,21 +183,9 @@ pub(crate) fn router(api: Api, store: Store) -> axum::Router {
         Err(error) => tracing::error!(%error, "gRPC reflection is unavailable"),
     }
     let plain = rest::plain_routes(&api, &store);
-    let middleware = Middleware::new(store, api.rate_limits.clone(), api.recorder.clone());
+    let (limits, recorder) = (api.rate_limits.clone(), api.recorder.clone());
     let api: Arc<dyn AnyApi> = Arc::new(api);
-    let router = with_grpc(grpc.into_axum_router().reset_fallback().merge(plain), &api);
-    let layer = axum::middleware::from_fn_with_state(Arc::new(middleware), middleware::handle);
-    rest::with_rest(router, api).layer(layer)
-}
-
-/// Adds a route for each gRPC service of the API.
-fn with_grpc(router: axum::Router, api: &Arc<dyn AnyApi>) -> axum::Router {
-    let api = api.clone();
-    let serve = tower::service_fn(move |request: axum::extract::Request| {
-        proto::serve(api.clone(), request.map(tonic::body::Body::new), BODY_BYTES_MAX).map(Ok)
-    });
-    let services = proto::METHODS.iter().filter_map(|method| Some(method.name.split_once('/')?.0));
-    services.collect::<BTreeSet<_>>().into_iter().fold(router, |router, service| {
-        router.route_service(&format!("/novacron.v1.{service}/{{*method}}"), serve.clone())
-    })
+    let routes =
+        rest::with_rest(grpc.into_axum_router().reset_fallback().merge(plain), api.clone());
+    Middleware::new(api, store, limits, recorder).around(routes)
 }

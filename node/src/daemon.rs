@@ -156,10 +156,9 @@ impl Daemon {
             group_loads: group_loads.clone(),
             directory: options.directory.clone(),
         };
-        let router = api::router(api, store.clone());
-        let service = router.map_request(|request: http::Request<hyper::body::Incoming>| {
-            request.map(axum::body::Body::new)
-        });
+        let service = api::service(api, store.clone()).map_request(
+            |request: http::Request<hyper::body::Incoming>| request.map(axum::body::Body::new),
+        );
         let certificates = Arc::new(ApiCertificates::new(files.clone(), &options.api));
         let mut tls = files.identity.server_config(false)?;
         tls.cert_resolver = certificates.clone();

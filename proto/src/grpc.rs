@@ -14,7 +14,7 @@ use prost::{
 };
 use tonic::{
     Response, Status,
-    codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder},
+    codec::{BufferSettings, Codec, DecodeBuf, Decoder, EncodeBuf, Encoder},
 };
 
 /// The result of a call.
@@ -57,6 +57,11 @@ impl Codec for BytesCodec {
     }
 }
 
+/// Most messages are small, and each call allocates two buffers on each side. tonic's default is 8 KiB.
+fn small_buffers() -> BufferSettings {
+    BufferSettings::new(1 << 10, 32 << 10)
+}
+
 impl Encoder for BytesCodec {
     type Item = Bytes;
     type Error = Status;
@@ -64,6 +69,10 @@ impl Encoder for BytesCodec {
     fn encode(&mut self, message: Bytes, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
         buffer.put_slice(&message);
         Ok(())
+    }
+
+    fn buffer_settings(&self) -> BufferSettings {
+        small_buffers()
     }
 }
 
@@ -73,5 +82,9 @@ impl Decoder for BytesCodec {
 
     fn decode(&mut self, buffer: &mut DecodeBuf<'_>) -> Result<Option<Bytes>, Status> {
         Ok(Some(buffer.copy_to_bytes(buffer.remaining())))
+    }
+
+    fn buffer_settings(&self) -> BufferSettings {
+        small_buffers()
     }
 }

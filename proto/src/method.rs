@@ -1,5 +1,7 @@
 //! The calls of the public API and their access rules, as the .proto files declare them.
 
+use std::{collections::HashMap, sync::LazyLock};
+
 use domain::{grant::Action, principal::Role};
 
 /// An RPC of the public API.
@@ -42,7 +44,9 @@ impl Method {
     /// The call of this name, `Service/Method`.
     #[must_use]
     pub fn named(name: &str) -> Option<&'static Method> {
-        METHODS.iter().find(|method| method.name == name)
+        static BY_NAME: LazyLock<HashMap<&str, &Method>> =
+            LazyLock::new(|| METHODS.iter().map(|method| (method.name, method)).collect());
+        BY_NAME.get(name).copied()
     }
 
     /// Finds the call that a gRPC or REST request is for. It goes by the path, never by the content type, which the

@@ -75,10 +75,9 @@ impl MethodMetrics {
         MethodMetrics { calls, plain, other, in_flight }
     }
 
-    fn series_for(&self, request: &Request, grpc: bool) -> &Arc<MethodSeries> {
-        let (protocol, path) = (usize::from(grpc), request.uri().path());
-        let api_method = Method::of(request.method().as_str(), path);
-        if let Some(series) = api_method.and_then(|method| self.calls.get(method.name)) {
+    fn series_for(&self, method: Option<&Method>, path: &str, grpc: bool) -> &Arc<MethodSeries> {
+        let protocol = usize::from(grpc);
+        if let Some(series) = method.and_then(|method| self.calls.get(method.name)) {
             return &series[protocol];
         }
         let plain = self.plain.iter().find(|plain| !grpc && plain.method == path);
@@ -89,11 +88,12 @@ impl MethodMetrics {
 /// Records a request when the response's headers are ready. Later errors of a stream are not counted.
 pub(super) async fn measure<F: Future<Output = Response>>(
     methods: &MethodMetrics,
+    method: Option<&Method>,
     request: Request,
     next: impl FnOnce(Request) -> F,
 ) -> Response {
     let grpc = auth::is_grpc(request.headers());
-    let series = methods.series_for(&request, grpc).clone();
+    let series = methods.series_for(method, request.uri().path(), grpc).clone();
     let parent_trace = request.headers().get("traceparent").and_then(|value| value.to_str().ok());
     let in_flight = methods.in_flight[usize::from(grpc)].enter();
     let (context, mut timer) =
@@ -213,18 +213,13 @@ fn rest_code(response: &Response) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use axum::body::Body;
-
     use super::*;
 
     #[test]
     fn requests_are_labelled_by_method_or_as_other() {
         let methods = MethodMetrics::new();
         let method_label = |verb: &str, path: &str, grpc: bool| {
-            let request = http::Request::builder().method(verb).uri(path);
-            let kind = if grpc { "application/grpc" } else { "application/json" };
-            let request = request.header("content-type", kind).body(Body::empty()).unwrap();
-            methods.series_for(&request, grpc).method
+            methods.series_for(Method::of(verb, path), path, grpc).method
         };
         for (verb, path, grpc, expected) in [
             ("POST", "/novacron.v1.Vms/CreateVm", true, "Vms/CreateVm"),

@@ -34,7 +34,7 @@ pub(super) fn is_dashboard_request(verb: &Verb, path: &str) -> bool {
 /// Serves requests for dashboard files, and passes on all others.
 pub async fn serve(request: Request, next: Next) -> Response {
     let path = request.uri().path();
-    match file(path).filter(|_| is_dashboard_request(request.method(), path)) {
+    match is_dashboard_request(request.method(), path).then(|| file(path)).flatten() {
         Some(file) => file_response(file, request.headers()),
         None => next.run(request).await,
     }

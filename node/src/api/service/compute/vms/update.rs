@@ -19,8 +19,7 @@ fn spec_etag(spec: &VmSpec) -> u64 {
 
 /// Adds the `spec_etag`, unless a part of the spec is hidden: the caller could test guesses of it.
 pub(super) fn with_spec_etag(shown: v1::Vm, spec: &VmSpec) -> v1::Vm {
-    let is_whole = shown.spec == Some(convert::vm::spec(spec));
-    v1::Vm { spec_etag: if is_whole { spec_etag(spec) } else { 0 }, ..shown }
+    v1::Vm { spec_etag: if shown.hidden.is_empty() { spec_etag(spec) } else { 0 }, ..shown }
 }
 
 /// Gives an update with a `spec_etag` a mask. It is then proposed with the etag of the row that was compared, and built
