@@ -93,7 +93,7 @@ pub struct Turn {
     pub attempt: Revision,
     /// When the step began, or when a pending turn began to wait: lease time, ms.
     pub since_ms: u64,
-    /// What it waits for, or why it has failed.
+    /// The reason for its wait or its failure.
     pub message: String,
     /// Whether it has stopped the maintenance.
     pub has_failed: bool,
@@ -127,11 +127,11 @@ pub struct Maintenance {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename = "TurnChange", rename_all = "snake_case")]
 pub enum Next {
-    /// It begins, with the cluster's present problems.
+    /// The turn begins. The value counts the cluster's problems at that time.
     Begin(Problems),
-    /// Its step has ended.
+    /// The turn's step has ended.
     Continue,
-    /// It waits for this.
+    /// The turn waits, for this reason.
     Wait(String),
     /// It fails for this reason.
     Fail(String),

@@ -93,8 +93,8 @@ impl Applier {
     /// # Errors
     /// If the command is refused. A command whose handler panics is refused as a bug. That happens on every node,
     /// because all run the handler on the same state.
-    pub fn apply(&mut self, index: u64, envelope: Envelope) -> Result<Outcome, Rejected> {
-        let (record, head) = (audit::begin(&self.state, &envelope), self.state.audit_head);
+    pub fn apply(&mut self, index: u64, mut envelope: Envelope) -> Result<Outcome, Rejected> {
+        let (record, head) = (audit::begin(&self.state, &mut envelope), self.state.audit_head);
         let reply = self.apply_unrecorded(index, envelope);
         // A replay does not rebuild the head.
         self.state.audit_head = head;

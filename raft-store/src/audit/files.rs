@@ -14,6 +14,8 @@ use super::Filter;
 
 /// The size from which a file takes no more records. One file is one response.
 const FILE_BYTES: u64 = 1 << 20;
+/// The size from which records are written. A larger buffer would be new memory each time.
+const WRITE_BYTES: usize = 60 << 10;
 
 /// A file's summary.
 #[derive(Clone)]
@@ -163,9 +165,10 @@ impl ChainFiles {
             let newest = self.listing.segments.iter().next_back();
             let open = newest.filter(|(_, it)| start == head + 1 && it.bytes < FILE_BYTES);
             let (first, offset) = open.map_or((start, 0), |(first, it)| (*first, it.bytes));
-            let mut text = String::new();
+            let mut text = String::with_capacity(WRITE_BYTES + (4 << 10));
             for (number, line) in (start..).zip(lines) {
-                if line.head.number != number || offset + text.len() as u64 >= FILE_BYTES {
+                let is_full = text.len() >= WRITE_BYTES || offset + text.len() as u64 >= FILE_BYTES;
+                if line.head.number != number || is_full {
                     break;
                 }
                 text.extend([&line.text, "\n"]);

@@ -197,7 +197,7 @@ fn bring_back(draft: &mut Draft, turn: &mut Turn, vms: &[VmId]) -> Result<(), St
     started
 }
 
-/// Starts the VMs that a turn has stopped. Those that refuse stay in its list.
+/// Starts the VMs that a turn has stopped. A VM that cannot start now stays in the turn's list.
 pub(super) fn start_stopped(
     draft: &mut Draft,
     turn: &mut Turn,

@@ -1,5 +1,7 @@
 //! The records of log entries.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::{Chain, Line, Record};
@@ -28,8 +30,8 @@ pub struct Origin {
     pub object: String,
 }
 
-/// Begins the record of an entry, before it is applied. `None` for the cluster's own entries.
-pub(crate) fn begin(state: &State, envelope: &Envelope) -> Option<Record> {
+/// Begins the record of an entry before it is applied, and takes its origin. `None` for the cluster's own entries.
+pub(crate) fn begin(state: &State, envelope: &mut Envelope) -> Option<Record> {
     let is_recorded = match (&envelope.principal, &envelope.command) {
         (Principal::Founder, _) => true,
         (_, Command::Session(SessionCommand::Renew { .. })) => false,
@@ -39,7 +41,8 @@ pub(crate) fn begin(state: &State, envelope: &Envelope) -> Option<Record> {
     if !is_recorded {
         return None;
     }
-    let Origin { call, address, object } = envelope.origin.as_deref().cloned().unwrap_or_default();
+    let Origin { call, address, object } =
+        envelope.origin.take().map(Arc::unwrap_or_clone).unwrap_or_default();
     let at = Record::time(envelope.wall_ms);
     let mut record = Record { at, call, address, object, ..Record::default() };
     state.credential_of(&envelope.principal).inspect(|it| record.set_caller(it));

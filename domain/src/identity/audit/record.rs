@@ -1,9 +1,12 @@
 //! The format of a record. The head in the state covers its JSON, so the format is part of the protocol.
 
+use jiff::fmt::temporal::DateTimePrinter;
 use serde::{Deserialize, Serialize};
 
 use super::{Chain, Head};
 use crate::{credential::Credential, id::Digest};
+
+const TIME_FORMAT: DateTimePrinter = DateTimePrinter::new().precision(Some(3));
 
 /// One record. Empty fields are left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -84,7 +87,10 @@ impl Record {
     #[must_use]
     pub fn time(wall_ms: u64) -> String {
         let time = jiff::Timestamp::from_millisecond(wall_ms.try_into().unwrap_or(i64::MAX));
-        format!("{:.3}", time.unwrap_or_default())
+        let mut text = String::with_capacity(24);
+        // Writing to a `String` never fails.
+        let _ = TIME_FORMAT.print_timestamp(&time.unwrap_or_default(), &mut text);
+        text
     }
 
     /// Names the caller. A caller with a role in one project acts in that project.
