@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
 #![allow(clippy::print_stdout, reason = "tests print their measurements")]
 
+mod allocations;
 mod automation;
 mod call;
 mod changes;
