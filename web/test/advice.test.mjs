@@ -7,8 +7,8 @@ import { open } from "./browser.mjs";
 import { accessible, act, actByCommand, button, fact, fill, heading, link, refused, row, run, submit, type } from "./steps.mjs";
 
 const SHOP = "/v1/projects/shop";
-/** A window that stays closed while the tests run. */
-const WINDOW = `${new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3).toLowerCase()} 02:00-05:00`;
+/** A window that stays closed while the tests run. Summer time never skips its hour. */
+const WINDOW = `${new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3).toLowerCase()} 04:00-05:00`;
 
 let [cluster, browser, page] = [];
 const api = (...request) => call(cluster, ...request);

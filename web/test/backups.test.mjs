@@ -155,7 +155,7 @@ test("a backup is tested, protected and deleted in its VM's tab", async () => {
   const page = await browser.visit("/vms/shop/db/backups");
   await act(button(page, "Back up now"));
   const own = row(page, "Backups", "by hand");
-  await act(button(own, "Test"), { "Text on the console": "boot" });
+  await act(button(own, "Test"), { "Text on the console": "GUEST-UP" });
   await own.getByText("passed").waitFor({ timeout: 2 * WAIT_MS });
   await button(own, "Protect").click();
   await own.getByText("protected").waitFor();
