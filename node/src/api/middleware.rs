@@ -80,7 +80,7 @@ impl Middleware {
     }
 }
 
-/// What serves a request after the steps.
+/// The handler that gets a request after the steps.
 enum Target {
     Grpc,
     Route(Next),

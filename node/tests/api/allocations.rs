@@ -1,4 +1,4 @@
-//! What a call allocates among 10,000 VMs, and what an idle VM keeps. Unlike times, these counts do not depend on the
+//! Counts the allocations of a call among 10,000 VMs, and the memory of an idle VM. These counts do not depend on the
 //! machine. The client and the node share the test's thread, and only that thread is counted.
 
 use allocation_counter::measure;

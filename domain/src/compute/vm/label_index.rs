@@ -19,7 +19,7 @@ pub(crate) struct LabelIndex {
     selectors: Selectors<VmId>,
 }
 
-/// Stands for a project, a key and a value. It is cryptographic, so that nobody can forge another project's label.
+/// The hash of a project, a key and a value. It is cryptographic, so a crafted label cannot collide with another.
 type LabelHash = u128;
 
 fn hash(project: &Name, (key, value): (&LabelKey, &String)) -> LabelHash {

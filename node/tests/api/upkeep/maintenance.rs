@@ -182,7 +182,7 @@ async fn only_machines_without_a_vote_go_together() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn vm_that_cannot_return_stays_and_the_run_goes_on() {
+async fn maintenance_continues_when_a_vm_cannot_migrate_back() {
     let it = Fixture::start(3).await;
     it.set("hold", true);
     it.begin("host-0001");

@@ -124,7 +124,7 @@ async fn grant_allows_its_actions_on_its_vms() {
         ("vm update blue -p blue --label team=mail", 0, ""),
         ("--access help.json vm stop blue", 4, "no VM blue"),
         ("credential create all --only power --access-out all.json", 0, ""),
-        // What a grant cannot see is not shown as zero.
+        // Figures that a grant hides are not shown as zero.
         ("--access all.json cluster status -o csv", 0, "NAME,API"),
         ("--access all.json project get blue", 0, "blue  -    -"),
     ]);
