@@ -295,7 +295,7 @@ fn raise_file_limit() {
 
 /// Disables transparent huge pages. A node touches its heap sparsely, and the kernel would zero 2 MiB for each page.
 /// Child processes inherit this; drivers enable them again, because guests benefit from them.
-fn disable_huge_pages() {
+pub(crate) fn disable_huge_pages() {
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
         tracing::debug!(%error, "cannot disable transparent huge pages");
     }

@@ -139,6 +139,8 @@ impl DevCluster {
     /// # Errors
     /// If a node cannot be set up or started.
     pub async fn start(options: DevOptions) -> Result<DevCluster> {
+        // Setting up a node allocates much of its memory, before its daemon starts.
+        crate::daemon::disable_huge_pages();
         let saved_file = options.directory.join(SAVED_FILE);
         if let Ok(text) = std::fs::read_to_string(&saved_file) {
             let SavedCluster { mut access, members } =

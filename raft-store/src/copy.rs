@@ -1,14 +1,15 @@
-//! The copy of the state and its event history in sled.
+//! The copy of the state in sled.
 //!
 //! A background thread writes it and never blocks the state machine: it takes the newest view and writes the changes
 //! since the last one that it wrote. It is never the only copy. Any failure (a sled error or panic, a bad checksum, a
 //! missing row) causes a rebuild, so no failure of sled or the disk under it loses data.
 
+mod copier;
 mod pace;
 mod rows;
 mod writer;
 
-pub(crate) use writer::{BATCH_WAIT, Copier};
+pub(crate) use copier::{BATCH_WAIT, Copier};
 
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
@@ -80,17 +81,23 @@ const THREAD_NAME: &str = "state-copy";
 
 /// Reads and verifies the copy in `directory`.
 pub(crate) fn load(directory: &Path) -> Result<View, CopyError> {
-    let reading = || {
+    on_own_thread(|| {
         let db = open(directory)?;
         let read = catch_panic(|| read(&db));
         // Drop it separately, in this thread: sled syncs on drop and panics if that fails, and a panic during unwinding
         // aborts the process.
         drop(db);
         read
-    };
+    })
+}
+
+/// Runs calls of sled on a new thread, which has the priority of this one.
+fn on_own_thread<T: Send>(
+    work: impl FnOnce() -> Result<T, CopyError> + Send,
+) -> Result<T, CopyError> {
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().name(THREAD_NAME.to_owned());
-        let thread = thread.spawn_scoped(scope, reading);
+        let thread = thread.spawn_scoped(scope, work);
         let thread = thread.map_err(|error| CopyError::Invalid(error.to_string()))?;
         thread.join().unwrap_or(Err(CopyError::Panicked))
     })

@@ -101,6 +101,16 @@ impl BlockingWork {
     }
 }
 
+/// Background work pauses for this multiple of the CPU time that it has used. That limits it to 10% of a core even if
+/// another core is idle, because busy cores slow each other down.
+pub(crate) const IDLE_FACTOR: u32 = 9;
+
+/// CPU time used by this thread.
+pub(crate) fn thread_cpu_time() -> Duration {
+    let spent = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
+    spent.try_into().unwrap_or_default()
+}
+
 /// Lowers this thread's priority, in favour of threads that serve requests.
 pub(crate) fn lower_priority() {
     /// A tenth of the normal weight. Not the lowest, because the work must finish on a busy machine too.

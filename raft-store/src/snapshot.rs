@@ -13,6 +13,7 @@ use std::{
     fs::File,
     io::{BufReader, BufWriter, Read, Write},
     path::{Path, PathBuf},
+    time::Duration,
 };
 
 use domain::{
@@ -22,6 +23,7 @@ use domain::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    environment::{IDLE_FACTOR, thread_cpu_time},
     error::DataDirError,
     types::{Members, Position},
 };
@@ -61,6 +63,17 @@ pub(crate) fn write(
     header: Header,
     state: &State,
 ) -> Result<SnapshotFile, DataDirError> {
+    write_paced(directory, header, state, Duration::ZERO)
+}
+
+/// Like [`write`], but pauses after each frame, for at most `pauses_left` in total. A low priority alone still delays
+/// requests.
+pub(crate) fn write_paced(
+    directory: &Path,
+    header: Header,
+    state: &State,
+    mut pauses_left: Duration,
+) -> Result<SnapshotFile, DataDirError> {
     let path = directory.join(file_name(header.at));
     let temporary = path.with_extension("tmp");
     let failed = || DataDirError::io(&temporary);
@@ -69,14 +82,19 @@ pub(crate) fn write(
     out.write_all(MAGIC).map_err(failed())?;
     write_frame(&mut out, &codec::encode(&header)).map_err(failed())?;
     let mut frame = Vec::with_capacity(FRAME_BYTES_SOFT);
+    let (mut encoded, mut frame_begun) = (Vec::new(), thread_cpu_time());
     for record in state.records() {
-        let encoded = codec::encode(&record);
+        codec::append(&mut encoded, &record);
         let length = u32::try_from(encoded.len()).expect("a record is far below 4 GiB");
         frame.extend_from_slice(&length.to_le_bytes());
-        frame.extend_from_slice(&encoded);
+        frame.append(&mut encoded);
         if frame.len() >= FRAME_BYTES_SOFT {
             write_frame(&mut out, &frame).map_err(failed())?;
             frame.clear();
+            let pause =
+                pauses_left.min(IDLE_FACTOR * thread_cpu_time().saturating_sub(frame_begun));
+            std::thread::sleep(pause);
+            (pauses_left, frame_begun) = (pauses_left - pause, thread_cpu_time());
         }
     }
     if !frame.is_empty() {

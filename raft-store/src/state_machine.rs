@@ -4,6 +4,7 @@ use std::{
     io,
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
+    time::Duration,
 };
 
 use bytes::Bytes;
@@ -262,6 +263,11 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 }
 
+/// A snapshot may pause this long for each entry since the last one, and at most `PAUSES_MAX`. So it hardly pauses if a few
+/// large entries have filled the log.
+const PAUSE_PER_ENTRY_US: u64 = 200;
+const PAUSES_MAX: Duration = Duration::from_secs(10);
+
 /// Builds a snapshot of one view.
 pub struct SnapshotWriter {
     view: Arc<View>,
@@ -278,6 +284,10 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotWriter {
         let begun = std::time::Instant::now();
         let (view, directory, trail) =
             (self.view.clone(), self.directory.clone(), self.trail.clone());
+        let last = self.current.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let last_index = last.and_then(|file| file.header.at).map_or(0, |at| at.index);
+        let entries = view.state.index.saturating_sub(last_index);
+        let pauses = Duration::from_micros(entries * PAUSE_PER_ENTRY_US).min(PAUSES_MAX);
         let written = self.blocking.run_low_priority(move || {
             trail.sync();
             let header = Header {
@@ -285,7 +295,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotWriter {
                 members: view.members.clone(),
                 members_at: view.members_at,
             };
-            snapshot::write(&directory, header, &view.state)
+            snapshot::write_paced(&directory, header, &view.state, pauses)
         });
         let file = written.await?.map_err(io::Error::other)?;
         metrics::SNAPSHOT.of(["built"]).record(begun.elapsed().as_secs_f64());

@@ -1,15 +1,18 @@
 //! Decides when the on-disk copy of the state (in sled) is written. Writes are batched, but an incremental write needs
-//! the entries' events, which the state keeps only in a bounded ring buffer.
+//! the entries' events, which the state keeps only in a bounded ring buffer. A busy node writes nothing: its
+//! snapshots are frequent, and requests need the processors.
 
 use std::time::{Duration, Instant};
+
+use crate::environment::{IDLE_FACTOR, thread_cpu_time};
 
 /// This many pending entries are written without waiting for more.
 const BATCH_ENTRIES: u64 = 16_384;
 /// Smallest batch that is written early to save its events, unless it is half of the ring buffer.
 const BATCH_ENTRIES_MIN: u64 = 512;
-/// After a write, the thread pauses for this multiple of the CPU time used. That limits it to 10% of a core even if
-/// another core is idle, because busy cores slow each other down.
-const IDLE_FACTOR: u32 = 9;
+/// A node is busy if it applies this many entries within `BUSY_WINDOW`. An idle cluster of 100 nodes has a quarter of that.
+const BUSY_ENTRIES: u64 = 2_000;
+const BUSY_WINDOW: Duration = Duration::from_secs(5);
 
 /// Rate limit for the writer thread.
 pub(super) struct WriteThrottle {
@@ -17,6 +20,8 @@ pub(super) struct WriteThrottle {
     max_wait: Duration,
     last_write_at: Instant,
     idle_until: Instant,
+    /// The time and the backlog from which entries are counted towards `BUSY_ENTRIES`.
+    counted_from: (Instant, u64),
 }
 
 /// The entries that are not in the copy yet.
@@ -33,15 +38,23 @@ pub(super) struct Backlog {
 impl WriteThrottle {
     pub(super) fn new(max_wait: Duration) -> WriteThrottle {
         let now = Instant::now();
-        WriteThrottle { max_wait, last_write_at: now, idle_until: now }
+        WriteThrottle { max_wait, last_write_at: now, idle_until: now, counted_from: (now, 0) }
     }
 
     /// Whether it is time to write.
-    pub(super) fn is_due(&self, backlog: Backlog) -> bool {
+    pub(super) fn is_due(&mut self, backlog: Backlog) -> bool {
         self.is_due_at(Instant::now(), backlog)
     }
 
-    fn is_due_at(&self, now: Instant, backlog: Backlog) -> bool {
+    fn is_due_at(&mut self, now: Instant, backlog: Backlog) -> bool {
+        let (since, entries) = self.counted_from;
+        let is_busy = backlog.entries >= entries + BUSY_ENTRIES;
+        if is_busy {
+            self.idle_until = self.idle_until.max(now + BUSY_WINDOW);
+        }
+        if is_busy || now >= since + BUSY_WINDOW {
+            self.counted_from = (now, backlog.entries);
+        }
         let waited = now.saturating_duration_since(self.last_write_at);
         let due = backlog.is_urgent() || waited >= self.max_wait;
         due && now >= self.idle_until
@@ -52,6 +65,7 @@ impl WriteThrottle {
         let before = thread_cpu_time();
         let done = work();
         self.last_write_at = Instant::now();
+        self.counted_from = (self.last_write_at, 0);
         self.idle_until =
             self.last_write_at + IDLE_FACTOR * thread_cpu_time().saturating_sub(before);
         done
@@ -68,12 +82,6 @@ impl Backlog {
             && entries >= BATCH_ENTRIES_MIN.min(retained / 2);
         (entries >= BATCH_ENTRIES || is_at_risk) && entries <= retained
     }
-}
-
-/// CPU time used by this thread.
-fn thread_cpu_time() -> Duration {
-    let spent = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
-    spent.try_into().unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -100,6 +108,21 @@ mod tests {
         ] {
             let backlog = Backlog { entries, retained, has_dropped };
             assert_eq!(backlog.is_urgent(), urgent, "{backlog:?}");
+        }
+    }
+
+    #[test]
+    fn writer_waits_until_a_load_has_ended() {
+        // The entries in each of the first 100 seconds, and the second of the first write.
+        for (per_s, expected) in [(0, 60), (250, 60), (500, 105), (10_000, 105)] {
+            let mut pace = WriteThrottle::new(Duration::from_secs(60));
+            let begun = pace.last_write_at;
+            let first = (1..200).find(|second: &u64| {
+                let entries = per_s * (*second).min(100);
+                let backlog = Backlog { entries, retained: entries, has_dropped: false };
+                pace.is_due_at(begun + Duration::from_secs(*second), backlog)
+            });
+            assert_eq!(first, Some(expected), "{per_s} entries a second");
         }
     }
 

@@ -37,12 +37,6 @@ impl Key {
         let index = bytes.strip_prefix(Key::REQUESTS)?.first_chunk::<8>()?;
         Some(u64::from_be_bytes(*index))
     }
-
-    /// Parses the number of events from an encoded `Events` key.
-    pub(super) fn event_count(bytes: &[u8]) -> Option<u32> {
-        let count = bytes.strip_prefix(Key::EVENTS)?.last_chunk::<4>()?;
-        Some(u32::from_be_bytes(*count))
-    }
 }
 
 /// Encodes a value and prefixes its checksum.

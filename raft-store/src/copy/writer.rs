@@ -1,27 +1,13 @@
-//! The thread that keeps the on-disk copy of the state in sled up to date.
+//! Writes a view, or its changes since the last one, to sled.
 
-use std::{
-    collections::BTreeMap,
-    path::{Path, PathBuf},
-    sync::{Arc, Mutex, mpsc},
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeMap, sync::Arc};
 
 use domain::{Revision, event::Event, request::CompletedRequest};
-use tokio::sync::watch;
 
-use super::{
-    CopyError, Summary, THREAD_NAME, catch_panic, first_events_key, open,
-    pace::{Backlog, WriteThrottle},
-    rows,
-};
-use crate::{audit::Trail, environment, metrics, snapshot::Header, view::View};
+use super::{CopyError, Summary, catch_panic, first_events_key, pace::Backlog, rows};
+use crate::{audit::Trail, snapshot::Header, types::Position, view::View};
 use rows::{Fingerprint, Key, RowCompressor};
 
-/// Interval between checks for new entries.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Longest wait for a small batch to grow. The cost of a batch hardly depends on its size.
-pub(crate) const BATCH_WAIT: Duration = Duration::from_secs(60);
 /// Requests per row. sled is slow with many small rows. But 16 rows form a leaf, and sled stores a leaf above 128 KiB
 /// in a separate file that it does not sync.
 const REQUESTS_PER_ROW: usize = 16;
@@ -31,139 +17,49 @@ const EVENT_ROW_BYTES: usize = 7 << 10;
 const EVENT_ROW_MEMORY_BYTES: usize = 48 << 10;
 /// Batch size for a full rewrite.
 const BATCH_BYTES: usize = 1 << 20;
-/// Events kept as history beyond the ring buffer.
-const HISTORY_EVENTS: u32 = 200_000;
-/// Log entries between two trims of the history.
-const TRIM_EVERY: u64 = 1_000;
 
-/// Handle of the writer thread.
-pub(crate) struct Copier {
-    stop: mpsc::Sender<()>,
-    ended: Mutex<mpsc::Receiver<()>>,
+/// The point in the log that the copy has reached. Keeping the whole view would keep its replaced rows in memory.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Written {
+    last_applied: Option<Position>,
+    revision: Revision,
 }
 
-impl Copier {
-    /// Starts updating the copy in `directory`. `written` is the view that it already holds, if any. `wait` is the
-    /// longest wait for a small batch to grow.
-    pub(crate) fn start(
-        directory: PathBuf,
-        (views, trail): (watch::Receiver<Arc<View>>, Arc<Trail>),
-        written: Option<View>,
-        wait: Duration,
-    ) -> std::io::Result<Copier> {
-        let (stop, stopped) = mpsc::channel();
-        let (end, ended) = mpsc::channel();
-        std::thread::Builder::new().name(THREAD_NAME.to_owned()).spawn(move || {
-            environment::lower_priority();
-            run_writer(&directory, views, &trail, written, wait, &stopped);
-            drop(end);
-        })?;
-        Ok(Copier { stop, ended: Mutex::new(ended) })
-    }
-
-    /// Asks the thread to write pending entries and exit. Waits 2 s at most: sled can hang when the disk is full, and
-    /// nothing depends on the copy.
-    pub(crate) fn stop(&self) {
-        const TIMEOUT: Duration = Duration::from_secs(2);
-        let _ = self.stop.send(());
-        if let Ok(ended) = self.ended.lock() {
-            let _ = ended.recv_timeout(TIMEOUT);
-        }
+impl Written {
+    pub(super) fn of(view: &View) -> Written {
+        Written { last_applied: view.last_applied, revision: view.revision() }
     }
 }
 
-/// Updates the copy until stopped, and rebuilds it after an error. The first rebuild is immediate, since the files may
-/// just be damaged. Later ones back off exponentially.
-fn run_writer(
-    directory: &Path,
-    mut views: watch::Receiver<Arc<View>>,
-    trail: &Arc<Trail>,
-    written: Option<View>,
-    wait: Duration,
-    stopped: &mpsc::Receiver<()>,
-) {
-    const RETRY_MAX: Duration = Duration::from_secs(300);
-    let mut retry = Duration::ZERO;
-    let mut written = written.map(Arc::new);
-    while let Err(error) =
-        follow(directory, &mut views, trail.clone(), written.take(), wait, stopped)
-    {
-        tracing::warn!(directory = %directory.display(), %error, "cannot update the copy of the state; rebuilding it");
-        if stopped.recv_timeout(retry) != Err(mpsc::RecvTimeoutError::Timeout) {
-            return;
-        }
-        retry = (retry * 2).clamp(Duration::from_secs(1), RETRY_MAX);
-        // The directory contains only the unusable copy.
-        let _ = std::fs::remove_dir_all(directory);
-    }
-}
-
-fn follow(
-    directory: &Path,
-    views: &mut watch::Receiver<Arc<View>>,
-    trail: Arc<Trail>,
-    written: Option<Arc<View>>,
-    wait: Duration,
-    stopped: &mpsc::Receiver<()>,
-) -> Result<(), CopyError> {
-    let db = open(directory)?;
-    let mut copy = SledCopy { db, trail, fingerprint: Fingerprint::default(), written: None };
-    let resumed = written.map_or(Ok(()), |written| copy.resume(written));
-    let ended = resumed.and_then(|()| copy.follow(views, wait, stopped));
-    // sled syncs on drop, and panics if that fails.
-    catch_panic(|| {
-        drop(copy);
-        ended
-    })
-}
-
-struct SledCopy {
+pub(super) struct SledCopy {
     db: sled::Db,
     trail: Arc<Trail>,
     fingerprint: Fingerprint,
-    written: Option<Arc<View>>,
+    pub(super) written: Option<Written>,
+    /// Counted since sled was opened.
+    pub(super) rows_written: usize,
 }
 
 impl SledCopy {
-    /// Resumes from a copy that was just loaded.
-    fn resume(&mut self, written: Arc<View>) -> Result<(), CopyError> {
+    pub(super) fn new(db: sled::Db, trail: Arc<Trail>) -> SledCopy {
+        SledCopy { db, trail, fingerprint: Fingerprint::default(), written: None, rows_written: 0 }
+    }
+
+    /// Resumes from a copy that should have reached `written`.
+    pub(super) fn resume(&mut self, written: Written) -> Result<(), CopyError> {
         let summary = catch_panic(|| Ok(self.db.get(Key::Summary.bytes())?))?;
         let summary = summary.ok_or(CopyError::Absent)?;
         let summary: Summary =
             rows::decode_checked(&Key::Summary, &summary).map_err(CopyError::Invalid)?;
+        if summary.header.at != written.last_applied {
+            return Err(CopyError::Invalid("sled has lost its last writes".to_owned()));
+        }
         self.fingerprint = summary.fingerprint;
         self.written = Some(written);
         Ok(())
     }
 
-    fn follow(
-        &mut self,
-        views: &mut watch::Receiver<Arc<View>>,
-        wait: Duration,
-        stopped: &mpsc::Receiver<()>,
-    ) -> Result<(), CopyError> {
-        let took = metrics::COPY.of::<&str>([]);
-        let mut pace = WriteThrottle::new(wait);
-        loop {
-            let newest = views.borrow_and_update().clone();
-            if self.written.is_none() || pace.is_due(self.backlog(&newest)) {
-                let written = self.written.as_ref().and_then(|written| written.last_applied);
-                let is_new = self.written.is_none() || written != newest.last_applied;
-                let begun = Instant::now();
-                pace.work(|| self.catch_up(newest))?;
-                if is_new {
-                    took.record(begun.elapsed().as_secs_f64());
-                }
-            }
-            let stop = stopped.recv_timeout(POLL_INTERVAL) != Err(mpsc::RecvTimeoutError::Timeout);
-            if stop {
-                let newest = views.borrow_and_update().clone();
-                return self.catch_up(newest);
-            }
-        }
-    }
-
-    fn backlog(&self, newest: &View) -> Backlog {
+    pub(super) fn backlog(&self, newest: &View) -> Backlog {
         let index = newest.state.index;
         let expired = newest.state.events.floor().index();
         Backlog {
@@ -173,7 +69,7 @@ impl SledCopy {
         }
     }
 
-    fn catch_up(&mut self, view: Arc<View>) -> Result<(), CopyError> {
+    pub(super) fn catch_up(&mut self, view: Arc<View>) -> Result<(), CopyError> {
         // The entries up to this view will not be replayed.
         self.trail.sync();
         let Some(before) = &self.written else { return self.write_all(view) };
@@ -182,7 +78,7 @@ impl SledCopy {
         }
         // An incremental update needs all events. Some are missing after a snapshot was installed or after a long
         // pause, and a recovery changes rows without events.
-        let since = before.revision();
+        let since = before.revision;
         let is_same_epoch = since.epoch() == view.revision().epoch();
         let events: Option<Vec<Arc<Event>>> = (is_same_epoch && since <= view.revision())
             .then(|| view.state.events.after(since).ok().map(|events| events.cloned().collect()))
@@ -218,6 +114,7 @@ impl SledCopy {
         }
         let requests = view.state.requests.since(self.written_index());
         last.extend(request_rows(requests).map(|(key, value)| (key, Some(value))));
+        self.rows_written += last.len();
         let mut fingerprint = self.fingerprint;
         for (key, value) in last {
             if let Some(old) = catch_panic(|| Ok(self.db.get(&key)?))? {
@@ -231,11 +128,9 @@ impl SledCopy {
                 None => batch.remove(key),
             }
         }
-        let (floor, upto) = (view.state.events.floor(), view.state.index);
-        let before = self.written_index();
+        let floor = view.state.events.floor();
         self.finish(view, batch, fingerprint)?;
-        // Trimming scans the history, so do it only occasionally.
-        if before / TRIM_EVERY < upto / TRIM_EVERY { self.trim_history(floor) } else { Ok(()) }
+        self.trim_events(floor)
     }
 
     /// Returns the keys of rows that contain only expired requests.
@@ -256,7 +151,7 @@ impl SledCopy {
     }
 
     fn written_index(&self) -> u64 {
-        self.written.as_ref().map_or(0, |before| before.state.index)
+        self.written.as_ref().map_or(0, |before| before.revision.index())
     }
 
     /// Rewrites the whole copy. The summary is removed first and written last, so a partial copy counts as missing.
@@ -282,6 +177,7 @@ impl SledCopy {
             if is_fingerprinted {
                 fingerprint.toggle(&key, &value);
             }
+            self.rows_written += 1;
             bytes += key.len() + value.len();
             batch.insert(key, value);
             if bytes >= BATCH_BYTES {
@@ -313,22 +209,17 @@ impl SledCopy {
         batch.insert(Key::Summary.bytes(), rows::encode_with_crc(&Key::Summary, &summary));
         catch_panic(|| Ok(self.db.apply_batch(batch)?))?;
         self.fingerprint = fingerprint;
-        self.written = Some(view);
+        self.written = Some(Written::of(&view));
         Ok(())
     }
 
-    /// Drops the oldest history, but no event that is still in the ring buffer.
-    fn trim_history(&mut self, ring_floor: Revision) -> Result<(), CopyError> {
+    /// Removes the rows whose events have all left the ring buffer.
+    fn trim_events(&mut self, ring_floor: Revision) -> Result<(), CopyError> {
         catch_panic(|| {
             let old = self.db.range(Key::EVENTS.to_vec()..first_events_key(&self.db, ring_floor)?);
             let mut batch = sled::Batch::default();
-            let mut events = 0;
-            for row in old.rev() {
-                let (key, _) = row?;
-                events += Key::event_count(&key).unwrap_or(1);
-                if events > HISTORY_EVENTS {
-                    batch.remove(key);
-                }
+            for key in old.keys() {
+                batch.remove(key?);
             }
             Ok(self.db.apply_batch(batch)?)
         })
@@ -337,7 +228,7 @@ impl SledCopy {
 
 /// Frees the pages that sled has replaced. Histograms and sled share crossbeam's garbage collector, so otherwise any
 /// thread that records a duration would do this work.
-fn collect_garbage() {
+pub(super) fn collect_garbage() {
     /// Garbage can be freed two epochs later. Each flush advances one epoch at most, and frees 500 pages.
     const FLUSHES: usize = 64;
     (0..FLUSHES).for_each(|_| crossbeam_epoch::pin().flush());

@@ -97,6 +97,27 @@ fn copy_follows_views_and_resumes_after_loading() {
 }
 
 #[test]
+fn copy_is_continued_after_a_large_write() {
+    let directory = tempfile::tempdir().unwrap();
+    // A rebuild would remove it.
+    let marker = directory.path().join("marker");
+    std::fs::write(&marker, "").unwrap();
+    let newest = view(990);
+    run_writer_on(directory.path(), [vec![view(980); 12], vec![newest.clone()]].concat(), None);
+    assert_eq!(load(directory.path()).unwrap(), newest);
+    assert!(marker.exists());
+}
+
+#[test]
+fn copy_that_has_lost_its_last_writes_is_not_continued() {
+    let directory = tempfile::tempdir().unwrap();
+    run_writer(directory.path(), &[30], None);
+    // The writer believes that the copy has ten more entries.
+    run_writer(directory.path(), &[60, 60, 60, 60, 60], Some(view(40)));
+    assert_eq!(load(directory.path()).unwrap(), view(60));
+}
+
+#[test]
 fn missing_row_is_detected_and_repaired() {
     let directory = tempfile::tempdir().unwrap();
     run_writer(directory.path(), &[40], None);
