@@ -111,7 +111,7 @@ pub fn totals(state: &State, what_if: &WhatIf) -> Result<Totals, WhatIfError> {
 }
 
 fn vm_size(state: &State, what_if: &WhatIf) -> Result<Capacity, WhatIfError> {
-    let count = machines(state).map(|host| state.instances_on(host.id).count() as u64).sum();
+    let count = machines(state).map(|host| state.instance_count_on(host.id)).sum();
     let allocated = allocated(state);
     let size = for_each_amount(|amount| match amount(&what_if.vm_size) {
         0 => amount(&allocated).checked_div(count).unwrap_or(0),

@@ -63,12 +63,10 @@ struct Candidate<'a> {
 
 impl<'a> Candidate<'a> {
     fn of(state: &State, host: &'a Host) -> Candidate<'a> {
-        let each_mib = u64::from(host.cpus().overhead_mib);
-        let guests = if each_mib == 0 { 0 } else { state.instances_on(host.id).count() };
         Candidate {
             host,
             used: state.allocated_on(host.id),
-            overhead_mib: each_mib * guests as u64,
+            overhead_mib: u64::from(host.cpus().overhead_mib) * state.instance_count_on(host.id),
             failover_load: Capacity::default(),
             is_away: state.absence_left_ms(host.id).is_some(),
             misses_renewals: state.misses_renewals(host.id),

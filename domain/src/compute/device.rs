@@ -4,14 +4,20 @@
 //! A reset does not erase a device. So a unit that a project has used counts against all other projects, until the host
 //! reports it as clean.
 
-use std::collections::BTreeMap;
+mod index;
+mod reserve;
+
+pub(crate) use index::DeviceIndex;
+pub use reserve::keeps_device_reserve;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
     State,
     host::Host,
-    id::{HostId, VmId},
+    id::{HostId, InstanceId, VmId},
     instance::Instance,
     name::Name,
     rejected::{Reason, Rejected},
@@ -58,7 +64,11 @@ impl State {
         kind: &'a Name,
         planned: Planned<'a>,
     ) -> impl Iterator<Item = (&'a Vm, u32)> {
-        let placed = self.instances_on(host).map(|instance| (instance.vm, Some(&**instance)));
+        let on_host = (host, InstanceId::nil())..=(host, InstanceId::max());
+        let placed = self.indexes.devices.holders.range(on_host);
+        let placed = placed
+            .filter_map(|(_, id)| self.instances.get(id))
+            .map(|instance| (instance.vm, Some(&**instance)));
         let planned = planned.iter().filter(move |(_, to)| *to == host).map(|(vm, _)| (*vm, None));
         placed.chain(planned).filter_map(|(vm, instance)| {
             let vm = &**self.vms.get(&vm)?;
@@ -87,7 +97,11 @@ impl State {
     }
 
     fn devices_of_project(&self, project: &Name, kind: &Name, except: Option<VmId>) -> u32 {
-        let vms = self.vms_in(project).filter(|vm| Some(vm.id) != except);
+        let DeviceIndex { vms, holders } = &self.indexes.devices;
+        let holders = holders.iter().filter_map(|(_, id)| Some(&self.instances.get(id)?.vm));
+        let ids: BTreeSet<&VmId> = vms.iter().chain(holders).collect();
+        let vms = ids.into_iter().filter_map(|id| self.vms.get(id));
+        let vms = vms.filter(|vm| vm.project == *project && Some(vm.id) != except);
         vms.map(|vm| held(vm, self.instance_of(vm.id).map(|it| &**it), kind)).sum()
     }
 }
@@ -114,28 +128,6 @@ pub fn device_refusal(state: &State, vm: &Vm, host: &Host, planned: Planned) -> 
             *count = (*count).max(*used);
         }
         (!fits(&taken)).then(|| format!("where a device {kind} must be cleaned first"))
-    })
-}
-
-/// Whether the VMs of any one host could still fail over with their devices, after this VM is placed on `host`.
-#[must_use]
-pub fn keeps_device_reserve(state: &State, vm: &Vm, host: &Host, planned: Planned) -> bool {
-    vm.spec.devices.keys().all(|kind| {
-        let planned = [planned, &[(vm.id, host.id)]].concat();
-        // For each host: its free units, and those of its VMs that fail over.
-        let share = |host: &Host| {
-            let units = host.devices().get(kind).filter(|_| host.is_schedulable());
-            let (mut free, mut needed) = (units.map_or(0, |stock| stock.units), 0);
-            for (vm, count) in state.holders(host.id, kind, &planned) {
-                free = free.saturating_sub(count);
-                needed += if vm.spec.failover.is_enabled() { count } else { 0 };
-            }
-            (free, needed)
-        };
-        let hosts = state.hosts.values().filter(|host| host.devices().contains_key(kind));
-        let shares: Vec<(u32, u32)> = hosts.map(|host| share(host)).collect();
-        let all_free: u32 = shares.iter().map(|(free, _)| free).sum();
-        shares.iter().all(|(free, needed)| *needed <= all_free - free)
     })
 }
 

@@ -299,6 +299,9 @@ impl Resource for Instance {
         }
         let host = |instance: &Instance| (instance.host, instance.id);
         shift(&mut state.indexes.instances_by_host, old.map(host), new.map(host));
+        let one = |instance: &Instance| (instance.host, 1);
+        state.indexes.instance_counts.shift(old.map(one), new.map(one));
+        state.indexes.devices.update_instance(old, new);
         if let Some(new) = new.filter(|_| moved) {
             index_for_role(state, new.role).insert(new.vm, new.id);
         }
@@ -367,13 +370,14 @@ impl State {
 
     /// The instances on `host`.
     pub fn instances_on(&self, host: HostId) -> impl Iterator<Item = &Arc<Instance>> {
-        use newtype_uuid::GenericUuid;
-        let from = (host, InstanceId::from_untyped_uuid(uuid::Uuid::nil()));
-        let upto = (host, InstanceId::from_untyped_uuid(uuid::Uuid::max()));
-        self.indexes
-            .instances_by_host
-            .range(from..=upto)
-            .filter_map(|(_, id)| self.instances.get(id))
+        let ids = (host, InstanceId::nil())..=(host, InstanceId::max());
+        self.indexes.instances_by_host.range(ids).filter_map(|(_, id)| self.instances.get(id))
+    }
+
+    /// Counts [`State::instances_on`] without reading them.
+    #[must_use]
+    pub fn instance_count_on(&self, host: HostId) -> u64 {
+        self.indexes.instance_counts.of(&host)
     }
 
     /// Whether the row's observed state can be relied on: its host is not lost.

@@ -326,6 +326,7 @@ impl Resource for Vm {
             old.and_then(deleting_in_pool),
             new.and_then(deleting_in_pool),
         );
+        crate::device::DeviceIndex::update_vm(state, old, new);
         state.indexes.vm_labels.update(old, new);
         state.indexes.networks.update_vm(old, new);
         state.indexes.group_members.update(old, new);

@@ -20,7 +20,7 @@ pub(crate) use lifecycle::{discard, host_removed, reconcile};
 pub use status::{ReplicaState, ReplicaStatus};
 pub use volumes::{ReplicaVolume, VolumeCopy};
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
@@ -238,12 +238,16 @@ impl Resource for Replica {
     }
 
     fn reindex(state: &mut State, old: Option<&Replica>, new: Option<&Replica>) {
-        let index = &mut state.indexes.replicas_by_host;
-        if let Some(old) = old {
-            old.hosts().for_each(|host| _ = index.remove(&(host, old.vm)));
+        let entries =
+            |row: &Replica| row.hosts().map(|host| (host, row.vm)).collect::<BTreeSet<_>>();
+        let [before, after] = [old, new].map(|row| row.map(entries).unwrap_or_default());
+        for entry @ (host, _) in before.difference(&after) {
+            state.indexes.replicas_by_host.remove(entry);
+            state.indexes.replica_counts.shift(Some((*host, 1)), None);
         }
-        if let Some(new) = new {
-            index.extend(new.hosts().map(|host| (host, new.vm)));
+        for entry @ (host, _) in after.difference(&before) {
+            state.indexes.replicas_by_host.insert(*entry);
+            state.indexes.replica_counts.shift(None, Some((*host, 1)));
         }
     }
 }
@@ -254,6 +258,12 @@ impl State {
         let [first, last] = [uuid::Uuid::nil(), uuid::Uuid::max()].map(VmId::from_untyped_uuid);
         let found = self.indexes.replicas_by_host.range((host, first)..=(host, last));
         found.filter_map(|(_, vm)| self.replicas.get(vm))
+    }
+
+    /// Counts [`State::replicas_on`] without reading them.
+    #[must_use]
+    pub fn replica_count_on(&self, host: HostId) -> u64 {
+        self.indexes.replica_counts.of(&host)
     }
 
     /// Whether `host` has files of any replica. A VM has only one replica.

@@ -55,7 +55,8 @@ impl Name {
     }
 
     /// The name that sorts before all others.
-    pub(crate) fn first() -> Name {
+    #[must_use]
+    pub fn first() -> Name {
         Name(SmolStr::new_static("-"))
     }
 

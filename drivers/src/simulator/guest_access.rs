@@ -47,7 +47,6 @@ impl HostState {
             return Err(DriverError::new(ErrorKind::Conflict, "the guest is not running"));
         }
         let hostname = format!("{}\n", domain.name).into_bytes();
-        self.guests.retain(|vm, _| self.domains.contains_key(vm));
         Ok(self.guests.entry(vm).or_insert_with(|| Guest {
             files: [("/etc/hostname".to_owned(), hostname)].into(),
             uploads: BTreeMap::new(),

@@ -138,6 +138,7 @@ impl HostState {
 
     pub(super) fn release(&mut self, vm: VmId, fence: Fence) -> Option<Domain> {
         self.release_fences.insert(vm, fence);
+        self.guests.remove(&vm);
         self.domains.remove(&vm)
     }
 

@@ -48,7 +48,7 @@ pub fn replica_host(state: &State, vm: &Vm) -> Option<HostId> {
         let hash = Digest::of(&[vm.name.as_str().as_bytes(), host.name.as_str().as_bytes()]);
         let is_full = !needed.fits(host.allocatable(), state.allocated_on(host.id));
         let is_new = row.old_host != Some(host.id);
-        (flaws(state, vm, host), is_full, is_new, state.replicas_on(host.id).count(), hash)
+        (flaws(state, vm, host), is_full, is_new, state.replica_count_on(host.id), hash)
     });
     let best = best.map(|host| (flaws(state, vm, host), host.id));
     let chosen = kept.into_iter().chain(best).min_by_key(|(flaws, _)| *flaws).map(|(_, host)| host);

@@ -77,12 +77,16 @@ pub enum DrainOutcome {
 /// Plans the drain of `host`. Previews and the real drain both use this plan.
 #[must_use]
 pub fn plan_drain(state: &State, host: HostId) -> Vec<(VmId, DrainOutcome)> {
+    drain_outcomes(state, host).collect()
+}
+
+/// Plans lazily, so that callers can stop early.
+fn drain_outcomes(state: &State, host: HostId) -> impl Iterator<Item = (VmId, DrainOutcome)> {
     let mut hosts: Vec<Candidate> =
         state.hosts.values().map(|host| Candidate::of(state, host)).collect();
-    let mut outcomes = Vec::new();
     let mut planned = Vec::new();
-    for instance in state.instances_on(host) {
-        let Some(vm) = state.vms.get(&instance.vm) else { continue };
+    state.instances_on(host).filter_map(move |instance| {
+        let vm = state.vms.get(&instance.vm)?;
         let leaving = state.migration_of(vm.id).is_some()
             || state.instance_of(vm.id).is_none_or(|active| active.host != host);
         let outcome = match ensure_migratable(state, vm) {
@@ -103,9 +107,8 @@ pub fn plan_drain(state: &State, host: HostId) -> Vec<(VmId, DrainOutcome)> {
                 }
             }
         };
-        outcomes.push((vm.id, outcome));
-    }
-    outcomes
+        Some((vm.id, outcome))
+    })
 }
 
 /// Returns the VMs that were drained from `host`, can migrate now, and fit there.
@@ -128,7 +131,7 @@ pub fn plan_return(state: &State, host: &Host) -> Vec<VmId> {
 #[must_use]
 pub fn next_evacuations(state: &State, limit: usize) -> Vec<VmId> {
     let draining = state.hosts.values().filter(|host| host.schedule == Schedule::Draining);
-    let outcomes = draining.flat_map(|host| plan_drain(state, host.id));
+    let outcomes = draining.flat_map(|host| drain_outcomes(state, host.id));
     let may_retry = |vm: &VmId| {
         state.vms.get(vm).is_some_and(|vm| {
             vm.migration_failed_ms == 0

@@ -17,9 +17,8 @@ use super::{Candidate, PlacementRequest, failover, filter, score};
 /// Returns the hosts to wake now, each with the reason.
 #[must_use]
 pub fn hosts_to_wake(state: &State) -> Vec<(HostId, String)> {
-    let Some(first) = state.hosts_not_awake().find(|host| can_be_woken(host)) else {
-        return Vec::new();
-    };
+    let sleeping = || state.hosts_not_awake().filter(|host| can_be_woken(host));
+    let Some(first) = sleeping().next() else { return Vec::new() };
     let mut plan = WakePlan { hosts: machines(state), placed: Vec::new(), woken: Vec::new() };
     for vm in failover::waiting(state) {
         let excluded_host = state.instance_of(vm.id).map(|instance| instance.host);
@@ -56,8 +55,10 @@ pub fn hosts_to_wake(state: &State) -> Vec<(HostId, String)> {
     let is_steady = plan.woken.is_empty()
         && state.hosts_changing_power().next().is_none()
         && state.migrating_instances().next().is_none();
-    if is_steady && state.lacks_failover_reserve() {
-        plan.woken.push((first.id, "the failover reserve needs it".to_owned()));
+    if is_steady {
+        let needed = sleeping().find(|host| state.reserve_needs_devices_of(host));
+        let needed = needed.or_else(|| state.lacks_failover_reserve().then_some(first));
+        plan.woken.extend(needed.map(|host| (host.id, "the failover reserve needs it".to_owned())));
     }
     plan.woken
 }

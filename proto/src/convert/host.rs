@@ -36,7 +36,7 @@ pub fn host(state: &State, host: &Host) -> v1::Host {
         used_cpu_millicores: used.cpu_millicores,
         used_memory_mib: used.memory_mib,
         used_disk_mib: used.disk_mib,
-        vms: u32::try_from(state.instances_on(host.id).count()).unwrap_or(u32::MAX),
+        vms: u32::try_from(state.instance_count_on(host.id)).unwrap_or(u32::MAX),
         foreign: match &host.kind {
             Kind::Machine(machine) => machine.foreign_vms,
             Kind::Zone(zone) => zone.foreign,

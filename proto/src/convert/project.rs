@@ -27,7 +27,7 @@ use crate::v1;
 pub fn project(state: &State, project: &Project) -> v1::Project {
     v1::Project {
         name: project.name.to_string(),
-        vms: u32::try_from(state.vms_in(&project.name).count()).unwrap_or(u32::MAX),
+        vms: u32::try_from(state.usage_of(&project.name).vms).unwrap_or(u32::MAX),
         etag: project.revision.as_u64(),
         quota: Some(quota(&project.quota)),
         usage: Some(usage(&state.usage_of(&project.name))),

@@ -150,7 +150,10 @@ pub(super) fn check(state: &State, group: &VmGroup) -> Result<(), Rejected> {
     Rejected::check_violations(network::reach_violations(state, group))?;
     let mut draft = dry_run(state);
     if let Some(project) = state.projects.get(&group.project) {
-        draft.put(Project { quota: Quota::default(), ..Project::clone(project) });
+        // A device quota of 0 is still an error.
+        let kinds = project.device_quota.iter().filter(|(_, quota)| **quota > 0);
+        let device_quota = kinds.map(|(kind, _)| (kind.clone(), u32::MAX)).collect();
+        draft.put(Project { quota: Quota::default(), device_quota, ..Project::clone(project) });
     }
     if let Err(refusal) = create_member(&mut draft, group, &group.template, dry_run_ids()) {
         let renamed = refusal.violations.iter().map(|violation| {

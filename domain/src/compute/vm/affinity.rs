@@ -162,6 +162,15 @@ impl Affinity {
     /// plan has made so far.
     #[must_use]
     pub fn of(state: &State, vm: &Vm, planned: &[(VmId, HostId)]) -> Affinity {
+        Affinity::evaluate(state, vm, &vm.spec.placement.near, planned)
+    }
+
+    /// Evaluates only anti-affinity, and so does not read the VMs that this one must be near.
+    pub(crate) fn apart_only(state: &State, vm: &Vm) -> Affinity {
+        Affinity::evaluate(state, vm, &Labels::new(), &[])
+    }
+
+    fn evaluate(state: &State, vm: &Vm, near: &Labels, planned: &[(VmId, HostId)]) -> Affinity {
         let (rules, index) = (&vm.spec.placement, &state.indexes.vm_labels);
         let mut vms_read = 0;
         let mut locate = |ids: Vec<VmId>, selector: Option<&Labels>| {
@@ -171,7 +180,7 @@ impl Affinity {
             locations(state, others.map(|other| (other.id, &**other)).collect(), planned)
         };
         let avoiding = locate(index.vms_avoiding(&vm.project, &vm.spec.labels), None);
-        let [avoided, near] = [&rules.apart_from, &rules.near]
+        let [avoided, near] = [&rules.apart_from, near]
             .map(|selector| locate(index.candidates(&vm.project, selector), Some(selector)));
 
         let domain_and_name = |other: &Vm, host: &Host, rules: &PlacementRules| {

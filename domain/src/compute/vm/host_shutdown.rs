@@ -60,7 +60,9 @@ pub(super) fn was_shut_down(state: &State, vm: &Vm, instance: &Instance) -> bool
 /// Whether the VM's guest was shut down with its host, and that host is expected back.
 #[must_use]
 pub fn is_down_with_host(state: &State, vm: &Vm) -> bool {
-    state.instance_of(vm.id).is_some_and(|instance| {
-        state.is_state_known(instance) && was_shut_down(state, vm, instance)
-    })
+    // Check the VM's row first: alert rules call this for every VM.
+    vm.restart_if_shut_down_until_ms == UNTIL_STARTED
+        && state.instance_of(vm.id).is_some_and(|instance| {
+            state.is_state_known(instance) && was_shut_down(state, vm, instance)
+        })
 }

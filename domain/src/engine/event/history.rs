@@ -11,6 +11,7 @@ use std::{
 use super::{Change, Event};
 use crate::{
     Revision, State,
+    device::DeviceIndex,
     host::Host,
     id::{HostId, InstanceId, OperationId, VmId},
     instance::{Instance, Role},
@@ -215,7 +216,8 @@ impl<'a> History<'a> {
         let Some(versions) = self.vms.get(&id) else { return };
         let Some(vm) = versions.nearest(revision) else { return };
         let state = &mut past.state;
-        state.vms.insert(id, vm.clone());
+        let current = state.vms.insert(id, vm.clone());
+        DeviceIndex::update_vm(state, current.as_deref(), Some(vm));
         let migration = vm.operation.and_then(|id| self.migrations.get(&id)?.nearest(revision));
         if let Some(operation) = migration {
             state.operations.insert(operation.id, operation.clone());
@@ -250,11 +252,15 @@ impl<'a> History<'a> {
     fn restore_usage(&self, state: &mut State, host: HostId, revision: Revision) {
         for instance in self.state.instances_on(host) {
             state.indexes.instances_by_host.remove(&(host, instance.id));
+            state.indexes.instance_counts.shift(Some((host, 1)), None);
+            state.indexes.devices.update_instance(Some(instance), None);
             state.indexes.allocated_by_host.shift(Some((host, instance.allocated)), None);
         }
         for instance in self.instances_at(self.instances_by_host.get(&host), revision) {
             state.instances.insert(instance.id, instance.clone());
             state.indexes.instances_by_host.insert((host, instance.id));
+            state.indexes.instance_counts.shift(None, Some((host, 1)));
+            state.indexes.devices.update_instance(None, Some(instance));
             state.indexes.allocated_by_host.shift(None, Some((host, instance.allocated)));
         }
     }

@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use super::{Charge, ChargeKey};
 use crate::{
     Draft, Feature, State,
-    id::{InstanceId, VmGroupId},
+    id::{InstanceId, VmGroupId, VmId},
     table::Resource,
     vm::Vm,
 };
@@ -30,7 +30,8 @@ impl State {
     /// The holds for the minimum of a group.
     pub(crate) fn holds_of(&self, group: VmGroupId) -> impl Iterator<Item = &Arc<Charge>> {
         let all =
-            self.indexes.ledger.holds.iter().filter(move |(holder, _)| *holder == Some(group));
+            self.indexes.ledger.holds.range((Some(group), (VmId::nil(), InstanceId::nil()))..);
+        let all = all.take_while(move |(holder, _)| *holder == Some(group));
         all.filter_map(|(_, key)| self.charges.get(key))
     }
 

@@ -8,6 +8,7 @@ use novacron_domain::{
     id::Digest,
     image::{File, FileKind, ImageCommand},
     project::ProjectCommand,
+    setting::{Key, SettingCommand},
     vm::{
         CPU_BASELINE, Cpus, Disk, Failover, HardwareVersion, Import, Os, SpecPatch, VmCommand,
         VmSpec, platform_refusal,
@@ -223,6 +224,46 @@ fn reserve_keeps_devices_for_a_failover() {
             &[(id(1), id(1))],
         );
         assert_eq!(keeps, expected, "{failover:?} {wanted}");
+    }
+}
+
+#[test]
+fn reserve_counts_a_used_device_only_for_its_last_project() {
+    let mut world = world();
+    create(&mut world, 1, VmSpec { failover: Failover::Rebuild, ..with_gpus(2) });
+    let own = world.state.device_owner(&name("default"));
+    for (owner, expected) in [(&*own, true), ("other@1", false)] {
+        let used_by = [(owner.to_owned(), 1)].into();
+        report_devices(&mut world, 2, Stock { units: 2, used_by, is_usb: false });
+        let state = &world.state;
+        let keeps = keeps_device_reserve(state, &state.vms[&id(1)], &state.hosts[&id(1)], &[]);
+        assert_eq!(keeps, expected, "{owner}");
+    }
+}
+
+#[test]
+fn host_with_the_only_spare_device_must_stay_on() {
+    for (failover, expected) in [(Failover::Stay, [true, true]), (Failover::Rebuild, [false, true])]
+    {
+        let mut world = add_running_vms(world(), &[(1, 1)], &VmSpec { failover, ..with_gpus(1) });
+        let reserve = SettingCommand::Set { key: Key::FailoverReserve, value: 1 };
+        world.apply_as_admin(Command::Setting(reserve)).unwrap();
+        let state = &world.state;
+        assert_eq!(
+            [2, 3].map(|host| state.keeps_reserve_without(&state.hosts[&id(host)])),
+            expected
+        );
+    }
+}
+
+#[test]
+fn device_is_held_while_the_spec_or_the_guest_has_it() {
+    for (at_start, later, expected) in [(spec(), with_gpus(2), 2), (with_gpus(1), spec(), 1)] {
+        let mut world = add_running_vms(world(), &[(1, 1)], &at_start);
+        let patch = SpecPatch { full_spec: Some(later.into()), ..SpecPatch::default() };
+        world.apply_as_admin(update(patch)).unwrap();
+        assert_eq!(world.state.devices_allocated(id(1), &name("gpu")), expected);
+        assert_eq!(world.state.device_usage(&name("default"))[&name("gpu")], expected);
     }
 }
 

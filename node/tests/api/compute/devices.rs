@@ -14,13 +14,44 @@ fn await_output(shell: &Shell, line: &str, expected: &str) {
     assert!((0..300).find(has_it).is_some(), "{line}: {}", shell.run(line).out);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn vm_waits_for_a_device_that_is_free_and_clean() {
+/// Starts two hosts with one `gpu` each.
+async fn start() -> (Lab, Shell) {
     let offer = Offer { pci: Some("10de:26b9".to_owned()), ..Offer::default() };
     let devices = [(Name::new("gpu").unwrap(), offer)].into();
     let lab = Lab::launch(1, 2, |options| options.simulator.devices = devices).await;
     lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
+    (lab, shell)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn group_that_has_all_devices_of_its_project_can_be_changed() {
+    let (_lab, shell) = start().await;
+    let create = "vm-group create train --image tiny --device gpu --min 1 --max 1";
+    shell.check(&[
+        (create, 1, "--device gpu=1"),
+        ("project update default --device gpu=1", 0, ""),
+        (create, 0, ""),
+    ]);
+    await_output(&shell, "vm list", "running");
+    shell.ok("vm-group update train --memory 256M --async");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn last_free_device_is_kept_for_a_failover() {
+    let (_lab, shell) = start().await;
+    shell.check(&[
+        ("project update default --device gpu=2", 0, ""),
+        ("setting set failover-reserve 1", 0, ""),
+        ("vm create a --image tiny --device gpu --failover rebuild", 0, ""),
+        ("vm create b --image tiny --device gpu --async", 0, ""),
+        ("vm why b", 0, "beyond the failover reserve"),
+    ]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn vm_waits_for_a_device_that_is_free_and_clean() {
+    let (_lab, shell) = start().await;
     let create = |name: &str| format!("vm create {name} --image tiny --device gpu");
     shell.check(&[
         (&create("a"), 1, "--device gpu=1"),

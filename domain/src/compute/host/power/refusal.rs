@@ -120,6 +120,7 @@ impl State {
         let others = self.hosts.values().filter(|other| other.id != host.id);
         let shares = others.filter_map(|it| ReserveShare::of(self, it, self.allocated_on(it.id)));
         FailoverReserve::of(self, shares).is_none_or(|it| it.holds_with(self.allocated_on(host.id)))
+            && !self.reserve_needs_devices_of(host)
     }
 
     /// Whether the failover reserve is enabled, and the hosts that are on cannot provide it.
