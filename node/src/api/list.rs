@@ -1,7 +1,9 @@
 //! Pagination of lists.
 
+use std::cmp::Ordering;
+
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use domain::id::Digest;
+use domain::{id::Digest, name::Name};
 use proto::{convert::invalid, v1};
 use serde::Serialize;
 use tonic::Status;
@@ -141,6 +143,22 @@ pub(super) fn page<'a, T: Serialize>(
     rows: impl Iterator<Item = LazyRow<'a, T>>,
 ) -> Result<(Vec<T>, String), Status> {
     page_after(page, message, scope, |_| rows)
+}
+
+/// Returns the projects that a list has not finished, each with the name at which it continues. `after` is a row's key
+/// that begins with its project and a name.
+pub(super) fn remaining<'a>(
+    projects: &[&'a Name],
+    after: Option<&str>,
+) -> Vec<(&'a Name, Option<Name>)> {
+    let mut parts = after.unwrap_or_default().split('\0');
+    let [last_project, last_name] = [(); 2].map(|()| parts.next().unwrap_or_default());
+    let rest = projects.iter().filter_map(|project| match project.as_str().cmp(last_project) {
+        Ordering::Less => None,
+        Ordering::Equal => Some((*project, Name::new(last_name).ok())),
+        Ordering::Greater => Some((*project, None)),
+    });
+    rest.collect()
 }
 
 fn write_token(after: &str, list_digest: Digest) -> String {

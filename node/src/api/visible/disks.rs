@@ -28,9 +28,14 @@ impl CallerView {
         found.map(|row| &**row).ok_or_else(|| self.not_found_in(&project, "volume", text))
     }
 
-    /// A project's volumes, ordered by name.
-    pub(in crate::api) fn volumes(&self, project: &Name) -> impl Iterator<Item = &Volume> {
-        let rows = self.state().volumes_in(project).map(|row| &**row);
+    /// A project's volumes, ordered by name and beginning at `first`.
+    pub(in crate::api) fn volumes_from(
+        &self,
+        project: &Name,
+        first: Option<Name>,
+    ) -> impl Iterator<Item = &Volume> {
+        let rows =
+            self.state().volumes_from(project, first.unwrap_or_else(Name::first)).map(|row| &**row);
         rows.filter(|row| self.sees_row(*row))
     }
 

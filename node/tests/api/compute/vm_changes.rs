@@ -146,3 +146,16 @@ async fn bridges(lab: &Lab) {
     change(lab, Method::POST, VMS, valid.clone()).await;
     assert_eq!(get(lab, &format!("{VMS}/lan")).await["spec"]["nics"], valid["spec"]["nics"]);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn migration_waits_for_a_change_without_an_operation() {
+    let lab = Lab::launch(2, 2, |options| {
+        (options.simulator.latency_ms_min, options.simulator.latency_ms_max) = (300, 300);
+    })
+    .await;
+    lab.create_image("tiny").await;
+    let spec = |disk_mib| json!({"vcpus": 1, "memoryMib": 64, "image": "tiny", "disks": [{"sizeMib": disk_mib}]});
+    change(&lab, Method::POST, VMS, json!({"name": "db", "spec": spec(8)})).await;
+    change(&lab, Method::PATCH, &format!("{VMS}/db"), json!({"spec": spec(16)})).await;
+    change(&lab, Method::POST, &format!("{VMS}/db:migrate"), json!({})).await;
+}

@@ -16,7 +16,7 @@ use tonic::{Request, Response};
 
 use crate::api::{
     Api, Reply, errors,
-    list::{LazyRow, page},
+    list::{LazyRow, page_after, remaining},
     relay::{HostLocation, call_driver, forward},
 };
 
@@ -94,26 +94,24 @@ impl Snapshots for Api {
         let view = self.view(message.freshness.as_ref()).await?;
         view.check_list(&message.project, message.page.as_ref())?;
         let project = view.project_or_all(&message.project)?;
-        let vms: Vec<_> = match message.vm.as_str() {
-            "-" => {
-                let projects = view.projects_of(&message.project)?.into_iter();
-                projects.flat_map(|project| view.vms_from(project, None)).collect()
-            }
-            one => vec![view.vm(&message.project, one)?],
+        let (projects, one) = match message.vm.as_str() {
+            "-" => (view.projects_of(&message.project)?, None),
+            one => (Vec::new(), Some(view.vm(&message.project, one)?)),
         };
-        let rows = vms.iter().flat_map(|vm| {
-            view.snapshots(vm).map(|row| {
-                // The keys of one project are those of older releases, so that their page tokens stay valid.
-                let key = match &project {
-                    Some(_) => format!("{}\0{}", vm.name, row.name),
-                    None => format!("{}\0{}\0{}", vm.project, vm.name, row.name),
-                };
-                LazyRow::new(key, || view.show_snapshot(row))
+        // The keys of one project lack its name, as in older releases, so that their page tokens stay valid.
+        let prefix = project.as_ref().map(|name| format!("{name}\0")).unwrap_or_default();
+        let rows = |after: Option<&str>| {
+            let after = after.map(|key| format!("{prefix}{key}"));
+            let rest = remaining(&projects, after.as_deref()).into_iter();
+            let vms = rest.flat_map(|(project, first)| view.vms_from(project, first)).chain(one);
+            vms.flat_map(|vm| view.snapshots(vm).map(move |row| (vm, row))).map(|(vm, row)| {
+                let key = format!("{}\0{}\0{}", vm.project, vm.name, row.name);
+                LazyRow::new(key.strip_prefix(&prefix).unwrap_or(&key), || view.show_snapshot(row))
             })
-        });
+        };
         let scope = format!("{}/{}", project.as_ref().map_or("-", Name::as_str), message.vm);
         let (snapshots, next_page_token) =
-            page(message.page, "novacron.v1.Snapshot", &scope, rows)?;
+            page_after(message.page, "novacron.v1.Snapshot", &scope, rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListSnapshotsResponse { snapshots, next_page_token, revision }))
     }

@@ -11,6 +11,8 @@ pub(crate) mod plan;
 mod update;
 mod validate;
 
+use std::time::Duration;
+
 use domain::{
     Feature, Revision, State,
     envelope::Command,
@@ -25,7 +27,7 @@ use proto::{
     v1::{vms_client::VmsClient, vms_server::Vms},
 };
 use raft_store::Consistency;
-use tonic::{Request, Response};
+use tonic::{Request, Response, Status};
 
 use super::hosts::host;
 use crate::api::{
@@ -38,6 +40,21 @@ use crate::api::{
 use create::create_command;
 
 const MESSAGE: &str = "novacron.v1.Vm";
+
+impl Api {
+    /// Gives a VM's host some time to apply a change that has no operation to wait for, such as another CD.
+    async fn await_live_changes(&self, project: &str, vm: &str) -> Result<(), Status> {
+        const TIMEOUT: Duration = Duration::from_secs(5);
+        let mut views = self.store.views()?;
+        let applied = views.wait_for(|view| {
+            let is_behind = |vm: &Vm| view.instance(vm).is_some_and(|it| it.changes < vm.changes);
+            !view.vm(project, vm).is_ok_and(|vm| vm.operation.is_none() && is_behind(vm))
+        });
+        // After the timeout, the state machine says what is unfinished.
+        let _ = tokio::time::timeout(TIMEOUT, applied).await;
+        Ok(())
+    }
+}
 
 impl Vms for Api {
     async fn create_vm(&self, request: Request<v1::CreateVmRequest>) -> Reply {
@@ -204,6 +221,7 @@ impl Vms for Api {
         let message = request.get_ref();
         let since = Revision::from_u64(message.mutation.as_ref().map_or(0, |it| it.since_revision));
         let view = self.store.read(Consistency::AtLeast(since)).await;
+        self.await_live_changes(&message.project, &message.vm).await?;
         if let Ok(view) = view {
             if view.is_cluster_target(&message.host) {
                 return Box::pin(self.migrate_to_cluster(request)).await;

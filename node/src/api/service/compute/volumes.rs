@@ -1,6 +1,6 @@
 //! Volumes.
 
-use domain::{envelope::Command, id::VolumeId, name::Name, volume::VolumeCommand};
+use domain::{envelope::Command, id::VolumeId, volume::VolumeCommand};
 use newtype_uuid::GenericUuid;
 use proto::{convert, v1, v1::volumes_server::Volumes};
 use tonic::{Request, Response};
@@ -9,7 +9,7 @@ use crate::api::{
     Api, Reply,
     change::etag,
     errors,
-    list::{LazyRow, page},
+    list::{LazyRow, page_after, remaining},
     mask,
 };
 
@@ -47,15 +47,15 @@ impl Volumes for Api {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         view.check_list(&message.project, message.page.as_ref())?;
-        let projects: Vec<Name> = match message.project.as_str() {
-            "-" => view.projects().map(|project| project.name.clone()).collect(),
-            one => vec![view.project(one)?],
+        let projects = view.projects_of(&message.project)?;
+        let rows = |after: Option<&str>| {
+            let rest = remaining(&projects, after).into_iter();
+            rest.flat_map(|(project, first)| view.volumes_from(project, first)).map(|row| {
+                LazyRow::new(format!("{}\0{}", row.project, row.name), || view.show_volume(row))
+            })
         };
-        let rows = projects.iter().flat_map(|project| view.volumes(project)).map(|row| {
-            LazyRow::new(format!("{}\0{}", row.project, row.name), || view.show_volume(row))
-        });
         let (volumes, next_page_token) =
-            page(message.page, "novacron.v1.Volume", &message.project, rows)?;
+            page_after(message.page, "novacron.v1.Volume", &message.project, rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListVolumesResponse { volumes, next_page_token, revision }))
     }

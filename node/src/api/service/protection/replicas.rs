@@ -8,7 +8,7 @@ use crate::api::{
     Api, Reply,
     change::not_found,
     errors,
-    list::{LazyRow, page},
+    list::{LazyRow, page_after, remaining},
 };
 
 impl Replicas for Api {
@@ -27,12 +27,15 @@ impl Replicas for Api {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
         view.check_list(&message.project, message.page.as_ref())?;
-        let projects = view.projects_of(&message.project)?.into_iter();
-        let vms = projects.flat_map(|project| view.vms_from(project, None));
-        let rows = vms.filter_map(|vm| view.show_replica(vm));
-        let rows = rows.map(|row| LazyRow::new(format!("{}\0{}", row.project, row.vm), || row));
+        let projects = view.projects_of(&message.project)?;
+        let rows = |after: Option<&str>| {
+            let rest = remaining(&projects, after).into_iter();
+            let vms = rest.flat_map(|(project, first)| view.vms_from(project, first));
+            let rows = vms.filter_map(|vm| view.show_replica(vm));
+            rows.map(|row| LazyRow::new(format!("{}\0{}", row.project, row.vm), || row))
+        };
         let (replicas, next_page_token) =
-            page(message.page, "novacron.v1.Replica", &message.project, rows)?;
+            page_after(message.page, "novacron.v1.Replica", &message.project, rows)?;
         let revision = view.revision();
         Ok(Response::new(v1::ListReplicasResponse { replicas, next_page_token, revision }))
     }

@@ -1,9 +1,9 @@
 //! Backups of VMs, and their restores.
 
-use std::collections::BTreeMap;
+mod statuses;
 
 use domain::{
-    backup::{Backup, BackupCommand, Coverage, Manifest},
+    backup::{Backup, BackupCommand, Manifest},
     backup_store::StoreCommand,
     envelope::Command,
     name::Name,
@@ -18,7 +18,7 @@ use crate::api::{
     Api, Reply, auth,
     change::new_id,
     errors,
-    list::{LazyRow, page, page_after},
+    list::{LazyRow, page_after},
     visible::{CallerView, redact_store_failure},
 };
 
@@ -75,24 +75,7 @@ impl VmBackups for Api {
     ) -> Reply<v1::ListBackupStatusesResponse> {
         let message = request.into_inner();
         let view = &self.view(message.freshness.as_ref()).await?;
-        let projects = view.projects_of(&message.project)?.into_iter();
-        let vms = projects.flat_map(|project| view.vms_from(project, None));
-        let mut all: Vec<_> =
-            vms.filter(|vm| !vm.deleting).map(|vm| (vm, view.backup_status(vm))).collect();
-        // The sort is stable, so VMs in one state stay ordered by project and name.
-        all.sort_by_key(|(_, status)| status.state);
-        let count = |state| all.iter().filter(|(_, status)| status.state == state).count() as u64;
-        let counts = Coverage::ALL.map(|state| (state.as_str().to_owned(), count(state)));
-        let rows = all.into_iter().map(|(vm, status)| {
-            let key = format!("{}\0{}\0{}", status.state as u8, vm.project, vm.name);
-            LazyRow::new(key, move || view.show_backup_status(vm, status))
-        });
-        let (statuses, next_page_token) =
-            page(message.page, "novacron.v1.BackupStatus", &message.project, rows)?;
-        let (revision, counts) = (view.revision(), BTreeMap::from(counts));
-        let response =
-            v1::ListBackupStatusesResponse { statuses, next_page_token, revision, counts };
-        Ok(Response::new(response))
+        statuses::list(view, message).map(Response::new)
     }
 
     async fn restore_backup(&self, request: Request<v1::RestoreBackupRequest>) -> Reply {

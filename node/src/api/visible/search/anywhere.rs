@@ -81,7 +81,7 @@ impl CallerView {
         let vms = self.all_vms().filter(|vm| vm.name.as_str().contains(text));
         let vms = vms.map(|vm| (Some(&vm.project), vm.name.as_str(), vm.id, self.phase(vm)));
         hits.add(Vm::KIND, vms);
-        let volumes = self.projects().flat_map(|project| self.volumes(&project.name));
+        let volumes = self.projects().flat_map(|project| self.volumes_from(&project.name, None));
         let volumes = volumes.filter(|it| it.name.as_str().contains(text));
         hits.add(Volume::KIND, volumes.map(|it| (Some(&it.project), it.name.as_str(), it.id, "")));
         let images = self.images();

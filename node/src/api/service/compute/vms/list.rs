@@ -1,8 +1,8 @@
 //! Lists of VMs, with pagination, text search and counts.
 
-use std::{cmp::Ordering, collections::BTreeMap};
+use std::collections::BTreeMap;
 
-use domain::{name::Name, vm::Vm};
+use domain::vm::Vm;
 use proto::{convert, v1};
 use tonic::Status;
 
@@ -10,7 +10,7 @@ use super::{Api, MESSAGE};
 use crate::api::{
     call, errors,
     filter::Filter,
-    list::{LazyRow, page_after},
+    list::{LazyRow, page_after, remaining},
     search_terms::SearchTerms,
     visible::CallerView,
 };
@@ -46,16 +46,7 @@ fn list_vm_page(
         view.vms_from(project, first).filter(|vm: &&Vm| view.matches_terms(vm, &terms))
     };
     let rows = |after: Option<&str>| {
-        let (cursor_project, vm) = after.and_then(|key| key.split_once('\0')).unwrap_or_default();
-        let (cursor_project, vm) = (cursor_project.to_owned(), Name::new(vm).ok());
-        let rest = projects.iter().copied().filter_map(move |project| {
-            match project.as_str().cmp(&cursor_project) {
-                Ordering::Less => None,
-                Ordering::Equal => Some((project, vm.clone())),
-                Ordering::Greater => Some((project, None)),
-            }
-        });
-        rest.flat_map(|(project, first)| {
+        remaining(&projects, after).into_iter().flat_map(|(project, first)| {
             matching_vms(project, first).map(move |vm| {
                 LazyRow::new(format!("{project}\0{}", vm.name), move || view.show_vm(vm))
             })

@@ -13,7 +13,7 @@ use crate::api::{change::etag, visible::CallerView};
 
 /// A digest of the spec. It is never 0, and fits into a number of JSON.
 fn spec_etag(spec: &VmSpec) -> u64 {
-    let digest = Digest::sha256(&codec::encode(spec));
+    let digest = Digest::fast_hash(&[&codec::encode(spec)]);
     digest.as_bytes()[..6].iter().fold(1, |etag, byte| (etag << 8) | u64::from(*byte))
 }
 

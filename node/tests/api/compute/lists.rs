@@ -1,0 +1,60 @@
+//! Lists that continue at their page token.
+
+use serde_json::Value;
+
+use super::vm_changes::get;
+use crate::{harness::Lab, shell::Shell};
+
+/// Reads a list in pages of this size, and returns the project, VM and name of each row, with its page's counts.
+async fn read(lab: &Lab, path: &str, size: usize) -> Vec<[Value; 4]> {
+    let (field, mut rows, mut token) =
+        (path.rsplit(['/', '-']).next().unwrap(), Vec::new(), String::new());
+    loop {
+        let page =
+            get(lab, &format!("/v1/projects/{path}?page.pageSize={size}&page.pageToken={token}"))
+                .await;
+        let identify = |row: &Value| {
+            [&row["project"], &row["vm"], &row["name"], &page["counts"]].map(Value::clone)
+        };
+        rows.extend(page[field].as_array().unwrap().iter().map(identify));
+        token = page["nextPageToken"].as_str().unwrap_or_default().to_owned();
+        if token.is_empty() {
+            return rows;
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn pages_of_one_row_add_up_to_the_list() {
+    let lab = Lab::start(2, 2, 0).await;
+    lab.create_image("tiny").await;
+    let shell = Shell::new(&lab);
+    shell.ok("project create red");
+    for (project, name) in [("default", "m"), ("default", "m-1"), ("red", "a"), ("red", "z")] {
+        shell.ok(&format!("vm create {name} --image tiny -p {project}"));
+        shell.ok(&format!("volume create {name} --size 8M -p {project}"));
+        for snapshot in ["first", "second"] {
+            shell.ok(&format!("snapshot create {name} {snapshot} -p {project}"));
+        }
+    }
+    shell.ok("vm update m --label no-backup=yes");
+    let check = async |path, count| {
+        let all = read(&lab, path, 100).await;
+        assert_eq!(all.len(), count, "{path}");
+        assert_eq!(read(&lab, path, 1).await, all, "{path}");
+    };
+    for (path, count) in [
+        ("-/vms", 4),
+        ("-/backup-statuses", 4),
+        ("-/volumes", 4),
+        ("red/volumes", 2),
+        ("-/vms/-/snapshots", 8),
+        ("red/vms/-/snapshots", 4),
+        ("red/vms/z/snapshots", 2),
+    ] {
+        check(path, count).await;
+    }
+    shell.ok("backup-policy set mirror --replica --max-age 10m");
+    // The label `no-backup` exempts one VM.
+    check("-/replicas", 3).await;
+}
