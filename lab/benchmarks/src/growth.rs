@@ -1,5 +1,7 @@
-//! Scaling with the number of nodes, the number of VMs, and network latency. There is no baseline: compare each series
-//! with its first value.
+//! Scaling with the number of nodes, the number of VMs, and network latency. No other system is the baseline: compare
+//! each series with its first value.
+
+mod features;
 
 use std::{path::Path, time::Duration};
 
@@ -25,6 +27,8 @@ use crate::{
 pub(crate) struct GrowthConfig {
     nodes: Vec<usize>,
     vms: Vec<usize>,
+    /// The hosts of the cluster that uses many features.
+    hosts: usize,
     /// The maximum packet delays between nodes to measure.
     delays: Vec<Duration>,
     /// Measurements per result.
@@ -43,6 +47,7 @@ impl GrowthConfig {
         GrowthConfig {
             nodes: vec![3, 5, 7],
             vms: vec![1_000, 10_000, 100_000],
+            hosts: 100,
             // The average delay is half of the maximum.
             delays: [0, 20, 100].map(Duration::from_millis).to_vec(),
             rounds: 3,
@@ -58,6 +63,7 @@ impl GrowthConfig {
         GrowthConfig {
             nodes: vec![3],
             vms: vec![20, 50],
+            hosts: 4,
             delays: [0, 20].map(Duration::from_millis).to_vec(),
             rounds: 1,
             duration: LoadDuration { warm_up, measured },
@@ -70,6 +76,7 @@ impl GrowthConfig {
 const WITH_NODES: u8 = 1;
 const WITH_VMS: u8 = 2;
 const WITH_LATENCY: u8 = 3;
+const WITH_FEATURES: u8 = 4;
 
 pub(crate) const PAGE: Layout = Layout {
     head: "\
@@ -84,6 +91,7 @@ their median, with the lowest and the highest value.
         (WITH_NODES, "Number of nodes"),
         (WITH_VMS, "Number of VMs, on three nodes"),
         (WITH_LATENCY, "Network latency, on three nodes"),
+        (WITH_FEATURES, "100,000 VMs with many features, compared with 10,000"),
     ],
     bottlenecks: &[
         (
@@ -101,6 +109,12 @@ their median, with the lowest and the highest value.
             WITH_LATENCY,
             "Each packet has its own delay, on average half of the maximum. A write waits for a round trip to a \
              majority, so the write rate drops first. The leader does not change.",
+        ),
+        (
+            WITH_FEATURES,
+            "One node of `novacron dev` drives 100 simulated hosts, so its figures include the work that real hosts \
+             would share. `lab/benchmarks/src/growth/features.txt` has the requests. They leave out devices, backups \
+             to a store, and standbys.",
         ),
     ],
     has_baselines: false,
@@ -123,6 +137,9 @@ pub(crate) async fn measure(
     }
     if wanted(&[WITH_LATENCY]) {
         measure_latency(config, programs, results).await?;
+    }
+    if wanted(&[WITH_FEATURES]) {
+        features::measure(config, programs, results).await?;
     }
     Ok(())
 }

@@ -22,7 +22,7 @@ pub(crate) struct Layout {
     pub(crate) rows: &'static [(u8, &'static str)],
     /// By row: the bottlenecks that profiles showed where a target is missed.
     pub(crate) bottlenecks: &'static [(u8, &'static str)],
-    /// Whether the tables have columns for baselines.
+    /// Whether all tables have columns for baselines.
     pub(crate) has_baselines: bool,
 }
 
@@ -47,10 +47,7 @@ is the median of the rounds, with the lowest and the highest value. Higher is be
 for times.
 
 Absolute times and rates depend on the machine, and a shared machine is slower on some days. Each run therefore records
-the hash rate of one processor. On 2026-11-30, at commit 9bf4e588b715, a plain file took 2.2 million entries a second
-(row 12). In that run, the cluster sustained 10,000 requests a second with a p95 of 4.7 ms and a p99 of 13 ms (row 4). A
-node responded 0.73 s after its start (row 8). At 100 changes a second, watchers received events within 45 ms (row 9).
-An idle node used 1.23 % of a core (row 13).
+the hash rate of one processor.
 
 ",
     rows: &[
@@ -253,11 +250,12 @@ fn text(layout: &Layout, runs: &[Run]) -> Result<String> {
             continue;
         }
         writeln!(text, "\n## {row}. {title}\n")?;
-        text.push_str(if layout.has_baselines { BASELINE_HEADER } else { HEADER });
+        let has_baselines = layout.has_baselines || figures.iter().any(|it| it.ratio().is_some());
+        text.push_str(if has_baselines { BASELINE_HEADER } else { HEADER });
         for figure in figures {
             let Measurement { case, unit, ours, .. } = figure;
             write!(text, "| {case} | {unit} | {} |", format_values(ours))?;
-            if layout.has_baselines {
+            if has_baselines {
                 write_baseline(&mut text, figure)?;
             }
             text.push('\n');

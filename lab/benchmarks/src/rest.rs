@@ -1,4 +1,4 @@
-//! A REST client with one TLS connection, for both NovaCron and Incus.
+//! A REST client for both NovaCron and Incus. It keeps a TLS connection for each concurrent request.
 
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ impl Rest {
     fn new(client: ClientBuilder, address: &str, bearer: String) -> Result<Rest> {
         // An error only means that rustls has its crypto provider already.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let client = client.timeout(TIMEOUT).pool_max_idle_per_host(1).no_proxy().build()?;
+        let client = client.timeout(TIMEOUT).no_proxy().build()?;
         Ok(Rest { client, base: format!("https://{address}"), bearer })
     }
 

@@ -89,7 +89,7 @@ fn growth_is_measured() {
         println!("SKIPPED: network latency: {reason}");
         assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "they must be possible here");
     }
-    let rows: &[u64] = if links.is_ok() { &[1, 2, 3] } else { &[1, 2] };
+    let rows: &[u64] = if links.is_ok() { &[1, 2, 3, 4] } else { &[1, 2, 4] };
     // An idle process may use no CPU time, and there may be no election.
     check(&["--growth"], rows, |figure| {
         ["% of a core, nothing is asked", "terms meanwhile"]

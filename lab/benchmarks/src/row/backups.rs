@@ -122,7 +122,14 @@ impl Bed<'_> {
             self.baseline.delete(&self.cluster, 0)?;
         }
         let (case, values) = ("a restore, until the guest is up", (took, baseline_values));
-        results.add_with_baseline(19, case, "s", values, "restic and virsh", Target::None);
+        results.add_with_baseline(
+            19,
+            case,
+            "s",
+            values,
+            "restic and virsh",
+            Target::TimesAtMost(1.0),
+        );
         Ok(())
     }
 

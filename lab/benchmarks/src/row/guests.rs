@@ -139,7 +139,7 @@ impl SharedHosts {
             "ms, executed by nobody",
             both(|times| times.downtime_ms),
             "virsh",
-            Target::None,
+            Target::TimesAtMost(1.15),
         );
         Ok(())
     }

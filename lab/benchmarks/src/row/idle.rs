@@ -81,14 +81,14 @@ pub(crate) async fn measure_running(
     let idle = IdleUsage::measure(&ours.pids()?, config.idle_duration).await?;
     let entries = ours.revision().await? - revision;
     let cpu = idle.busiest_percent();
-    results.add(13, &case, "% of a core, the busiest node", cpu, Target::None);
+    results.add(13, &case, "% of a core, the busiest node", cpu, Target::AtMost(0.5));
     let entries = vec![entries as f64 / idle.seconds];
     results.add(13, &case, "log entries per s", entries, Target::None);
     let written = idle.written_kib.map(|kib| kib / idle.seconds / NODES as f64);
     let written = written.into_iter().collect();
     results.add(13, &case, "KiB per s to the disk, a node", written, Target::None);
     let memory = idle.memory_mib();
-    results.add(8, &case, "MiB of memory, the largest node", memory, Target::None);
+    results.add(8, &case, "MiB of memory, the largest node", memory, Target::AtMost(150.0));
     Ok(())
 }
 

@@ -36,6 +36,7 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
     results.add(4, &case, "ms, p50", vec![stats.p50_ms], Target::None);
     results.add(4, &case, "ms, p95", vec![stats.p95_ms], Target::AtMost(20.0));
     results.add(4, &case, "ms, p99", vec![stats.p99_ms], Target::AtMost(100.0));
+    results.add(4, &case, "µs of processors for each", vec![stats.cpu_us], Target::None);
     Ok(())
 }
 

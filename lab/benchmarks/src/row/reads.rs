@@ -16,14 +16,15 @@ use crate::{
     test_bed::TestBed,
 };
 
-/// Whether reads are stale, their name, and the target as a multiple of etcd's throughput.
-const TARGETS: [(bool, &str, f64); 2] = [(false, "linearizable", 1.5), (true, "stale", 2.0)];
+/// Whether reads are stale, their name, and the targets for 1 and for 64 clients as multiples of etcd's throughput.
+const TARGETS: [(bool, &str, [f64; 2]); 2] =
+    [(false, "linearizable", [2.0, 3.5]), (true, "stale", [2.0, 2.0])];
 
 pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> {
     let writer = Writer::unary(bed.clients(1).await?.remove(0));
     LockToggle::named(writer, KEY).request().await?;
     EtcdPut::new(bed.channels(1).await?.remove(0)).put(KEY.to_owned()).await?;
-    for (stale, name, target) in TARGETS {
+    for (stale, name, targets) in TARGETS {
         for clients in &bed.config.clients {
             let ours = async |_| {
                 let clients = bed.clients(*clients).await?.into_iter();
@@ -34,6 +35,7 @@ pub(crate) async fn measure(bed: &TestBed, results: &mut Results) -> Result<()> 
                 Ok(channels.map(|channel| Box::new(EtcdGet::new(channel, stale)) as _).collect())
             };
             let both = bed.run_on_both(ours, etcd).await?;
+            let target = targets[usize::from(*clients >= 64)];
             both.record(results, 3, &format!("{name}, {clients} clients"), target)?;
         }
     }

@@ -22,8 +22,9 @@ use crate::{
     test_bed::{PairedStats, RunConfig, TestBed},
 };
 
-/// Numbers of clients, and the target as a multiple of etcd's throughput.
-const TARGETS: [(usize, f64); 4] = [(1, 1.0), (16, 1.3), (64, 1.5), (256, 1.5)];
+/// The targets for each kind of write with 1 and with 64 clients, as multiples of etcd's throughput.
+const TARGETS: [(&str, [f64; 2]); 3] =
+    [("lock", [1.75, 3.0]), ("label", [1.75, 2.5]), ("create", [1.5, 2.0])];
 /// The target multiple for streams.
 const STREAM_TARGET: f64 = 5.0;
 /// Number of streams that the clients share.
@@ -56,7 +57,8 @@ async fn measure_calls(
     clients: usize,
     results: &mut Results,
 ) -> Result<()> {
-    let target = TARGETS.iter().find(|(of, _)| *of >= clients).map_or(1.0, |(_, target)| *target);
+    let targets = TARGETS.iter().find(|(of, _)| *of == kind);
+    let target = targets.map_or(1.0, |(_, targets)| targets[usize::from(clients >= 64)]);
     let ours = async |round: usize| {
         let writers = bed.clients(clients).await?.into_iter().map(Writer::unary);
         workers(kind, &format!("{kind}-{clients}-{round}"), writers).await
