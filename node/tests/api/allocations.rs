@@ -67,7 +67,8 @@ fn no_cost_has_changed_by_a_tenth() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let lab = runtime.block_on(Lab::start(1, 20, 0));
     let client = runtime.block_on(async { lab.client() });
-    let store = &lab.cluster.daemons[0].as_ref().unwrap().store;
+    let daemon = lab.cluster.daemons[0].as_ref().unwrap();
+    let store = &daemon.store;
     runtime.block_on(async {
         novacron::dev::seed(&lab.cluster.access, VMS).await.unwrap();
         let all_run = |state: &State| {
@@ -79,14 +80,14 @@ fn no_cost_has_changed_by_a_tenth() {
         tokio::time::timeout(std::time::Duration::from_secs(600), idle).await.unwrap().unwrap();
     });
     let idle_vm = kept_by_each_vm(&store.view().state);
-    let measured = [
-        cost_of(&runtime, async |turn| drop(get_vm(&client, &seeded(turn)).await.unwrap())),
-        cost_of(&runtime, async |turn| change_label(&client, turn).await),
-        cost_of(&runtime, async |turn| {
-            create_vm(&client, &format!("new-{turn}"), labelled(turn)).await.unwrap();
-        }),
-        idle_vm,
-    ];
+    let read = cost_of(&runtime, async |turn| drop(get_vm(&client, &seeded(turn)).await.unwrap()));
+    let label = cost_of(&runtime, async |turn| change_label(&client, turn).await);
+    // On a slow machine, the actors would place and start an earlier VM during every create.
+    runtime.block_on(daemon.actors().stop());
+    let create = cost_of(&runtime, async |turn| {
+        create_vm(&client, &format!("new-{turn}"), labelled(turn)).await.unwrap();
+    });
+    let measured = [read, label, create, idle_vm];
     runtime.block_on(lab.cluster.stop());
     println!("{measured:?}");
     for ((what, recorded), measured) in RECORDED.into_iter().zip(measured) {
