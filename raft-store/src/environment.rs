@@ -101,7 +101,7 @@ impl BlockingWork {
     }
 }
 
-/// Background work pauses for this multiple of the CPU time that it has used. That limits it to 10% of a core even if
+/// Background work pauses for this multiple of the CPU time that it has used. So it takes at most 10% of a core even if
 /// another core is idle, because busy cores slow each other down.
 pub(crate) const IDLE_FACTOR: u32 = 9;
 
