@@ -115,6 +115,8 @@ impl DriverHost {
             .args(["--migration-uri", &hypervisor.migration_uri()])
             .arg("--tpm-state")
             .arg(files.join("lib/swtpm"))
+            .arg("--domain-logs")
+            .arg(files.join("log/qemu"))
             .arg("--pool")
             .arg(format!("{POOL}={}", shared.pool().display()))
             .stdin(Stdio::null())

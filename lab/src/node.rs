@@ -120,9 +120,11 @@ impl Node {
         command.env("NOVACRON_TEST_PANICS", self.panic_trigger());
         command.env("NOVACRON_TEST_UNWANTED_S", UNWANTED_MACHINE_GRACE_S);
         command.env("NOVACRON_TEST_REFUSED_S", REFUSED_CREDENTIALS_GRACE_S);
-        // A lab's libvirtd has its own /var/lib/libvirt, which the driver does not see.
-        let tpm_state = self.hypervisor.as_ref().map(|it| it.directory().join("lib/swtpm"));
-        command.envs(tpm_state.map(|directory| ("NOVACRON_TPM_STATE", directory)));
+        // A lab's libvirtd has its own directories in /var, which the driver does not see.
+        if let Some(hypervisor) = &self.hypervisor {
+            command.env("NOVACRON_TPM_STATE", hypervisor.directory().join("lib/swtpm"));
+            command.env("NOVACRON_DOMAIN_LOGS", hypervisor.directory().join("log/qemu"));
+        }
         command.arg("run").envs(environment).stdout(Stdio::null()).stderr(log);
         self.process = Some(command.spawn().context("cannot start a node")?);
         Ok(())

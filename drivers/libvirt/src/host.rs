@@ -68,6 +68,7 @@ pub(crate) struct Host {
     pub(crate) devices: HostDevices,
     /// The directory in which libvirt keeps the state of TPMs.
     pub(crate) tpm_state_dir: PathBuf,
+    pub(crate) domain_logs_dir: PathBuf,
     pub(crate) connections: Connections,
     pub(crate) events: Arc<EventHandler>,
     listener: Mutex<Option<Listener>>,
@@ -86,7 +87,7 @@ pub(crate) struct Host {
     /// Held while a network is created or removed.
     pub(crate) network_lock: Mutex<()>,
     /// Outgoing migrations that this process started.
-    migrations: Mutex<HashMap<VmId, Arc<MigrationJob>>>,
+    pub(crate) migrations: Mutex<HashMap<VmId, Arc<MigrationJob>>>,
     /// The queue of VMs with layers to merge or a guest to resume.
     pub(crate) background: BackgroundTasks,
     /// Layer merges of stopped guests.
@@ -116,6 +117,7 @@ impl LibvirtHost {
             devices: HostDevices::open(&options.devices, state)?,
             tpm_state_dir: (options.tpm_state.clone())
                 .unwrap_or_else(|| firmware_state::default_tpm_state_dir(uri)),
+            domain_logs_dir: options.domain_logs.clone(),
             connections: Connections::new(uri),
             events: Arc::new(EventHandler::new()),
             listener: Mutex::default(),
@@ -171,10 +173,6 @@ impl Host {
             guard::send(guard_socket, &guard::Request::MayExecute(lease.as_u64(), id.to_string()));
         result.map(drop).map_err(|error| DriverError::new(ErrorKind::Transient, error.to_string()))
     }
-
-    pub(crate) fn migrations(&self) -> MutexGuard<'_, HashMap<VmId, Arc<MigrationJob>>> {
-        lock(&self.migrations)
-    }
 }
 
 #[async_trait]
@@ -184,6 +182,9 @@ impl Driver for LibvirtHost {
     }
 
     async fn observe(&self, vm: VmId) -> Result<Observation, DriverError> {
+        if let Some(departure) = self.host.departure(vm) {
+            return Ok(departure);
+        }
         let observation = self.with_lock(vm, move |ctx| ctx.observation(vm)).await?;
         Ok(self.with_halt_reason(observation).await)
     }

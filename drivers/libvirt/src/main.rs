@@ -68,6 +68,10 @@ struct Options {
     /// The directory in which libvirt keeps the state of TPMs, if that is not the usual one for the URI.
     #[arg(long, value_name = "DIRECTORY", env = "NOVACRON_TPM_STATE")]
     tpm_state: Option<PathBuf>,
+    /// The directory in which libvirt keeps the log of each domain.
+    #[arg(long, value_name = "DIRECTORY", env = "NOVACRON_DOMAIN_LOGS")]
+    #[arg(default_value = "/var/log/libvirt/qemu")]
+    domain_logs: PathBuf,
     /// A kind of devices that guests may get, with its entry of `[host.devices]` as JSON; repeat for more.
     #[arg(long = "device", value_name = "KIND=JSON", value_parser = guest::devices::parse_offer)]
     devices: Vec<(domain::name::Name, drivers::device::Offer)>,

@@ -4,21 +4,25 @@
 //! guest arrives paused (`VIR_MIGRATE_PAUSED`). It runs only when the driver resumes it, even if a response between the
 //! daemons is lost.
 
+mod departure;
 mod incoming;
 mod layers;
 mod mailbox;
 mod message;
 mod outgoing;
 mod parameters;
+mod registry;
 mod sockets;
 mod staging;
 mod stall;
 mod target_paths;
 
+pub(crate) use registry::MigrationJob;
+
 use std::{
     sync::{
-        Arc, Mutex,
-        atomic::{AtomicBool, Ordering},
+        Arc,
+        atomic::Ordering,
         mpsc::{self, RecvTimeoutError},
     },
     time::{Duration, Instant},
@@ -37,10 +41,11 @@ use virt::domain::Domain;
 use crate::{
     calls::CallKind,
     guest::process::Process,
-    host::{CallContext, LibvirtHost, lock},
+    host::{CallContext, LibvirtHost},
     libvirt::job,
     record::Record,
 };
+use registry::JobRegistration;
 use stall::StallDetector;
 
 /// Interval at which a job is polled.
@@ -54,23 +59,6 @@ const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a migration that a dead driver process requested may take to appear as a libvirt job.
 const LATE_CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// An outgoing migration that this process started.
-#[derive(Debug, Default)]
-pub(crate) struct MigrationJob {
-    aborted: AtomicBool,
-    progress: Mutex<Option<Progress>>,
-}
-
-impl MigrationJob {
-    fn set_progress(&self, progress: Progress) {
-        *lock(&self.progress) = Some(progress);
-    }
-
-    fn progress(&self) -> Option<Progress> {
-        *lock(&self.progress)
-    }
-}
-
 /// Which call performs an outgoing migration.
 enum StartedBy<'a> {
     ThisCall(JobRegistration<'a>),
@@ -80,34 +68,32 @@ enum StartedBy<'a> {
     EarlierProcess,
 }
 
-/// Makes an outgoing migration visible to other calls until it is dropped.
-struct JobRegistration<'a> {
-    ctx: &'a CallContext,
-    vm: VmId,
-    job: Arc<MigrationJob>,
-}
-
-impl Drop for JobRegistration<'_> {
-    fn drop(&mut self) {
-        self.ctx.migrations().remove(&self.vm);
-    }
-}
-
 impl CallContext {
     /// Migrates a guest, or waits for the migration that is already running.
-    fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
+    fn send(
+        &self,
+        outgoing: &OutgoingMigration,
+        job: &Arc<MigrationJob>,
+    ) -> Result<(), DriverError> {
         let vm = outgoing.vm;
         let started = {
             let _lock = self.locks.take_blocking(vm);
-            self.begin_migration(outgoing)?
+            self.begin_migration(outgoing, job)?
         };
         let sent = match started {
-            StartedBy::ThisCall(job) => {
-                let sent = self.require_domain(vm).and_then(|domain| {
-                    let frozen_bytes = self.send_layers(outgoing, &domain, &job.job)?;
-                    self.run_migration(outgoing, &domain, &job.job, frozen_bytes)
+            StartedBy::ThisCall(registration) => {
+                let sent = std::thread::scope(|scope| {
+                    let domain = self.require_domain(vm)?;
+                    let frozen_bytes = self.send_layers(outgoing, &domain, job)?;
+                    let _watch = departure::watch(scope, self, job, (vm, &domain));
+                    let sent = self.run_migration(outgoing, &domain, job, frozen_bytes);
+                    // Once the watch releases the lock, the instance may change.
+                    drop(registration);
+                    sent
                 });
-                drop(job);
+                if let (Err(error), true) = (&sent, job.departure.initialized()) {
+                    tracing::warn!(%vm, %error, "the guest has left, but libvirt failed to clean up");
+                }
                 if let Err(error) = self.end_migration(vm) {
                     tracing::warn!(%vm, %error, "cannot record the end of the migration");
                 }
@@ -136,7 +122,11 @@ impl CallContext {
     }
 
     /// Checks that a guest may be migrated, and records the migration. Runs under the instance's lock.
-    fn begin_migration(&self, outgoing: &OutgoingMigration) -> Result<StartedBy<'_>, DriverError> {
+    fn begin_migration(
+        &self,
+        outgoing: &OutgoingMigration,
+        job: &Arc<MigrationJob>,
+    ) -> Result<StartedBy<'_>, DriverError> {
         let vm = outgoing.vm;
         let mut record = self.records.claim(vm, outgoing.fence)?;
         if self.migrations().contains_key(&vm) {
@@ -183,9 +173,8 @@ impl CallContext {
         }
         record.process = Process::find_qemu(vm);
         self.records.write(vm, &record)?;
-        let job = Arc::new(MigrationJob::default());
         self.migrations().insert(vm, job.clone());
-        Ok(StartedBy::ThisCall(JobRegistration { ctx: self, vm, job }))
+        Ok(StartedBy::ThisCall(JobRegistration { host: self, vm }))
     }
 
     /// Runs and monitors the migration. The libvirt call has its own thread, which only the exit of the process
@@ -358,9 +347,13 @@ impl Migration for LibvirtHost {
     }
 
     async fn send(&self, outgoing: &OutgoingMigration) -> Result<(), DriverError> {
-        let outgoing = outgoing.clone();
+        let job = Arc::new(MigrationJob::default());
+        let (outgoing, shared) = (outgoing.clone(), job.clone());
         // The migration continues if the caller stops waiting.
-        self.call(CallKind::Transfer, None, move |ctx| ctx.send(&outgoing)).await
+        tokio::select! {
+            sent = self.call(CallKind::Transfer, None, move |ctx| ctx.send(&outgoing, &shared)) => sent,
+            _ = job.departure.wait() => Ok(()),
+        }
     }
 
     async fn abort(&self, vm: VmId, fence: Fence) -> Result<(), DriverError> {

@@ -58,6 +58,9 @@ impl CallContext {
         domain: Option<&Domain>,
         leftover: &mut Vec<VmId>,
     ) -> Result<Observation, DriverError> {
+        if let Some(departure) = self.departure(id) {
+            return Ok(departure);
+        }
         let instance_lock = self.locks.try_take(id);
         let mut record = self.records.read(id)?.unwrap_or_default();
         // A stream may have ended the guest without having recorded why. That must not look like a crash.
@@ -160,7 +163,7 @@ impl CallContext {
     }
 }
 
-fn to_observation(id: VmId, record: &Record, state: &DomainState) -> Observation {
+pub(crate) fn to_observation(id: VmId, record: &Record, state: &DomainState) -> Observation {
     Observation {
         vm: id,
         fence: record.fence,
