@@ -90,6 +90,8 @@ pub(crate) struct HostState {
     max_parallel: usize,
     /// The revision of the last pass. `None`: the next pass checks all instances.
     last_revision: Option<Revision>,
+    /// All VMs that have an instance here, and some that had one. Changes of the others need no look-up.
+    own_vms: BTreeSet<VmId>,
     /// Instances to recheck, by time.
     recheck_at: BTreeSet<(Instant, InstanceId)>,
     waits: TimedWaits,
@@ -144,6 +146,7 @@ impl HostActor {
             stopping,
             max_parallel: context.max_parallel_actions,
             last_revision: None,
+            own_vms: BTreeSet::new(),
             recheck_at: BTreeSet::new(),
             waits: TimedWaits::default(),
             ready: WorkQueue::default(),

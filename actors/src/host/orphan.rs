@@ -26,7 +26,7 @@ impl HostState {
             let Ok(view) = self.context.store.read(Consistency::Linearizable).await else { return };
             let mut found = Vec::new();
             for orphan in orphans {
-                if self.belongs_here(&view.state, orphan.vm) {
+                if view.state.instance_on(orphan.vm, self.context.host.id).is_some() {
                     continue;
                 }
                 match view.state.stray_action(orphan.vm, orphan.observed) {

@@ -17,38 +17,32 @@ use super::{
 };
 use crate::metrics;
 
+/// The VM whose instances may need an action after a change.
+fn vm_of(change: &Change) -> Option<VmId> {
+    if let Change::Vm(Row::Put(vm)) = change {
+        Some(vm.id)
+    } else if let Change::Vm(Row::Delete(vm)) = change {
+        Some(*vm)
+    } else if let Change::Instance(Row::Put(instance)) = change {
+        // During a migration, each of the VM's two instances depends on the other.
+        Some(instance.vm)
+    } else if let Change::Operation(Row::Put(operation)) = change {
+        // The operation has started, or moved to its next step.
+        operation.vm()
+    } else {
+        None
+    }
+}
+
 impl HostState {
     /// Queues the instances that have changed or whose timers have expired.
     pub(super) fn queue_due(&mut self, state: &State) {
-        let new_changes = self.last_revision.and_then(|seen| {
-            let events = state.events.after(seen).ok()?;
-            Some(events.flat_map(|event| &event.changes).collect::<Vec<_>>())
-        });
         let host = self.context.host.id;
-        match new_changes {
-            Some(changes) => {
-                // The VM of a restore may wait until this node holds its image.
-                let has_new_image = changes.iter().any(|change| matches!(change, Change::Image(_)));
-                let restoring = has_new_image.then(|| state.restores().map(|(vm, _)| vm.id));
-                let vms = changes.into_iter().filter_map(|change| {
-                    if let Change::Vm(Row::Put(vm)) = change {
-                        Some(vm.id)
-                    } else if let Change::Instance(Row::Put(instance)) = change {
-                        // During a migration, each of the VM's two instances depends on the other.
-                        Some(instance.vm)
-                    } else if let Change::Operation(Row::Put(operation)) = change {
-                        // The operation has started, or moved to its next step.
-                        operation.vm()
-                    } else {
-                        None
-                    }
-                });
-                // Changes usually come several per VM, so deduplicate.
-                let vms: BTreeSet<VmId> = vms.chain(restoring.into_iter().flatten()).collect();
-                let instances = vms.into_iter().filter_map(|vm| state.instance_on(vm, host));
-                instances.for_each(|instance| self.ready.push(instance.id));
+        for vm in self.changed_vms(state) {
+            match state.instance_on(vm, host) {
+                Some(instance) => self.ready.push(instance.id),
+                None => _ = self.own_vms.remove(&vm),
             }
-            None => state.instances_on(host).for_each(|instance| self.ready.push(instance.id)),
         }
         self.last_revision = Some(state.revision());
         let now = Instant::now();
@@ -58,6 +52,28 @@ impl HostState {
             self.recheck_at.remove(&(at, instance));
             self.ready.push(instance);
         }
+    }
+
+    /// Returns the host's VMs that have changed since the last pass, or all if its events are gone.
+    fn changed_vms(&mut self, state: &State) -> BTreeSet<VmId> {
+        let host = self.context.host.id;
+        let Some(events) = self.last_revision.and_then(|seen| state.events.after(seen).ok()) else {
+            self.own_vms = state.instances_on(host).map(|instance| instance.vm).collect();
+            return self.own_vms.clone();
+        };
+        let mut changed = BTreeSet::new();
+        for change in events.flat_map(|event| &event.changes) {
+            if let Change::Instance(Row::Put(instance)) = change
+                && instance.host == host
+            {
+                self.own_vms.insert(instance.vm);
+            } else if let Change::Image(_) = change {
+                // The VM of a restore may wait until this node holds its image.
+                changed.extend(state.restores().map(|(vm, _)| vm.id));
+            }
+            changed.extend(vm_of(change).filter(|vm| self.own_vms.contains(vm)));
+        }
+        changed
     }
 
     /// Schedules the next check of an instance whose action has ended with this reason.

@@ -62,12 +62,13 @@ impl HostState {
         }
         let mut reports = tokio::task::JoinSet::new();
         for instance in state.instances_on(self.context.host.id) {
+            let seen = observed.remove(&instance.vm);
             // A running action reports its instance itself.
             let is_busy = self.running_actions.contains_key(&instance.id);
             if is_busy || inspect_errors.contains_key(&instance.vm) {
                 continue;
             }
-            let (driver, seen) = (&*self.context.host.driver, observed.get(&instance.vm));
+            let (driver, seen) = (&*self.context.host.driver, seen.as_ref());
             if is_zone && (is_deleting(state, instance) || is_failed_launch(instance, seen)) {
                 continue;
             }
@@ -90,8 +91,7 @@ impl HostState {
         if is_zone {
             return self.collect_garbage(state).await;
         }
-        let orphans: Vec<_> =
-            observed.values().filter(|seen| !self.belongs_here(state, seen.vm)).collect();
+        let orphans: Vec<_> = observed.values().collect();
         self.reconcile_orphans(&orphans).await;
     }
 
@@ -228,10 +228,6 @@ impl HostState {
             self.next_driver_check = Instant::now() + MIN_INTERVAL;
             self.checked_protocol = state.protocol_version;
         }
-    }
-
-    pub(super) fn belongs_here(&self, state: &State, vm: VmId) -> bool {
-        state.instance_on(vm, self.context.host.id).is_some()
     }
 }
 

@@ -247,7 +247,8 @@ impl State {
         Ok(best.and_then(|row| self.backups.get(&row.id())).map(Arc::as_ref))
     }
 
-    fn backups_from<'a>(
+    /// Like [`State::backups_in`], starting at this name of a VM.
+    pub fn backups_from<'a>(
         &'a self,
         project: &'a Name,
         first: Name,

@@ -173,6 +173,21 @@ impl State {
         self.most_specific_policy(vm, |rules| rules.store.is_none() && !rules.replica)
     }
 
+    /// Returns at least the VMs that a policy for backups or snapshots selects, by id, without those being deleted.
+    pub(crate) fn policy_candidates(&self) -> Vec<&Arc<Vm>> {
+        let mut ids = BTreeSet::new();
+        for policy in self.backup_policies.values().filter(|policy| !policy.rules.replica) {
+            if policy.labels.is_empty() {
+                return self.vms.values().filter(|vm| !vm.deleting).collect();
+            }
+            let is_selected = |name: &&Name| policy.project.as_ref().is_none_or(|it| it == *name);
+            for project in self.projects.keys().filter(is_selected) {
+                ids.extend(self.indexes.vm_labels.candidates(project, &policy.labels));
+            }
+        }
+        ids.iter().filter_map(|id| self.vms.get(id)).filter(|vm| !vm.deleting).collect()
+    }
+
     /// The policy that keeps a replica of a VM.
     #[must_use]
     pub fn replica_policy_of(&self, vm: &Vm) -> Option<&Arc<BackupPolicy>> {

@@ -1,5 +1,6 @@
 //! Updates the replicas of the VMs on this node's hosts, and stores those that other nodes send.
 
+mod candidates;
 mod send;
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
@@ -20,6 +21,7 @@ use crate::{
     periodic::PeriodicTask,
     transfer::Jobs,
 };
+use candidates::Candidates;
 
 /// The jobs that one host runs at a time, and the full copies among them, which can take hours.
 const JOBS_MAX: usize = 10;
@@ -31,6 +33,7 @@ pub(crate) struct Replicas {
     jobs: Jobs<JobKey>,
     /// The running jobs that send whole disks.
     full_copies: Vec<JobKey>,
+    candidates: Candidates,
 }
 
 /// The host that runs a job, its VM, and its kind.
@@ -66,11 +69,15 @@ impl PeriodicTask for Replicas {
         };
         let hosts: Vec<HostId> =
             context.hosts.iter().filter(is_driven).map(|host| host.id).collect();
-        let (jobs, changed) =
-            match tokio::task::spawn_blocking(move || plan(&view.state, &hosts)).await {
-                Ok(planned) => planned,
-                Err(error) => return tracing::error!(%error, "cannot plan replicas; retrying"),
-            };
+        let mut candidates = std::mem::take(&mut self.candidates);
+        let planned = tokio::task::spawn_blocking(move || {
+            (plan(&view.state, &hosts, &mut candidates), candidates)
+        });
+        let ((jobs, changed), candidates) = match planned.await {
+            Ok(planned) => planned,
+            Err(error) => return tracing::error!(%error, "cannot plan replicas; retrying"),
+        };
+        self.candidates = candidates;
         self.start(context, jobs).await;
         if !changed.is_empty() {
             let command = Command::Replica(ReplicaCommand::ApplyPolicies(changed));
@@ -112,14 +119,13 @@ impl Replicas {
 }
 
 /// Returns the jobs of these hosts, those for the oldest replicas first, and the VMs whose policy has changed.
-fn plan(state: &State, hosts: &[HostId]) -> (Vec<JobKey>, Vec<VmId>) {
+fn plan(state: &State, hosts: &[HostId], candidates: &mut Candidates) -> (Vec<JobKey>, Vec<VmId>) {
     let (mut jobs, mut changed) = (Vec::new(), Vec::new());
+    for (host, vm) in candidates.update(state, hosts) {
+        changed.extend(state.has_replica_policy_changed(vm).then_some(vm.id));
+        jobs.extend(update_job(state, vm).map(|job| (host, vm.id, job)));
+    }
     for host in hosts.iter().copied() {
-        let active = state.instances_on(host).filter(|instance| instance.role == Role::Active);
-        for vm in active.filter_map(|instance| state.vms.get(&instance.vm)) {
-            changed.extend(state.has_replica_policy_changed(vm).then_some(vm.id));
-            jobs.extend(update_job(state, vm).map(|job| (host, vm.id, job)));
-        }
         for row in state.replicas_on(host) {
             let unused = row.unused.iter().filter(|copy| copy.host == host);
             jobs.extend(

@@ -205,10 +205,7 @@ fn sample_backups(
     selector: &Selector,
     value: impl Fn(&Vm) -> Option<bool>,
 ) -> Vec<Sample> {
-    if state.backup_policies.is_empty() {
-        return Vec::new();
-    }
-    let vms = state.vms.values().filter(|vm| selector.selects(vm) && !vm.deleting);
+    let vms = state.policy_candidates().into_iter().filter(|vm| selector.selects(vm));
     vms.filter_map(|vm| Some((Subject::Vm(vm.id), value(vm)?.into()))).collect()
 }
 

@@ -47,7 +47,7 @@ pub(super) fn due_vms<'a>(state: &'a State, attended: &mut BTreeMap<Name, u64>) 
         periods.insert(&policy.name, period);
     }
     let mut due = Vec::new();
-    for vm in state.vms.values().filter(|vm| !vm.deleting) {
+    for vm in state.policy_candidates() {
         for policy in state.backup_policy_of(vm).into_iter().chain(state.snapshot_policy_of(vm)) {
             let Some(period) = periods.get(&policy.name).copied() else { continue };
             let is_attended = attended.get(&policy.name) == Some(&period.opened_wall_ms);
@@ -140,7 +140,7 @@ fn is_unchanged(state: &State, vm: &Vm, policy: &BackupPolicy) -> bool {
 /// Returns the backups whose boot test is due, with their policies. VMs that were tested longest ago come first.
 pub(super) fn due_tests(state: &State) -> Vec<(&Backup, &BackupPolicy)> {
     let mut due = Vec::new();
-    for vm in state.vms.values().filter(|vm| !vm.deleting) {
+    for vm in state.policy_candidates() {
         let policy = state.backup_policy_of(vm).filter(|it| !it.rules.paused);
         let Some(policy) = policy.filter(|it| it.rules.test_every_s > 0) else { continue };
         let every_ms = u64::from(policy.rules.test_every_s) * 1_000;
