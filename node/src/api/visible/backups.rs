@@ -95,13 +95,17 @@ impl CallerView {
         Ok(all.collect::<BTreeSet<_>>().into_iter().cloned().collect())
     }
 
-    /// A project's backups, by the name of their VM and then oldest first. `vm` selects one name.
+    /// A project's backups, by the name of their VM and then oldest first. `vm` selects one name; without it, the
+    /// list starts at `first`.
     pub(in crate::api) fn backups<'a>(
         &'a self,
         project: &'a Name,
         vm: Option<&'a Name>,
+        first: Option<Name>,
     ) -> impl Iterator<Item = &'a Backup> {
-        let all = vm.is_none().then(|| self.state().backups_in(project));
+        let all = vm
+            .is_none()
+            .then(|| self.state().backups_from(project, first.unwrap_or_else(Name::first)));
         let named = vm.map(|name| self.state().backups_named(project, name));
         let rows = all.into_iter().flatten().chain(named.into_iter().flatten());
         rows.map(|row| &**row).filter(|row| self.sees_row(*row))

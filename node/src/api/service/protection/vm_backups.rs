@@ -6,7 +6,6 @@ use domain::{
     backup::{Backup, BackupCommand, Manifest},
     backup_store::StoreCommand,
     envelope::Command,
-    name::Name,
     rejected::{Reason, Rejected},
     restore::{RestoreCommand, RestoreRequest, RestoreTarget},
     vm::VmSpec,
@@ -18,7 +17,7 @@ use crate::api::{
     Api, Reply, auth,
     change::new_id,
     errors,
-    list::{LazyRow, page_after},
+    list::{LazyRow, page_after, remaining},
     visible::{CallerView, redact_store_failure},
 };
 
@@ -52,9 +51,8 @@ impl VmBackups for Api {
         let vm = &convert::optional_name("vm", &message.vm).map_err(errors::rejected)?;
         let projects = &view.backup_projects(&message.project)?;
         let rows = |after: Option<&str>| {
-            let first = after.and_then(|key| Name::new(key.split('\0').next()?).ok());
-            let rest = projects.iter().filter(move |it| first.as_ref().is_none_or(|at| *it >= at));
-            rest.flat_map(|project| view.backups(project, vm.as_ref())).map(|row| {
+            let rest = remaining(&Vec::from_iter(projects), after).into_iter();
+            rest.flat_map(|(project, first)| view.backups(project, vm.as_ref(), first)).map(|row| {
                 let Manifest { project, name, taken_wall_ms, id, .. } = &*row.manifest;
                 // The backups of a renamed VM have several names, but are ordered by time alone.
                 let name = vm.as_ref().unwrap_or(name);
