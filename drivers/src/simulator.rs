@@ -22,6 +22,7 @@ mod transfer;
 mod workload;
 mod world;
 
+pub use devices::sample_devices;
 pub use faults::{Call, Faults};
 pub use link::{ByteStream, PeerConnector, receive_guest};
 pub use record::{

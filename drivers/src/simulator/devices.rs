@@ -8,6 +8,13 @@ use crate::{
     device::{Device, Offer, Offers},
 };
 
+/// Returns an offer of two devices of the kind `gpu`.
+#[must_use]
+pub fn sample_devices() -> Offers {
+    let offer = Offer { pci: Some("10de:26b9".to_owned()), units: Some(2), ..Offer::default() };
+    Offers::from([(Name::new("gpu").expect("the literal is a name"), offer)])
+}
+
 fn find(offers: &Offers) -> Vec<Device> {
     let device = |(kind, offer): (&Name, &Offer), number| Device {
         address: format!("{kind}-{number}"),

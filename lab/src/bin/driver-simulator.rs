@@ -14,7 +14,7 @@ use domain::{
 };
 use drivers::{
     Guard, protocol,
-    simulator::{Options, Simulator, StateDirectories},
+    simulator::{Options, Simulator, StateDirectories, sample_devices},
 };
 use guard::Request;
 use rustix::fs::{FlockOperation, flock};
@@ -101,6 +101,7 @@ async fn run(arguments: Arguments) -> Result<()> {
         pools: arguments.pools.iter().map(|it| pool(it)).collect::<Result<_>>()?,
         has_networks: arguments.network_socket.is_some(),
         has_foreign_guest: true,
+        devices: sample_devices(),
         // Enough for all the VMs that hours of a fault test leave behind.
         capacity: Capacity { cpu_millicores: 4_000_000, ..defaults.capacity },
         ..defaults

@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 use domain::name::Name;
-use drivers::simulator::{Options as SimulatorOptions, Workload};
+use drivers::simulator::{Options as SimulatorOptions, Workload, sample_devices};
 use novacron::{
     dev::{DevCluster, DevOptions, PowerSwitches, Sample},
     logs,
@@ -118,6 +118,7 @@ async fn serve_in(directory: &Path, options: &Dev, common: &cli::GlobalOptions) 
         simulator: SimulatorOptions {
             failures_per_mille: options.failures_per_mille,
             default_workload: Some(Workload::Office),
+            devices: sample_devices(),
             ..SimulatorOptions::default()
         },
         has_networks: true,

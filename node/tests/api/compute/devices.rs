@@ -15,10 +15,11 @@ fn await_output(shell: &Shell, line: &str, expected: &str) {
 }
 
 /// Starts two hosts with one `gpu` each.
-async fn start() -> (Lab, Shell) {
+async fn start(nodes: usize) -> (Lab, Shell) {
     let offer = Offer { pci: Some("10de:26b9".to_owned()), ..Offer::default() };
     let devices = [(Name::new("gpu").unwrap(), offer)].into();
-    let lab = Lab::launch(1, 2, |options| options.simulator.devices = devices).await;
+    let lab = Lab::launch(nodes, 2, |options| options.simulator.devices = devices).await;
+    lab.await_voters(nodes).await;
     lab.create_image("tiny").await;
     let shell = Shell::new(&lab);
     (lab, shell)
@@ -26,7 +27,7 @@ async fn start() -> (Lab, Shell) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn group_that_has_all_devices_of_its_project_can_be_changed() {
-    let (_lab, shell) = start().await;
+    let (_lab, shell) = start(1).await;
     let create = "vm-group create train --image tiny --device gpu --min 1 --max 1";
     shell.check(&[
         (create, 1, "--device gpu=1"),
@@ -39,7 +40,7 @@ async fn group_that_has_all_devices_of_its_project_can_be_changed() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn last_free_device_is_kept_for_a_failover() {
-    let (_lab, shell) = start().await;
+    let (mut lab, shell) = start(3).await;
     shell.check(&[
         ("project update default --device gpu=2", 0, ""),
         ("setting set failover-reserve 1", 0, ""),
@@ -47,11 +48,15 @@ async fn last_free_device_is_kept_for_a_failover() {
         ("vm create b --image tiny --device gpu --async", 0, ""),
         ("vm why b", 0, "beyond the failover reserve"),
     ]);
+    let lost = usize::from(shell.ok("host devices host-0002").out.contains("default/a"));
+    lab.cluster.stop_node(lost).await;
+    await_output(&shell, &format!("host devices host-000{}", 2 - lost), "default/a");
+    await_output(&shell, "vm get a -o csv --columns phase", "running");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn vm_waits_for_a_device_that_is_free_and_clean() {
-    let (_lab, shell) = start().await;
+    let (_lab, shell) = start(1).await;
     let create = |name: &str| format!("vm create {name} --image tiny --device gpu");
     shell.check(&[
         (&create("a"), 1, "--device gpu=1"),
