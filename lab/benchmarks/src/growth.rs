@@ -93,30 +93,6 @@ their median, with the lowest and the highest value.
         (WITH_LATENCY, "Network latency, on three nodes"),
         (WITH_FEATURES, "100,000 VMs with many features, compared with 10,000"),
     ],
-    bottlenecks: &[
-        (
-            WITH_NODES,
-            "The write rate drops first: each node syncs and applies every change, here on the same two processors. \
-             Electing a new leader takes no longer with more nodes.",
-        ),
-        (
-            WITH_VMS,
-            "Writes take no longer. Work that reads all VMs slows down first: a full list, and a node's start, which \
-             reads the state and then any log left by earlier load. Memory is measured just after the node was under \
-             load. The cluster refuses more than 200,000 VMs ([limits](../reference/limits.md)).",
-        ),
-        (
-            WITH_LATENCY,
-            "Each packet has its own delay, on average half of the maximum. A write waits for a round trip to a \
-             majority, so the write rate drops first. The leader does not change.",
-        ),
-        (
-            WITH_FEATURES,
-            "One node of `novacron dev` drives 100 simulated hosts, so its figures include the work that real hosts \
-             would share. `lab/benchmarks/src/growth/features.txt` has the requests. They leave out devices, backups \
-             to a store, and standbys.",
-        ),
-    ],
     has_baselines: false,
 };
 

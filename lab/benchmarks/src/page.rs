@@ -20,8 +20,6 @@ pub(crate) struct Layout {
     pub(crate) head: &'static str,
     /// The number and title of each row. A row is one benchmark, with its own section and table.
     pub(crate) rows: &'static [(u8, &'static str)],
-    /// By row: the bottlenecks that profiles showed where a target is missed.
-    pub(crate) bottlenecks: &'static [(u8, &'static str)],
     /// Whether all tables have columns for baselines.
     pub(crate) has_baselines: bool,
 }
@@ -31,8 +29,8 @@ pub(crate) const COMPARISON: Layout = Layout {
     head: "\
 # Benchmarks
 
-`make bench` writes this page and `benchmarks.json`. `make bench ROWS=1,2` measures only those rows and keeps the
-others.
+`make bench` writes `benchmarks.json` and this page, except for the remarks below the tables. `make bench ROWS=1,2`
+measures only those rows and keeps the others.
 
 A three-node NovaCron cluster, a three-member etcd cluster and the load generators share one machine. The clusters are
 measured alternately, and the processes of the idle one are paused. The ratio between them is the result that matters.
@@ -71,68 +69,6 @@ the hash rate of one processor.
     (18, "Costs: creating VMs with budgets and host prices, compared with neither, and listing the costs"),
     (19, "Backups of a 10 GiB disk with 2 GiB of random data to a local directory, compared with restic on the same qcow2 content"),
     (20, "Advice: the time for a plan, and creating VMs while the leader computes plans"),
-],
-    bottlenecks: &[
-    (
-        1,
-        "The clients and the three nodes saturate both processors. With 64 clients creating VMs, the leader used 41 \
-         % of the CPU time, each follower 20 % and the clients 12 %; 5 % was idle (perf). Applying entries took 28 % \
-         on the three nodes together. HTTP/2, TLS, and request admission and metrics took 29 %, actors 13 %, the log \
-         5 % and Raft 5 %. No single large cost remains. A create takes several log entries (request, placement and \
-         report), and each is applied three times. [ADR \
-         0016](../adr/0016-optimisations-found-by-profiling-must-stay.md) lists the optimisations that were tried and \
-         their results.",
-    ),
-    (
-        2,
-        "CPU is the limit here too. With 256 concurrent locks over streams, the leader used 47 % of the CPU time, \
-         each follower 18 % and the clients 9 %; 7 % was idle (perf). Applying entries took 20 %, the copies in sled \
-         9 %, the log and Raft 5 % each, and snapshots 4 %. VMs need more data than locks: a label change logs \
-         nearly twice as many bytes, and a create takes several entries. [ADR \
-         0016](../adr/0016-optimisations-found-by-profiling-must-stay.md) lists the optimisations that were tried and \
-         their results.",
-    ),
-    (
-        4,
-        "Both processors are busy: the leader has 46 % of them, the 256 clients 31 %, each follower 7 % (perf). The leader spends 15 % of its time on building responses and \
-         4 % on applying changes; the rest is HTTP/2, TLS, the network and the log.",
-    ),
-    (
-        5,
-        "The whole list has ten pages, and the client requests each after it has read the previous one. So building, \
-         encrypting and reading them uses one processor at a time. See [Growth](growth.md) for 100,000 VMs.",
-    ),
-    (
-        8,
-        "Memory holds the log (up to 62,500 entries), 262,144 remembered requests, 100,000 events, and free space \
-         that the allocator retains. See [Growth](growth.md) for 100,000 VMs. In this benchmark all three nodes \
-         write snapshots at the same time, back to back. A cluster under load writes one every 50,000 entries.",
-    ),
-    (
-        9,
-        "At 100 changes a second the node sends 100,000 events a second, and at 1,000 it sends a million. It shares \
-         two processors with the watchers, which take 59 % of the CPU time used; the nodes take 41 % (perf). An \
-         event is encoded once for all watchers with the same view of it. The remaining cost is HTTP/2, TLS and the \
-         network.",
-    ),
-    (
-        11,
-        "All three nodes and hypervisors run on one machine. QEMU uses emulation, so the nodes run with the timing \
-         of the tests. NovaCron's time from copy to switch comes from the migration's steps in the log; virsh's \
-         covers the whole command.",
-    ),
-    (
-        12,
-        "A single entry wakes two threads: the writer and the caller. Large batches cost CPU time for checksums and \
-         copies.",
-    ),
-    (
-        15,
-        "Incus creates empty containers with one directory each; NovaCron creates stopped VMs on simulated hosts. So \
-         this row measures how fast requests are decided, stored and answered, and says nothing about guests. \
-         Clients send requests to the leader of each cluster; Incus forwards them to the member that has the \
-         instance. Incus is not paused while NovaCron is under load.",
-    ),
 ],
     has_baselines: true,
 };
@@ -211,7 +147,8 @@ fn earlier_runs(json: &Path) -> Result<Vec<Run>> {
     })
 }
 
-/// Writes the page and the JSON file. Rows that this run did not measure keep their earlier results.
+/// Writes the page and the JSON file. Rows that this run did not measure keep their earlier results, and all rows
+/// keep the remarks that authors have written below their tables.
 pub(crate) fn write(
     layout: &Layout,
     results: &Results,
@@ -226,10 +163,20 @@ pub(crate) fn write(
     runs.insert(0, Run { circumstances: environment.clone(), figures: results.figures.clone() });
     runs.retain(|run| !run.figures.is_empty());
     std::fs::write(json, serde_json::to_string_pretty(&runs)? + "\n")?;
-    Ok(std::fs::write(page, text(layout, &runs)?)?)
+    let old_page = if page.exists() { std::fs::read_to_string(page)? } else { String::new() };
+    Ok(std::fs::write(page, text(layout, &runs, &old_page)?)?)
 }
 
-fn text(layout: &Layout, runs: &[Run]) -> Result<String> {
+/// Returns the text below a row's table.
+fn remarks(page: &str, row: u8) -> Option<String> {
+    let heading = format!("## {row}. ");
+    let section = page.lines().skip_while(|line| !line.starts_with(&heading)).skip(2);
+    let below = section.skip_while(|line| line.starts_with('|'));
+    let lines: Vec<_> = below.take_while(|line| !line.starts_with("## ")).collect();
+    Some(lines.join("\n").trim().to_owned()).filter(|text| !text.is_empty())
+}
+
+fn text(layout: &Layout, runs: &[Run], old_page: &str) -> Result<String> {
     let mut text = layout.head.to_owned();
     for Run { circumstances, figures } in runs {
         let mut rows: Vec<u8> = figures.iter().map(|figure| figure.row).collect();
@@ -260,8 +207,8 @@ fn text(layout: &Layout, runs: &[Run]) -> Result<String> {
             }
             text.push('\n');
         }
-        if let Some((_, bottlenecks)) = layout.bottlenecks.iter().find(|(of, _)| of == row) {
-            writeln!(text, "\n{bottlenecks}")?;
+        if let Some(remarks) = remarks(old_page, *row) {
+            writeln!(text, "\n{remarks}")?;
         }
     }
     Ok(text)

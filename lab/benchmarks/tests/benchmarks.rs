@@ -10,6 +10,7 @@ use serde_json::Value;
 fn check(arguments: &[&str], rows: &[u64], may_be_zero: impl Fn(&Value) -> bool) {
     let out = tempfile::tempdir().unwrap();
     let (page, json) = (out.path().join("page.md"), out.path().join("figures.json"));
+    std::fs::write(&page, format!("## {}. Old\n\n| stale |\n\nA remark.\n", rows[0])).unwrap();
     let mut run = Command::new(env!("CARGO_BIN_EXE_benchmarks"));
     run.arg("--short").args(arguments).arg("--page").arg(&page).arg("--json").arg(&json);
     let run = run.output().unwrap();
@@ -17,6 +18,7 @@ fn check(arguments: &[&str], rows: &[u64], may_be_zero: impl Fn(&Value) -> bool)
     assert!(run.status.success(), "{}", String::from_utf8_lossy(&output));
     let page = std::fs::read_to_string(page).unwrap();
     let figures: Value = serde_json::from_slice(&std::fs::read(json).unwrap()).unwrap();
+    assert!(page.matches("|\n\nA remark.\n").count() == 1 && !page.contains("| stale |"), "{page}");
     for row in rows {
         assert!(page.contains(&format!("\n## {row}. ")), "row {row} is not on the page");
     }

@@ -7,6 +7,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
+use base64::{Engine, prelude::BASE64_STANDARD};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -27,11 +28,13 @@ const PROJECT: &str = "/v1/projects/default";
 const SPEC: &str = r#""image":"none","vcpus":1,"memoryMib":64,"nics":[{"network":"lan-$team"}]"#;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The measured reads, each with the command that makes it. A list is read to its last page.
-const READS: [(&str, &str); 14] = [
+const READS: [(&str, &str); 16] = [
     ("vm list", "$project/vms?page.pageSize=1000"),
     ("volume list", "$project/volumes?page.pageSize=100"),
     ("snapshot list", "$project/vms/-/snapshots?page.pageSize=100"),
     ("replica list", "$project/replicas?page.pageSize=100"),
+    ("backup list", "$project/backups?page.pageSize=10"),
+    ("standby get", "/v1/projects/shop/standby"),
     ("backup status", "$project/backup-statuses?page.pageSize=1000"),
     ("network list", "$project/networks?page.pageSize=1000"),
     ("firewall list", "$project/firewalls?page.pageSize=1000"),
@@ -66,7 +69,9 @@ pub(super) async fn measure(
 async fn costs(config: &GrowthConfig, programs: &Path, vms: usize) -> Result<Vec<Figure>> {
     let node = DevNode::start(programs, config.hosts).await?;
     let pid = node.process.id().context("the node has ended")?;
-    node.fill(config, vms).await?;
+    let site = DevNode::start(programs, 1).await?;
+    site.rest.send(Method::POST, "/v1/images", &json!({"name": "none"})).await?;
+    node.fill(config, vms, &site).await?;
     let mut figures =
         vec![("create everything".to_owned(), "s of CPU time", vec![cpu_seconds(pid)?])];
     tokio::time::sleep(SETTLE_TIME.min(config.idle * 3)).await;
@@ -88,7 +93,7 @@ async fn costs(config: &GrowthConfig, programs: &Path, vms: usize) -> Result<Vec
 struct DevNode {
     process: Child,
     rest: Rest,
-    _directory: tempfile::TempDir,
+    directory: tempfile::TempDir,
 }
 
 impl DevNode {
@@ -106,7 +111,7 @@ impl DevNode {
             let text = std::fs::read(directory.path().join("access.json")).unwrap_or_default();
             if let Ok(access) = serde_json::from_slice::<cli::Access>(&text) {
                 let rest = Rest::with_credential(&access.endpoints[0], &access)?;
-                return Ok(DevNode { process, rest, _directory: directory });
+                return Ok(DevNode { process, rest, directory });
             }
             let is_starting = process.try_wait()?.is_none() && begun.elapsed() < TIMEOUT;
             ensure!(is_starting, "`novacron dev` did not start");
@@ -114,12 +119,16 @@ impl DevNode {
         }
     }
 
-    /// Sends the requests of `features.txt`.
-    async fn fill(&self, config: &GrowthConfig, vms: usize) -> Result<()> {
+    /// Sends the requests of `features.txt`. `site` becomes the standby site.
+    async fn fill(&self, config: &GrowthConfig, vms: usize, site: &DevNode) -> Result<()> {
+        let access = std::fs::read(site.directory.path().join("access.json"))?;
+        let store = site.directory.path().join("nas");
         let hosts: Vec<_> = (1..=config.hosts).map(|number| format!("host-{number:04}")).collect();
         let tomorrow = jiff::Timestamp::now() + Duration::from_secs(86_400);
         let requests = (REQUESTS.replace("$project", PROJECT).replace("$spec", SPEC))
             .replace("$hosts", &json!(hosts).to_string())
+            .replace("$site", &BASE64_STANDARD.encode(access))
+            .replace("$store", &store.to_string_lossy())
             .replace("$tomorrow", &format!("{tomorrow:.0}"));
         for section in requests.split("\n[").skip(1) {
             let (step, lines) = section.split_once("]\n").context("a section has no heading")?;
