@@ -140,6 +140,12 @@ impl Run<'_> {
         let end = since_boot() + Duration::from_secs(60) * options.minutes;
         let lanes: Vec<_> = self.script.lanes().map(|lane| (admin.fork(), lane)).collect();
         try_join_all(lanes.into_iter().map(|(actor, lane)| self.lane(actor, lane, end))).await?;
+        // One long fault in another lane can outlast all repeats of a story.
+        for story in self.script.lanes().flatten() {
+            if self.missing_calls().any(|call| story.has_call(call)) {
+                admin.fork().story(story).await?;
+            }
+        }
 
         self.announce("the faults have ended");
         admin.section("calm").await?;
@@ -152,12 +158,16 @@ impl Run<'_> {
         try_join_all(ways).await?;
         admin.section("end").await?;
 
-        let accepted = self.accepted.borrow();
-        let is_missing = |it: &&str| !accepted.contains(*it) && !self.script.is_exempt(it);
-        for call in self.calls.changes().filter(is_missing) {
+        for call in self.missing_calls() {
             self.violation(format!("{call} was never accepted; add it to a story"));
         }
         Ok(())
+    }
+
+    /// The calls that must still be accepted once.
+    fn missing_calls(&self) -> impl Iterator<Item = &str> {
+        let required = self.calls.changes().filter(|call| !self.script.is_exempt(call));
+        required.filter(|call| !self.accepted.borrow().contains(*call))
     }
 
     /// Runs a lane's stories one at a time, in shuffled rounds.
