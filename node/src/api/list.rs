@@ -106,13 +106,8 @@ fn sorted_page<'a, T: Serialize>(
     matches: impl Fn(&T) -> bool,
     is_after_cursor: impl Fn(&String) -> bool,
 ) -> (Vec<T>, Option<String>) {
-    let mut found = Vec::new();
-    let sort = |found: &mut Vec<(String, T)>| {
-        found.sort_by(|a, b| a.0.cmp(&b.0));
-        if order.descending {
-            found.reverse();
-        }
-    };
+    // Both are in the page's order. One extra key shows that more rows follow.
+    let (mut keys, mut found) = (Vec::new(), Vec::new());
     for lazy in rows {
         let row = (lazy.row)();
         if !matches(&row) {
@@ -120,19 +115,28 @@ fn sorted_page<'a, T: Serialize>(
         }
         let key = format!("{}\0{}", order.key(&row), lazy.key);
         if is_after_cursor(&key) {
-            found.push((key, row));
-        }
-        // Drop rows that cannot be on this page, to bound memory.
-        if found.len() > 4 * (size + 1) {
-            sort(&mut found);
-            found.truncate(size + 1);
+            let index = insert_in_order(&mut keys, key, order);
+            keys.truncate(size + 1);
+            if index < size {
+                // An insertion moves all later rows, so they are boxed.
+                found.insert(index, Box::new(row));
+                found.truncate(size);
+            }
         }
     }
-    sort(&mut found);
-    let more = found.len() > size;
-    found.truncate(size);
-    let more_after = found.last().filter(|_| more).map(|(key, _)| key.clone());
-    (found.into_iter().map(|(_, row)| row).collect(), more_after)
+    let more_after = if keys.len() > size { Some(keys.swap_remove(size - 1)) } else { None };
+    let mut page = Vec::with_capacity(found.len());
+    for row in found {
+        page.push(*row);
+    }
+    (page, more_after)
+}
+
+/// Returns the key's index. Sorting the rows instead would compile the algorithm once for each list.
+fn insert_in_order(keys: &mut Vec<String>, key: String, order: &Order) -> usize {
+    let index = keys.partition_point(|other| (*other > key) == order.descending);
+    keys.insert(index, key);
+    index
 }
 
 /// Like [`page_after`], for an iterator that cannot seek.

@@ -6,13 +6,12 @@ use super::vm_changes::get;
 use crate::{harness::Lab, shell::Shell};
 
 /// Reads a list in pages of this size, and returns the project, VM and name of each row, with its page's counts.
-async fn read(lab: &Lab, path: &str, size: usize) -> Vec<[Value; 4]> {
+async fn read(lab: &Lab, path: &str, size: usize, order: &str) -> Vec<[Value; 4]> {
     let (field, mut rows, mut token) =
         (path.rsplit(['/', '-']).next().unwrap(), Vec::new(), String::new());
     loop {
-        let page =
-            get(lab, &format!("/v1/projects/{path}?page.pageSize={size}&page.pageToken={token}"))
-                .await;
+        let query = format!("page.pageSize={size}&page.orderBy={order}&page.pageToken={token}");
+        let page = get(lab, &format!("/v1/projects/{path}?{query}")).await;
         let identify = |row: &Value| {
             [&row["project"], &row["vm"], &row["name"], &page["counts"]].map(Value::clone)
         };
@@ -39,9 +38,9 @@ async fn pages_of_one_row_add_up_to_the_list() {
     }
     shell.ok("vm update m --label no-backup=yes");
     let check = async |path, count| {
-        let all = read(&lab, path, 100).await;
+        let all = read(&lab, path, 100, "").await;
         assert_eq!(all.len(), count, "{path}");
-        assert_eq!(read(&lab, path, 1).await, all, "{path}");
+        assert_eq!(read(&lab, path, 1, "").await, all, "{path}");
     };
     for (path, count) in [
         ("-/vms", 4),
@@ -57,4 +56,20 @@ async fn pages_of_one_row_add_up_to_the_list() {
     shell.ok("backup-policy set mirror --replica --max-age 10m");
     // The label `no-backup` exempts one VM.
     check("-/replicas", 3).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sorted_pages_of_any_size_add_up_to_the_list() {
+    let lab = Lab::start(2, 2, 0).await;
+    let shell = Shell::new(&lab);
+    for (name, size) in [("a", 16), ("b", 8), ("c", 128), ("d", 8), ("e", 32)] {
+        shell.ok(&format!("volume create {name} --size {size}M"));
+    }
+    for (order, expected) in [("size_mib", "bdaec"), ("size_mib%20desc", "ceadb")] {
+        for size in 1..=6 {
+            let rows = read(&lab, "default/volumes", size, order).await;
+            let names: String = rows.iter().map(|[_, _, name, _]| name.as_str().unwrap()).collect();
+            assert_eq!(names, expected, "{order}, pages of {size}");
+        }
+    }
 }
