@@ -1,3 +1,4 @@
 //! Backups, their stores, and replicas.
 
 pub(crate) mod backups;
+mod replicas;

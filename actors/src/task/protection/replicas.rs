@@ -3,7 +3,11 @@
 mod candidates;
 mod send;
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use domain::{
     State,
@@ -11,7 +15,7 @@ use domain::{
     id::{HostId, VmId},
     instance::Role,
     limit,
-    replica::{ReplicaCommand, ReplicaCopy},
+    replica::{Replica, ReplicaCommand, ReplicaCopy},
     vm::Vm,
 };
 
@@ -121,9 +125,18 @@ impl Replicas {
 /// Returns the jobs of these hosts, those for the oldest replicas first, and the VMs whose policy has changed.
 fn plan(state: &State, hosts: &[HostId], candidates: &mut Candidates) -> (Vec<JobKey>, Vec<VmId>) {
     let (mut jobs, mut changed) = (Vec::new(), Vec::new());
+    let mut first_copies: BTreeMap<HostId, usize> = BTreeMap::new();
     for (host, vm) in candidates.update(state, hosts) {
         changed.extend(state.has_replica_policy_changed(vm).then_some(vm.id));
-        jobs.extend(update_job(state, vm).map(|job| (host, vm.id, job)));
+        // Placing a replica compares all hosts, so place no more than can start.
+        let is_first = state.replicas.get(&vm.id).is_some_and(|row| is_untried(row));
+        let planned = first_copies.entry(host).or_default();
+        if (!is_first || *planned < FULL_COPIES_MAX)
+            && let Some(job) = update_job(state, vm)
+        {
+            *planned += usize::from(is_first && job != Job::ReportNoHost);
+            jobs.push((host, vm.id, job));
+        }
     }
     for host in hosts.iter().copied() {
         for row in state.replicas_on(host) {
@@ -145,6 +158,11 @@ fn plan(state: &State, hosts: &[HostId], candidates: &mut Candidates) -> (Vec<Jo
     });
     changed.truncate(limit::BATCH_MAX);
     (jobs, changed)
+}
+
+/// Whether the first copy has neither begun nor failed.
+fn is_untried(row: &Replica) -> bool {
+    row.complete.is_none() && row.update.is_none() && row.problem.is_none()
 }
 
 fn update_job(state: &State, vm: &Vm) -> Option<Job> {
