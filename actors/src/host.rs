@@ -5,6 +5,7 @@
 //! and in periodic sweeps. Only `State::next_action` decides what to do.
 
 mod act;
+mod capabilities;
 mod claim;
 pub(crate) mod host_guard;
 mod instance;

@@ -203,8 +203,8 @@ impl DevCluster {
         Ok(cluster)
     }
 
-    /// Waits until all hosts are registered, with their networks. Nodes register them after starting, and a client must
-    /// find them at once.
+    /// Waits until all hosts are registered, with their networks and pools. Nodes register them after starting, and a
+    /// client must find them at once.
     async fn wait_for_hosts(&self) -> Result<()> {
         const REGISTER_TIMEOUT: Duration = Duration::from_secs(120);
         let first = self.daemons.first().and_then(Option::as_ref).context("no node runs")?;
@@ -216,7 +216,9 @@ impl DevCluster {
             host.network.is_none()
                 || !state.has(Feature::Networks)
                 || state.host_links.contains_key(&host.id)
-                    && state.hosts.get(&host.id).is_some_and(|it| it.supports(Capability::Networks))
+                    && state.hosts.get(&host.id).is_some_and(|it| {
+                        it.supports(Capability::Networks) && !it.pools().is_empty()
+                    })
         };
         let mut views = first.store.views();
         let known = views.wait_for(|view| {

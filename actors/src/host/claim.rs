@@ -172,15 +172,27 @@ impl HostState {
             foreign: inventory.foreign_count,
         };
         self.regrant = Some(Regrant::new(grant.clone()));
-        // This node still holds the lease: it was restarted before the lease expired.
-        if held {
-            return true;
+        // This node still holds the lease if it was restarted before the lease expired.
+        if !held {
+            self.claim_host(state, grant, basis).await;
         }
+        held
+    }
+
+    async fn claim_host(&mut self, state: &State, grant: Grant, basis: RowRevisions) {
+        // A new VM keeps the network and hardware that the ready hosts support, so ask before the host is ready. A known
+        // host keeps its last report.
+        let is_new = !state.hosts.contains_key(&grant.host);
+        let answers = if is_new { self.ask_capabilities(state).await } else { None };
         let (host, driver) = (&self.context.host, grant.driver.clone());
         match self.request_lease(grant).await {
             Ok(()) => {
                 tracing::info!(host = %host.name, dest_provider = %driver, "this node now drives the host");
                 host.set_drive_failure(None);
+                if let Some(answers) = answers {
+                    let view = self.context.store.view();
+                    self.report_capabilities(&view.state, answers).await;
+                }
             }
             Err(error) => {
                 host.set_drive_failure(Some(match node_with_same_host_name(state, host) {
@@ -195,7 +207,6 @@ impl HostState {
                 }
             }
         }
-        false
     }
 
     /// Requests a new lease, and passes it to the guard.

@@ -36,7 +36,7 @@ impl HostState {
             self.report_resources(state).await;
         }
         machine_record::expect_machines(&*self.context.host.driver, state, self.context.host.id);
-        self.report_capabilities(state).await;
+        self.check_capabilities(state).await;
         let observed = match with_timeout(self.context.host.driver.observe_all()).await {
             Ok(observed) => observed,
             Err(error) => {
@@ -194,45 +194,12 @@ impl HostState {
         }
         self.next_space_report = Instant::now() + MIN_INTERVAL;
     }
-
-    /// Reports the CPUs that the host can give its guests and the capabilities that its driver lacks, if they differ
-    /// from the state. Checked when the actor starts, and then every 10 minutes in case another hypervisor was
-    /// installed.
-    async fn report_capabilities(&mut self, state: &State) {
-        const MIN_INTERVAL: Duration = Duration::from_secs(600);
-        let host = &self.context.host;
-        let Some(row) = state.hosts.get(&host.id).filter(|_| state.has(Feature::Capabilities))
-        else {
-            return;
-        };
-        if Instant::now() < self.next_driver_check
-            && self.checked_protocol == state.protocol_version
-        {
-            return;
-        }
-        let (cpus, lacks) = tokio::join!(ask(host.driver.cpus()), ask(host.driver.lacks()));
-        let failure = lacks.as_ref().err().or(cpus.as_ref().err()).cloned();
-        if let Some(error) = failure.as_ref().filter(|_| !self.has_driver_check_failed) {
-            tracing::warn!(host = %host.name, error, "cannot get the CPUs or capabilities of the host's driver, so the host may get no VMs that need them; retrying");
-        }
-        self.has_driver_check_failed = failure.is_some();
-        let capabilities = lacks.map(|lacks| row.capability_reports(state, &lacks));
-        let cpus = cpus.ok().and_then(|cpus| row.cpu_report(state, cpus));
-        for command in cpus.into_iter().chain(capabilities.unwrap_or_default()) {
-            if let Err(error) = self.context.store.propose_as_node(Command::Host(command)).await {
-                tracing::debug!(host = %host.name, %error, "cannot report the capabilities of the host's driver");
-                return;
-            }
-        }
-        if failure.is_none() {
-            self.next_driver_check = Instant::now() + MIN_INTERVAL;
-            self.checked_protocol = state.protocol_version;
-        }
-    }
 }
 
 /// Limits a question about the driver's abilities to 5 s, because the host's actor waits for it.
-async fn ask<T>(call: impl Future<Output = Result<T, DriverError>>) -> Result<T, String> {
+pub(super) async fn ask<T>(
+    call: impl Future<Output = Result<T, DriverError>>,
+) -> Result<T, String> {
     const TIMEOUT: Duration = Duration::from_secs(5);
     match tokio::time::timeout(TIMEOUT, call).await {
         Ok(result) => result.map_err(|error| error.to_string()),

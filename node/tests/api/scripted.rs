@@ -23,6 +23,7 @@ use domain::{
     instance::{MigrationEndpoint, ObservedState},
     name::Name,
     operation::Progress,
+    vm::Cpus,
 };
 use drivers::{
     Console, Driver, DriverError, ErrorKind, ForeignVm, HostObservation, Inventory, LaunchSpec,
@@ -48,7 +49,7 @@ pub enum Fault {
     Holds,
 }
 
-/// The faults for the calls of one VM, or for the inventory calls of one host.
+/// The faults for the calls of one VM, for the inventory calls of one host, or for those of `HOST/cpus`.
 struct FaultPlan {
     /// The index of the call that gets `fault`, from 0.
     call_index: usize,
@@ -247,6 +248,10 @@ impl Driver for Scripted {
     async fn inventory(&self) -> Result<Inventory, DriverError> {
         let fault = self.script.fault_for(&self.host, "inventory".to_owned());
         with_fault!(self, fault, "inventory", self.inner.inventory())
+    }
+    async fn cpus(&self) -> Result<Cpus, DriverError> {
+        let fault = self.script.fault_for(&format!("{}/cpus", self.host), "cpus".to_owned());
+        with_fault!(self, fault, "cpus", std::future::ready(Ok::<_, DriverError>(Cpus::default())))
     }
     async fn observe(&self, vm: VmId) -> Result<Observation, DriverError> {
         self.inner.observe(vm).await

@@ -4,6 +4,7 @@ use std::{
     io,
     net::IpAddr,
     sync::{Arc, Condvar, Mutex, MutexGuard, atomic::Ordering},
+    time::Duration,
 };
 
 use actors::{LocalHost, LocalNetwork, NetworkHandle, NetworkProcess};
@@ -22,7 +23,7 @@ use crate::{
         migration::{migrate, schedule_host},
     },
     harness::{Lab, create_vm, get_vm, spec, wait_done},
-    scripted::{Script, until},
+    scripted::{Fault, Script, until},
 };
 
 type Condition = Box<dyn Fn(&HostNetwork) -> bool + Send>;
@@ -302,5 +303,32 @@ async fn address_follows_the_vm_among_the_hosts_with_networks() {
     await_host(&client, "host-0002", |host| host.fencing == "guard").await;
     lab.cluster.hosts()[1].suspended.store(true, Ordering::Relaxed);
     check(0).await;
+    lab.cluster.stop().await;
+}
+
+/// A VM that is created before the host reports its capabilities stays on the host's NAT.
+#[tokio::test(flavor = "multi_thread")]
+async fn new_host_is_not_ready_while_its_driver_is_asked() {
+    const TARGET: &str = "host-0001/cpus";
+    let script = Script::new();
+    script.hold();
+    script.arm(TARGET, 0, Fault::Holds);
+    let wrapper = script.clone();
+    let mut launch = Box::pin(Lab::launch(1, 1, |options| {
+        options.host_hook = Some(Arc::new(move |host: &mut LocalHost| wrapper.wrap(host)));
+    }));
+    let asked = async {
+        until("the question", async || script.injected_call(TARGET).is_some()).await;
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    };
+    tokio::select! {
+        biased;
+        () = asked => script.release(),
+        _ = &mut launch => panic!("the host is ready before its driver has answered"),
+    }
+    let lab = launch.await;
+    await_host(&lab.client(), "host-0001", |host| !host.capabilities.contains(&"console".into()))
+        .await;
+    assert_eq!(script.calls(TARGET).len(), 1);
     lab.cluster.stop().await;
 }
