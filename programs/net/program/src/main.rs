@@ -19,6 +19,7 @@ use std::{
     os::unix::fs::{DirBuilderExt, OpenOptionsExt},
     path::{Path, PathBuf},
     process::ExitCode,
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context, Result};
@@ -68,14 +69,27 @@ fn run(options: Options) -> Result<std::convert::Infallible> {
         (DirBuilder::new().recursive(true).mode(0o700).create(path))
             .with_context(|| format!("cannot create {}", path.display()))?;
     }
-    let lock = File::create(directory.join("lock"))?;
-    lock.try_lock()
-        .with_context(|| format!("another novacron-net uses {}", directory.display()))?;
+    let _lock = lock(&directory)?;
     // Each namespace and each forwarded DNS query has sockets.
     let (_, highest) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, highest, highest)?;
     let server = control::Server::listen(&options)?;
     server.serve(kernel::Kernel::open(options)?)
+}
+
+/// Waits briefly for the lock, because a child of a killed process shares it until the child calls `exec`.
+fn lock(directory: &Path) -> Result<File> {
+    const TIMEOUT: Duration = Duration::from_secs(3);
+    const POLL_INTERVAL: Duration = Duration::from_millis(20);
+    let (file, started) = (File::create(directory.join("lock"))?, Instant::now());
+    while let Err(error) = file.try_lock() {
+        if started.elapsed() > TIMEOUT {
+            return Err(error)
+                .context(format!("another novacron-net uses {}", directory.display()));
+        }
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    Ok(file)
 }
 
 /// Replaces a file in one step. Only root can read it. With `sync`, a power cut cannot leave it empty.

@@ -51,6 +51,20 @@ fn toggle(lab: &mut Lab, on: bool) {
 }
 
 #[test]
+fn process_waits_for_a_lock_that_outlives_its_predecessor() {
+    isolated(|| {
+        let mut lab = Lab::start(false, 2, GUESTS);
+        lab.kill(1);
+        let lock = std::fs::File::open("/run/h1/net.d/lock").unwrap();
+        lock.lock().unwrap();
+        lab.spawn(1);
+        std::thread::sleep(Duration::from_millis(500));
+        drop(lock);
+        eventually("a response", || client(1).apply(&lab.model.plan(1)).is_ok());
+    });
+}
+
+#[test]
 fn killed_process_completes_the_last_plan() {
     isolated(|| {
         let mut lab = Lab::start(false, 2, GUESTS);
