@@ -150,6 +150,12 @@ impl Fixture for LibvirtFixture {
 
     async fn restart(&self) {
         self.host.restart_driver().unwrap();
+        // The socket exists before the driver listens, and tonic gives the error of a reconnect to the next call.
+        let begun = Instant::now();
+        while let Err(error) = self.driver.inventory().await {
+            assert!(begun.elapsed() < self.timeout(), "{error}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
     }
 }
 
