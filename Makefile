@@ -33,7 +33,7 @@ chaos: ## Inject every kind of fault into five nodes and check the invariants, t
 	scripts/suite chaos
 
 .PHONY: bench
-bench: ## Compare NovaCron with etcd, Incus and virsh, in 40 minutes after the build. NAME=growth, entries, networks or web runs another benchmark. ROWS=1,2
+bench: ## Compare NovaCron with etcd, Incus and virsh, in 65 minutes after the build. NAME=growth, entries, networks or web runs another benchmark. ROWS=1,2
 	scripts/suite bench-$(or $(NAME),peers)
 
 .PHONY: check
