@@ -764,9 +764,9 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
         called.insert(name);
         let mut message: Value = substitute(message, &variables);
         let mutates = call.input.get_field_by_name("mutation").is_some();
+        let validate_only = message["mutation"]["validateOnly"] == true;
         if mutates {
             // The same request id goes over both transports, so it takes effect once and both get its outcome.
-            let validate_only = message["mutation"]["validateOnly"] == true;
             let mutation =
                 v1::Mutation { validate_only, ..client.new_mutation().await.unwrap().unwrap() };
             message["mutation"] = serde_json::to_value(mutation).unwrap();
@@ -795,8 +795,8 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
             if by_rest == by_grpc {
                 break original;
             }
-            // A read or a refusal is repeated if the data changed between the two requests.
-            let has_changed_nothing = !mutates || !status.is_success();
+            // A read, a dry run or a refusal is repeated if the data changed between the two requests.
+            let has_changed_nothing = !mutates || validate_only || !status.is_success();
             let may_retry = has_changed_nothing && started.elapsed() < Duration::from_secs(20);
             assert!(may_retry, "{name} {message}\nREST: {by_rest:?}\ngRPC: {by_grpc:?}");
         };
