@@ -2,6 +2,7 @@
 //! types.
 
 pub mod convert;
+pub mod field;
 mod grpc;
 mod method;
 mod shared;

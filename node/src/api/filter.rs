@@ -4,14 +4,14 @@
 //! in the .proto files or as in JSON; `labels` is short for `spec.labels`.
 
 use domain::rejected::Rejected;
-use proto::convert::invalid;
+use proto::{
+    convert::invalid,
+    field::{Order, resolve, resolve_comparable, text_at},
+};
 use serde::Serialize;
 use serde_json::Value;
 
 mod hint;
-mod pick;
-
-use pick::text_at;
 
 const TERMS_MAX: usize = 16;
 const BYTES_MAX: usize = 1_024;
@@ -72,8 +72,8 @@ impl Filter {
                 [b':', ..] => (Comparison::Contains, &rest[1..]),
                 _ => return error(format!("{term:?} has no =, != or :")),
             };
-            let (path, schema) =
-                path(field.trim(), message).map_err(|problem| invalid(source, problem))?;
+            let (path, schema) = resolve_comparable(field.trim(), message)
+                .ok_or_else(|| invalid_field(source, field.trim(), message))?;
             if has_second_comparison(value.trim()) {
                 return error(format!(
                     "{term:?} has a second comparison; join them with AND, or quote the value"
@@ -114,37 +114,9 @@ impl Filter {
     }
 }
 
-/// A parsed `order_by`.
-#[derive(Debug)]
-pub(super) struct Order {
-    path: Vec<String>,
-    pub(super) descending: bool,
-}
-
-impl Order {
-    /// Parses an order for rows of `message`. An empty text gives `None`.
-    pub(super) fn parse(text: &str, message: &str) -> Result<Option<Order>, Rejected> {
-        let text = text.trim();
-        if text.is_empty() {
-            return Ok(None);
-        }
-        let (field, descending) = match text.strip_suffix(" desc") {
-            Some(field) => (field.trim(), true),
-            None => (text, false),
-        };
-        let (path, _) =
-            path(field, message).map_err(|problem| invalid("page.order_by", problem))?;
-        Ok(Some(Order { path, descending }))
-    }
-
-    /// Returns a row's sort key. Numbers sort by value, everything else as text.
-    pub(super) fn key<T: Serialize>(&self, row: &T) -> String {
-        let text = text_at(row, &self.path);
-        match text.parse::<u64>() {
-            Ok(number) => format!("{number:020}"),
-            Err(_) => text,
-        }
-    }
+/// Reads a page's order for rows of `message`.
+pub(super) fn parse_order(text: &str, message: &str) -> Result<Option<Order>, Rejected> {
+    Order::parse(text, message).map_err(|field| invalid_field("page.order_by", field, message))
 }
 
 /// For `lab/fuzz/`: reads a filter and an order of VMs, and applies them to one.
@@ -155,14 +127,10 @@ pub fn fuzz(text: &str) {
     if let Ok(filter) = Filter::parse(text, ROWS) {
         filter.matches(&row);
     }
-    if let Ok(Some(order)) = Order::parse(text, ROWS) {
+    if let Ok(Some(order)) = parse_order(text, ROWS) {
         order.key(&row);
     }
 }
-
-/// The parsed OpenAPI document.
-pub(super) static OPENAPI: std::sync::LazyLock<Value> =
-    std::sync::LazyLock::new(|| serde_json::from_str(proto::OPENAPI).unwrap_or_default());
 
 /// Whether a value seems to contain another comparison, joined by an unsupported operator.
 fn has_second_comparison(value: &str) -> bool {
@@ -171,64 +139,13 @@ fn has_second_comparison(value: &str) -> bool {
     !value.starts_with('"') && rest.into_iter().any(|(_, rest)| rest.contains(['=', '!', ':']))
 }
 
-/// Like [`resolve`], for a field that can be compared.
-fn path(field: &str, message: &str) -> Result<(Vec<String>, &'static Value), String> {
-    match resolve(field, message) {
-        None => {
-            let hint = hint::for_field(field, message);
-            Err(format!("there is no field {field:?} to filter or order by{hint}"))
-        }
-        Some((_, schema)) if schema["type"] == "array" => {
-            Err(format!("{field:?} is a list; filter or order by another field"))
-        }
-        Some(found) => Ok(found),
+/// Explains why rows of `message` cannot be compared by `field`.
+fn invalid_field(source: &str, field: &str, message: &str) -> Rejected {
+    if resolve(field, message).is_some() {
+        return invalid(source, format!("{field:?} is a list; filter or order by another field"));
     }
-}
-
-/// Resolves a field to its path in the JSON of `message`, and to its schema in the OpenAPI document.
-pub(super) fn resolve(field: &str, message: &str) -> Option<(Vec<String>, &'static Value)> {
-    let mut schema = &OPENAPI["components"]["schemas"][message];
-    // Hosts have labels of their own, VMs have them in their spec.
-    let is_shorthand = field.starts_with("labels.") && schema["properties"]["labels"].is_null();
-    let mut path = if is_shorthand { vec!["spec".to_owned()] } else { Vec::new() };
-    if is_shorthand {
-        schema = &schema["properties"]["spec"];
-    }
-    let mut rest = Some(field);
-    while let Some(steps) = rest {
-        if let Some(reference) = schema["$ref"].as_str() {
-            let name = reference.rsplit('/').next().unwrap_or_default();
-            schema = &OPENAPI["components"]["schemas"][name];
-        }
-        if schema["additionalProperties"].is_object() {
-            // In a map, the rest of the path is one key: it keeps its case and may contain dots.
-            path.push(steps.to_owned());
-            break;
-        }
-        let (step, after) = steps.split_once('.').map_or((steps, None), |(a, b)| (a, Some(b)));
-        rest = after;
-        let step = camel_case(step);
-        schema = schema["properties"].get(&step)?;
-        path.push(step);
-    }
-    Some((path, schema))
-}
-
-/// A field's name in JSON.
-pub(super) fn camel_case(snake: &str) -> String {
-    let mut upper = false;
-    let mut camel_case = String::with_capacity(snake.len());
-    for letter in snake.chars() {
-        match letter {
-            '_' => upper = true,
-            letter if upper => {
-                camel_case.push(letter.to_ascii_uppercase());
-                upper = false;
-            }
-            letter => camel_case.push(letter),
-        }
-    }
-    camel_case
+    let hint = hint::for_field(field, message);
+    invalid(source, format!("there is no field {field:?} to filter or order by{hint}"))
 }
 
 #[cfg(test)]

@@ -4,13 +4,13 @@ use std::cmp::Ordering;
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use domain::{id::Digest, name::Name};
-use proto::{convert::invalid, v1};
+use proto::{convert::invalid, field::Order, v1};
 use serde::Serialize;
 use tonic::Status;
 
 use super::{
     errors,
-    filter::{Filter, Order},
+    filter::{Filter, parse_order},
 };
 
 const PAGE_DEFAULT: u32 = 100;
@@ -44,7 +44,7 @@ pub(super) fn page_after<'a, T: Serialize, R: Iterator<Item = LazyRow<'a, T>>>(
     if page.strict {
         filter.check_values().map_err(errors::rejected)?;
     }
-    let order = Order::parse(&page.order_by, message).map_err(errors::rejected)?;
+    let order = parse_order(&page.order_by, message).map_err(errors::rejected)?;
     let list_digest = Digest::of(&[
         message.as_bytes(),
         scope.as_bytes(),

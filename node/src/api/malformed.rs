@@ -3,10 +3,11 @@
 use axum::{body::Bytes, extract::Query};
 use domain::rejected::Violation;
 use http::{Method as Verb, Uri};
-use proto::Method;
+use proto::{
+    Method,
+    field::{OPENAPI, camel_case},
+};
 use serde_json::Value;
-
-use super::filter::{OPENAPI, camel_case};
 
 /// A copy of the request, kept in case it fails to parse.
 #[derive(Default)]

@@ -8,7 +8,7 @@ use domain::{
 use proto::{UpdateRequest, convert::invalid};
 use serde_json::{Map, Value};
 
-use super::{errors::Refused, filter};
+use super::errors::Refused;
 
 /// The fields of a request, in JSON, that say which object changes or how. A mask need not name them.
 pub(super) type Keys = &'static [&'static str];
@@ -83,8 +83,8 @@ fn paths(mask: &str, message: &str) -> Result<Vec<Vec<String>>, Rejected> {
         return Err(invalid(FIELD, format!("must name at most {PATHS_MAX} fields")));
     }
     let resolve = |field: &str| {
-        let in_spec = || filter::resolve(&format!("spec.{field}"), message);
-        let found = filter::resolve(field, message).or_else(in_spec);
+        let in_spec = || proto::field::resolve(&format!("spec.{field}"), message);
+        let found = proto::field::resolve(field, message).or_else(in_spec);
         found.map(|(path, _)| path).ok_or_else(|| {
             let field = limit::truncate_to(field, 64);
             invalid(

@@ -1,8 +1,7 @@
 //! Suggestions for misspelt fields and values in filters.
 
+use proto::field::OPENAPI;
 use serde_json::Value;
-
-use super::OPENAPI;
 
 /// The names that resources have for their state.
 const STATE_FIELDS: [&str; 3] = ["phase", "state", "status"];

@@ -7,10 +7,8 @@ use axum::{
     response::Response,
 };
 use http::header;
-use proto::Method;
+use proto::{Method, field::OPENAPI};
 use serde_json::{Map, Value};
-
-use crate::api::filter::OPENAPI;
 
 /// The schema of each call's response, by the call's name without its service.
 static RESPONSES: LazyLock<HashMap<&str, &Value>> = LazyLock::new(|| {

@@ -73,3 +73,37 @@ async fn sorted_pages_of_any_size_add_up_to_the_list() {
         }
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cli_sorts_vms_like_the_api() {
+    let lab = Lab::start(2, 2, 0).await;
+    lab.create_image("tiny").await;
+    let shell = Shell::new(&lab);
+    shell.ok("project create red");
+    for options in [
+        "a --memory 128M -p red",
+        "b --memory 1G --label Tier=gold",
+        "c --memory 128M",
+        "d --memory 64M --label Tier=bronze",
+    ] {
+        shell.ok(&format!("vm create {options} --image tiny"));
+    }
+    for (order, expected) in [
+        ("", "bcda"),
+        ("name", "abcd"),
+        ("spec.memory_mib", "dcab"),
+        ("spec.memoryMib desc", "bacd"),
+        ("labels.Tier", "cadb"),
+    ] {
+        let rows = read(&lab, "-/vms", 3, &order.replace(' ', "%20")).await;
+        let by_api: String = rows.iter().map(|[_, _, name, _]| name.as_str().unwrap()).collect();
+        let output = shell.command("vm list -A -o json --sort").arg(order).output().unwrap();
+        let vms: Vec<Value> = serde_json::from_slice(&output.stdout).unwrap();
+        let by_cli: String = vms.iter().map(|vm| vm["name"].as_str().unwrap()).collect();
+        assert_eq!([by_api, by_cli], [expected; 2], "{order}");
+    }
+    shell.check(&[
+        ("vm list --sort phse", 2, "did you mean \"phase\"?"),
+        ("vm list --sort addresses", 2, "is a list"),
+    ]);
+}

@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use client::v1::{self, vms_client::VmsClient};
 use domain::name::Name;
+use proto::field::Order;
 
 use super::{
     COLUMNS, Project, columns::DNS_HEADER, deleted, filter::from_selector, list, show_manifest,
@@ -57,9 +58,15 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
     }
     terms.retain(|term| !term.is_empty());
     let filter = terms.join(" AND ");
-    let page = v1::Page { filter, order_by: sort, page_size: 1000, ..Default::default() };
+    let mut page = v1::Page { filter, order_by: sort, page_size: 1000, ..Default::default() };
     if deleted {
         return deleted::show(session, project, page).await;
+    }
+    // A node reads all VMs for each sorted page, so the sorting happens here. Unknown fields are left to the node,
+    // which may be newer.
+    let order = Order::parse(&page.order_by, "novacron.v1.Vm").unwrap_or_default();
+    if order.is_some() {
+        page.order_by.clear();
     }
     let request = v1::ListVmsRequest {
         project: project.clone(),
@@ -68,6 +75,12 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
         ..Default::default()
     };
     let (mut vms, revision) = all_pages!(session, VmsClient, list_vms, request, vms);
+    if let Some(order) = order {
+        vms.sort_by_cached_key(|vm| order.key(vm));
+        if order.descending {
+            vms.reverse();
+        }
+    }
     if omit_secrets {
         // An older node ignores the option.
         vms.iter_mut().for_each(proto::convert::vm::omit_secrets);

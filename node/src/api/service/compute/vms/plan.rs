@@ -12,12 +12,13 @@ use domain::{
 };
 use proto::{
     convert::{self, vm::SECRET_FIELDS},
+    field::camel_case,
     v1,
 };
 use tonic::Status;
 
 use super::{create_command, explain::show_host_fit, update};
-use crate::api::{Api, call, change::new_id, errors, filter::camel_case, visible::CallerView};
+use crate::api::{Api, call, change::new_id, errors, visible::CallerView};
 
 /// Most VMs in one plan, and most networks.
 const VMS_MAX: usize = 1_000;

@@ -8,7 +8,7 @@ use serde::{
 };
 
 /// Returns the value at a path as text. It is empty for a default value, which JSON omits, and for objects and lists.
-pub(super) fn text_at<T: Serialize + ?Sized>(row: &T, path: &[String]) -> String {
+pub fn text_at<T: Serialize + ?Sized>(row: &T, path: &[String]) -> String {
     row.serialize(PathPicker { path }).unwrap_or_default()
 }
 
