@@ -162,11 +162,13 @@ impl Lab {
             assert!(!has_ended && begun.elapsed() < TIMEOUT, "{}", self.consoles.last_lines());
             std::thread::sleep(Duration::from_millis(100));
         }
+        // Equal source ports explain a connection that hangs: see "Published ports" in the manual.
+        let sources: Vec<_> = self.outside.iter().map(|it| it.get_ref().local_addr()).collect();
         for (number, connection) in self.outside.iter_mut().enumerate() {
             let mut echo = String::new();
             writeln!(connection.get_mut(), "{before}").unwrap();
             let read = connection.read_line(&mut echo);
-            assert_eq!(echo, format!("{before}\n"), "outside connection {number}: {read:?}");
+            assert_eq!(echo, format!("{before}\n"), "connection {number} of {sources:?}: {read:?}");
         }
     }
 }
