@@ -8,43 +8,39 @@ help: ## Show this list.
 
 .PHONY: build
 build: ## Build the binary `novacron` (debug).
-	cargo build
+	scripts/cargo-all build --bin novacron
 
 .PHONY: dev
-dev: ## Build novacron, and run a sample cluster with simulated hosts and its dashboard. Ctrl-C stops it.
-	cargo run -- dev --sample
+dev: build ## Build novacron, and run a sample cluster with simulated hosts and its dashboard. Ctrl-C stops it.
+	target/debug/novacron dev --sample
 
 .PHONY: demo
 demo: ## Run three nodes with real hypervisors on this machine, and boot, stop, start and delete real VMs. YES=1 SIM=1 ONCE=1; DOWN=1 cleans up after a crash.
 	$(if $(DOWN),target/debug/novacron-demo --down,lab/demo)
 
 .PHONY: test
-test: ## Run the tests that need only a compiler, and list the skipped ones. SEEDS=5 CASES_PERCENT=25
+test: ## Run the tests that need only a compiler. SEEDS=5 CASES_PERCENT=25
 	scripts/test
 
+.PHONY: smoke
+smoke: ## Run a handful of tests with real guests and a real browser; needs root.
+	scripts/smoke
+
 .PHONY: long
-long: ## Run the long suites whose files have changed since their last pass, and record the passes; needs root. NAME="…" selects others; `scripts/suite --list` lists all.
-	suites="$(or $(NAME),$$(scripts/plan --due))" || exit; failed=; \
-	for suite in $$suites; do scripts/suite $$suite || failed="$$failed $$suite"; done; \
-	if [ -n "$$failed" ]; then echo "failed:$$failed" >&2; exit 1; fi
+long: ## Run all tests, for hours; needs root. NAME=… selects a group or a scenario (see `scripts/long --list`), or a part of a test's name. SEED=…
+	scripts/long $(NAME)
 
 .PHONY: chaos
 chaos: ## Inject every kind of fault into five nodes and check the invariants, then rent 200 machines from five providers (4 to 5 minutes); needs root. About 15 minutes. SEED=…
-	scripts/suite chaos
+	scripts/long chaos
 
 .PHONY: bench
 bench: ## Compare NovaCron with etcd, Incus and virsh, in 65 minutes after the build. NAME=growth, entries, networks or web runs another benchmark. ROWS=1,2
-	scripts/suite bench-$(or $(NAME),peers)
+	scripts/alone scripts/scenario bench-$(or $(NAME),peers)
 
 .PHONY: check
-check: ## Check formatting, systemd units and lints; changes nothing.
-	cargo fmt --all --check
-	packaging/tools/units
-	! command -v shellcheck >/dev/null || shellcheck -x .ci/{build-costs,run,timed-rustc} lab/{ceph,installer,machine} packaging/upgrade-debian scripts/{cargo-all,offline,plan,suite,suite-table,test} provision/dev/run
-	! command -v shellcheck >/dev/null || shellcheck --shell=dash provision/dev/build-guest
-	scripts/cargo-all clippy --all-targets -- -D warnings
-# Built alone, `novacron` lacks the features that other crates enable in its dependencies.
-	cargo check
+check: ## Check formatting, scripts, links, layers, types and lints; changes nothing.
+	scripts/check
 
 .PHONY: fix
 fix: ## Format the code.

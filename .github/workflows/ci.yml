@@ -20,10 +20,11 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The upgrade tests build the previous release.
+          # Clippy checks the upgrade tests, which include the previous release's state machine.
           fetch-depth: 0
           persist-credentials: false
       - run: |
           git config --global --add safe.directory "$PWD"
-          apt-get update && apt-get install -y --no-install-recommends nodejs npm
+          apt-get update && apt-get install -y --no-install-recommends nodejs npm python3-venv
+      - uses: taiki-e/install-action@nextest
       - run: .ci/run

@@ -6,7 +6,10 @@ on:
 permissions:
   contents: write
 jobs:
+  long:
+    uses: ./.github/workflows/long.yml
   release:
+    needs: long
     runs-on: ubuntu-latest
     # Programs that are built on a newer Debian do not start on an older one.
     container: rust:bookworm

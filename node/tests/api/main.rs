@@ -1,4 +1,4 @@
-//! End-to-end tests of a cluster through its API and CLI, and checks of the code's structure and of the documentation.
+//! End-to-end tests of a cluster through its API and CLI, and of the manual's examples.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic fails the test")]
 #![allow(clippy::print_stdout, reason = "tests print their measurements")]
 
@@ -12,7 +12,8 @@ mod compute;
 mod concurrency;
 mod confirmation;
 mod consequences;
-mod conventions;
+mod docs;
+mod background;
 mod dashboard;
 mod dev_kill;
 mod digests;

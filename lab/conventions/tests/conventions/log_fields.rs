@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, fs, path::Path};
 
-/// Each crate with the fields that commit 7dfe8d85 logs, which must stay, and those added since.
+/// Each crate with the fields that commit 805f2c5b logs, which must stay, and those added since.
 const FIELDS: &[(&str, &str, &str)] = &[
     (
         "actors",
@@ -30,7 +30,7 @@ const FIELDS: &[(&str, &str, &str)] = &[
 
 #[test]
 fn log_fields_keep_their_names() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let root = novacron_conventions::root();
     for (member, released, added) in FIELDS {
         let expected = released.split_whitespace().chain(added.split_whitespace());
         let expected: BTreeSet<_> = expected.map(str::to_owned).collect();

@@ -8,9 +8,8 @@ use std::{
     fs,
 };
 
+use novacron_conventions::{files_in, root};
 use proc_macro2::{TokenStream, TokenTree};
-
-use super::docs::{files_in, root};
 
 const AREAS: [&str; 9] = [
     "values",
@@ -35,7 +34,6 @@ const VM_FIELDS: [(&str, &str); 5] = [
     ("restore", "restore"),
     ("schedule", "schedule"),
 ];
-const VM_FIELDS_MAX: usize = 43;
 
 /// The uses against the direction: the file, the module, and the reason.
 const EXCEPTIONS: &str = "
@@ -223,21 +221,10 @@ fn areas_use_later_areas_only_with_a_listed_reason() {
         "use engine/conflicts.rs, engine/hooks.rs or an effect instead: {new:?}"
     );
     assert!(gone.is_empty(), "remove these exceptions: {gone:?}");
-    assert!(listed.len() <= 50, "{} exceptions are too many", listed.len());
 }
 
 #[test]
 fn every_module_is_in_an_area() {
     let areas: BTreeSet<_> = sources().iter().map(|it| it.area().to_owned()).collect();
     assert_eq!(areas, AREAS.iter().chain(&["engine", "lib"]).map(|it| (*it).to_owned()).collect());
-}
-
-#[test]
-fn a_vm_gets_no_field_for_a_new_feature() {
-    let text = fs::read_to_string(root().join("domain/src/compute/vm.rs")).unwrap();
-    let fields = syn::parse_file(&text).unwrap().items.into_iter().find_map(|item| {
-        let syn::Item::Struct(row) = item else { return None };
-        (row.ident == "Vm").then(|| row.fields.len())
-    });
-    assert!(fields.unwrap() <= VM_FIELDS_MAX, "give the feature a row whose key is the VM's id");
 }

@@ -5,6 +5,7 @@ use std::{
     process::Command,
 };
 
+use novacron_conventions::root;
 use serde_json::Value;
 
 /// Each crate's layer, lowest first.
@@ -29,6 +30,8 @@ const LAYERS: &[(&str, u8)] = &[
     ("novacron-provision", 3),
     ("novacron-cli", 3),
     ("novacron", 4),
+    ("novacron-conventions", 5),
+    ("novacron-eventually", 5),
     ("novacron-lab", 5),
     ("novacron-chaos-tests", 6),
     ("novacron-benchmarks", 6),
@@ -124,7 +127,7 @@ fn each_kind_of_row_is_deleted_in_one_file() {
     for (code, files) in DELETIONS {
         let found = Command::new("grep")
             .args(["--recursive", "--files-with-matches", "--fixed-strings", code])
-            .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../domain/src"))
+            .current_dir(root().join("domain/src"))
             .output()
             .unwrap();
         let found = String::from_utf8_lossy(&found.stdout);
@@ -141,7 +144,7 @@ fn targets_without_unit_tests_have_none() {
     let found = Command::new("grep")
         .args(["--recursive", "--extended-regexp", r"#\[((tokio::)?test|cfg\(test)"])
         .args(SOURCES.split(' '))
-        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
+        .current_dir(root())
         .output()
         .unwrap();
     assert_eq!(found.status.code(), Some(1), "move them to the crate's tests/: {found:?}");

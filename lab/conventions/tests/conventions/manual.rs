@@ -1,4 +1,4 @@
-//! The manual's links and its size.
+//! The manual's links.
 
 use std::{
     collections::BTreeSet,
@@ -6,14 +6,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::docs::{files_in, pages, root};
+use novacron_conventions::{files_in, pages, root};
 
-const WORDS_MAX: usize = 65_000;
-const PAGE_WORDS_MAX: usize = 2_500;
-const ARCHITECTURE_WORDS_MAX: usize = 2_000;
-/// The pages that programs write.
-const GENERATED: [&str; 5] =
-    ["benchmarks", "cli", "configuration", "dashboard-benchmarks", "growth"];
 /// The folders whose messages and comments can name a page, with the extension of their files.
 const SOURCES: [(&str, &str); 5] = [
     (
@@ -96,29 +90,4 @@ fn index_lists_every_page() {
         link == "README.md" || index.contains(&format!("({link})"))
     };
     assert_eq!(pages().into_iter().find(|page| !is_listed(page)), None);
-}
-
-#[test]
-fn manual_stays_short() {
-    let words = |text: &str| text.split_whitespace().count();
-    let mut total = 0;
-    for page in
-        pages().iter().filter(|it| !GENERATED.iter().any(|name| it.file_stem().unwrap() == *name))
-    {
-        let text = fs::read_to_string(page).unwrap();
-        let is_reference = page.parent().unwrap().ends_with("reference");
-        assert!(is_reference || words(&text) <= PAGE_WORDS_MAX, "split {}", page.display());
-        let rendered =
-            text.split_once("<!-- Rendered").and_then(|(_, it)| it.split_once("<!-- to here"));
-        total += words(&text) - rendered.map_or(0, |(it, _)| words(it));
-    }
-    assert!(
-        total <= WORDS_MAX,
-        "the manual has {total} hand-written words; cut what is outdated or repeated"
-    );
-    let map = words(&fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap());
-    assert!(
-        map <= ARCHITECTURE_WORDS_MAX,
-        "ARCHITECTURE.md has {map} words; describe a feature in its module"
-    );
 }

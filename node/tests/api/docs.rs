@@ -5,12 +5,13 @@
 //! `novacron` parses them. sample.rs runs the README's tour.
 
 use std::{
-    path::{Path, PathBuf},
+    path::Path,
     process::{Command, Output},
     sync::Arc,
-    time::Duration,
 };
 
+use conventions::{pages, root};
+use eventually::until;
 use domain::{State, host::Host, limit::REQUEST_WINDOW_MS};
 
 use crate::{harness::Lab, shell::Shell};
@@ -45,10 +46,6 @@ fn commands_in<'a>(block: &'a str, prompt: &str) -> Vec<&'a str> {
     block.lines().filter_map(|line| line.strip_prefix(prompt)).collect()
 }
 
-pub fn root() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()
-}
-
 /// The directory of the built binaries.
 pub fn binary_dir() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_novacron")).parent().unwrap()
@@ -57,24 +54,6 @@ pub fn binary_dir() -> &'static Path {
 /// A `PATH` that includes the built binaries.
 fn path() -> String {
     format!("{}:{}", binary_dir().display(), std::env::var("PATH").unwrap())
-}
-
-/// The files with this extension in a folder and below it, in order.
-pub fn files_in(folder: &Path, extension: &str) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    let files =
-        entries.flat_map(|it| if it.is_dir() { files_in(&it, extension) } else { vec![it] });
-    let mut files: Vec<_> =
-        files.filter(|it| it.extension().is_some_and(|it| it == extension)).collect();
-    files.sort();
-    files
-}
-
-/// The pages of the manual.
-pub fn pages() -> Vec<PathBuf> {
-    let mut pages = files_in(&root().join("docs"), "md");
-    pages.retain(|page| !page.parent().unwrap().ends_with("adr"));
-    pages
 }
 
 fn assert_success(what: &str, output: &Output) {
@@ -97,12 +76,7 @@ pub async fn old_cluster(lab: Lab) -> Lab {
         let has_lease = |host: &Arc<Host>| host.is_reachable() && !state.misses_renewals(host.id);
         state.requests.floor() > 0 && state.hosts.values().all(has_lease)
     };
-    let aged = async {
-        while !is_old(&store.view().state) {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(60), aged).await.unwrap();
+    until("a forgotten request", async || is_old(&store.view().state)).await;
     lab
 }
 
