@@ -22,8 +22,8 @@ use crate::{
 };
 
 /// The newest protocol version that this program understands. Nothing newer than [`State::protocol_version`] is
-/// proposed. Protocol 6 is released and must not change. Protocol 7 is not released yet.
-pub const PROTOCOL_VERSION: u32 = 7;
+/// proposed. Protocol 7 is released and must not change. Protocol 8 is not released yet.
+pub const PROTOCOL_VERSION: u32 = 8;
 
 /// The oldest protocol version that was released.
 pub const PROTOCOL_OLDEST: u32 = 4;

@@ -25,7 +25,7 @@ use novacron_domain::{
     Fence, Revision,
     alert::{AlertCommand, AlertState, Rule, RuleCondition, Severity, Signal, Silence, Subject},
     canary::CanaryCommand,
-    cluster::{ClusterCommand, HistoryHash, PROTOCOL_VERSION},
+    cluster::{ClusterCommand, HistoryHash},
     cost::{CostCommand, Extra, HostPricePatch, StoppedBilling, Tariff},
     credential::{CredentialCommand, Emergency, NodeCredential, SignIn},
     data_key::{DataKeyCommand, Resealed},
@@ -69,7 +69,8 @@ use crate::world::{
 
 /// A sample of every command, grouped by resource.
 pub fn commands() -> Vec<Command> {
-    let mut all = vec![create_cluster(PROTOCOL_VERSION)];
+    // A fixed protocol, so that a new one does not change the golden bytes.
+    let mut all = vec![create_cluster(7)];
     all.extend(cluster().map(Command::Cluster));
     all.extend(node().map(Command::Node));
     all.extend(token().map(Command::Token));

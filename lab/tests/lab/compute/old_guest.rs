@@ -44,6 +44,16 @@ async fn upgrade(cluster: &mut Cluster, node: usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn guest_of_the_previous_release_keeps_its_hardware() {
+    check_upgrade("--hardware-version 1 --cpu x86-64-v2").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn guest_of_the_previous_release_keeps_hardware_version_2() {
+    check_upgrade("--hardware-version 2 --cpu baseline").await;
+}
+
+/// Starts a guest with the previous release. Its hardware must survive a migration to this release, and a restart.
+async fn check_upgrade(hardware_flags: &str) {
     if !can_run("a guest of the previous release") {
         return;
     }
@@ -57,9 +67,12 @@ async fn guest_of_the_previous_release_keeps_its_hardware() {
     cluster.await_voters(3).await.unwrap();
     guest().import(&cluster, "tiny").unwrap();
     let flags = "--image tiny --vcpus 2 --memory 128 --disk 16 --cmdline g.noshell=1~g.unaligned=1";
-    for line in
-        ["host cordon h2", "host cordon h3", &format!("vm create db {flags}"), "host uncordon h2"]
-    {
+    for line in [
+        "host cordon h2",
+        "host cordon h3",
+        &format!("vm create db {flags} {hardware_flags}"),
+        "host uncordon h2",
+    ] {
         run(&cluster, 0, line).unwrap();
     }
     let before = hardware(&cluster);
