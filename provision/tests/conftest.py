@@ -43,9 +43,9 @@ def dev_cluster(directory):
             process.terminate()
 
 
-@pytest.fixture(autouse=True)
-def cluster(tmp_path, monkeypatch):
-    """Points all tools at a test cluster, and away from the user's files. Rust tests start it for some files."""
+@pytest.fixture
+def environment(tmp_path, monkeypatch):
+    """Points all tools away from the user's files."""
     for name in list(os.environ):
         if name.startswith(("NOVACRON_PROJECT", "NOVACRON_CONTEXT", "TF_", "ANSIBLE_", "XDG_", "SSH_AUTH")):
             monkeypatch.delenv(name)
@@ -56,6 +56,11 @@ def cluster(tmp_path, monkeypatch):
     monkeypatch.setenv("CHECKPOINT_DISABLE", "1")
     monkeypatch.setenv("LC_ALL", "C.UTF-8")
     monkeypatch.setenv("ANSIBLE_COLLECTIONS_PATH", str(tmp_path / "collections"))
+
+
+@pytest.fixture(autouse=True)
+def cluster(environment, tmp_path, monkeypatch):
+    """Points all tools at a test cluster. Rust tests start it for some files."""
     if given := os.environ.get("TEST_CLUSTER_ACCESS"):
         monkeypatch.setenv("NOVACRON_ACCESS", given)
         yield Path(given)

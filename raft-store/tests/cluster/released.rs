@@ -1,8 +1,8 @@
 //! Data directories and backups that released programs wrote.
 //!
-//! Each archive in `tests/released/` is from one node of a release: protocol 4 is commit 1233af9, 5 is a5b2af1b and 6
-//! is 7dfe8d85. The node got the rows listed below and was backed up. Then it was restarted, got the VM `late`, and was
-//! killed. Its keys are left out.
+//! Each archive in `tests/released/` is from one node of a release: protocol 4 is commit 1233af9, 5 is a5b2af1b, 6 is
+//! 7dfe8d85 and 7 is 805f2c5b. The node got the rows listed below and was backed up. Then it was restarted, got the VM
+//! `late`, and was killed. Its keys are left out.
 
 use std::{fs::File, path::Path};
 
@@ -29,18 +29,38 @@ fn summary(state: &State) -> String {
     words.join(" ")
 }
 
+fn check_features_of_protocol_7(state: &State) {
+    let vm = |name| state.vms.values().find(|vm| vm.name.as_str() == name).unwrap();
+    assert!(vm("vault").spec.encrypt);
+    assert_eq!(vm("train").spec.devices.values().sum::<u32>(), 1);
+
+    let grant = state.credentials.values().find_map(|row| row.only.as_ref()?.grant()).unwrap();
+    assert_eq!(grant.to_string(), "power,console");
+    assert!(state.grant_selects(grant, vm("web").id));
+    assert!(!state.grant_selects(grant, vm("vault").id));
+
+    assert_eq!(state.last_maintenance().unwrap().turns.len(), 1);
+    assert!(state.audit_head.number > 0);
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn data_of_each_release_loads_completely() {
     // The protocol, and the sorted names in its backup: the credentials `admin` and `alice`, the VMs `db` and `web`,
     // the projects `default` and `shop`, the migration policy `night` and the image `tiny`. Protocol 5 adds the
     // snapshot `before` and the volume `data`. Protocol 6 adds the firewall `front`, the deleted VM `gone`, the
-    // backup policy `hourly` and the network `inner`.
+    // backup policy `hourly` and the network `inner`. Protocol 7 adds the credential `help` with a grant, the VM
+    // `train` with a device, and the encrypted VM `vault`.
     for (protocol, saved) in [
         (4, "admin alice db:stopped default night shop tiny web:running"),
         (5, "admin alice before data db:stopped default night shop tiny web:running"),
         (
             6,
             "admin alice before data db:stopped default front gone hourly inner night shop tiny web:running",
+        ),
+        (
+            7,
+            "admin alice before data db:stopped default front gone help hourly inner night shop tiny train:running \
+             vault:running web:running",
         ),
     ] {
         let name = format!("tests/released/protocol-{protocol}.tar.zst");
@@ -58,5 +78,10 @@ async fn data_of_each_release_loads_completely() {
             replayed.split_once("late:running ").map(<[_; 2]>::from).unwrap().concat(),
             saved
         );
+
+        if protocol == 7 {
+            check_features_of_protocol_7(&backup);
+            check_features_of_protocol_7(node.state());
+        }
     }
 }
