@@ -15,6 +15,12 @@ pub fn compute_urgently() {
     IS_URGENT.store(true, Ordering::Relaxed);
 }
 
+fn is_urgent() -> bool {
+    // Tests of nodes wait for this work, also on a busy machine. The unit test below is about the priority itself.
+    let is_awaited = !cfg!(test) && std::env::var_os("NOVACRON_TEST_NORMAL_PRIORITY").is_some();
+    is_awaited || IS_URGENT.load(Ordering::Relaxed)
+}
+
 /// Runs `work` at the lowest priority. It needs a new thread, because a thread cannot raise its priority again.
 pub(crate) async fn compute<T: Send + 'static>(
     name: &str,
@@ -22,7 +28,7 @@ pub(crate) async fn compute<T: Send + 'static>(
 ) -> io::Result<T> {
     let (sender, result) = tokio::sync::oneshot::channel();
     std::thread::Builder::new().name(name.to_owned()).spawn(move || {
-        if !IS_URGENT.load(Ordering::Relaxed) {
+        if !is_urgent() {
             let _ = rustix::process::setpriority_process(Some(rustix::thread::gettid()), NICE);
         }
         let _ = sender.send(work());

@@ -115,6 +115,12 @@ pub(crate) fn thread_cpu_time() -> Duration {
 pub(crate) fn lower_priority() {
     /// A tenth of the normal weight. Not the lowest, because the work must finish on a busy machine too.
     const NICE: i32 = 10;
+
+    // Tests wait for this work, also on a busy machine.
+    if std::env::var_os("NOVACRON_TEST_NORMAL_PRIORITY").is_some() {
+        return;
+    }
+
     let _ = rustix::process::setpriority_process(Some(rustix::thread::gettid()), NICE);
 }
 

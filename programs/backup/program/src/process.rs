@@ -49,6 +49,11 @@ pub fn become_child(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
 /// Gives idle CPU and I/O priority to this thread, and to the threads and processes that it starts later. The thread that
 /// watches the heartbeats keeps its priority.
 pub fn lower_priority() {
+    // Tests wait for this work, also on a busy machine.
+    if std::env::var_os("NOVACRON_TEST_NORMAL_PRIORITY").is_some() {
+        return;
+    }
+
     let thread = rustix::thread::gettid().as_raw_nonzero().to_string();
     for (program, arguments) in [("ionice", ["-c", "3", "-p"]), ("chrt", ["-i", "-p", "0"])] {
         // A backup at normal priority is better than none. The tool's error reaches the node's log.
