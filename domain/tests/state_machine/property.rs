@@ -265,7 +265,7 @@ fn command(world: &World, step: &Step, count: u128) -> Option<Command> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: crate::cases::cases(200), ..ProptestConfig::default() })]
+    #![proptest_config(crate::cases::config(200))]
 
     #[test]
     fn invariants_hold(steps in prop::collection::vec(step(), 1..80)) {

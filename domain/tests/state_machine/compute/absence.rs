@@ -255,7 +255,7 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(crate::cases::cases(256)))]
+    #![proptest_config(crate::cases::config(256))]
 
     /// A guard kills its guests at its deadline and a failover starts when the lease ends. So the lease must last until
     /// every deadline that the guard was given, or a guest could run twice.

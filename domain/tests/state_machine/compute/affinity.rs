@@ -57,7 +57,7 @@ fn labels() -> impl Strategy<Value = Labels> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: crate::cases::cases(128), ..ProptestConfig::default() })]
+    #![proptest_config(crate::cases::config(128))]
 
     #[test]
     fn two_vms_are_apart_if_the_rule_of_either_matches_the_other(

@@ -467,7 +467,7 @@ impl CopiesModel {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: crate::cases::cases(128), ..ProptestConfig::default() })]
+    #![proptest_config(crate::cases::config(128))]
 
     /// Guests write, stop and start. Hosts copy and remove files, are lost, return, and report late. The current copy
     /// always has the last write.

@@ -422,7 +422,7 @@ impl LayerChain {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: crate::cases::cases(64), ..ProptestConfig::default() })]
+    #![proptest_config(crate::cases::config(64))]
 
     /// After any sequence of snapshots, rollbacks, deletions and merges, each snapshot has the data from when it was
     /// taken, and the guest reads what it wrote last.

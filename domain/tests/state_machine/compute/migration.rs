@@ -853,7 +853,7 @@ fn stopped_vm_stays_on_the_source_if_the_target_is_given_up() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: crate::cases::cases(300), ..ProptestConfig::default() })]
+    #![proptest_config(crate::cases::config(300))]
 
     #[test]
     fn at_most_one_guest_runs_under_any_faults(

@@ -328,7 +328,7 @@ fn sleeping_host_is_lost_after_a_restore() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(crate::cases::cases(48)))]
+    #![proptest_config(crate::cases::config(48))]
 
     /// The off program may take effect at any time until its boot ends.
     #[test]

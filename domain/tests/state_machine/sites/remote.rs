@@ -335,12 +335,7 @@ fn restored_source_does_not_start_a_guest_that_may_have_left() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        cases: crate::cases::cases(16),
-        rng_seed: proptest::test_runner::RngSeed::Fixed(51),
-        failure_persistence: None,
-        ..ProptestConfig::default()
-    })]
+    #![proptest_config(crate::cases::config(16))]
 
     /// Orders are lost, repeated and delivered late, while users migrate back and forth and cancel.
     #[test]

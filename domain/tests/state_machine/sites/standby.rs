@@ -340,12 +340,7 @@ fn copies_follow_volumes_and_deletions() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig {
-        cases: crate::cases::cases(4),
-        rng_seed: proptest::test_runner::RngSeed::Fixed(51),
-        failure_persistence: None,
-        ..ProptestConfig::default()
-    })]
+    #![proptest_config(crate::cases::config(4))]
 
     /// Sites lose power, links are cut and messages come late, while users rehearse, switch over and fail over. They
     /// confirm that a site is off only if it is.

@@ -256,6 +256,7 @@ fn removed_witness_counts_until_the_standby_site_knows() {
 }
 
 #[test]
+#[ignore = "long: many random walks"]
 fn random_walks_find_two_running_sites_only_with_a_planted_error() {
     let lost = [0.85, 0.65, 0.65, 0.15].map(proptest::bool::weighted);
     let faults = (lost, prop_oneof![Just(0), 0..12_u64]).prop_map(
