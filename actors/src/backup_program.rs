@@ -322,12 +322,9 @@ mod tests {
             result = program.run(access(), Task::List, 0, |pid, _| sender.try_send(pid).unwrap()) => panic!("{result:?}"),
             pid = pids.recv() => pid.unwrap(),
         };
-        let killed = async {
-            while std::fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|it| !it.is_empty()) {
-                tokio::time::sleep(Duration::from_millis(10)).await;
-            }
-        };
-        timeout(Duration::from_secs(60), killed).await.expect("a dropped job kills its program");
+        let is_running =
+            || std::fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|line| !line.is_empty());
+        eventually::until("a dropped job kills its program", async || !is_running()).await;
 
         let missing = BackupProgram::new("/missing".into(), directory.path().join("work"));
         let failure = missing.run(access(), Task::List, 0, |_, _| {}).await.unwrap_err();

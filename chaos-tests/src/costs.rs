@@ -11,11 +11,12 @@ use std::{
     os::unix::process::CommandExt,
     path::{Path, PathBuf},
     process::{Command, ExitCode},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
+use eventually::Wait;
 use futures_util::future::LocalBoxFuture;
 use lab::{Cluster, ClusterOptions, SimulatedCloud, WallClock};
 
@@ -24,8 +25,6 @@ use crate::workload::rentals::IMAGE;
 const NODES: usize = 3;
 /// The longest wait for a condition. A driver looks at an idle zone once a minute, and waits another minute for a
 /// machine that may still appear.
-const TIMEOUT: Duration = Duration::from_secs(180);
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The part of a VM's message that says that it waits for money.
 const OVER_BUDGET: &str = "over the budget";
 
@@ -217,14 +216,11 @@ fn add_provider(
 
 /// Polls until `check` succeeds. Its last error says what still differs when the timeout expires.
 async fn wait_for<T>(what: &str, mut check: impl AsyncFnMut() -> Result<T>) -> Result<T> {
-    let begun = Instant::now();
+    let wait = Wait::start().every(Duration::from_millis(250));
     loop {
         match check().await {
             Ok(value) => return Ok(value),
-            Err(error) if begun.elapsed() > TIMEOUT => {
-                bail!("waited {TIMEOUT:?} for {what}: {error:#}")
-            }
-            Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
+            Err(error) => wait.try_pause(format!("{what}: {error:#}")).await?,
         }
     }
 }

@@ -3,7 +3,7 @@
 //! `everything/stories.txt` says what users do and what fails. The checks read the simulated hosts' records.
 
 mod actor;
-mod api;
+pub(crate) mod api;
 mod copies;
 mod hosts;
 mod script;
@@ -49,7 +49,7 @@ pub struct Everything {
     /// The program of the site `muc`.
     #[arg(long, value_name = "NOVACRON")]
     muc: Option<PathBuf>,
-    /// The sites that must find a way out at the end. The previous release does not name its remedies.
+    /// The sites that must find a way out at the end. A release before protocol 7 does not name its remedies.
     #[arg(long, value_delimiter = ',', default_values = SITES, value_parser = SITES)]
     way_out: Vec<String>,
     /// Other stories than those of chaos-tests/src/everything/stories.txt.

@@ -11,17 +11,17 @@ use std::{
         Mutex,
         atomic::{AtomicU64, Ordering},
     },
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use async_trait::async_trait;
 use domain::{Fence, id::VmId};
+use eventually::{LIMIT, Wait};
 use novacron_drivers::{Driver, LaunchSpec, conformance, protocol::RemoteDriver};
 use tempfile::TempDir;
 
 /// Installs its dependencies on the first run.
 const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/run");
-const START_TIMEOUT: Duration = Duration::from_secs(300);
 /// The example's exit code if it cannot be installed: `EX_UNAVAILABLE` of sysexits.h.
 const UNAVAILABLE: i32 = 69;
 
@@ -70,18 +70,17 @@ fn spawn_driver(state: &TempDir) -> Option<Child> {
     let mut driver = Command::new(env_or_default(("DRIVER", EXAMPLE)));
     driver.arg("--socket").arg(socket(state)).arg("--state").arg(state.path());
     let mut driver = driver.args(["--uri", "qemu:///system"]).stdin(Stdio::null()).spawn().unwrap();
-    let started = Instant::now();
+    let wait = Wait::start();
     while UnixStream::connect(socket(state)).is_err() {
         match driver.try_wait().unwrap() {
             Some(status) if status.code() == Some(UNAVAILABLE) => return None,
             Some(status) => panic!("the driver ended with {status}"),
             None => {}
         }
-        if started.elapsed() > START_TIMEOUT {
+        if let Err(error) = wait.try_block("the driver does not listen") {
             driver.kill().unwrap();
-            panic!("the driver does not listen after {START_TIMEOUT:?}");
+            panic!("{error}");
         }
-        std::thread::sleep(Duration::from_millis(50));
     }
     Some(driver)
 }
@@ -113,7 +112,7 @@ impl conformance::Fixture for ExternalDriver {
     }
 
     fn timeout(&self) -> Duration {
-        Duration::from_secs(30)
+        LIMIT
     }
 
     async fn restart(&self) {

@@ -21,6 +21,7 @@ use domain::{
     operation::CopyPolicy,
     vm::Failover,
 };
+use eventually::{LIMIT, until};
 use guard::{Renewal, deadline, since_boot};
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_drivers::{
@@ -60,7 +61,7 @@ impl conformance::Fixture for SimulatorFixture {
         self.driver.hide_disks(vm, hidden);
     }
     fn timeout(&self) -> Duration {
-        Duration::from_secs(5)
+        LIMIT
     }
 }
 
@@ -243,6 +244,8 @@ async fn migration_suite_passes_between_nodes() {
 /// The same suite through a socket: both sides of the driver protocol.
 #[tokio::test]
 async fn conforms_over_the_driver_protocol() {
+    use conformance::Fixture as _;
+
     struct Remote {
         local: Arc<Simulator>,
         remote: InstrumentedDriver,
@@ -263,7 +266,7 @@ async fn conforms_over_the_driver_protocol() {
             self.local.hide_disks(vm, hidden);
         }
         fn timeout(&self) -> Duration {
-            Duration::from_secs(5)
+            LIMIT
         }
     }
     let directory = tempfile::tempdir().unwrap();
@@ -272,17 +275,29 @@ async fn conforms_over_the_driver_protocol() {
     let local = Arc::new(persistent_host(directory.path()).await);
     let (served, at) = (local.clone(), socket.clone());
     let serving = tokio::spawn(async move { protocol::serve(served, &at).await });
-    while !socket.exists() {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    until("the driver listens", async || std::os::unix::net::UnixStream::connect(&socket).is_ok())
+        .await;
     // The metrics wrapper must not change behaviour.
     let remote = InstrumentedDriver::new("simulator", Arc::new(RemoteDriver::new(&socket)));
     assert_eq!(remote.inventory().await.unwrap(), local.inventory().await.unwrap());
     let lacks = BTreeSet::from([Capability::Console, Capability::Screen, Capability::Networks]);
     assert_eq!(remote.lacks().await.unwrap(), lacks);
-    // The stream of changes is opened in the background.
-    tokio::time::sleep(Duration::from_millis(700)).await;
-    conformance::run(&Remote { local, remote, next_vm: AtomicU64::new(1) }).await.unwrap();
+    let fixture = Remote { local, remote, next_vm: AtomicU64::new(1) };
+
+    // The stream of changes is opened in the background, and misses earlier ones.
+    let driver = fixture.driver();
+    let changes = driver.changes();
+    until("a change arrives", async || {
+        let launch = fixture.launch_spec(Fence::new(1, 1));
+        driver.prepare(&launch).await.unwrap();
+        driver.start(&launch).await.unwrap();
+        fixture.crash(launch.vm).await;
+        driver.release(launch.vm, launch.fence).await.unwrap();
+        !changes.is_empty()
+    })
+    .await;
+
+    conformance::run(&fixture).await.unwrap();
     serving.abort();
 }
 

@@ -5,15 +5,15 @@ use std::{
     net::{Ipv4Addr, TcpStream},
     path::{Path, PathBuf},
     process::{Child, Stdio},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
+use eventually::Wait;
 
 use crate::{hypervisor::LIBVIRT_DRIVER, network::Network, programs, root::Root};
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/machine");
-const BOOT_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A NIC that shares its IOMMU group with a sound device, a disk controller with two virtual functions, and a USB stick.
 const DEVICES: &str = "-machine kernel-irqchip=split -device intel-iommu,intremap=on,caching-mode=on,aw-bits=48 \
@@ -69,10 +69,9 @@ impl DeviceHost {
             host.processes
                 .push(command.spawn().with_context(|| format!("cannot start {command:?}"))?);
         }
-        let begun = Instant::now();
+        let wait = Wait::start().every(Duration::from_secs(1));
         while host.run_within("true", 5).is_err() {
-            ensure!(begun.elapsed() < BOOT_TIMEOUT, "the machine does not boot");
-            std::thread::sleep(Duration::from_secs(1));
+            wait.try_block("the machine does not boot")?;
         }
         host.run(SETUP).map(|_| host)
     }

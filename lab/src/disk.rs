@@ -9,6 +9,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
+use eventually::Wait;
 use rustix::{
     io::Errno,
     ioctl::{Opcode, Setter, ioctl, opcode},
@@ -38,9 +39,6 @@ pub(crate) struct Disk {
 
 const DISK_BYTES: u64 = 1 << 30;
 
-/// The timeout for the disk to become unused.
-const TIMEOUT: Duration = Duration::from_secs(60);
-
 /// A file that is written without a sync until the power is cut. If all of it survives, the cut did not work.
 const PROBE_FILE: &str = "witness";
 
@@ -65,12 +63,9 @@ impl Disk {
 
     /// Unmounts the disk, retrying until exiting processes have released it.
     fn unmount(&self) -> Result<()> {
-        let begun = Instant::now();
+        let wait = Wait::start();
         while let Err(error) = run_tool(Command::new("umount").arg(&self.mount)) {
-            if begun.elapsed() > TIMEOUT {
-                return Err(error);
-            }
-            std::thread::sleep(Duration::from_millis(20));
+            wait.try_block(error)?;
         }
         Ok(())
     }
@@ -78,10 +73,9 @@ impl Disk {
     /// Waits until the kernel has detached the loop device. Mounting before that would still show the cached file
     /// system.
     fn await_detached(&self) -> Result<()> {
-        let begun = Instant::now();
+        let wait = Wait::start();
         while self.is_attached()? {
-            ensure!(begun.elapsed() < TIMEOUT, "{} stays mounted somewhere", self.mount.display());
-            std::thread::sleep(Duration::from_millis(10));
+            wait.try_block(format!("{} stays mounted somewhere", self.mount.display()))?;
         }
         Ok(())
     }

@@ -4,11 +4,11 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::{Duration, Instant},
 };
 
 use anyhow::{Context, Result, bail, ensure};
 use domain::{id::PoolId, name::Name};
+use eventually::Wait;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
@@ -131,17 +131,13 @@ impl DriverHost {
     }
 
     fn await_ready(&self) -> Result<()> {
-        const TIMEOUT: Duration = Duration::from_secs(30);
-        let begun = Instant::now();
+        let wait = Wait::start();
         while !self.socket().exists() {
             if let Some(status) = lock(&self.driver).try_wait()? {
                 let log = std::fs::read_to_string(self.directory.join("driver.log"))?;
                 bail!("the driver exited with {status}:\n{log}");
             }
-            if begun.elapsed() > TIMEOUT {
-                bail!("the driver was not ready after {TIMEOUT:?}");
-            }
-            std::thread::sleep(Duration::from_millis(20));
+            wait.try_block("the driver was not ready")?;
         }
         Ok(())
     }

@@ -11,15 +11,13 @@ pub(crate) mod proxy;
 pub(crate) mod syncs;
 pub(crate) mod wall_clock;
 
-use std::{
-    process::ExitStatus,
-    time::{Duration, Instant},
-};
+use std::process::ExitStatus;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
+use eventually::Wait;
 use rustix::process::Signal;
 
-use crate::cluster::{Cluster, READY_TIMEOUT};
+use crate::cluster::Cluster;
 use cgroup::{Limit, LimitedProcess};
 use wall_clock::WallClock;
 
@@ -86,17 +84,12 @@ impl Cluster {
     /// # Errors
     /// If the timeout expires.
     pub async fn await_exit(&mut self, node: usize) -> Result<Option<i32>> {
-        let begun = Instant::now();
+        let wait = Wait::start();
         loop {
             if let Some(status) = self.nodes[node].exit_status() {
                 return Ok(status.code());
             }
-            ensure!(
-                begun.elapsed() < READY_TIMEOUT,
-                "node {} still runs after {READY_TIMEOUT:?}",
-                node + 1
-            );
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            wait.try_pause(format!("node {} still runs", node + 1)).await?;
         }
     }
 

@@ -4,10 +4,10 @@
 use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    time::{Duration, Instant},
 };
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
+use eventually::Wait;
 
 use crate::network::Netns;
 
@@ -49,7 +49,6 @@ pub(crate) fn socket(directory: &Path) -> PathBuf {
 
 /// Starts a host's guard, and waits until it listens.
 pub(crate) fn start(mut command: Command, directory: &Path, instances: &Path) -> Result<Child> {
-    const TIMEOUT: Duration = Duration::from_secs(60);
     let file = directory.join("guard.log");
     let log = std::fs::OpenOptions::new().create(true).append(true).open(&file)?;
     let socket = socket(directory);
@@ -64,14 +63,13 @@ pub(crate) fn start(mut command: Command, directory: &Path, instances: &Path) ->
         .stderr(log)
         .spawn()
         .context("cannot start a guard")?;
-    let begun = Instant::now();
+    let wait = Wait::start();
     while !socket.exists() {
         if let Some(status) = guard.try_wait()? {
             let log = std::fs::read_to_string(&file)?;
             anyhow::bail!("the guard exited with {status}:\n{log}");
         }
-        ensure!(begun.elapsed() < TIMEOUT, "the guard was not ready after {TIMEOUT:?}");
-        std::thread::sleep(Duration::from_millis(10));
+        wait.try_block("the guard was not ready")?;
     }
     Ok(guard)
 }

@@ -3,13 +3,13 @@
 use std::{
     path::{Path, PathBuf},
     process::Command,
-    time::{Duration, Instant},
 };
 
 use anyhow::{Context, Result, ensure};
 use domain::limit::IMAGE_COPIES;
+use eventually::Wait;
 
-use crate::cluster::{Cluster, READY_TIMEOUT};
+use crate::cluster::Cluster;
 
 /// The files of the tiny guest. It prints `GUEST-UP` on its console once it has booted, and takes further instructions
 /// from its kernel command line.
@@ -31,6 +31,10 @@ impl Guest {
     pub fn build(programs: &Path) -> Result<Guest> {
         let out = programs.with_file_name("guest");
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("guest/build");
+
+        // Tests in other processes may need the guest at the same time.
+        let lock = std::fs::File::open(&script)?;
+        lock.lock()?;
         let output = Command::new(script).arg(&out).output().context("cannot build the guest")?;
         let stderr = String::from_utf8_lossy(&output.stderr);
         ensure!(
@@ -51,7 +55,8 @@ impl Guest {
         let (kernel, initrd) = (self.kernel.to_string_lossy(), self.initrd.to_string_lossy());
         let files = ["--kernel", &*kernel, "--initrd", &*initrd];
         cluster.novacron(0, &[&["image", "create", image], files.as_slice()].concat())?;
-        let (copies, begun) = (cluster.access.endpoints.len().min(IMAGE_COPIES), Instant::now());
+        let copies = cluster.access.endpoints.len().min(IMAGE_COPIES);
+        let wait = Wait::start();
         loop {
             let shown = cluster.novacron(0, &["image", "get", image, "-o", "json"])?;
             let shown: serde_json::Value = serde_json::from_str(&shown)?;
@@ -59,8 +64,7 @@ impl Guest {
             if holders >= copies {
                 return Ok(());
             }
-            ensure!(begun.elapsed() < READY_TIMEOUT, "{image} has {holders} of {copies} copies");
-            std::thread::sleep(Duration::from_millis(200));
+            wait.try_block(format!("{image} has {holders} of {copies} copies"))?;
         }
     }
 }

@@ -11,6 +11,7 @@ use std::{
 };
 
 use anyhow::{Context, Result, bail, ensure};
+use eventually::Wait;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
@@ -142,8 +143,7 @@ impl Hypervisor {
     }
 
     fn await_ready(&mut self) -> Result<()> {
-        const TIMEOUT: Duration = Duration::from_secs(30);
-        let begun = Instant::now();
+        let wait = Wait::start();
         loop {
             let probe = Command::new("timeout")
                 .args(["5", "virsh", "-q", "-c", &self.uri(), "version"])
@@ -157,10 +157,7 @@ impl Hypervisor {
             if let Some(status) = self.daemon.try_wait()? {
                 bail!("libvirtd exited with {status}; see {}/log", self.directory.display());
             }
-            if begun.elapsed() > TIMEOUT {
-                bail!("libvirtd was not ready after {TIMEOUT:?}");
-            }
-            std::thread::sleep(Duration::from_millis(50));
+            wait.try_block("libvirtd was not ready")?;
         }
     }
 

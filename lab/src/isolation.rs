@@ -12,7 +12,7 @@ use std::{
 
 use anyhow::{Context, Result, ensure};
 
-use crate::{programs, root::Root};
+use crate::{kept_logs, programs, root::Root};
 
 /// Set inside the namespaces, to the directory that their labs are in.
 const DIRECTORY: &str = "NOVACRON_LAB_DIRECTORY";
@@ -84,10 +84,14 @@ fn run_test() -> Result<()> {
     let (program, thread) = (std::env::current_exe()?, std::thread::current());
     // The harness names each thread after its test.
     let test = thread.name().context("this is not a test's thread")?;
-    let root = Root::create(program.ancestors().nth(2).context("cargo has not built this test")?)?;
+    let programs = program.ancestors().nth(2).context("cargo has not built this test")?;
+    let root = Root::create(programs)?;
+    let logs = kept_logs::directory(programs).with_extension(std::process::id().to_string());
+
     let (output, writer) = std::io::pipe()?;
     let mut copy = isolated_copy(&root)?
         .args(["--exact", test, "--include-ignored", "--nocapture", "--quiet"])
+        .env(kept_logs::VARIABLE, &logs)
         .stdin(Stdio::null())
         .stdout(writer.try_clone()?)
         .stderr(writer)
@@ -101,6 +105,7 @@ fn run_test() -> Result<()> {
         }
     }
     let status = copy.wait()?;
-    ensure!(status.success() && has_passed, "{test} ended with {status}");
+    ensure!(status.success() && has_passed, "{test} ended with {status}; see {}", logs.display());
+    let _ = std::fs::remove_dir_all(logs);
     Ok(())
 }

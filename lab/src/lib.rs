@@ -15,6 +15,7 @@ mod guest;
 mod host_process;
 mod hypervisor;
 mod isolation;
+mod kept_logs;
 mod net_process;
 mod network;
 mod node;
@@ -26,6 +27,7 @@ mod records;
 mod root;
 pub mod rpc;
 mod san;
+mod seed;
 mod simulated_cloud;
 mod watchdog;
 
@@ -61,5 +63,6 @@ pub use records::{
     ledger::Ledger,
 };
 pub use san::{SanHost, is_possible as san_is_possible};
+pub use seed::seed;
 pub use simulated_cloud::{SimulatedCloud, VENDORS, Vendor, VendorRegion};
 pub use watchdog::Watchdog;

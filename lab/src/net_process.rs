@@ -6,10 +6,10 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Stdio},
     sync::Arc,
-    time::{Duration, Instant},
 };
 
 use anyhow::{Context, Result, bail, ensure};
+use eventually::Wait;
 use rustix::mount::{UnmountFlags, unmount};
 
 use crate::{cluster::Cluster, network::Netns, power, programs};
@@ -42,7 +42,6 @@ impl NetProcess {
 
     /// Starts a new process, and waits until it listens.
     pub(crate) fn restart(&mut self) -> Result<()> {
-        const TIMEOUT: Duration = Duration::from_secs(60);
         self.kill()?;
         let (socket, log) = (self.socket(), self.directory.join("net.log"));
         let _ = fs::remove_file(&socket);
@@ -56,13 +55,12 @@ impl NetProcess {
         command.stdin(Stdio::null()).stdout(Stdio::null());
         command.stderr(File::options().create(true).append(true).open(&log)?);
         let process = self.process.insert(command.spawn().context("cannot start novacron-net")?);
-        let begun = Instant::now();
+        let wait = Wait::start();
         while !socket.exists() {
             if let Some(status) = process.try_wait()? {
                 bail!("novacron-net exited with {status}:\n{}", fs::read_to_string(log)?);
             }
-            ensure!(begun.elapsed() < TIMEOUT, "novacron-net was not ready after {TIMEOUT:?}");
-            std::thread::sleep(Duration::from_millis(10));
+            wait.try_block("novacron-net was not ready")?;
         }
         Ok(())
     }

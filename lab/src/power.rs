@@ -2,10 +2,11 @@
 
 use std::{
     path::{Path, PathBuf},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
+use eventually::Wait;
 use rustix::process::{Pid, Signal, kill_process};
 
 /// The process names to kill, truncated to 15 characters. libvirtd is spared: it starts nothing by itself, and a real
@@ -22,21 +23,20 @@ const PROGRAMS: &[&str] = &[
 /// Cuts the power of the host in `directory`. Returns the number of killed processes.
 ///
 /// # Errors
-/// If some have not exited after a minute.
+/// If some have not exited in time.
 pub fn cut(directory: &Path) -> Result<usize> {
-    const TIMEOUT: Duration = Duration::from_secs(60);
-    let (begun, mut killed) = (Instant::now(), 0);
+    let mut killed = 0;
+    let wait = Wait::start().every(Duration::from_millis(10));
     loop {
         let host_processes = host_processes(directory);
         if host_processes.is_empty() {
             return Ok(killed);
         }
-        ensure!(begun.elapsed() < TIMEOUT, "{} processes have not ended", host_processes.len());
         killed = killed.max(host_processes.len());
-        for pid in host_processes {
+        for &pid in &host_processes {
             let _ = kill_process(pid, Signal::KILL);
         }
-        std::thread::sleep(Duration::from_millis(10));
+        wait.try_block(format!("{host_processes:?} have not ended"))?;
     }
 }
 

@@ -9,11 +9,12 @@ use std::{
 
 use anyhow::{Context, Result};
 
-use crate::{cleanup, disk, isolation};
+use crate::{cleanup, disk, isolation, kept_logs};
 
 /// The directory with all files of a lab; removed when dropped.
 pub(crate) struct Root {
     directory: tempfile::TempDir,
+    programs: PathBuf,
     is_shared: bool,
     /// Locked while the lab lives. Unlike a pid, a lock means the same in every PID namespace.
     _lock: File,
@@ -35,6 +36,7 @@ impl Root {
             _lock: cleanup::lock(root.path())?,
             _cleaner_pipe: spawn_cleaner(programs, root.path())?,
             directory: root,
+            programs: programs.to_owned(),
             is_shared: false,
         })
     }
@@ -73,6 +75,8 @@ fn spawn_cleaner(programs: &Path, lab: &Path) -> Result<ChildStdin> {
 
 impl Drop for Root {
     fn drop(&mut self) {
+        kept_logs::keep(self.path(), &self.programs);
+
         if self.is_shared {
             // Unmount lazily: some processes may still be exiting.
             let _ = disk::run_tool(Command::new("umount").arg("--lazy").arg(self.path()));

@@ -7,10 +7,11 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     sync::Arc,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
+use eventually::{LIMIT, Wait};
 
 use crate::{
     ceph::Ceph,
@@ -26,8 +27,6 @@ const TARGET: &str = "iqn.2026-01.test:san";
 const SHELL_PORT: u16 = 7_001;
 /// The ports of the driver, of libvirt and of migrations.
 const PORTS: &str = "7002 16509 49152 49153 49154 49155";
-/// Everything takes an emulated machine ten times as long.
-const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Gives a machine its multipath device, and starts libvirt.
 const SETUP: &str = r#"
@@ -202,14 +201,9 @@ impl SanHost {
     }
 
     fn await_shell(&self) -> Result<()> {
-        let begun = Instant::now();
+        let wait = Wait::start().every(Duration::from_secs(1));
         while self.run_within("true", Duration::from_secs(5)).is_err() {
-            ensure!(
-                begun.elapsed() < TIMEOUT,
-                "the machine does not boot:\n{}",
-                self.machine_logs()
-            );
-            std::thread::sleep(Duration::from_secs(1));
+            wait.try_block(format!("the machine does not boot:\n{}", self.machine_logs()))?;
         }
         Ok(())
     }
@@ -242,7 +236,7 @@ impl SanHost {
     /// # Errors
     /// If it fails or takes too long. The error has its output.
     pub fn run(&self, script: &str) -> Result<String> {
-        self.run_within(script, TIMEOUT)
+        self.run_within(script, LIMIT)
     }
 
     fn run_within(&self, script: &str, timeout: Duration) -> Result<String> {

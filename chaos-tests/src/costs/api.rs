@@ -2,8 +2,9 @@
 
 use anyhow::{Result, ensure};
 use client::{Client, v1};
+use eventually::LIMIT;
 
-use super::{TIMEOUT, wait_for};
+use super::wait_for;
 use crate::workload::rentals::IMAGE;
 
 /// Makes a call: `call!(client, vms_client::VmsClient, get_vm, request)`.
@@ -142,7 +143,7 @@ impl Api {
 
     async fn wait(&self, outcome: v1::Outcome) -> Result<()> {
         if !outcome.operation.is_empty() {
-            let operation = self.0.wait(&outcome.operation, TIMEOUT, |_| ()).await?;
+            let operation = self.0.wait(&outcome.operation, LIMIT, |_| ()).await?;
             ensure!(operation.status == "done", "an operation has not succeeded: {operation:?}");
         }
         Ok(())

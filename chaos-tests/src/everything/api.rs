@@ -107,7 +107,7 @@ impl fmt::Display for Reply {
 }
 
 /// An admin's client of one cluster.
-pub(super) struct Api {
+pub(crate) struct Api {
     http: reqwest::Client,
     origins: Vec<String>,
     bearer: String,
@@ -116,7 +116,7 @@ pub(super) struct Api {
 }
 
 impl Api {
-    pub(super) fn new(cluster: &Cluster) -> Result<Api> {
+    pub(crate) fn new(cluster: &Cluster) -> Result<Api> {
         // It fails from the second client on.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let access = &cluster.access;
@@ -132,6 +132,12 @@ impl Api {
         let origin = |node: &SocketAddr| format!("https://{}:{}", access.server_name, node.port());
         let origins = nodes.iter().map(origin).collect();
         Ok(Api { http, origins, bearer: access.bearer.clone(), node: Cell::new(0) })
+    }
+
+    /// Returns a node's metrics, in Prometheus's text format.
+    pub(crate) async fn metrics(&self, node: usize) -> Result<String> {
+        let request = self.http.get(format!("{}/metrics", self.origins[node]));
+        Ok(request.bearer_auth(&self.bearer).send().await?.error_for_status()?.text().await?)
     }
 
     pub(super) async fn send(&self, Request { verb, path, body }: &Request) -> Reply {

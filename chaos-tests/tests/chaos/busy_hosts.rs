@@ -1,14 +1,14 @@
 //! A busy simulated host in a cluster of real processes, on a wall clock that the test moves.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use client::v1::{self, advisor_client::AdvisorClient, vms_client::VmsClient};
+use eventually::Wait;
 use jiff::{Timestamp, tz::TimeZone};
 use lab::{Cluster, ClusterOptions, Hosts};
 
 const NODES: usize = 3;
-const TIMEOUT: Duration = Duration::from_secs(300);
 
 struct Test {
     cluster: Cluster,
@@ -23,7 +23,8 @@ impl Test {
 
     /// Moves the clock by minutes until this much advice about busy hosts has the status. Returns that advice.
     async fn await_advice(&mut self, count: usize, status: &str) -> Result<Vec<v1::Advice>> {
-        let (client, begun) = (self.cluster.client()?, Instant::now());
+        let client = self.cluster.client()?;
+        let wait = Wait::start().every(Duration::from_millis(700));
         loop {
             let list = async |channel, it| AdvisorClient::new(channel).list_advice(it).await;
             let request = v1::ListAdviceRequest { all: true, ..Default::default() };
@@ -32,7 +33,6 @@ impl Test {
             if found.clone().count() == count {
                 return Ok(found.cloned().collect());
             }
-            ensure!(begun.elapsed() < TIMEOUT, "expected {count} {status} in {all:?}");
             self.minute += i64::from(all.iter().all(|it| it.status != "applying"));
             // Half a second before a multiple of 10 s, the nodes sample twice a second.
             let now =
@@ -42,7 +42,7 @@ impl Test {
                     .wall_clock(node)?
                     .stop_at(&now.strftime("%F %H:%M:59.50").to_string())?;
             }
-            tokio::time::sleep(Duration::from_millis(700)).await;
+            wait.try_pause(format!("expected {count} {status} in {all:?}")).await?;
         }
     }
 

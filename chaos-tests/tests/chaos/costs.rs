@@ -7,7 +7,7 @@ pub fn check(arguments: &[&str]) {
     let programs = test.ancestors().nth(2).unwrap();
     let mut command = Command::new(programs.join("chaos-tests"));
     command.args(arguments).arg("--out").arg(programs.join("chaos"));
-    command.args(std::env::var("SEED").map(|seed| format!("--seed={seed}")));
+    command.arg(format!("--seed={}", lab::seed()));
     let output = command.output().unwrap();
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     assert!(output.status.success(), "{text}");

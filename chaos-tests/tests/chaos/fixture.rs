@@ -3,12 +3,10 @@
 //! The nodes are real processes with simulated hosts; index 0 is `n1`. Each writer increments its own counter, which
 //! must never hold less than its last acknowledged value. Victims are the nodes that get a fault.
 
-use std::{
-    path::PathBuf,
-    time::{Duration, Instant},
-};
+use std::{path::PathBuf, time::Duration};
 
 use anyhow::{Result, bail};
+use eventually::Wait;
 use lab::{Cluster, ClusterOptions, Hosts, Storage, disks_are_possible};
 use novacron_chaos_tests::Counters;
 
@@ -73,13 +71,10 @@ impl Fixture {
 
     /// Waits until the remaining nodes have acknowledged more writes.
     pub async fn await_progress(&self, victims: &[usize]) -> Result<()> {
-        const TIMEOUT: Duration = Duration::from_secs(30);
-        let (begun, before) = (Instant::now(), self.counters.acknowledged());
+        let before = self.counters.acknowledged();
+        let wait = Wait::start();
         while self.counters.acknowledged() < before + WRITERS as u64 {
-            if begun.elapsed() > TIMEOUT {
-                bail!("no write succeeded for {TIMEOUT:?} while {victims:?} was down");
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            wait.try_pause(format!("no write succeeded while {victims:?} was down")).await?;
         }
         Ok(())
     }

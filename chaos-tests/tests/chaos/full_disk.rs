@@ -4,14 +4,11 @@
 //! `Fixture` is a cluster of three node processes (index 0 is `n1`), with 32 writers that each increment a counter.
 //! Each node has its own disk, which `fill_disk` fills to a percentage.
 
-use std::time::{Duration, Instant};
-
 use client::v1::{self, projects_client::ProjectsClient};
+use eventually::Wait;
 use lab::Storage;
 
 use crate::fixture::{Fixture, NODES, is_possible};
-
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 async fn create_project(client: &client::Client, name: &str) -> Result<(), client::Error> {
     let mutation = client.new_mutation().await.unwrap();
@@ -33,7 +30,7 @@ async fn delete_project(client: &client::Client, name: &str) -> Result<(), clien
 
 /// Waits until creating objects is allowed or, for `false`, refused with `DISK_FULL`.
 async fn await_creation_allowed(client: &client::Client, allowed: bool) {
-    let begun = Instant::now();
+    let wait = Wait::start();
     for n in 0.. {
         let name = format!("probe-{allowed}-{n}");
         match create_project(client, &name).await {
@@ -46,8 +43,7 @@ async fn await_creation_allowed(client: &client::Client, allowed: bool) {
                 }
             }
         }
-        assert!(begun.elapsed() < TIMEOUT, "growth is still possible: {}", !allowed);
-        tokio::time::sleep(Duration::from_millis(200)).await;
+        wait.pause(format!("growth is still possible: {}", !allowed)).await;
     }
 }
 
@@ -73,7 +69,7 @@ async fn filling_disk_first_blocks_creation_and_then_stops_its_node() {
 
     // Suddenly full, under load: the node cannot write its log and stops. The others continue.
     let writers = fixture.counters.spawn_writers(&client);
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    fixture.await_progress(&[]).await.unwrap();
     fixture.cluster.fill_disk(victim, 100).unwrap();
     let code = fixture.cluster.await_exit(victim).await.unwrap();
     // Not exit code 3, which means corrupt data.

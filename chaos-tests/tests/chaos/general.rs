@@ -20,7 +20,7 @@ async fn run_with(bug: InjectedBug, seconds: u64) -> Option<Summary> {
         println!("SKIPPED the general run: {reason}");
         return None;
     }
-    let seed = env_u64("SEED").unwrap_or_else(|| fastrand::u64(..));
+    let seed = lab::seed();
     let test = std::env::current_exe().unwrap();
     let programs: PathBuf = test.ancestors().nth(2).unwrap().to_owned();
     // The previous version's binary, for upgrades during the run.

@@ -3,15 +3,13 @@
 //!
 //! `Fixture` is a cluster of three node processes (index 0 is `n1`), with 32 writers that each increment a counter.
 
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{sync::Arc, time::Duration};
 
 use client::{
     Client,
     v1::{self, projects_client::ProjectsClient},
 };
+use eventually::Wait;
 use lab::{Cluster, Storage, status};
 use tokio::task::JoinSet;
 
@@ -84,12 +82,11 @@ async fn transfer_leader(cluster: &Cluster) {
 
 /// Removes a node. Retries until the leader has reached enough others, which takes a new leader a moment.
 async fn remove_node(cluster: &Cluster, node: usize) {
-    const TIMEOUT: Duration = Duration::from_secs(30);
-    let (name, begun) = (format!("n{}", node + 1), Instant::now());
+    let name = format!("n{}", node + 1);
+    let wait = Wait::start();
     while let Err(error) = cluster.novacron(0, &["cluster", "remove", &name]) {
-        let may_retry = error.to_string().contains("LAST_VOTER") && begun.elapsed() < TIMEOUT;
-        assert!(may_retry, "{error:#}");
-        tokio::time::sleep(Duration::from_millis(500)).await;
+        assert!(error.to_string().contains("LAST_VOTER"), "{error:#}");
+        wait.pause(error).await;
     }
 }
 

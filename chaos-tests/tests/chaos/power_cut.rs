@@ -27,7 +27,7 @@ async fn nothing_acknowledged_is_lost() {
         return;
     }
     let cuts = env_u64("POWER_CUTS").unwrap_or(4);
-    let seed = env_u64("SEED").unwrap_or_else(|| fastrand::u64(..));
+    let seed = lab::seed();
     let mut random = fastrand::Rng::with_seed(seed);
     let (begun, mut acknowledged, mut lost) = (Instant::now(), 0, 0);
     let mut fixture = None;

@@ -12,8 +12,7 @@ use novacron_chaos_tests::{RentingPlan, RentingResult, is_detected, rent};
 const VMS: usize = 20;
 
 async fn rent_with(bug: InjectedBug) -> RentingResult {
-    let seed = std::env::var("SEED").ok().and_then(|seed| seed.parse().ok());
-    let seed = seed.unwrap_or_else(|| fastrand::u64(..));
+    let seed = lab::seed();
     let test = std::env::current_exe().unwrap();
     let programs: PathBuf = test.ancestors().nth(2).unwrap().to_owned();
     let out = programs.join("chaos").join(format!("rent-{seed}-{bug}"));

@@ -1,10 +1,9 @@
 //! VM groups on clusters of real processes, in real time.
 
-use std::time::{Duration, Instant};
-
 use anyhow::{Result, ensure};
 use client::v1::{self, events_client::EventsClient, vm_groups_client::VmGroupsClient};
 use cloud::Simulated;
+use eventually::eventually;
 use lab::{Cluster, ClusterOptions, Hosts, SimulatedCloud};
 
 async fn start(nodes: usize) -> Result<Cluster> {
@@ -25,17 +24,6 @@ fn create(cluster: &Cluster, arguments: &str) -> Result<String> {
     run(cluster, &format!("vm-group create {arguments} --image base --vcpus 1 --memory 2G"))
 }
 
-async fn eventually<T>(mut check: impl AsyncFnMut() -> Result<T>) -> Result<T> {
-    let begun = Instant::now();
-    loop {
-        let result = check().await;
-        if result.is_ok() || begun.elapsed() > Duration::from_secs(120) {
-            return result;
-        }
-        tokio::time::sleep(Duration::from_millis(500)).await;
-    }
-}
-
 fn request(name: &str) -> v1::GetVmGroupRequest {
     v1::GetVmGroupRequest { vm_group: name.to_owned(), ..Default::default() }
 }
@@ -49,7 +37,8 @@ async fn await_why(cluster: &Cluster, node: usize, name: &str, parts: &[&str]) -
         ensure!(parts.iter().all(|part| why.contains(part)), "expected {parts:?} in {why}");
         Ok(())
     };
-    eventually(check).await
+    eventually(check).await;
+    Ok(())
 }
 
 /// Placements and the hosts' reports take further entries, in batches, as for any VMs.
@@ -74,7 +63,7 @@ async fn group_of_200_takes_one_entry_for_each_change_of_its_count() -> Result<(
             ensure!(group.counts.unwrap_or_default().healthy == count, "{group:?}");
             Ok(group)
         };
-        let after = eventually(complete).await?;
+        let after = eventually(complete).await;
         assert_eq!(after.activities[1..], before.activities, "{command}");
         let request = v1::ListEventsRequest { since_revision, limit: 1_000, ..Default::default() };
         let events = client.call(request, list).await?.events;

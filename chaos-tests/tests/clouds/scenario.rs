@@ -7,16 +7,15 @@ mod hetzner;
 mod proxmox;
 mod refused;
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use eventually::Wait;
 use serde_json::Value;
 
 use super::{cloud::Cloud, run::Run, script::Rule};
 
 pub use credentials::refused_for_long;
 
-/// Longest wait for one step. Drivers pause for minutes after some responses.
-const TIMEOUT: Duration = Duration::from_secs(300);
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Runs the scenarios that can overlap.
@@ -101,12 +100,11 @@ impl<'a> Vm<'a> {
 }
 
 async fn wait_until(run: &Run, what: &str, condition: impl AsyncFn() -> bool) {
-    let begun = Instant::now();
+    let wait = Wait::start().every(POLL_INTERVAL);
     while !condition().await {
-        if begun.elapsed() > TIMEOUT {
-            run.fail(&format!("waited {TIMEOUT:?} for: {what}"));
+        if let Err(error) = wait.try_pause(what).await {
+            run.fail(&error.to_string());
         }
-        tokio::time::sleep(POLL_INTERVAL).await;
     }
     run.log(what);
 }

@@ -6,13 +6,7 @@
 #![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 #![allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
 
-use std::{
-    collections::BTreeMap,
-    io::Cursor,
-    process::Command,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeMap, io::Cursor, process::Command, sync::Arc, time::Duration};
 
 use cloud::{
     Cloud, Key, Kind, Machine, MachineRequest, State,
@@ -24,6 +18,7 @@ use domain::{
     image::{File, FileKind},
 };
 use drivers::ErrorKind;
+use eventually::eventually;
 use newtype_uuid::GenericUuid;
 use uuid::Uuid;
 
@@ -50,18 +45,17 @@ fn open(url: &str, region: &str, password: &str) -> Arc<dyn Cloud> {
 
 /// Waits until a machine is in a state, or with `None` until it is deleted.
 async fn wait_for(cloud: &dyn Cloud, id: &str, state: Option<State>) -> Option<Machine> {
-    let end = Instant::now() + Duration::from_secs(30);
-    loop {
+    eventually(async || {
         let found = match cloud.machine(id).await {
             Err(error) if error.kind == ErrorKind::NotFound => None,
             found => Some(found.unwrap()),
         };
         if found.as_ref().map(|it| it.state) == state {
-            return found;
+            return Ok(found);
         }
-        assert!(Instant::now() < end, "{found:?} is not {state:?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        Err(format!("{found:?} is not {state:?}"))
+    })
+    .await
 }
 
 async fn machines_with_key(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {

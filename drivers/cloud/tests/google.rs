@@ -17,13 +17,12 @@ use domain::{
     id::{ClusterId, VmId},
 };
 use drivers::{DriverError, ErrorKind};
+use eventually::Wait;
 use newtype_uuid::GenericUuid;
 use uuid::Uuid;
 
 const REGION: &str = "europe-west3";
 const DEBIAN: &str = "projects/debian-cloud/global/images/debian-12-bookworm-v20261201";
-/// Maximum polls of a machine, 100 ms apart.
-const POLLS_MAX: u32 = 300;
 
 fn wanted(since: u64, machine_type: &str) -> MachineRequest {
     let (cluster, vm) = (Uuid::new_v4(), Uuid::new_v4());
@@ -66,27 +65,27 @@ fn open(region: &str) -> Option<Arc<dyn Cloud>> {
 }
 
 async fn wait_for(cloud: &dyn Cloud, id: &str, state: State) -> Machine {
-    for _ in 0..POLLS_MAX {
+    let wait = Wait::start();
+    loop {
         let machine = cloud.machine(id).await.unwrap();
         if machine.state == state {
             return machine;
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        wait.pause(format!("not {state:?}: {machine:?}")).await;
     }
-    panic!("{id} does not get {state:?}");
 }
 
 /// Deletes everything under a key, repeating until no machine of it is listed.
 async fn delete_all(cloud: &dyn Cloud, key: &Key) {
-    for _ in 0..POLLS_MAX {
+    let wait = Wait::start();
+    loop {
         cloud.delete(key, None).await.unwrap();
         let machines = cloud.machines().await.unwrap();
         if !machines.iter().any(|machine| machine.key.as_ref() == Some(key)) {
             return;
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        wait.pause(format!("there still are machines of {key:?}")).await;
     }
-    panic!("there still are machines of {key:?}");
 }
 
 #[track_caller]

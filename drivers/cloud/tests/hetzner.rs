@@ -20,20 +20,16 @@ use domain::{
     id::{ClusterId, VmId},
 };
 use drivers::ErrorKind;
+use eventually::Wait;
 use newtype_uuid::GenericUuid;
 use project::ProjectProxy;
-use tokio::{
-    process::Command,
-    sync::{Mutex, MutexGuard},
-};
+use tokio::process::Command;
 use uuid::Uuid;
 
 /// cloudalone's region has one zone.
 const REGION: &str = "eu-central";
 const ZONE: &str = "abilian";
 const IMAGE: &str = "debian-13";
-/// Maximum polls of a machine. The driver's rate limiter spaces them.
-const POLLS_MAX: usize = 200;
 
 /// An hcloud script that prints a machine.
 const READ_BACK_SCRIPT: &str = r#"
@@ -45,10 +41,16 @@ print(*sorted(key + "=" + value for key, value in server.labels.items()))
 "#;
 
 /// Serializes the tests, which share one project.
-static SERIAL: Mutex<()> = Mutex::const_new(());
+/// The lock is a file, since each test may have its own process.
+fn lock_account() -> std::fs::File {
+    let file =
+        std::fs::File::create(concat!(env!("CARGO_TARGET_TMPDIR"), "/hetzner.lock")).unwrap();
+    file.lock().unwrap();
+    file
+}
 
 struct Fixture {
-    _serial_guard: MutexGuard<'static, ()>,
+    _serial_guard: std::fs::File,
     project: Arc<ProjectProxy>,
     cloud: Arc<dyn Cloud>,
 }
@@ -59,7 +61,7 @@ async fn start() -> Option<Fixture> {
         println!("SKIPPED: the driver for Hetzner Cloud: run `make long NAME=clouds`");
         return None;
     };
-    let guard = SERIAL.lock().await;
+    let guard = lock_account();
     let project = ProjectProxy::start_proxy(&cloudalone).await;
     let credentials = cloud::read(Kind::Hetzner, b"any", "").unwrap();
     let cloud =
@@ -89,22 +91,24 @@ fn wanted(since: u64) -> MachineRequest {
 
 impl Fixture {
     async fn wait_for(&self, id: &str, state: State) -> Machine {
-        for _ in 0..POLLS_MAX {
+        let wait = Wait::start();
+        loop {
             let machine = self.cloud.machine(id).await.unwrap();
             if machine.state == state {
                 return machine;
             }
+            wait.pause(format!("not {state:?}: {machine:?}")).await;
         }
-        panic!("machine {id} does not get {state:?}");
     }
 
     async fn wait_until_empty(&self) {
-        for _ in 0..POLLS_MAX {
+        let wait = Wait::start();
+        loop {
             if self.cloud.machines().await.unwrap().is_empty() {
                 return;
             }
+            wait.pause("machines are left").await;
         }
-        panic!("machines are left");
     }
 
     async fn read_back(&self, name: &str) -> String {

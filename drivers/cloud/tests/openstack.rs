@@ -11,7 +11,7 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
     sync::Arc,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use cloud::{
@@ -24,16 +24,13 @@ use domain::{
     image::{File, FileKind},
 };
 use drivers::{DriverError, ErrorKind};
+use eventually::Wait;
 use newtype_uuid::GenericUuid;
 use serde_json::{Value, json};
-use tokio::sync::{Mutex, MutexGuard};
 use uuid::Uuid;
 
-/// Maximum polls of a machine, 100 ms apart.
-const POLLS_MAX: u32 = 600;
-
 struct Fixture {
-    _serial_guard: MutexGuard<'static, ()>,
+    _serial_guard: std::fs::File,
     directory: PathBuf,
     cloud: Arc<dyn Cloud>,
     image: String,
@@ -71,32 +68,38 @@ impl Fixture {
 
     /// Polls until a machine is in a state.
     async fn wait_for(&self, id: &str, state: State) -> Machine {
-        for _ in 0..POLLS_MAX {
+        let wait = Wait::start();
+        loop {
             let machine = self.cloud.machine(id).await.unwrap();
             // nova records the fault just after it sets the status.
             if machine.state == state && (state != State::Broken || machine.fault.is_some()) {
                 return machine;
             }
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            wait.pause(format!("not {state:?}: {machine:?}")).await;
         }
-        panic!("{id} does not get {state:?}: {:?}", self.cloud.machine(id).await);
     }
 
     /// Polls until no machine has the key.
     async fn wait_until_deleted(&self, key: Key) {
-        for _ in 0..POLLS_MAX {
+        let wait = Wait::start();
+        loop {
             if !self.cloud.machines().await.unwrap().iter().any(|machine| machine.key == Some(key))
             {
                 return;
             }
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            wait.pause(format!("there still are machines of {key:?}")).await;
         }
-        panic!("there still are machines of {key:?}");
     }
 }
 
 /// Serializes the tests, which count the account's resources and change its quota.
-static SERIAL: Mutex<()> = Mutex::const_new(());
+/// The lock is a file, since each test may have its own process.
+fn lock_account() -> std::fs::File {
+    let file =
+        std::fs::File::create(concat!(env!("CARGO_TARGET_TMPDIR"), "/openstack.lock")).unwrap();
+    file.lock().unwrap();
+    file
+}
 
 /// Opens the account, if the services are running.
 async fn account() -> Option<Fixture> {
@@ -106,7 +109,7 @@ async fn account() -> Option<Fixture> {
     };
     let cloud = open(&directory, |text| text, "RegionOne");
     let mut account =
-        Fixture { _serial_guard: SERIAL.lock().await, directory, cloud, image: String::new() };
+        Fixture { _serial_guard: lock_account(), directory, cloud, image: String::new() };
     let image = account.eval_with_client("cloud.image.find_image('empty').id");
     account.image = image.as_str().unwrap().to_owned();
     Some(account)
@@ -200,9 +203,9 @@ async fn machine_is_rented_changed_and_deleted() {
         }
         machine = account.wait_for(&created.id, State::Stopped).await;
     }
-    let deadline = Instant::now() + Duration::from_secs(30);
+    let wait = Wait::start();
     while machine.machine_type != "large" {
-        assert!(Instant::now() < deadline, "two requests were not enough");
+        wait.pause("two requests were not enough").await;
         machine = account.wait_for(&created.id, State::Stopped).await;
     }
     cloud.resize(&created.id, "large").await.expect("it has this type already");
@@ -229,15 +232,16 @@ async fn a_machine_is_never_listed_without_its_key() {
         }
     };
     let poll_listings = async {
-        for _ in 0..POLLS_MAX {
+        let wait = Wait::start().every(Duration::ZERO);
+        loop {
             let machines = cloud.machines().await.unwrap();
             assert!(machines.iter().all(|machine| machine.key.is_some()), "{machines:?}");
             let running = machines.iter().filter(|machine| machine.state == State::Running);
             if running.count() == wanted.len() {
                 return;
             }
+            wait.pause("they do not all run").await;
         }
-        panic!("they do not all run");
     };
     tokio::join!(rent_all, poll_listings);
     for wanted in wanted {

@@ -26,6 +26,7 @@ use domain::{
     image::{File, FileKind},
 };
 use drivers::ErrorKind;
+use eventually::Wait;
 use newtype_uuid::GenericUuid;
 use pve::{PveProxy, TOKEN};
 use rustls::pki_types::{CertificateDer, pem::PemObject};
@@ -105,14 +106,14 @@ async fn machines_with_key(cloud: &dyn Cloud, key: &Key) -> Vec<Machine> {
 
 /// Creates a machine, retrying while the template is being cloned.
 async fn create_with_retry(cloud: &dyn Cloud, wanted: &MachineRequest) -> Machine {
-    for _ in 0..100 {
+    let wait = Wait::start();
+    loop {
         match cloud.create(wanted).await {
             Err(error) if error.kind == ErrorKind::Conflict => {}
             created => return created.unwrap(),
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        wait.pause("the copy does not end").await;
     }
-    panic!("the copy does not end");
 }
 
 #[tokio::test]

@@ -1,12 +1,13 @@
 //! API clients for a lab's cluster.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Result, bail, ensure};
+use anyhow::{Result, bail};
 use client::{
     Client, Options,
     v1::{self, clusters_client::ClustersClient},
 };
+use eventually::Wait;
 
 use super::{Cluster, READY_TIMEOUT};
 
@@ -67,7 +68,7 @@ impl Cluster {
     /// If the node exits or the timeout expires.
     pub async fn await_ready(&mut self, node: usize) -> Result<()> {
         let client = self.client_of(node)?;
-        let begun = Instant::now();
+        let wait = Wait::start();
         loop {
             if status(&client).await.is_ok() {
                 return Ok(());
@@ -75,9 +76,7 @@ impl Cluster {
             if let Some(status) = self.nodes[node].exit_status() {
                 bail!("node {} exited with {status}:\n{}", node + 1, self.log(node));
             }
-            if begun.elapsed() > READY_TIMEOUT {
-                bail!("node {} was not ready after {READY_TIMEOUT:?}", node + 1);
-            }
+            wait.try_pause(format!("node {} was not ready", node + 1)).await?;
         }
     }
 
@@ -95,18 +94,15 @@ impl Cluster {
     /// # Errors
     /// If no node responds or the timeout expires.
     pub async fn await_voters(&self, count: usize) -> Result<()> {
-        let (client, begun) = (self.client()?, Instant::now());
+        let client = self.client()?;
+        let wait = Wait::start();
         loop {
             let nodes = status(&client).await?.nodes;
             let votes = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");
             if nodes.iter().filter(votes).count() == count {
                 return Ok(());
             }
-            ensure!(
-                begun.elapsed() < READY_TIMEOUT,
-                "not {count} voters after {READY_TIMEOUT:?}: {nodes:?}"
-            );
-            tokio::time::sleep(Duration::from_millis(200)).await;
+            wait.try_pause(format!("not {count} voters: {nodes:?}")).await?;
         }
     }
 }

@@ -1,19 +1,14 @@
 //! Faults of a host's hypervisor: its libvirtd, its guests and its driver.
 
-use std::time::{Duration, Instant};
-
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
+use eventually::Wait;
 use rustix::{
     io::Errno,
     process::{Pid, Signal, kill_process},
 };
 
 use super::proxy::Proxy;
-use crate::{
-    cluster::{Cluster, READY_TIMEOUT},
-    hypervisor::Hypervisor,
-    rpc::FaultInjection,
-};
+use crate::{cluster::Cluster, hypervisor::Hypervisor, rpc::FaultInjection};
 
 impl Cluster {
     /// Kills a host's libvirtd, which is then restarted. Its guests keep running.
@@ -38,10 +33,10 @@ impl Cluster {
     /// # Errors
     /// If the timeout expires.
     pub async fn await_blocked_network(&self, node: usize) -> Result<()> {
-        let (hypervisor, begun) = (self.hypervisor(node)?, Instant::now());
+        let hypervisor = self.hypervisor(node)?;
+        let wait = Wait::start();
         while !hypervisor.network_was_blocked() {
-            ensure!(begun.elapsed() < READY_TIMEOUT, "no network is being started");
-            tokio::time::sleep(Duration::from_millis(20)).await;
+            wait.try_pause("no network is being started").await?;
         }
         Ok(())
     }

@@ -208,6 +208,7 @@ mod tests {
 
     /// A node that is started during a delay inherits the socket, and outlives the delay.
     #[test]
+    #[ignore = "long: delays real packets"]
     fn packets_can_be_late_again_after_a_child_inherited_the_socket() {
         if let Err(reason) = is_possible() {
             assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{reason}");

@@ -4,10 +4,10 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Stdio},
     sync::Arc,
-    time::{Duration, Instant},
 };
 
 use anyhow::{Context, Result, ensure};
+use eventually::Wait;
 
 use crate::{
     network::{Netns, Network},
@@ -37,7 +37,6 @@ impl Proxy {
         directory: &Path,
         injection: FaultInjection,
     ) -> Result<Proxy> {
-        const TIMEOUT: Duration = Duration::from_secs(60);
         let (fault_file, evidence) = (directory.join("strike"), directory.join("struck"));
         let _ = std::fs::remove_file(&evidence);
         std::fs::write(&fault_file, injection.to_string())?;
@@ -55,13 +54,12 @@ impl Proxy {
             .spawn()
             .context("cannot start a proxy")?;
         let mut proxy = Proxy { process, netns, evidence };
-        let begun = Instant::now();
+        let wait = Wait::start();
         // The proxy creates that file once it listens.
         while !proxy.evidence.exists() {
             let ended = proxy.process.try_wait()?;
             ensure!(ended.is_none(), "the proxy has ended; see {}/log", directory.display());
-            ensure!(begun.elapsed() < TIMEOUT, "the proxy was not ready after {TIMEOUT:?}");
-            std::thread::sleep(Duration::from_millis(5));
+            wait.try_block("the proxy was not ready")?;
         }
         // The host's own packets skip prerouting, so the proxy can still reach the daemon.
         let rules = format!(

@@ -6,7 +6,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
+use eventually::Wait;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::programs;
@@ -43,8 +44,6 @@ pub struct SyncFaultInjector {
     trace_file: PathBuf,
 }
 
-/// The timeout for strace to attach.
-const ATTACH_TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout for strace to detach cleanly.
 const DETACH_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -63,10 +62,9 @@ impl SyncFaultInjector {
             .spawn()
             .context("cannot run strace")?;
         let syncs = SyncFaultInjector { tracer, trace_file };
-        let begun = Instant::now();
+        let wait = Wait::start();
         while !is_traced(pid) {
-            ensure!(begun.elapsed() < ATTACH_TIMEOUT, "strace did not attach to process {pid}");
-            std::thread::sleep(Duration::from_millis(10));
+            wait.try_block(format!("strace did not attach to process {pid}"))?;
         }
         Ok(syncs)
     }

@@ -6,6 +6,7 @@
 use std::time::{Duration, Instant};
 
 use client::v1;
+use eventually::Wait;
 use novacron_lab::{Cluster, Hosts};
 use serde_json::{Value, json};
 
@@ -49,10 +50,9 @@ impl TickingGuest {
 
     /// Waits until it has ticked in `count` boots.
     async fn await_boots(&mut self, cluster: &Cluster, count: usize) {
-        let begun = Instant::now();
+        let wait = Wait::start();
         while self.consoles.boots() < count {
-            assert!(begun.elapsed() < TIMEOUT * 2, "{} does not come up", self.name);
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            wait.pause(format!("{} does not come up", self.name)).await;
             self.consoles.open_new(cluster, &self.id);
         }
     }

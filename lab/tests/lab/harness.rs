@@ -11,6 +11,7 @@ use std::{
 };
 
 use client::{Client, v1};
+use eventually::eventually;
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Guest, Hosts};
 use v1::{images_client::ImagesClient, vms_client::VmsClient};
 
@@ -100,14 +101,14 @@ pub async fn console_log(client: &Client, name: &str) -> String {
 }
 
 /// Waits until a VM is in a phase. Returns how long that took.
-pub async fn await_phase(client: &Client, name: &str, phase: &str, timeout: Duration) -> Duration {
+pub async fn await_phase(client: &Client, name: &str, phase: &str) -> Duration {
     let begun = Instant::now();
-    loop {
+    eventually(async || {
         let seen = get(client, name).await.map(|vm| vm.phase);
         if seen.as_ref().is_ok_and(|seen| seen == phase) {
-            return begun.elapsed();
+            return Ok(begun.elapsed());
         }
-        assert!(begun.elapsed() < timeout, "{name} is {seen:?} and not {phase} after {timeout:?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        Err(format!("{name} is {seen:?} and not {phase}"))
+    })
+    .await
 }

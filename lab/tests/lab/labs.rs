@@ -5,12 +5,11 @@ use std::{
     net::TcpStream,
     path::{Path, PathBuf},
     process::{Child, ChildStdout, Command, Stdio},
-    time::{Duration, Instant},
 };
 
-use crate::{harness::programs, ticking_guest::can_run};
+use eventually::Wait;
 
-const TIMEOUT: Duration = Duration::from_secs(60);
+use crate::{harness::programs, ticking_guest::can_run};
 
 /// A program that runs a lab.
 struct Run {
@@ -40,12 +39,11 @@ impl Run {
         assert!(processes_with(&lab) > 1);
         self.process.kill().unwrap();
         self.process.wait().unwrap();
-        let begun = Instant::now();
         let mounted = || std::fs::read_to_string("/proc/mounts").unwrap();
+        let wait = Wait::start();
         while lab.exists() || processes_with(&lab) > 0 || mounted().contains(lab.to_str().unwrap())
         {
-            assert!(begun.elapsed() < TIMEOUT, "{} is still there", lab.display());
-            std::thread::sleep(Duration::from_millis(100));
+            wait.block(format!("{} is still there", lab.display()));
         }
     }
 }

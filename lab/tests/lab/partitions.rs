@@ -6,11 +6,10 @@
 use std::time::{Duration, Instant};
 
 use client::{Client, Code};
+use eventually::{Wait, eventually};
 use novacron_lab::{Cluster, Hosts, bridges_are_possible, status};
 
 use crate::harness::{cluster, create, create_simulated_image, get, spec};
-
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A fault of the leader.
 #[derive(Clone, Copy, Debug)]
@@ -48,12 +47,13 @@ impl Fault {
 /// Creates a VM, retrying until these nodes accept it. Returns how long that took.
 async fn create_vm_retrying(client: &Client, name: &str) -> Duration {
     let begun = Instant::now();
+    let wait = Wait::start();
     while let Err(error) = create(client, name, spec("none")).await {
         if error.code() == Some(Code::AlreadyExists) {
             // An indeterminate attempt had succeeded.
             break;
         }
-        assert!(begun.elapsed() < TIMEOUT, "{name}: {error}");
+        wait.pause(format!("{name}: {error}")).await;
     }
     begun.elapsed()
 }
@@ -69,18 +69,18 @@ async fn assert_not_stale(cut_off: &Client, name: &str) -> bool {
 
 /// Waits until all nodes have the same revision and history hash.
 async fn await_same_history(cluster: &Cluster) {
-    let begun = Instant::now();
-    loop {
+    eventually(async || {
         let mut seen = Vec::new();
         for node in 0..3 {
             let response = status(&cluster.client_of(node).unwrap()).await;
             seen.push(response.map(|cluster| (cluster.revision, cluster.chain)).ok());
         }
         if seen[0].is_some() && seen.iter().all(|one| *one == seen[0]) {
-            return;
+            return Ok(());
         }
-        assert!(begun.elapsed() < TIMEOUT, "the nodes do not agree: {seen:?}");
-    }
+        Err(format!("the nodes do not agree: {seen:?}"))
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -111,9 +111,9 @@ async fn a_leader_that_is_cut_off_is_replaced_and_serves_nothing_stale() {
         }
         fault.heal(&cluster, leader);
         // Its first response after healing must include the write that it missed.
-        let begun = Instant::now();
+        let wait = Wait::start();
         while !assert_not_stale(&cut_off, &name).await {
-            assert!(begun.elapsed() < TIMEOUT, "{fault:?}: it does not answer any more");
+            wait.pause(format!("{fault:?}: it does not answer any more")).await;
         }
         await_same_history(&cluster).await;
     }

@@ -2,18 +2,17 @@
 //!
 //! There are three nodes with simulated hosts. Node index 0 is `n1`, with host `h1`.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use client::{
     Client,
     v1::{self, tokens_client::TokensClient},
 };
+use eventually::Wait;
 
 use novacron_lab::{Hosts, status};
 
 use crate::harness::{await_phase, cluster, create, create_simulated_image, get, spec};
-
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn any_process_may_be_killed_and_wiped() {
@@ -32,7 +31,7 @@ async fn any_process_may_be_killed_and_wiped() {
         // Pin the VM to the next node's host, which is up.
         let spec = v1::VmSpec { host: format!("h{}", (node + 1) % 3 + 1), ..spec("none") };
         create(&client, &name, spec).await.unwrap();
-        await_phase(&client, &name, "running", TIMEOUT).await;
+        await_phase(&client, &name, "running").await;
         cluster.start_node(node).unwrap();
         cluster.await_ready(node).await.unwrap();
         get(&cluster.long_wait_client_of(node).unwrap(), &name).await.unwrap();
@@ -81,14 +80,13 @@ async fn any_process_may_be_killed_and_wiped() {
 }
 
 async fn await_host_lost(client: &Client, cluster: &mut novacron_lab::Cluster) {
-    let begun = Instant::now();
+    let wait = Wait::start().every(Duration::from_secs(1));
     loop {
         let hosts = cluster.novacron(0, &["host", "list", "-o", "name", "-l", "status=lost"]);
         if hosts.unwrap().contains("h3") {
             return;
         }
-        assert!(begun.elapsed() < TIMEOUT, "the host is not marked as lost");
         let _ = status(client).await;
-        tokio::time::sleep(Duration::from_secs(1)).await;
+        wait.pause("the host is not marked as lost").await;
     }
 }

@@ -8,16 +8,14 @@ use client::{
     Client, Options,
     v1::{self, projects_client::ProjectsClient},
 };
+use eventually::{LIMIT, eventually};
 use novacron_lab::{Cluster, Hosts, status};
-use std::time::{Duration, Instant};
 
 use crate::harness::{await_phase, cluster, create, get, spec};
 
-const TIMEOUT: Duration = Duration::from_secs(90);
-
 async fn create_running_vm(client: &Client, name: &str) {
     create(client, name, spec("none")).await.unwrap();
-    await_phase(client, name, "running", TIMEOUT).await;
+    await_phase(client, name, "running").await;
 }
 
 /// Runs a command that must fail, and returns its error.
@@ -26,15 +24,14 @@ fn expect_error(cluster: &Cluster, node: usize, arguments: &[&str]) -> String {
 }
 
 async fn await_hosts(client: &Client, ready: u32) {
-    let begun = Instant::now();
-    loop {
+    eventually(async || {
         let status = status(client).await.unwrap();
         if status.hosts_ready == ready {
-            return;
+            return Ok(());
         }
-        assert!(begun.elapsed() < TIMEOUT, "{status:?}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+        Err(format!("{status:?}"))
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -120,7 +117,7 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
     assert_eq!(status(&cluster.long_wait_client_of(0).unwrap()).await.unwrap().nodes.len(), 3);
     assert_eq!(status(&alone).await.unwrap().hosts, hosts, "a host came back as another");
     for name in ["saved", "later", "alone"] {
-        await_phase(&alone, name, "running", TIMEOUT).await;
+        await_phase(&alone, name, "running").await;
     }
 
     // Only the backup is left.
@@ -142,7 +139,7 @@ async fn cluster_is_recovered_with_one_node_and_restored_from_a_backup() {
         ca_pem: access.authority.clone(),
         server_name: access.server_name.clone(),
         bearer: access.bearer.clone(),
-        deadline: TIMEOUT,
+        deadline: LIMIT,
         traceparent: None,
     })
     .unwrap();

@@ -10,6 +10,7 @@ use client::{
     Client,
     v1::{self, operations_client::OperationsClient, vms_client::VmsClient},
 };
+use eventually::LIMIT;
 use novacron_lab::{
     Cluster, ClusterOptions, Fencing, Hosts, InjectedBug, is_possible, step_start_us,
 };
@@ -19,7 +20,6 @@ use crate::{
     harness::{await_phase, create, get, guest, options, spec, start},
 };
 
-pub const TIMEOUT: Duration = Duration::from_secs(180);
 /// The timeout for one poll.
 const POLL_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -107,7 +107,7 @@ impl TickingGuest {
 
     pub async fn create_from(client: &Client, name: &str, spec: v1::VmSpec) -> TickingGuest {
         create(client, name, spec).await.unwrap();
-        await_phase(client, name, "running", TIMEOUT).await;
+        await_phase(client, name, "running").await;
         let id = get(client, name).await.unwrap().id;
         TickingGuest { name: name.to_owned(), id, consoles: Consoles::default() }
     }
@@ -125,7 +125,8 @@ impl TickingGuest {
         while self.consoles.ticks() < before + count {
             let waited = begun.elapsed();
             // A crashed guest will not tick again.
-            if waited > TIMEOUT || (waited > TIMEOUT / 9 && self.consoles.crash_message().is_some())
+            if waited > LIMIT
+                || (waited > Duration::from_secs(20) && self.consoles.crash_message().is_some())
             {
                 let message = self.consoles.crash_message();
                 println!("the guest has stalled; kernel message: {message:?}; executions:");

@@ -3,9 +3,10 @@
 //! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `Shell`
 //! runs the real CLI as the credential `admin`. Exit codes: 2 invalid input, 4 not found, 5 name taken, 130 Ctrl-C.
 
-use std::{process::Command, time::Duration};
+use std::process::Command;
 
 use client::v1::{self, events_client::EventsClient};
+use eventually::{LIMIT, until};
 use serde_json::{Value, json};
 
 use crate::{
@@ -127,12 +128,20 @@ async fn watch_filtered_by_author_matches_the_list() {
         let by = by.to_owned();
         let mut watch = client.watch(v1::WatchRequest { since_revision, by, ..Default::default() });
         for event in listed {
-            let next = tokio::time::timeout(Duration::from_secs(60), watch.next());
+            let next = tokio::time::timeout(LIMIT, watch.next());
             let next = next.await.expect("the event is not sent").unwrap();
             assert_eq!((next.revision, next.changes.len()), (event.revision, event.changes.len()));
         }
     }
     lab.cluster.stop().await;
+}
+
+/// Whether the process has a handler for SIGINT.
+fn handles_interrupts(pid: &str) -> bool {
+    const SIGINT_BIT: u64 = 1 << 1;
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
+    let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
+    u64::from_str_radix(caught.trim(), 16).unwrap() & SIGINT_BIT != 0
 }
 
 /// After Ctrl-C, the CLI lists the operations that continue.
@@ -143,13 +152,16 @@ async fn interrupted_command_lists_the_operations_that_continue() {
     let shell = Shell::new(&lab);
     // Starts a command, interrupts it once `vm` exists (if one is named), and checks that stderr has these parts.
     let check = async |line: &str, vm: &str, parts: &[&str]| {
-        let child = shell.command(line).spawn().unwrap();
-        while !vm.is_empty() && get_vm(&lab.client(), vm).await.is_err() {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        // The CLI gets its response a moment after the VM exists.
-        tokio::time::sleep(Duration::from_secs(2)).await;
+        let mut child = shell.command(line).spawn().unwrap();
         let pid = child.id().to_string();
+        until("the CLI handles Ctrl-C", async || handles_interrupts(&pid)).await;
+        until("the VM exists", async || vm.is_empty() || get_vm(&lab.client(), vm).await.is_ok())
+            .await;
+        if !line.contains(" -o ") {
+            // Once the CLI knows the operation, it prints why that waits.
+            std::io::Read::read_exact(child.stderr.as_mut().unwrap(), &mut [0]).unwrap();
+        }
+
         assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
         let output = captured(child.wait_with_output().unwrap());
         assert_eq!(output.code, Some(130), "{line}: {}", output.err);

@@ -1,15 +1,11 @@
 //! `novacron dev kill` and `revive`, as a newcomer types them.
 
-use std::{
-    process::Stdio,
-    time::{Duration, Instant},
-};
+use std::process::Stdio;
 
+use eventually::eventually;
 use tokio::process::Command;
 
 use crate::shell::{CommandOutput, captured};
-
-const TIMEOUT: Duration = Duration::from_secs(120);
 
 struct Terminal(tempfile::TempDir);
 
@@ -27,15 +23,14 @@ impl Terminal {
 
     /// Repeats a command until it succeeds with the wanted output, and returns that.
     async fn until(&self, line: &str, is_wanted: impl Fn(&str) -> bool) -> String {
-        let begun = Instant::now();
-        loop {
+        eventually(async || {
             let CommandOutput { code, out, err } = self.run(line).await;
             if code == Some(0) && is_wanted(out.trim()) {
-                return out.trim().to_owned();
+                return Ok(out.trim().to_owned());
             }
-            assert!(begun.elapsed() < TIMEOUT, "{line}: {out}{err}");
-            tokio::time::sleep(Duration::from_millis(500)).await;
-        }
+            Err(format!("{line}: {out}{err}"))
+        })
+        .await
     }
 
     async fn check(&self, line: &str, code: i32, text: &str) {

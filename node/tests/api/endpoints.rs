@@ -4,13 +4,12 @@
 //! `silent_ms` is the time since the leader last heard from a node, `losable` the number of further voters that may
 //! fail, and `from_leader` whether both are known. A stale read needs no leader.
 
-use std::{
-    net::TcpListener,
-    time::{Duration, Instant},
-};
+use std::{net::TcpListener, time::Duration};
 
 use client::{Client, v1};
+use eventually::{LIMIT, Wait, eventually};
 use novacron::dev::Access;
+use tokio::time::timeout;
 use v1::{clusters_client::ClustersClient, vms_client::VmsClient};
 
 use crate::{
@@ -18,8 +17,6 @@ use crate::{
     monitoring::doctor::free_address,
     shell::Shell,
 };
-
-const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Reads the cluster's status.
 pub async fn cluster(client: &Client, stale: bool) -> v1::Cluster {
@@ -44,54 +41,65 @@ async fn unreachable_nodes_are_skipped_quickly_and_reported() {
     let (hanging, closed) = (TcpListener::bind("127.0.0.1:0").unwrap(), free_address());
     let hanging = hanging.local_addr().map(|address| (hanging, address.to_string())).unwrap();
     let unreachable = client_of(&[&hanging.1, &closed]);
-    let started = Instant::now();
-    let error = unreachable.discover(Duration::from_secs(2)).await.unwrap_err().to_string();
-    assert!(started.elapsed() < TIMEOUT, "{:?}", started.elapsed());
+    let discovery = timeout(LIMIT, unreachable.discover(Duration::from_secs(2)));
+    let error = discovery.await.unwrap().unwrap_err().to_string();
     for part in [format!("{}: no answer in 2s", hanging.1), format!("{closed}: Connection refused")]
     {
         assert!(error.contains(&part), "{part:?} is missing in {error:?}");
     }
+
+    // The client asks the next endpoint before it has given up on one that hangs.
+    let first = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let second = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let addresses = [&first, &second].map(|listener| listener.local_addr().unwrap().to_string());
+    let hedging = client_of(&addresses.each_ref());
+    let read_first = async {
+        let mut connection = first.accept().await.unwrap().0.into_std().unwrap();
+        second.accept().await.unwrap();
+        std::io::copy(&mut connection, &mut std::io::sink())
+    };
+    tokio::select! {
+        found = hedging.discover(LIMIT) => panic!("the second was not asked: {:?}", found.err()),
+        read = read_first => assert_eq!(read.unwrap_err().kind(), std::io::ErrorKind::WouldBlock),
+    }
+
     // The third endpoint responds, and the client learns all nodes from it.
     let user = client_of(&[&hanging.1, &closed, &all[0]]);
-    let started = Instant::now();
-    let contact = user.discover(TIMEOUT).await.unwrap();
-    assert!(contact.has_leader && started.elapsed() < TIMEOUT, "{:?}", started.elapsed());
+    let contact = user.discover(LIMIT).await.unwrap();
+    assert!(contact.has_leader);
     let mut known = contact.nodes;
     known.sort();
     let mut sorted = all.clone();
     sorted.sort();
     assert_eq!(known, sorted);
     lab.cluster.stop_node(0).await;
-    let started = Instant::now();
-    assert_eq!(cluster(&user, false).await.nodes.len(), 3);
-    assert!(started.elapsed() < 2 * TIMEOUT, "{:?}", started.elapsed());
+    let patient = user.with_timeout(10 * LIMIT);
+    assert_eq!(timeout(LIMIT, cluster(&patient, false)).await.unwrap().nodes.len(), 3);
 
     // Both remaining nodes report the first as unreachable, although only the leader observes that.
     for node in &all[1..] {
         let one = client_of(&[node]);
-        let started = Instant::now();
-        loop {
+        eventually(async || {
             let seen = cluster(&one, false).await;
             let stopped = seen.nodes.iter().find(|node| node.name == "n1").unwrap();
             let is_unreachable = stopped.silent_ms.is_none_or(|ms| ms > 2_000);
             if seen.from_leader && seen.losable == 0 && is_unreachable {
-                break;
+                return Ok(());
             }
-            assert!(started.elapsed() < 4 * TIMEOUT, "{seen:?}");
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+            Err(format!("{seen:?}"))
+        })
+        .await;
     }
 
     // Without a quorum, the last node still serves stale reads.
     lab.cluster.stop_node(1).await;
     let last = client_of(&[&all[1], &all[2]]);
-    let started = Instant::now();
-    while last.discover(TIMEOUT).await.unwrap().has_leader {
-        assert!(started.elapsed() < 4 * TIMEOUT, "the node still reports a leader");
-        tokio::time::sleep(Duration::from_millis(200)).await;
+    let wait = Wait::start();
+    while last.discover(LIMIT).await.unwrap().has_leader {
+        wait.pause("the node still reports a leader").await;
     }
     assert!(!cluster(&last, true).await.from_leader);
-    let probe_errors = last.probe_all(TIMEOUT).await;
+    let probe_errors = last.probe_all(LIMIT).await;
     // `probe_all` maps each endpoint to its error, or to `None` if it responded.
     let responded = |node: &String| probe_errors.get(node).is_some_and(Option::is_none);
     assert_eq!(
@@ -101,8 +109,10 @@ async fn unreachable_nodes_are_skipped_quickly_and_reported() {
     );
     let list = async |freshness: Option<v1::Freshness>| {
         let request = v1::ListVmsRequest { freshness, ..Default::default() };
-        let short_timeout_client = last.clone().with_timeout(Duration::from_secs(2));
-        let call = short_timeout_client.call(request, async |channel, request| {
+        // Only the read that must fail runs into its timeout.
+        let time = if request.freshness.is_some() { LIMIT } else { Duration::from_secs(2) };
+        let reader = last.clone().with_timeout(time);
+        let call = reader.call(request, async |channel, request| {
             VmsClient::new(channel).list_vms(request).await
         });
         call.await
@@ -128,8 +138,8 @@ async fn fixed_endpoints_keep_the_cli_from_other_nodes() {
     shell.ok("--access learning.json project list");
     shell.ok("--access fixed.json credential create bob --role viewer --access-out bob.json");
     let one = client(&first).with_fixed_endpoints();
-    one.discover(TIMEOUT).await.unwrap();
-    assert_eq!(one.probe_all(TIMEOUT).await.len(), 1);
+    one.discover(LIMIT).await.unwrap();
+    assert_eq!(one.probe_all(LIMIT).await.len(), 1);
 
     lab.cluster.stop_node(0).await;
     cluster(&client(&lab.cluster.access), false).await;

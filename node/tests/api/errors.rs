@@ -4,12 +4,10 @@
 //! is a VM with 1 vCPU, 64 MiB and the image `tiny`. `client_as(role, name)` creates a credential. A `mutation` carries
 //! the request id that makes a retry safe. A revision is a position in the log, with the epoch in its top 16 bits.
 
-use std::{
-    collections::BTreeSet,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeSet, time::Duration};
 
 use client::v1;
+use eventually::{LIMIT, Wait};
 use novacron::dev::Access;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use v1::{
@@ -213,14 +211,14 @@ async fn queued_operation_explains_why_it_waits() {
     let big = v1::VmSpec { vcpus: 512, ..spec() };
     let outcome = create_vm(&client, "big", big).await.unwrap();
     let mut message = v1::Operation::default();
-    let (started, timeout) = (Instant::now(), Duration::from_secs(30));
+    let wait = Wait::start();
     // At first the message may be that there is no host yet.
     while message.message != "no host of 2 can run it: 2 too small for 512 vCPUs in one VM" {
         let waited = client.wait(&outcome.operation, Duration::from_millis(500), |seen| {
             message = seen.clone();
         });
         assert!(matches!(waited.await, Err(client::Error::Timeout(_))));
-        assert!(started.elapsed() < timeout, "{message:?}");
+        wait.pause(format!("{message:?}")).await;
     }
     assert_eq!((message.status.as_str(), message.done), ("queued", false));
     lab.cluster.stop().await;
@@ -248,7 +246,6 @@ async fn watch_until_deleted(client: client::Client, since: u64) -> Vec<(u64, Ve
 /// Two watches from the same revision get the same events, even if the VM is deleted before the second starts.
 #[tokio::test(flavor = "multi_thread")]
 async fn late_watch_gets_the_same_events() {
-    const TIMEOUT: Duration = Duration::from_secs(60);
     let lab = Lab::start(1, 1, 0).await;
     lab.create_image("tiny").await;
     let client = lab.client();
@@ -263,8 +260,8 @@ async fn late_watch_gets_the_same_events() {
     let delete = client
         .call(delete, async |channel, request| VmsClient::new(channel).delete_vm(request).await);
     wait_done(&client, &delete.await.unwrap()).await;
-    let live = tokio::time::timeout(TIMEOUT, live).await.unwrap().unwrap();
-    let late = tokio::time::timeout(TIMEOUT, watch_until_deleted(lab.client(), created.revision));
+    let live = tokio::time::timeout(LIMIT, live).await.unwrap().unwrap();
+    let late = tokio::time::timeout(LIMIT, watch_until_deleted(lab.client(), created.revision));
     assert_eq!(late.await.unwrap(), live);
     assert!(live.len() > 2, "too few events: {live:?}");
     lab.cluster.stop().await;
@@ -311,7 +308,7 @@ async fn watch_resumes_without_a_gap_and_ends_on_revocation() {
     // Every VM is seen running, including those created while the watch reconnected.
     let mut missing: BTreeSet<String> = (1..10).map(|n| format!("vm-{n}")).collect();
     while !missing.is_empty() {
-        let seen = tokio::time::timeout(Duration::from_secs(60), receiver.recv()).await;
+        let seen = tokio::time::timeout(LIMIT, receiver.recv()).await;
         let (name, phase) =
             seen.unwrap_or_else(|_| panic!("never seen running: {missing:?}")).unwrap();
         if phase == "running" {
@@ -329,7 +326,7 @@ async fn watch_resumes_without_a_gap_and_ends_on_revocation() {
         })
         .await
         .unwrap();
-    let ended = tokio::time::timeout(Duration::from_secs(60), watching).await;
+    let ended = tokio::time::timeout(LIMIT, watching).await;
     let error = ended.expect("the watch outlives its credential").unwrap();
     assert_eq!(error.reason(), "UNAUTHENTICATED");
     lab.cluster.stop().await;

@@ -5,12 +5,10 @@
 //! creates the project `both` with the VM `web`, and names missing objects `none`. The simulator provides the pool
 //! `shared` and the foreign VM `legacy`.
 
-use std::{
-    collections::BTreeSet,
-    time::{Duration, Instant},
-};
+use std::collections::BTreeSet;
 
 use client::{Client, v1};
+use eventually::{LIMIT, Wait};
 use http::StatusCode;
 use novacron::dev::Access;
 use prost_reflect::{DescriptorPool, MethodDescriptor};
@@ -774,14 +772,14 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
         if unprivileged.are_refused(name, &call, &message).await {
             refused.insert(name);
         }
-        let started = Instant::now();
+        let wait = Wait::start();
         let response = loop {
             let (status, by_rest) = call.over_rest(&lab, &access.bearer, &message).await;
             // A new leader counts a voter as reachable only after it has responded.
             let is_leader_new =
                 matches!(&by_rest, Reply::Refused { reason, .. } if reason == "LAST_VOTER");
-            if is_leader_new && started.elapsed() < Duration::from_secs(20) {
-                tokio::time::sleep(Duration::from_millis(200)).await;
+            if is_leader_new && status.as_u16() != expected {
+                wait.pause(format!("{name} {message}: {by_rest:?}")).await;
                 continue;
             }
             assert_eq!(status.as_u16(), expected, "{name} {message}: {by_rest:?}");
@@ -797,8 +795,9 @@ async fn every_call_has_the_same_response_over_grpc_and_rest() {
             }
             // A read, a dry run or a refusal is repeated if the data changed between the two requests.
             let has_changed_nothing = !mutates || validate_only || !status.is_success();
-            let may_retry = has_changed_nothing && started.elapsed() < Duration::from_secs(20);
-            assert!(may_retry, "{name} {message}\nREST: {by_rest:?}\ngRPC: {by_grpc:?}");
+            let difference = format!("{name} {message}\nREST: {by_rest:?}\ngRPC: {by_grpc:?}");
+            assert!(has_changed_nothing, "{difference}");
+            wait.pause(difference).await;
         };
         if let Reply::Done(response) = response {
             store_variables(&client, name, &response, &mut variables).await;
@@ -863,7 +862,7 @@ async fn store_variables(client: &Client, name: &str, response: &Value, variable
     }
     let Some(operation) = outcome["operation"].as_str().filter(|id| !id.is_empty()) else { return };
     if outcome["revision"].is_string() {
-        let ended = client.wait(operation, Duration::from_secs(60), |_| ()).await;
+        let ended = client.wait(operation, LIMIT, |_| ()).await;
         let ended: v1::Operation = ended.unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_eq!(ended.status, "done", "{name}: {}", ended.message);
         variables["operation"] = ended.id.into();

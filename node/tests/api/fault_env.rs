@@ -3,13 +3,11 @@
 //! A test arms `script` with a fault for a VM's n-th driver call, requests an operation, checks the result with
 //! `await_vm`, and records it in `tally`. An instance is a VM's presence on one host.
 
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::sync::Arc;
 
 use client::Client;
 use domain::instance::ObservedState;
+use eventually::eventually;
 use futures_util::{StreamExt, stream};
 
 use crate::{
@@ -30,7 +28,6 @@ pub const PAUSED: ExpectedState = ("paused", 1);
 pub const FAULTS: [Fault; 4] = [Fault::Fails, Fault::ResponseLost, Fault::Twice, Fault::Panics];
 /// The number of nodes. Host `n` is driven by node `n % NODES`.
 pub const NODES: usize = 3;
-pub const TIMEOUT: Duration = Duration::from_secs(90);
 
 pub struct FaultEnv {
     pub lab: Lab,
@@ -82,8 +79,7 @@ impl FaultEnv {
         may_be_on: impl Fn(&str) -> bool,
         what: &str,
     ) {
-        let started = Instant::now();
-        loop {
+        eventually(async || {
             let row = get_vm(&self.client, vm).await;
             let phase = row.as_ref().map_or("gone", |row| row.phase.as_str()).to_owned();
             let instances = self.script.instances(vm).await;
@@ -95,14 +91,11 @@ impl FaultEnv {
             let host = row.map(|row| row.host).unwrap_or_default();
             let is_on_host = instances.keys().all(|at| *at == host && may_be_on(at));
             if phase == expected.0 && instances.len() == expected.1 && is_in_state && is_on_host {
-                return;
+                return Ok(());
             }
-            assert!(
-                started.elapsed() < TIMEOUT,
-                "{what}: {vm} is {phase} on {host}, {instances:?}"
-            );
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+            Err(format!("{what}: {vm} is {phase} on {host}, {instances:?}"))
+        })
+        .await;
     }
 }
 

@@ -4,13 +4,11 @@
 //! 256 CPUs, 1 TiB of memory and the storage pool `shared`. The cluster `dev` starts with the project `default` (an
 //! empty project in a request) and the credential `admin`.
 
-use std::{
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::{path::Path, time::Duration};
 
 use actors::{AlertReceiver, FencingAgent};
 use client::{Client, Error, Options, v1};
+use eventually::{LIMIT, eventually};
 use novacron::dev::{Access, DevCluster, DevOptions, HostHook};
 use raft_store::Timing;
 use tempfile::TempDir;
@@ -104,9 +102,8 @@ impl Lab {
     /// Waits until there are `count` voters. Nodes are promoted one at a time, after keeping up with the log for a
     /// while.
     pub async fn await_voters(&self, count: usize) {
-        let deadline = Instant::now() + Duration::from_secs(60);
         let client = self.client();
-        loop {
+        eventually(async || {
             let cluster = client
                 .call(v1::GetClusterRequest::default(), async |channel, request| {
                     ClustersClient::new(channel).get_cluster(request).await
@@ -115,11 +112,11 @@ impl Lab {
                 .unwrap();
             let is_voter = |node: &&v1::Node| matches!(node.role.as_str(), "leader" | "voter");
             if cluster.nodes.iter().filter(is_voter).count() == count {
-                return;
+                return Ok(());
             }
-            assert!(Instant::now() < deadline, "not {count} voters: {:?}", cluster.nodes);
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+            Err(format!("not {count} voters: {:?}", cluster.nodes))
+        })
+        .await;
     }
 
     /// A client with a new cluster-wide credential, and its bearer token.
@@ -225,5 +222,5 @@ pub async fn get_vm(client: &Client, name: &str) -> Result<v1::Vm, Error> {
 
 /// Waits up to 60 s for the operation that a change started. The caller must check its status.
 pub async fn wait_done(client: &Client, outcome: &v1::Outcome) -> v1::Operation {
-    client.wait(&outcome.operation, Duration::from_secs(60), |_| ()).await.unwrap()
+    client.wait(&outcome.operation, LIMIT, |_| ()).await.unwrap()
 }

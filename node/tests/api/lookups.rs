@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use client::v1;
+use eventually::until;
 use http::Method;
 use novacron::dev::Access;
 use serde_json::{Value, json};
@@ -12,7 +13,6 @@ use serde_json::{Value, json};
 use crate::{
     compute::vm_changes::{change, get},
     harness::{Lab, client, create_vm, get_vm, spec, wait_done},
-    scripted::until,
     shell::Shell,
     transports::{rest_as, rest_at},
 };

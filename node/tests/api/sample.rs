@@ -1,18 +1,18 @@
 //! The README's first five minutes: `make dev`, the commands that it prints, and the tour.
 
-use std::{process::Stdio, time::Duration};
+use std::process::Stdio;
 
+use conventions::root;
+use eventually::LIMIT;
 use tokio::{
     io::{AsyncBufReadExt, BufReader},
     process::{Child, Command},
 };
 
 use crate::{
-    conventions::docs::{blocks, root},
+    docs::blocks,
     shell::{CommandOutput, captured},
 };
-
-const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A running sample, and a second terminal with an empty environment.
 struct Sample {
@@ -27,12 +27,13 @@ impl Sample {
         let home = tempfile::tempdir().unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_novacron"));
         command.args(["dev", "--sample"]).env_clear().kill_on_drop(true).stdout(Stdio::piped());
+        command.env("NOVACRON_TEST_NORMAL_PRIORITY", "1");
         let mut process =
             command.envs([("HOME", home.path()), ("TMPDIR", home.path())]).spawn().unwrap();
         let (mut output, mut lines) =
             (BufReader::new(process.stdout.as_mut().unwrap()).lines(), Vec::new());
         while lines.last().is_none_or(|line| line != "Ctrl-C ends it.") {
-            let line = tokio::time::timeout(TIMEOUT, output.next_line()).await.unwrap().unwrap();
+            let line = tokio::time::timeout(LIMIT, output.next_line()).await.unwrap().unwrap();
             lines.push(line.expect("the sample runs").trim().to_owned());
         }
         Sample { process, home, lines }
@@ -98,7 +99,7 @@ async fn readme_tour_prints_what_it_shows() {
     let read = |file| std::fs::read_to_string(root().join(file)).unwrap();
     let blocks = blocks(&read("README.md"), "console");
     assert_eq!(blocks[0], "$ make dev\n");
-    assert!(read("Makefile").contains("\n\tcargo run -- dev --sample\n"));
+    assert!(read("Makefile").contains("\n\ttarget/debug/novacron dev --sample\n"));
 
     let mut sample = Sample::start().await;
     assert_eq!(sample.printed("novacron ").len(), 3);

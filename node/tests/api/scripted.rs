@@ -11,7 +11,6 @@ use std::{
         Arc, Mutex,
         atomic::{AtomicBool, Ordering},
     },
-    time::{Duration, Instant},
 };
 
 use actors::LocalHost;
@@ -420,15 +419,5 @@ impl Migration for Scripted {
     }
     async fn ping_agent(&self, vm: VmId) -> Result<Option<bool>, DriverError> {
         self.inner_migration().ping_agent(vm).await
-    }
-}
-
-/// Polls until the condition holds. Panics after 90 s.
-pub async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
-    const TIMEOUT: Duration = Duration::from_secs(90);
-    let started = Instant::now();
-    while !condition().await {
-        assert!(started.elapsed() < TIMEOUT, "timed out waiting for: {what}");
-        tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }

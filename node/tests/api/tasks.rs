@@ -21,11 +21,11 @@ use domain::{
     patch::Patch,
     principal::Principal,
 };
+use eventually::{LIMIT, until};
 
 use crate::{
     harness::{Lab, create_vm, get_vm, spec, wait_done},
     identity::secrets::create_key,
-    scripted::until,
 };
 
 #[tokio::test]
@@ -52,12 +52,11 @@ impl<const ON_LEADER: bool> PeriodicTask for Blocker<ON_LEADER> {
     const ON: RunsOn = if ON_LEADER { RunsOn::Leader } else { RunsOn::EveryNode };
 
     async fn run(&mut self, _: &NodeContext) {
-        /// Ends a failing test: if this task blocks the runtime, none of the test's async timeouts can fire.
-        const TIMEOUT: Duration = Duration::from_secs(60);
         BLOCKED.fetch_add(1, SeqCst);
         let (released, changed) = &RELEASED;
+        // The limit ends a failing test: if this task blocks the runtime, no async timeout can fire.
         let waited =
-            changed.wait_timeout_while(released.lock().unwrap(), TIMEOUT, |released| !*released);
+            changed.wait_timeout_while(released.lock().unwrap(), LIMIT, |released| !*released);
         *waited.unwrap().0 = true;
         BLOCKED.fetch_sub(1, SeqCst);
     }

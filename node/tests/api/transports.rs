@@ -7,6 +7,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use client::v1;
+use eventually::LIMIT;
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
 use tokio::{
@@ -24,8 +25,6 @@ use tokio_rustls::{
 };
 
 use crate::harness::{Lab, create_vm, get_vm, spec, wait_done};
-
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// One request over HTTP/1.1 to the second node, as curl would send it.
 pub(crate) async fn rest(
@@ -79,7 +78,7 @@ pub(crate) async fn rest_with(
 async fn read_response(mut tls: TlsStream<TcpStream>) -> (StatusCode, Value) {
     let mut response = Vec::new();
     // The server may close the connection without a TLS `close_notify`.
-    let _ = tokio::time::timeout(TIMEOUT, tls.read_to_end(&mut response)).await;
+    let _ = tokio::time::timeout(LIMIT, tls.read_to_end(&mut response)).await;
     parse_response(&response)
 }
 
@@ -89,7 +88,7 @@ pub(crate) async fn watch(lab: &Lab, path: &str, messages: usize) -> (StatusCode
     let mut tls = send(lab, 1, Method::GET, path, None).await;
     let (started, mut response) = (Instant::now(), Vec::new());
     loop {
-        let timeout = if has_messages(&response, messages) { MIN_DURATION } else { TIMEOUT };
+        let timeout = if has_messages(&response, messages) { MIN_DURATION } else { LIMIT };
         let read = tokio::time::timeout_at(started + timeout, tls.read_buf(&mut response)).await;
         if !matches!(read, Ok(Ok(1..))) {
             return parse_response(&response);

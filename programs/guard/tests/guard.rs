@@ -4,9 +4,10 @@
 use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
+use eventually::Wait;
 use guard::{Error, Renewal, Request, deadline, send, since_boot, ttl_for};
 
 struct Host {
@@ -25,12 +26,12 @@ impl Host {
         self.directory.path().join("guard.sock")
     }
 
-    /// Retries for 10 s: on a busy machine the guard may miss the normal timeout.
+    /// Retries: on a busy machine the guard may miss the normal timeout.
     fn ask(&self, request: Request) -> Result<String, Error> {
-        let begun = Instant::now();
+        let wait = Wait::start();
         loop {
             match send(&self.socket(), &request) {
-                Err(Error::Unreachable(..)) if begun.elapsed() < Duration::from_secs(10) => {}
+                Err(error @ Error::Unreachable(..)) => wait.block(error),
                 response => return response,
             }
         }
@@ -92,18 +93,17 @@ fn spawn_guard(directory: &Path) -> Child {
 }
 
 fn await_file(path: &Path) {
-    let begun = Instant::now();
+    let wait = Wait::start();
     while !path.exists() {
-        assert!(begun.elapsed() < Duration::from_secs(10), "{} does not exist", path.display());
-        std::thread::sleep(Duration::from_millis(5));
+        wait.block(format!("{} does not exist", path.display()));
     }
 }
 
 fn await_exit(child: &mut Child) {
-    let begun = Instant::now();
+    // The guard's deadline is the subject: a late kill is a failure.
+    let wait = Wait::start().within(12 * SECOND);
     while child.try_wait().unwrap().is_none() {
-        assert!(begun.elapsed() < Duration::from_secs(12), "the guest is still running");
-        std::thread::sleep(Duration::from_millis(5));
+        wait.block("the guest is still running");
     }
 }
 

@@ -26,6 +26,8 @@ const REOPEN_AFTER_ROWS: usize = 1_000;
 pub(crate) struct Copier {
     stop: mpsc::Sender<()>,
     ended: Mutex<mpsc::Receiver<()>>,
+    #[cfg(test)]
+    copied: watch::Receiver<Option<Arc<View>>>,
 }
 
 impl Copier {
@@ -40,13 +42,29 @@ impl Copier {
         let written = written.as_ref().map(Written::of);
         let (stop, stopped) = mpsc::channel();
         let (end, ended) = mpsc::channel();
+        #[cfg(test)]
+        let (report, copied) = watch::channel(None);
         std::thread::Builder::new().name(THREAD_NAME.to_owned()).spawn(move || {
             environment::lower_priority();
             let pace = WriteThrottle::new(wait);
-            Follower { directory, views, trail, pace, stopped }.run(written);
+            Follower {
+                directory,
+                views,
+                trail,
+                pace,
+                stopped,
+                #[cfg(test)]
+                report,
+            }
+            .run(written);
             drop(end);
         })?;
-        Ok(Copier { stop, ended: Mutex::new(ended) })
+        Ok(Copier {
+            stop,
+            ended: Mutex::new(ended),
+            #[cfg(test)]
+            copied,
+        })
     }
 
     /// Asks the thread to write pending entries and exit. Waits 2 s at most: sled can hang when the disk is full, and
@@ -60,12 +78,27 @@ impl Copier {
     }
 }
 
+#[cfg(test)]
+impl Copier {
+    /// Whether this very view was the last that the thread wrote.
+    pub(crate) fn has_copied(&self, view: &Arc<View>) -> bool {
+        self.copied.borrow().as_ref().is_some_and(|copied| Arc::ptr_eq(copied, view))
+    }
+
+    /// Whether the thread has closed sled, for which `stop` waits only briefly.
+    pub(crate) fn has_ended(&self) -> bool {
+        self.ended.lock().unwrap().try_recv() == Err(mpsc::TryRecvError::Disconnected)
+    }
+}
+
 struct Follower {
     directory: PathBuf,
     views: watch::Receiver<Arc<View>>,
     trail: Arc<Trail>,
     pace: WriteThrottle,
     stopped: mpsc::Receiver<()>,
+    #[cfg(test)]
+    report: watch::Sender<Option<Arc<View>>>,
 }
 
 /// Why sled was closed.
@@ -117,7 +150,11 @@ impl Follower {
             let written = copy.written;
             if written.is_none() || self.pace.is_due(copy.backlog(&newest)) {
                 let begun = Instant::now();
+                #[cfg(test)]
+                let copied = newest.clone();
                 self.pace.work(|| copy.catch_up(newest))?;
+                #[cfg(test)]
+                self.report.send_replace(Some(copied));
                 if written != copy.written {
                     took.record(begun.elapsed().as_secs_f64());
                 }

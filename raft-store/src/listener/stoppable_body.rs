@@ -78,7 +78,7 @@ fn unavailable() -> HeaderMap {
 
 #[cfg(test)]
 mod tests {
-    use std::{convert::Infallible, future::poll_fn, sync::Arc, time::Duration};
+    use std::{convert::Infallible, future::poll_fn, sync::Arc};
 
     use http::Request;
     use hyper::body::Incoming;
@@ -146,7 +146,7 @@ mod tests {
             Ok::<_, Infallible>(endless("text/event-stream"))
         });
         let (stop, stopped) = watch::channel(false);
-        let limits = Limits { drain_timeout: Duration::from_secs(60), ..Limits::default() };
+        let limits = Limits { drain_timeout: 2 * eventually::LIMIT, ..Limits::default() };
         let (_, tls) = watch::channel(Arc::new(identity.server_config(false).unwrap()));
         let serving = tokio::spawn(serve(listener, tls, service, limits, stopped));
         let mut config = identity.client_config().unwrap();
@@ -161,7 +161,7 @@ mod tests {
             assert!(wire.read_buf(&mut received).await.unwrap() > 0);
         }
         stop.send_replace(true);
-        let ended = tokio::time::timeout(Duration::from_secs(10), serving).await;
+        let ended = tokio::time::timeout(eventually::LIMIT, serving).await;
         ended.expect("the listener did not stop").unwrap();
         let _ = wire.read_to_end(&mut received).await;
         assert!(received.ends_with(b"0\r\n\r\n"), "{}", received.escape_ascii());

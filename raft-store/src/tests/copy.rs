@@ -6,6 +6,7 @@ use domain::{
     Revision,
     state::{Loader, Meta, Record},
 };
+use eventually::blocking::until;
 use tokio::sync::watch;
 
 use super::view;
@@ -25,11 +26,17 @@ fn run_writer_on(directory: &Path, views: Vec<View>, written: Option<View>) {
     let copier =
         Copier::start(directory.to_owned(), (receiver, super::trail()), written, Duration::ZERO)
             .unwrap();
+
+    // The last of several views is not awaited, since `stop` must write it.
+    let await_copy = || until("the view is copied", || copier.has_copied(&sender.borrow()));
+    await_copy();
     for view in views {
-        std::thread::sleep(Duration::from_millis(400));
+        await_copy();
         sender.send_replace(view);
     }
+
     copier.stop();
+    until("the writer ends", || copier.has_ended());
 }
 
 /// Returns `view` without the requests and events of the entries up to `upto`.
@@ -153,15 +160,6 @@ fn damaged_copy_is_rebuilt() {
     std::fs::write(&file, vec![0xa5; 100_000]).unwrap();
     assert!(load(directory.path()).is_err());
     // The thread rebuilds the copy after its first error.
-    let (_sender, receiver) = watch::channel(Arc::new(view(40)));
-    let copier = Copier::start(
-        directory.path().to_owned(),
-        (receiver, super::trail()),
-        None,
-        Duration::ZERO,
-    )
-    .unwrap();
-    std::thread::sleep(std::time::Duration::from_secs(2));
-    copier.stop();
+    run_writer(directory.path(), &[40], None);
     assert_eq!(load(directory.path()).unwrap(), view(40));
 }

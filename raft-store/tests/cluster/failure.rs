@@ -5,9 +5,10 @@
 //! `snapshot/` files, and a copy of the state in the sled database `state/`. `id(1)` is the admin's credential.
 
 use domain::{envelope::Command, node::NodeCommand, principal::Principal};
+use eventually::LIMIT;
 use novacron_raft_store::{Consistency, ProposeError, StoreError, Timing};
 
-use crate::harness::{Cluster, TIMEOUT, create_project, id, name};
+use crate::harness::{Cluster, create_project, id, name};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_leader_is_replaced() {
@@ -43,9 +44,10 @@ async fn removed_node_learns_of_its_removal() {
     // The node does not know of its removal until peers refuse its vote requests.
     let store = cluster.open(node).await;
     let mut removed = store.removed();
-    tokio::time::timeout(TIMEOUT, removed.wait_for(|removed| *removed)).await.unwrap().unwrap();
+    tokio::time::timeout(LIMIT, removed.wait_for(|removed| *removed)).await.unwrap().unwrap();
     let refused = create_project(&store, "by-a-ghost", 9).await;
     assert!(refused.is_err());
+    drop(store);
     cluster.stop(node).await;
     cluster.await_agreement().await;
 }

@@ -9,7 +9,6 @@ use std::{
     net::{SocketAddr, TcpListener},
     path::PathBuf,
     sync::Arc,
-    time::Duration,
 };
 
 use domain::{
@@ -22,6 +21,7 @@ use domain::{
     principal::Principal,
     project::ProjectCommand,
 };
+use eventually::{eventually, until};
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_raft_store::{
     Founder, Options, ProposeError, Store, Timing, WalOptions,
@@ -67,8 +67,6 @@ pub struct Cluster {
     /// The number of nodes admitted so far.
     counter: u128,
 }
-
-pub const TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Cluster {
     /// Creates a cluster with one node.
@@ -207,8 +205,7 @@ impl Cluster {
 
     /// Returns the leader, once a majority of the running nodes agree on it.
     pub async fn leader(&self) -> Store {
-        let deadline = tokio::time::Instant::now() + TIMEOUT;
-        loop {
+        eventually(async || {
             let mut votes: BTreeMap<NodeId, usize> = BTreeMap::new();
             for store in self.running.values() {
                 if let Some(leader) = store.status().leader {
@@ -220,27 +217,35 @@ impl Cluster {
                     && store.status().is_leader
                     && count * 2 > self.running.len()
                 {
-                    return store.clone();
+                    return Ok(store.clone());
                 }
             }
-            assert!(tokio::time::Instant::now() < deadline, "there is no leader");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+            Err("there is no leader")
+        })
+        .await
     }
 
-    /// Shuts a node down cleanly.
+    /// Shuts a node down cleanly. The caller must have dropped its clones of the store.
     pub async fn stop(&mut self, node: NodeId) {
         let store = self.running.remove(&node).unwrap();
         store.shutdown().await;
         drop(store);
-        // Raft's tasks may briefly outlive its shutdown. The directory lock is released with the last one.
-        tokio::time::sleep(Duration::from_millis(300)).await;
+        self.await_unlocked(node).await;
+    }
+
+    /// Waits until a stopped node has released its files. Raft's tasks and the writer of the copy may outlive its shutdown.
+    pub async fn await_unlocked(&self, node: NodeId) {
+        for name in ["lock", "state/db"] {
+            let path = self.nodes[&node].directory.join(name);
+            let is_locked =
+                || std::fs::File::open(&path).is_ok_and(|file| file.try_lock().is_err());
+            until(&format!("{} is unlocked", path.display()), async || !is_locked()).await;
+        }
     }
 
     /// Waits until all running nodes hold the same history.
     pub async fn await_agreement(&self) {
-        let deadline = tokio::time::Instant::now() + TIMEOUT;
-        loop {
+        eventually(async || {
             let views: Vec<_> = self.running.values().map(Store::view).collect();
             if views.windows(2).all(|pair| pair[0].last_applied == pair[1].last_applied) {
                 for pair in views.windows(2) {
@@ -251,12 +256,12 @@ impl Cluster {
                     );
                     assert_eq!(pair[0].state, pair[1].state, "the states differ");
                 }
-                return;
+                return Ok(());
             }
             let seen: Vec<_> = views.iter().map(|view| view.last_applied).collect();
-            assert!(tokio::time::Instant::now() < deadline, "they do not agree: {seen:?}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+            Err(format!("they do not agree: {seen:?}"))
+        })
+        .await;
     }
 
     /// Commits a tick, the leader's periodic entry that advances lease time.

@@ -10,9 +10,10 @@ use std::{
 };
 
 use domain::{envelope::Command, lock::LockCommand, principal::Principal, rejected::Reason};
+use eventually::{LIMIT, Wait};
 use novacron_raft_store::{Consistency, ProposeError, ReadError, Timing};
 
-use crate::harness::{Cluster, TIMEOUT, create_project, id, name};
+use crate::harness::{Cluster, create_project, id, name};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_node_proposes_and_reads() {
@@ -27,9 +28,9 @@ async fn every_node_proposes_and_reads() {
             let view = reader.read(Consistency::AtLeast(outcome.revision)).await.unwrap();
             assert!(view.state.projects.contains_key(&name(&text)));
             // Retry: if the machine stalls, the node cannot prove the view's age and rightly refuses.
-            let begun = Instant::now();
+            let wait = Wait::start();
             while let Err(error) = reader.read(Consistency::MaxAge(Duration::from_secs(2))).await {
-                assert!(begun.elapsed() < TIMEOUT, "{error}");
+                wait.pause(error).await;
             }
         }
     }
@@ -68,7 +69,7 @@ async fn reading_the_status_does_not_block_raft() {
             create_project(&store, &format!("p{n}"), n).await.unwrap();
         }
     };
-    let done = tokio::time::timeout(Duration::from_secs(60), proposals).await;
+    let done = tokio::time::timeout(LIMIT, proposals).await;
     stop.store(true, Ordering::Relaxed);
     done.expect("the node is blocked");
     assert!(looks.join().unwrap() > 0);
@@ -178,18 +179,18 @@ async fn large_entries_do_not_fill_the_memory() {
 /// built in the background.
 async fn await_purged(cluster: &Cluster, beyond: u64) -> Option<u64> {
     // Request ids and names from 1,000 on do not collide with the caller's.
-    let (begun, mut n) = (Instant::now(), 1_000);
+    let mut n = 1_000;
+    let wait = Wait::start();
     loop {
         let purged = cluster.running.values().map(|store| store.status().purged_index).min();
         let purged = purged.flatten();
         if purged > Some(beyond) {
             return purged;
         }
-        assert!(begun.elapsed() < TIMEOUT, "the log was not purged: {purged:?}");
         // A due snapshot starts only with the next entry.
         create_project(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
         n += 1;
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        wait.pause(format!("the log was not purged: {purged:?}")).await;
     }
 }
 
@@ -226,6 +227,7 @@ async fn cluster_grows_to_five_and_shrinks_to_three_under_load() {
         voters.remove(&node);
         leader.set_voters(voters).await.unwrap();
         leader.remove_peer(node).await.unwrap();
+        drop(leader);
         cluster.stop(node).await;
     }
     assert_eq!(cluster.leader().await.status().voters.len(), 3);
@@ -247,11 +249,13 @@ async fn leadership_is_handed_over() {
     leader.transfer_leader(to).await.unwrap();
     assert_eq!(cluster.leader().await.node(), to);
     // Lease time continues under the new leader.
+    let started = Instant::now();
     cluster.tick().await;
     let before = cluster.leader().await.view().state.now_ms;
     tokio::time::sleep(Duration::from_millis(50)).await;
     cluster.tick().await;
     let after = cluster.leader().await.view().state.now_ms;
     // It has advanced by the 50 ms of sleep, and has not jumped.
-    assert!((before + 50..before + 5_000).contains(&after), "{before} then {after}");
+    let passed_ms = u64::try_from(started.elapsed().as_millis()).unwrap();
+    assert!((before + 50..before + passed_ms + 1_000).contains(&after), "{before} then {after}");
 }

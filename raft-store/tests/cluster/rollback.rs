@@ -8,9 +8,10 @@
 use std::{path::Path, process::Command, time::Duration};
 
 use domain::id::NodeId;
+use eventually::LIMIT;
 use novacron_raft_store::{Store, StoreError, Timing};
 
-use crate::harness::{Cluster, TIMEOUT, create_project, name};
+use crate::harness::{Cluster, create_project, name};
 
 /// Longer than an election, and than the interval at which the leader shares acknowledgements.
 const DETECTION_TIME: Duration = Duration::from_secs(4);
@@ -40,12 +41,11 @@ async fn write(cluster: &Cluster, text: &str) {
 
 /// Asserts that the node stops and refuses to restart.
 async fn assert_refused(cluster: &Cluster, node: NodeId, store: Store) {
-    let error =
-        tokio::time::timeout(TIMEOUT, store.stopped()).await.expect("the node did not stop");
+    let error = tokio::time::timeout(LIMIT, store.stopped()).await.expect("the node did not stop");
     assert!(matches!(error, StoreError::Damage(_)), "{error}");
     store.shutdown().await;
     drop(store);
-    tokio::time::sleep(Duration::from_millis(300)).await;
+    cluster.await_unlocked(node).await;
     let error = cluster.try_open(node).await.err().expect("the node restarted");
     assert!(matches!(error, StoreError::Damage(_)), "{error}");
     let error = error.to_string();

@@ -4,22 +4,23 @@
 //! It always stops half a second before a multiple of 10 s. The nodes' periodic tasks then run twice a second, and the
 //! leader's once after each move.
 
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
-    time::Duration,
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
 };
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use lab::{Cluster, WallClock};
 
 use super::{Run, START_S};
-use crate::costs::{NODES, wait_for};
+use crate::{
+    costs::{NODES, wait_for},
+    everything::api::Api,
+};
 
-/// The real time in which each periodic task runs at least once.
-const TASK_INTERVAL: Duration = Duration::from_millis(650);
+/// The periodic tasks that must see each time of the clock: those of every node, and the leader's.
+const NODE_TASKS: [&str; 3] = ["metering", "peaks", "cloud_usage"];
+const LEADER_TASK: &str = "advice_policies";
 
 #[derive(Clone)]
 pub(super) struct Clock {
@@ -45,21 +46,69 @@ impl Clock {
     }
 }
 
+/// The number of steps that periodic tasks have begun.
+#[derive(Debug, Default)]
+struct Steps {
+    /// For each node and each of `NODE_TASKS`.
+    of_nodes: Vec<u64>,
+    /// Summed over all nodes, since any may lead.
+    of_leader: u64,
+}
+
+impl Steps {
+    async fn read(rest: &Api) -> Result<Steps> {
+        let mut steps = Steps::default();
+        for node in 0..NODES {
+            let metrics = rest.metrics(node).await?;
+            let count = |task: &str| {
+                let series =
+                    format!("novacron_actor_mailbox_age_seconds_count{{actor=\"{task}\"}} ");
+                let value = metrics.lines().find_map(|line| line.strip_prefix(&series));
+                anyhow::Ok(value.with_context(|| format!("{task} has not run"))?.parse::<u64>()?)
+            };
+
+            for task in NODE_TASKS {
+                steps.of_nodes.push(count(task)?);
+            }
+            steps.of_leader += count(LEADER_TASK)?;
+        }
+        Ok(steps)
+    }
+}
+
 impl Run<'_> {
     /// Moves the clock into the ten seconds of `time_s`, but never back. Waits until the cluster has followed.
     pub(super) async fn move_to(&self, time_s: u64) -> Result<()> {
-        self.clock.now_s.fetch_max(time_s - time_s % 10 + 9, Ordering::Relaxed);
+        let rest = Api::new(&self.cluster)?;
+        let before = wait_for("the nodes' metrics", async || Steps::read(&rest).await).await?;
+
+        let target_s = time_s - time_s % 10 + 9;
+        let is_new_interval =
+            self.clock.now_s.fetch_max(target_s, Ordering::Relaxed) / 10 < target_s / 10;
         let text = self.clock.text() + ".50";
         self.clock.nodes.iter().try_for_each(|clock| clock.stop_at(&text))?;
+        let moved = wait_for("the nodes' metrics", async || Steps::read(&rest).await).await?;
+
         let followed = async || {
             let time: jiff::Timestamp = self.api.costs("", "project").await?.as_of.parse()?;
             ensure!(time.as_second() == self.clock.now_s().cast_signed(), "it is {time}");
             Ok(())
         };
-        tokio::time::sleep(TASK_INTERVAL / 2).await;
         wait_for("the cluster's time", followed).await?;
-        tokio::time::sleep(TASK_INTERVAL).await;
-        Ok(())
+
+        let have_run = async || {
+            let now = Steps::read(&rest).await?;
+            // The first step after the move has ended once the second has begun.
+            let mut tasks = now.of_nodes.iter().zip(&moved.of_nodes);
+            ensure!(tasks.all(|(now, moved)| *now >= moved + 2), "{now:?} after {moved:?}");
+            // The leader's step had begun before the move, and was waiting for a new interval.
+            ensure!(
+                !is_new_interval || now.of_leader > before.of_leader,
+                "{now:?} after {before:?}"
+            );
+            Ok(())
+        };
+        wait_for("the periodic tasks", have_run).await
     }
 
     /// Moves the clock by 10 s, so that the leader's tasks run again.

@@ -12,10 +12,11 @@ use std::{
 };
 
 use anyhow::{Result, bail};
+use eventually::LIMIT;
 use lab::{Cluster, WallClock};
 
 use super::START_S;
-use crate::costs::{NODES, TIMEOUT};
+use crate::costs::NODES;
 
 /// The fraction of a second at which the clock stops.
 const FRACTION: &str = ".90";
@@ -70,8 +71,8 @@ impl Clock {
             tokio::time::sleep((begun.elapsed() / 5).clamp(POLL_INTERVAL.0, POLL_INTERVAL.1)).await;
             match check().await {
                 Ok(value) => return Ok(value),
-                Err(error) if begun.elapsed() > TIMEOUT => {
-                    bail!("{}: waited {TIMEOUT:?} for {what}: {error:#}", self.text())
+                Err(error) if begun.elapsed() > LIMIT => {
+                    bail!("{}: waited {LIMIT:?} for {what}: {error:#}", self.text())
                 }
                 Err(_) => self.move_to(begun_s + 2 * begun.elapsed().as_secs())?,
             }

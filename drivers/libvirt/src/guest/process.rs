@@ -190,10 +190,7 @@ mod tests {
         std::fs::write(&other, "").unwrap();
         let (mut child, process) =
             child(&format!("exec 5>{}; echo; exec sleep 60", open.display()));
-        let started = Instant::now();
-        while !process.has_open(&open) {
-            assert!(started.elapsed() < Duration::from_secs(60));
-        }
+        eventually::blocking::until("the file is open", || process.has_open(&open));
         assert!(!process.has_open(&other));
         child.kill().unwrap();
         child.wait().unwrap();

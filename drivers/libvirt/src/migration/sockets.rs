@@ -66,7 +66,6 @@ mod tests {
     use std::{
         net::{TcpListener, TcpStream},
         os::fd::OwnedFd,
-        time::Instant,
     };
 
     use super::*;
@@ -82,13 +81,9 @@ mod tests {
         let copy = |socket: &Socket| OwnedFd::from(socket.try_clone().unwrap());
         let mut sleep = std::process::Command::new("sleep");
         let mut child =
-            sleep.arg("60").stdin(copy(&storage)).stdout(copy(&target)).spawn().unwrap();
+            sleep.arg("600").stdin(copy(&storage)).stdout(copy(&target)).spawn().unwrap();
         let _timer = start(Process::with_pid(child.id().try_into().unwrap()).unwrap());
-        let started = Instant::now();
-        while !has_changed(&target) {
-            assert!(started.elapsed() < Duration::from_secs(50));
-            std::thread::sleep(Duration::from_millis(10));
-        }
+        eventually::blocking::until("the socket changes", || has_changed(&target));
         assert!(!has_changed(&storage));
         child.kill().and_then(|()| child.wait()).unwrap();
     }

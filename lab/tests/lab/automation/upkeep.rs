@@ -7,12 +7,12 @@ use std::{
     time::{Duration, Instant},
 };
 
+use eventually::blocking::eventually;
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts};
 
 use crate::{
     compute::ceph,
     harness::{guest, options, programs, start},
-    protection::replicas::until,
     ticking_guest::{TickingGuest, can_run},
 };
 
@@ -37,7 +37,7 @@ fn await_tick(cluster: &Cluster, vm: &str) {
             .map(str::to_owned)
     };
     let before = last();
-    until(|| {
+    eventually(|| {
         last()
             .filter(|now| Some(now) != before.as_ref())
             .ok_or_else(|| format!("{vm} stays at {before:?}"))
@@ -141,7 +141,7 @@ async fn guests_outlive_a_maintenance_and_a_new_ca_and_return_after_a_shutdown()
 
     run(&cluster, "cluster shutdown --within 30s");
     reboot(&mut cluster, &Vec::from_iter(0..NODES)).await;
-    until(|| Some(hosts(&cluster)).filter(|it| *it == before).ok_or_else(|| hosts(&cluster)));
+    eventually(|| Some(hosts(&cluster)).filter(|it| *it == before).ok_or_else(|| hosts(&cluster)));
     assert_boots(&cluster, &guests, 2);
 
     // This comes last, since the lab's own clients keep the old CA.
@@ -164,7 +164,7 @@ async fn turn_waits_for_ceph_before_and_after_the_reboot() {
         lab.ceph()
             .run(&format!("ceph osd pool set vms size {copies} --yes-i-really-mean-it"))
             .unwrap();
-        until(|| {
+        eventually(|| {
             let groups = lab.ceph().run("ceph pg stat").unwrap();
             groups.contains(state).then_some(()).ok_or(groups)
         });

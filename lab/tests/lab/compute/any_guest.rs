@@ -3,8 +3,10 @@
 
 use std::{collections::BTreeSet, path::PathBuf};
 
+use eventually::blocking::eventually;
+
 use super::ceph::{self, Lab};
-use crate::{harness::programs, protection::replicas::until};
+use crate::harness::programs;
 
 const SMALL: &str = "--memory 320 --nic none --root-disk 64M";
 
@@ -44,7 +46,7 @@ impl Bench {
 
     /// Waits for a VM's next boot, and returns what it has found.
     fn next_boot(&mut self, vm: &str) -> String {
-        let line = until(|| {
+        let line = eventually(|| {
             let console = self.console(vm);
             let lines = console.split_inclusive('\n').filter(|line| line.ends_with('\n'));
             let mut boots = lines.filter_map(|line| line.strip_prefix("boot ")).map(str::trim);
@@ -65,7 +67,7 @@ impl Bench {
     /// Waits until `db` prints this again.
     fn await_line(&self, line: &str) {
         let before = self.console("db").matches(line).count();
-        until(|| {
+        eventually(|| {
             Some(self.console("db"))
                 .filter(|it| it.matches(line).count() > before)
                 .ok_or(line.to_owned())
@@ -111,7 +113,7 @@ async fn cd_installs_to_an_empty_disk() {
         assert!(bench.lab.try_run("image delete setup").unwrap_err().contains("eject it"));
         bench.lab.run("vm update db --cdrom none");
         bench.await_line("has no CD");
-        until(|| bench.lab.try_run("vm migrate db"));
+        eventually(|| bench.lab.try_run("vm migrate db"));
         bench.await_line("has no CD");
         bench.lab.run("vm update db --cdrom setup");
         bench.await_line("has a CD");

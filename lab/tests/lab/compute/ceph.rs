@@ -4,11 +4,12 @@ mod lab;
 
 use std::{path::Path, process::Command};
 
+use eventually::blocking::eventually;
 use novacron_lab::Guest;
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::sync::watch;
 
-use crate::{harness::guest, protection::replicas::until, sites::remote::add_peer, ticking_guest};
+use crate::{harness::guest, sites::remote::add_peer, ticking_guest};
 pub use lab::Lab;
 
 /// Like `ticking_guest::can_run`, for a test that needs Ceph.
@@ -185,7 +186,7 @@ async fn no_flushed_write_is_lost_when_hosts_and_ceph_fail() {
         }
         lab.await_output("vm get db", "unknown");
         lab.run(&format!("host confirm-dead {lost}"));
-        let found = until(|| {
+        let found = eventually(|| {
             let found = lab.printed("db", "numbers found ").pop();
             found
                 .filter(|_| lab.field("db", "host") != lost)
@@ -195,7 +196,7 @@ async fn no_flushed_write_is_lost_when_hosts_and_ceph_fail() {
         if is_powered_off {
             lab.cluster.boot_host(node).unwrap();
             lab.cluster.await_ready(node).await.unwrap();
-            until(|| {
+            eventually(|| {
                 (!lab.cluster.instance_directory(node, &id).exists())
                     .then_some(())
                     .ok_or(lost.clone())
@@ -203,7 +204,7 @@ async fn no_flushed_write_is_lost_when_hosts_and_ceph_fail() {
             continue;
         }
         kill_process(qemu, Signal::CONT).unwrap();
-        until(|| {
+        eventually(|| {
             let state = lab.cluster.virsh(node, &["domstate", "--reason", &id]).unwrap();
             if state.contains("I/O error") { Ok(()) } else { Err(state) }
         });

@@ -6,6 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use eventually::Wait;
 use novacron_lab::Hosts;
 
 use crate::{
@@ -42,6 +43,7 @@ async fn an_ordinary_debian_is_reached_over_ssh() {
         .novacron(0, &[&create[..], &["--nic", "nat", "--user-data", user_data]].concat())
         .unwrap();
     let begun = Instant::now();
+    let wait = Wait::start().within(TIMEOUT).every(Duration::from_secs(5));
     loop {
         let vm = get(&client, "web").await.unwrap();
         if let [address, ..] = vm.addresses.as_slice() {
@@ -60,9 +62,7 @@ async fn an_ordinary_debian_is_reached_over_ssh() {
                 return;
             }
         }
-        if begun.elapsed() > TIMEOUT {
-            panic!("{} {}\n{}", vm.phase, vm.message, console_log(&client, "web").await);
-        }
-        tokio::time::sleep(Duration::from_secs(5)).await;
+        wait.pause(format!("{} {}\n{}", vm.phase, vm.message, console_log(&client, "web").await))
+            .await;
     }
 }

@@ -19,7 +19,7 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use async_trait::async_trait;
@@ -37,6 +37,7 @@ use drivers::{
     conformance::{self, Fixture},
     protocol::RemoteDriver,
 };
+use eventually::{LIMIT, Wait, eventually};
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_lab::{DriverHost, Guest};
 use rustix::process::{Pid, Signal, kill_process};
@@ -93,9 +94,7 @@ impl<H> LibvirtFixture<H> {
             os: Default::default(),
         };
         let driver = RemoteDriver::new(socket);
-        while driver.inventory().await.is_err() {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        eventually(async || driver.inventory().await).await;
         let next_vm = AtomicU64::new(1);
         LibvirtFixture { driver, host, image: Arc::new(image), files: paths, next_vm }
     }
@@ -145,16 +144,15 @@ impl Fixture for LibvirtFixture {
     }
 
     fn timeout(&self) -> Duration {
-        Duration::from_secs(120)
+        LIMIT
     }
 
     async fn restart(&self) {
         self.host.restart_driver().unwrap();
         // The socket exists before the driver listens, and tonic gives the error of a reconnect to the next call.
-        let begun = Instant::now();
+        let wait = Wait::start();
         while let Err(error) = self.driver.inventory().await {
-            assert!(begun.elapsed() < self.timeout(), "{error}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            wait.pause(error).await;
         }
     }
 }
@@ -177,15 +175,14 @@ impl LibvirtFixture {
     }
 
     async fn await_instance(&self, vm: VmId, expected: impl Fn(ObservedState) -> bool) {
-        let begun = Instant::now();
-        loop {
+        eventually(async || {
             let seen = self.driver.observe(vm).await;
             if seen.as_ref().is_ok_and(|seen| expected(seen.observed)) {
-                return;
+                return Ok(());
             }
-            assert!(begun.elapsed() < self.timeout(), "{seen:?}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+            Err(format!("{seen:?}"))
+        })
+        .await;
     }
 
     /// Waits until the guest has booted `boots` times.
@@ -195,35 +192,30 @@ impl LibvirtFixture {
 
     /// Waits until the guest's console has a text `times` times.
     pub async fn await_console(&self, vm: VmId, what: &str, times: usize) {
-        let begun = Instant::now();
-        loop {
+        eventually(async || {
             let (output, _) = self.driver.console_log(vm, 0, 1 << 20).await.unwrap();
             let output = String::from_utf8_lossy(&output).into_owned();
             if output.matches(what).count() >= times {
-                return;
+                return Ok(());
             }
-            assert!(
-                begun.elapsed() < self.timeout(),
-                "{what:?} was not printed {times} times: {output}"
-            );
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+            Err(format!("{what:?} was not printed {times} times: {output}"))
+        })
+        .await;
     }
 
     /// Waits until a VM's disks have exactly `layers` files.
     async fn await_layers(&self, vm: VmId, layers: usize) {
         let directory = self.host.state().join("bodies").join(vm.to_string());
-        let begun = Instant::now();
-        loop {
+        eventually(async || {
             let files = std::fs::read_dir(&directory).unwrap().flatten();
             let names = files.map(|file| file.file_name().to_string_lossy().into_owned());
             let found: Vec<String> = names.filter(|name| name.ends_with(".qcow2")).collect();
             if found.len() == layers {
-                return;
+                return Ok(());
             }
-            assert!(begun.elapsed() < self.timeout(), "{found:?} are left, and not {layers}");
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+            Err(format!("{found:?} are left, and not {layers}"))
+        })
+        .await;
     }
 }
 
@@ -260,12 +252,16 @@ async fn libvirt_driver_tolerates_outside_interference() {
         tokio::time::timeout(Duration::from_secs(2), driver.pausing().unwrap().pause(vm, fence))
             .await;
     assert!(paused.is_err(), "{paused:?}");
-    for _ in 0..20 {
-        let begun = Instant::now();
-        let all = driver.observe_all().await.unwrap();
-        assert!(all.instances.iter().any(|seen| seen.vm == vm), "{all:?}");
-        assert!(begun.elapsed() < Duration::from_secs(2), "observing took {:?}", begun.elapsed());
-    }
+    // The pause holds the instance's lock until the kill below. libvirt gives up on a query to that QEMU after 30 s, so
+    // 20 observations that ask it exceed the limit too.
+    let observations = async {
+        for _ in 0..20 {
+            let all = driver.observe_all().await.unwrap();
+            assert!(all.instances.iter().any(|seen| seen.vm == vm), "{all:?}");
+        }
+    };
+    tokio::time::timeout(LIMIT, observations).await.expect("observing waits for the hanging QEMU");
+
     // An instance with a corrupt record neither hides the others nor counts as absent.
     let corrupt = libvirt.launch_spec(Fence::new(1, 1));
     driver.prepare(&corrupt).await.unwrap();
@@ -380,10 +376,9 @@ async fn libvirt_clones_a_snapshot_taken_during_a_merge() {
     launch.disks.kept_layers.clear();
     reconfigure(&launch).await;
     let domain = libvirt.host.virsh(&["list", "--name"]).unwrap().trim().to_owned();
-    let begun = Instant::now();
+    let wait = Wait::start().every(Duration::from_millis(20));
     while !libvirt.host.virsh(&["blockjob", &domain, "vda", "--raw"]).unwrap().contains("Commit") {
-        assert!(begun.elapsed() < libvirt.timeout(), "nothing is merged");
-        tokio::time::sleep(Duration::from_millis(20)).await;
+        wait.pause("nothing is merged").await;
     }
     launch.disks.kept_layers.push(layer(6));
     reconfigure(&launch).await;

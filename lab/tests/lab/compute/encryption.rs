@@ -2,10 +2,11 @@
 
 use std::{path::Path, process::Command};
 
+use eventually::blocking::eventually;
 use tokio::sync::watch;
 
 use super::ceph::{Lab, can_run};
-use crate::{protection::replicas::until, sites::remote::add_peer};
+use crate::sites::remote::add_peer;
 
 /// The files below a directory that have the guest's plain text.
 fn plain_files(directory: &Path) -> String {
@@ -63,7 +64,9 @@ async fn no_layer_replica_or_copy_on_a_host_has_plain_text() {
     let first = lab.snapshot("first");
     lab.run_encrypted("snapshot create db second; snapshot create db third");
     lab.run("snapshot delete db second; snapshot delete db third");
-    until(|| (lab.layers_of_db() == 2).then_some(()).ok_or("the layers are not merged".to_owned()));
+    eventually(|| {
+        (lab.layers_of_db() == 2).then_some(()).ok_or("the layers are not merged".to_owned())
+    });
     lab.run_encrypted("secret rotate; vm migrate db; vm detach db data");
     let flushed = lab.await_writes();
     lab.run("vm stop db --force; vm migrate db");
@@ -71,12 +74,7 @@ async fn no_layer_replica_or_copy_on_a_host_has_plain_text() {
 
     lab.run("backup create db; backup-policy set mirror --replica");
     lab.await_output("replica list -o csv --columns state", "ok");
-    // A backup is refused while the replica's next checkpoint begins.
-    until(|| match lab.try_run("backup create db") {
-        Err(error) if error.contains("VM_BUSY") => Err(error),
-        result => Ok(result),
-    })
-    .unwrap();
+    lab.run("backup create db");
     lab.run_encrypted("backup-policy delete mirror");
     assert!(first.contains(&lab.found_after("vm create copy --from db/first", "copy")));
     lab.run("vm delete copy --now; vm delete db --now; backup restore db --stopped");
@@ -95,7 +93,7 @@ async fn running_guest_is_encrypted_and_moves_through_all_pools() {
     let first = lab.snapshot("first");
     assert_ne!(lab.plain_text(), "");
     lab.run("secret init; vm move-disks db --encrypt");
-    until(|| Some(lab.plain_text()).filter(|files| !files.is_empty()).map_or(Ok(()), Err));
+    eventually(|| Some(lab.plain_text()).filter(|files| !files.is_empty()).map_or(Ok(()), Err));
     let _store = lab.add_store();
 
     lab.run_encrypted("vm move-disks db --to ceph; vm migrate db");

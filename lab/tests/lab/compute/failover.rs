@@ -17,6 +17,7 @@ use std::{
 };
 
 use client::{Client, v1};
+use eventually::{LIMIT, Wait, eventually};
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, InjectedBug};
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
 
@@ -25,8 +26,6 @@ use crate::{
     harness::{await_phase, create, get, options, spec},
     ticking_guest::{can_run, real_cluster, real_cluster_of},
 };
-
-const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// How a host is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -136,15 +135,14 @@ async fn hosts(client: &Client) -> Vec<v1::Host> {
 }
 
 pub async fn await_hosts(client: &Client, what: &str, condition: impl Fn(&v1::Host) -> bool) {
-    let begun = Instant::now();
-    loop {
+    eventually(async || {
         let hosts = hosts(client).await;
         if hosts.iter().all(&condition) {
-            return;
+            return Ok(());
         }
-        assert!(begun.elapsed() < TIMEOUT, "not {what}: {hosts:?}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+        Err(format!("not {what}: {hosts:?}"))
+    })
+    .await;
 }
 
 async fn delete(client: &Client, name: &str) {
@@ -156,7 +154,7 @@ async fn delete(client: &Client, name: &str) {
     let call = client
         .call(request, async |channel, request| VmsClient::new(channel).delete_vm(request).await);
     let outcome = call.await.unwrap();
-    client.wait(&outcome.operation, TIMEOUT, |_| ()).await.unwrap();
+    client.wait(&outcome.operation, LIMIT, |_| ()).await.unwrap();
 }
 
 pub async fn start_or_stop(client: &Client, name: &str, verb: &str) {
@@ -209,7 +207,7 @@ async fn lose_host(
     create(&client, &stays, v1::VmSpec { host: web.host.clone(), ..ticking_spec("stay") })
         .await
         .unwrap();
-    await_phase(&client, &stays, "running", TIMEOUT).await;
+    await_phase(&client, &stays, "running").await;
     let stays_id = get(&client, &stays).await.unwrap().id;
     let stays_pids = cluster.guest_pids_of(victim, &stays_id);
     assert_eq!(stays_pids.len(), 1);
@@ -230,7 +228,7 @@ async fn lose_host(
         HostFailure::NodePaused => cluster.pause(victim).unwrap(),
         HostFailure::DriverPaused => {
             start_or_stop(&client, "web", "stop").await;
-            await_phase(&client, "web", "stopped", TIMEOUT).await;
+            await_phase(&client, "web", "stopped").await;
             cluster.pause_driver(victim).unwrap();
             start_or_stop(&client, "web", "start").await;
             // By then the node has sent the call.
@@ -289,11 +287,11 @@ async fn lose_host(
         HostFailure::Cut => cluster.heal_partitions().unwrap(),
     }
     let back = await_hosts(&client, "ready", |host| host.status == "ready");
-    if tokio::time::timeout(TIMEOUT / 2, back).await.is_err() {
+    if tokio::time::timeout(LIMIT / 2, back).await.is_err() {
         let (node, driver) = (cluster.log(victim), cluster.driver_log(victim));
         panic!("{failure:?}: the host is not taken over again:\n{node}\n{driver}");
     }
-    await_phase(&client, &stays, "running", TIMEOUT).await;
+    await_phase(&client, &stays, "running").await;
     if survives {
         assert_eq!(
             cluster.guest_pids_of(victim, &stays_id),
@@ -321,30 +319,29 @@ async fn lose_host(
 }
 
 pub async fn await_failover(client: &Client, vm: &str, host: &str, lost_at: Instant) -> Duration {
-    loop {
+    eventually(async || {
         let vm = get(client, vm).await.unwrap();
         if vm.phase == "running" && vm.host != host {
-            return lost_at.elapsed();
+            return Ok(lost_at.elapsed());
         }
-        assert!(lost_at.elapsed() < TIMEOUT, "not started elsewhere: {vm:?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        Err(format!("not started elsewhere: {vm:?}"))
+    })
+    .await
 }
 
 async fn await_tick(cluster: &Cluster, host: &str, vm: &str) {
-    let (begun, file) = (Instant::now(), cluster.console_file(host, vm));
+    let file = cluster.console_file(host, vm);
+    let wait = Wait::start();
     while !std::fs::read_to_string(&file).unwrap_or_default().contains("tick ") {
-        assert!(begun.elapsed() < TIMEOUT, "the guest does not tick: {file:?}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        wait.pause(format!("the guest does not tick: {file:?}")).await;
     }
 }
 
 /// Waits until the lost host has removed the old instance, and checks that no late call has restarted it.
 async fn await_instance_removed(cluster: &Cluster, node: usize, vm: &str) {
-    let begun = Instant::now();
+    let wait = Wait::start();
     while cluster.instance_directory(node, vm).exists() {
-        assert!(begun.elapsed() < TIMEOUT, "the old instance was not removed");
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        wait.pause("the old instance was not removed").await;
     }
     assert!(cluster.guest_pids_of(node, vm).is_empty());
 }
@@ -358,7 +355,7 @@ async fn lose_hosts(fencing: Fencing, failures: &[HostFailure]) {
     let mut cluster = real_cluster(fencing, InjectedBug::Nothing).await;
     let client = cluster.client().unwrap();
     create(&client, "web", ticking_spec("rebuild")).await.unwrap();
-    await_phase(&client, "web", "running", TIMEOUT).await;
+    await_phase(&client, "web", "running").await;
     let only = std::env::var("FAILOVER_WAYS").unwrap_or_default();
     let wanted = |failure: &&HostFailure| {
         only.is_empty() || only.split(',').any(|name| name == format!("{failure:?}"))
@@ -398,7 +395,7 @@ async fn host_with_a_slow_clock_fails_over_without_duplicate_guests() {
         cluster.novacron(0, &["host", "cordon", host]).unwrap();
     }
     create(&client, "web", ticking_spec("rebuild")).await.unwrap();
-    await_phase(&client, "web", "running", TIMEOUT).await;
+    await_phase(&client, "web", "running").await;
     for host in others {
         cluster.novacron(0, &["host", "uncordon", host]).unwrap();
     }
@@ -431,7 +428,7 @@ async fn a_planned_upgrade_costs_no_guest() {
     let client = cluster.client().unwrap();
     await_hosts(&client, "guard", |host| host.status == "ready" && host.fencing == "guard").await;
     create(&client, "web", ticking_spec("rebuild")).await.unwrap();
-    await_phase(&client, "web", "running", TIMEOUT).await;
+    await_phase(&client, "web", "running").await;
     let web = get(&client, "web").await.unwrap();
     let victim = host_index(&web.host);
     let guests = cluster.guest_pids_of(victim, &web.id);
@@ -450,5 +447,5 @@ async fn a_planned_upgrade_costs_no_guest() {
     cluster.start_node(victim).unwrap();
     await_hosts(&others, "back", |host| host.status == "ready" && host.away_ms == 0).await;
     assert_eq!(cluster.guest_pids_of(victim, &web.id), guests, "its guest has ended");
-    await_phase(&others, "web", "running", TIMEOUT).await;
+    await_phase(&others, "web", "running").await;
 }

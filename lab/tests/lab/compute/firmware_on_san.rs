@@ -1,6 +1,6 @@
 //! The firmware disk on a SAN. The hosts are emulated machines, so one test does everything after one boot.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use domain::{
     Fence,
@@ -10,6 +10,7 @@ use domain::{
     vm::{Disk, HardwareVersion},
 };
 use drivers::{Driver, DriverError, LaunchSpec, OutgoingMigration};
+use eventually::eventually;
 use novacron_lab::SanHost;
 
 use super::driver::{LibvirtFixture, name};
@@ -17,21 +18,8 @@ use crate::{harness::programs, ticking_guest::can_run};
 
 type Host = LibvirtFixture<SanHost>;
 
-/// Repeats a call, for which an emulated host may be too slow at first.
-async fn retry<T>(call: impl AsyncFn() -> Result<T, String>) -> T {
-    let mut last = String::new();
-    for _ in 0..100 {
-        match call().await {
-            Ok(value) => return value,
-            Err(error) => last = error,
-        }
-        tokio::time::sleep(Duration::from_secs(2)).await;
-    }
-    panic!("{last}");
-}
-
 async fn call<T>(call: impl AsyncFn() -> Result<T, DriverError>) -> T {
-    retry(async || call().await.map_err(|error| error.to_string())).await
+    eventually(async || call().await.map_err(|error| error.to_string())).await
 }
 
 /// Begins the next entry of the log, and returns its layer.
@@ -64,7 +52,7 @@ async fn migrate(from: &Host, to: &Host, launch: &mut LaunchSpec) {
     let outgoing =
         OutgoingMigration { vm, fence, target, policy, offline: false, pooled: true, keys };
     from.driver.migration().unwrap().send(&outgoing).await.unwrap();
-    retry(async || match to.driver.observe(vm).await {
+    eventually(async || match to.driver.observe(vm).await {
         Ok(it) if it.observed == ObservedState::Arrived => Ok(()),
         other => Err(format!("{other:?}")),
     })
@@ -90,7 +78,7 @@ async fn tpm_migrates_fails_over_and_rolls_back() {
     let [a, b] = &hosts[..] else { unreachable!() };
     let (mut launch, pool) = (a.new_vm(Fence::new(1, 1)), name(SanHost::POOL));
     let id = async || a.driver.pools().await.ok()?.get(&pool).copied();
-    launch.pool = Some(retry(async || id().await.ok_or("no pool".to_owned())).await);
+    launch.pool = Some(eventually(async || id().await.ok_or("no pool".to_owned())).await);
     let spec = Arc::make_mut(&mut launch.spec);
     (spec.hardware_version, spec.tpm, spec.pool) = (HardwareVersion::V2, true, Some(pool));
     (spec.nics, spec.disks, spec.memory_mib) = (Vec::new(), vec![Disk { size_mib: 16 }], 128);

@@ -3,21 +3,16 @@
 
 mod freeze;
 
-use std::{
-    fs,
-    os::unix::fs::PermissionsExt,
-    path::PathBuf,
-    process::Command,
-    time::{Duration, Instant},
-};
+use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf, process::Command};
 
 use client::v1;
+use eventually::{LIMIT, Wait};
 use novacron_lab::{Cluster, Fencing, Guest, InjectedBug};
 use tempfile::TempDir;
 
 use crate::{
     harness::{get, guest, programs, spec},
-    ticking_guest::{ATTEMPTS, TIMEOUT, TickingGuest, can_run, migrate, real_cluster},
+    ticking_guest::{ATTEMPTS, TickingGuest, can_run, migrate, real_cluster},
 };
 
 /// Keeps ssh away from the configuration, keys and agent of the user who runs the test.
@@ -68,14 +63,13 @@ impl User {
     /// Repeats a script until its output has these words.
     #[track_caller]
     pub fn until(&self, script: &str, words: &str) {
-        let begun = Instant::now();
+        let wait = Wait::start();
         loop {
             let (_, text) = self.run(script);
             if text.contains(words) {
                 return;
             }
-            assert!(begun.elapsed() < TIMEOUT, "{script}: {text}");
-            std::thread::sleep(Duration::from_millis(250));
+            wait.block(format!("{script}: {text}"));
         }
     }
 }
@@ -153,7 +147,7 @@ async fn reach(cluster: &Cluster, vm: &str) -> bool {
     let addresses = get(&client, vm).await.unwrap().addresses;
     ticking.consoles.open_new(cluster, &ticking.id);
     let operation = migrate(&client, vm, "", 0).await;
-    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, LIMIT, |_| ()).await.unwrap();
     if !ticking.arrived_intact(cluster).await {
         return false;
     }

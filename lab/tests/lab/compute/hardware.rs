@@ -3,21 +3,16 @@
 //! `g.*` on the kernel command line configures the test guest (`lab/guest/build`). With `g.cpu=1` it prints its CPU
 //! flags, `g.agent=1` starts a guest agent, and `g.ip` sets a static address. It prints `GUEST-UP` once it has booted.
 
-use std::{
-    io::Read,
-    os::unix::net::UnixStream,
-    time::{Duration, Instant},
-};
+use std::{io::Read, os::unix::net::UnixStream};
 
 use client::{Client, v1};
+use eventually::{LIMIT, eventually};
 use novacron_lab::{Cluster, Fencing, Guest, Hosts, InjectedBug};
 
 use crate::{
     harness::{await_phase, cluster_of, console_log, create, get, guest, spec},
     ticking_guest::{can_run, migrate, real_cluster},
 };
-
-const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Distributions do not boot without these CPU features, so they must exist even without KVM.
 #[tokio::test(flavor = "multi_thread")]
@@ -45,17 +40,16 @@ async fn guest_sees_its_cpu_model_and_mac_address() {
             ..spec("tiny")
         };
         create(&client, name, wanted).await.unwrap();
-        let begun = Instant::now();
         // The address comes from the guest agent: no DHCP server has assigned it.
-        let vm = loop {
+        let vm = eventually(async || {
             let vm = get(&client, name).await.unwrap();
             if !vm.addresses.is_empty() {
-                break vm;
+                return Ok(vm);
             }
             let output = console_log(&client, name).await;
-            assert!(begun.elapsed() < TIMEOUT, "{name}: {} {}\n{output}", vm.phase, vm.message);
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        };
+            Err(format!("{name}: {} {}\n{output}", vm.phase, vm.message))
+        })
+        .await;
         assert_eq!(vm.addresses, [format!("10.9.8.{number}")]);
         let output = console_log(&client, name).await;
         let flags = output.lines().find_map(|line| line.split_once("guest-cpu ")).unwrap().1;
@@ -70,20 +64,19 @@ async fn guest_sees_its_cpu_model_and_mac_address() {
 
 /// Waits until a guest has booted. Returns false if its host lacks ovmf or swtpm.
 async fn await_boot(client: &Client, name: &str) -> bool {
-    let begun = Instant::now();
-    loop {
+    eventually(async || {
         let (vm, output) = (get(client, name).await.unwrap(), console_log(client, name).await);
         if output.contains("GUEST-UP") {
-            return true;
+            return Ok(true);
         }
         if vm.message.contains("ovmf") || vm.message.contains("swtpm") {
             assert!(std::env::var_os("REQUIRE_REAL_VMS").is_none(), "{}", vm.message);
             println!("SKIPPED UEFI and TPMs: {}", vm.message);
-            return false;
+            return Ok(false);
         }
-        assert!(begun.elapsed() < TIMEOUT, "{name}: {} {}\n{output}", vm.phase, vm.message);
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+        Err(format!("{name}: {} {}\n{output}", vm.phase, vm.message))
+    })
+    .await
 }
 
 /// Returns the first bytes that a guest's VNC socket sends.
@@ -122,7 +115,7 @@ async fn firmware_tpm_and_screen_survive_a_migration() {
     assert_eq!(vnc_greeting(&cluster, &before), "RFB ");
 
     let operation = migrate(&client, "efi", "", 0).await;
-    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, LIMIT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     let after = get(&client, "efi").await.unwrap();
     assert_ne!(after.host, before.host);
@@ -131,7 +124,7 @@ async fn firmware_tpm_and_screen_survive_a_migration() {
     // It must also restart on the new host, with the migrated state.
     cluster.novacron(0, &["vm", "stop", "efi", "--force"]).unwrap();
     cluster.novacron(0, &["vm", "start", "efi"]).unwrap();
-    await_phase(&client, "efi", "running", TIMEOUT).await;
+    await_phase(&client, "efi", "running").await;
     assert!(await_boot(&client, "efi").await);
     cluster.novacron(0, &["vm", "delete", "efi", "--now"]).unwrap();
     for node in 0..3 {

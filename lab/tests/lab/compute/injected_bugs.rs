@@ -7,6 +7,7 @@
 use std::time::{Duration, Instant, SystemTime};
 
 use client::Client;
+use eventually::{LIMIT, Wait};
 use novacron_lab::{
     Cluster, Fencing, InjectedBug,
     rpc::{Direction, FaultInjection, Message, MessageFault, Procedure},
@@ -15,7 +16,7 @@ use novacron_lab::{
 use crate::{
     compute::failover::{await_failover, await_hosts, start_or_stop},
     harness::await_phase,
-    ticking_guest::{TIMEOUT, TickingGuest, can_run, get_operation, migrate, real_cluster},
+    ticking_guest::{TickingGuest, can_run, get_operation, migrate, real_cluster},
 };
 
 /// Whether two executions of a guest overlap before the timeout.
@@ -44,14 +45,13 @@ async fn guest_that_resumes_before_the_switch_is_detected() {
     let guest = TickingGuest::create(&client, "hasty", "", vec![]).await;
     let target = (guest.host(&client).await + 1) % 3;
     let operation = migrate(&client, "hasty", &format!("h{}", target + 1), 0).await;
-    let begun = Instant::now();
+    let wait = Wait::start().every(Duration::from_millis(5));
     let detected = loop {
         let seen = get_operation(&client, &operation).await.unwrap();
         if let Some(detected) = guest.ran_before_switch(&cluster, &seen, target) {
             break detected;
         }
-        assert!(begun.elapsed() < TIMEOUT, "nothing was detected: {seen:#?}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        wait.pause(format!("nothing was detected: {seen:#?}")).await;
     };
     println!("{detected}");
 
@@ -64,7 +64,7 @@ async fn guest_that_resumes_before_the_switch_is_detected() {
         .inject_rpc_fault(target, FaultInjection { fault: MessageFault::Drop, message })
         .unwrap();
     migrate(&client, "double", &format!("h{}", target + 1), 0).await;
-    assert!(runs_twice(&cluster, &mut guest, TIMEOUT).await, "nothing was detected");
+    assert!(runs_twice(&cluster, &mut guest, LIMIT).await, "nothing was detected");
     assert!(proxy.injected().unwrap().is_some());
     println!("{:#?}", guest.duplicate_evidence(&cluster));
 }
@@ -77,7 +77,7 @@ async fn unfenced_late_call_is_detected() {
     }
     let cluster = real_cluster(Fencing::Guards, InjectedBug::IgnoresFence).await;
     let mut late = call_late(&cluster).await;
-    let duplicated = runs_twice(&cluster, &mut late.guest, TIMEOUT).await;
+    let duplicated = runs_twice(&cluster, &mut late.guest, LIMIT).await;
     assert!(
         duplicated,
         "nothing was detected: {:?}",
@@ -94,13 +94,12 @@ async fn a_late_call_is_refused() {
     }
     let cluster = real_cluster(Fencing::Guards, InjectedBug::Nothing).await;
     let mut late = call_late(&cluster).await;
-    let begun = Instant::now();
     let is_late = |(host, started_us): &(usize, u64)| {
         *host == late.old_host && *started_us >= late.unblocked_us
     };
+    let wait = Wait::start();
     while !cluster.execution_history(&late.guest.id).unwrap().processes.iter().any(is_late) {
-        assert!(begun.elapsed() < TIMEOUT, "the late call made no QEMU");
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        wait.pause("the late call made no QEMU").await;
     }
     assert!(late.guest.keeps_ticking(&cluster, 20).await, "it stopped ticking on its new host");
     let history = cluster.execution_history(&late.guest.id).unwrap();
@@ -132,7 +131,7 @@ async fn call_late(cluster: &Cluster) -> LateCall {
     assert!(guest.keeps_ticking(cluster, 5).await);
     let old_host = guest.host(&client).await;
     start_or_stop(&client, NAME, "stop").await;
-    await_phase(&client, NAME, "stopped", TIMEOUT).await;
+    await_phase(&client, NAME, "stopped").await;
 
     // The start needs the network again.
     cluster.virsh(old_host, &["net-destroy", "novacron-nat"]).unwrap();

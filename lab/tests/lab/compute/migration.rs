@@ -8,11 +8,12 @@
 use std::time::Instant;
 
 use client::{Client, v1};
+use eventually::LIMIT;
 use novacron_lab::{Cluster, Fencing, InjectedBug, step_start_us};
 
 use crate::{
     harness::{await_phase, get},
-    ticking_guest::{ATTEMPTS, TIMEOUT, TickingGuest, can_run, migrate, real_cluster},
+    ticking_guest::{ATTEMPTS, TickingGuest, can_run, migrate, real_cluster},
 };
 
 #[tokio::test(flavor = "multi_thread")]
@@ -45,7 +46,7 @@ async fn migrates_twice(
         let before = get(client, name).await.unwrap();
         let begun = Instant::now();
         let operation = migrate(client, name, "", 0).await;
-        let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+        let ended = client.wait(&operation, LIMIT, |_| ()).await.unwrap();
         assert_eq!(ended.status, "done", "{}", ended.message);
         let took = begun.elapsed();
         let after = get(client, name).await.unwrap();
@@ -76,7 +77,7 @@ async fn migrates_twice(
 async fn migrate_inactive(cluster: &Cluster, client: &Client, vm: &v1::Vm) -> v1::Vm {
     let begun = Instant::now();
     let operation = migrate(client, &vm.name, "", 0).await;
-    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, LIMIT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     let after = get(client, &vm.name).await.unwrap();
     assert_ne!(after.host, vm.host);
@@ -101,12 +102,12 @@ async fn paused_and_stopped_vms_migrate() {
     assert!(guest.keeps_ticking(&cluster, 5).await);
 
     cluster.novacron(0, &["vm", "pause", "still"]).unwrap();
-    await_phase(&client, "still", "paused", TIMEOUT).await;
+    await_phase(&client, "still", "paused").await;
     let vm = get(&client, "still").await.unwrap();
     let vm = migrate_inactive(&cluster, &client, &vm).await;
     // A paused guest that has migrated must run before it can migrate again.
     let operation = migrate(&client, "still", "", 0).await;
-    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, LIMIT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "rolled_back");
     assert!(ended.message.contains("resume it first"), "{}", ended.message);
     assert_eq!(get(&client, "still").await.unwrap().host, vm.host);
@@ -116,11 +117,11 @@ async fn paused_and_stopped_vms_migrate() {
 
     // The guest has booted once with this disk, so after the move it must count 2.
     cluster.novacron(0, &["vm", "stop", "still", "--force"]).unwrap();
-    await_phase(&client, "still", "stopped", TIMEOUT).await;
+    await_phase(&client, "still", "stopped").await;
     let vm = get(&client, "still").await.unwrap();
     let vm = migrate_inactive(&cluster, &client, &vm).await;
     cluster.novacron(0, &["vm", "start", "still"]).unwrap();
-    await_phase(&client, "still", "running", TIMEOUT).await;
+    await_phase(&client, "still", "running").await;
     assert!(guest.keeps_ticking(&cluster, 5).await);
     let output = std::fs::read_to_string(cluster.console_file(&vm.host, &vm.id)).unwrap();
     assert!(output.contains("disk-count 2"), "{output}");

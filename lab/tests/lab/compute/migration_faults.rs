@@ -7,13 +7,14 @@
 use std::time::{Duration, Instant};
 
 use client::{Client, v1};
+use eventually::LIMIT;
 use novacron_lab::{Cluster, Fencing, InjectedBug, Proxy};
 
 use crate::{
     compute::migration_cases::{Case, MigrationNodes, When},
     harness::get,
     tally::{Failure, Tally},
-    ticking_guest::{TIMEOUT, TickingGuest, can_run, get_operation, migrate, real_cluster},
+    ticking_guest::{TickingGuest, can_run, get_operation, migrate, real_cluster},
 };
 
 /// The number of trials on one cluster with the same guests.
@@ -142,12 +143,12 @@ impl Trials {
                     _ => Err((Failure::Stuck, self.diagnostics(guest, operation).await)),
                 };
             }
-            if watching.elapsed() > TIMEOUT {
+            if watching.elapsed() > LIMIT {
                 let seen = seen.map(|seen| seen.status);
                 let diagnostics = self.diagnostics(guest, operation).await;
                 return Err((
                     Failure::Stuck,
-                    format!("it was {seen:?} for {TIMEOUT:?}\n{diagnostics}"),
+                    format!("it was {seen:?} for {LIMIT:?}\n{diagnostics}"),
                 ));
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -169,9 +170,9 @@ impl Trials {
             if let Some(seen) = seen.filter(|seen| reached || seen.done) {
                 return Ok((seen, reached));
             }
-            if started.elapsed() > TIMEOUT {
+            if started.elapsed() > LIMIT {
                 let diagnostics = self.diagnostics(guest, operation).await;
-                let what = format!("no message and no end within {TIMEOUT:?}\n{diagnostics}");
+                let what = format!("no message and no end within {LIMIT:?}\n{diagnostics}");
                 return Err((Failure::Stuck, what));
             }
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -186,7 +187,7 @@ impl Trials {
         step: &str,
     ) -> Result<v1::Operation, TrialFailure> {
         let started = Instant::now();
-        while started.elapsed() < TIMEOUT {
+        while started.elapsed() < LIMIT {
             if let Some(seen) = get_operation(&self.client, operation).await
                 && (seen.done || seen.steps.iter().any(|begun| begun.name == step))
             {
@@ -217,7 +218,7 @@ impl Trials {
             if vm.phase == "running" && only_on_host(&guests) && only_on_host(&instances) {
                 return Ok(());
             }
-            if started.elapsed() > TIMEOUT {
+            if started.elapsed() > LIMIT {
                 let what = format!("{vm:?}, {guests:?} guests, {instances:?} instances");
                 let diagnostics = self.diagnostics(guest, operation).await;
                 return Err((Failure::Lost, format!("{what}\n{diagnostics}")));
@@ -311,7 +312,7 @@ async fn exactly_one_guest_is_left_after_any_fault() {
     let number = |name: &str, default: u64| {
         std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
     };
-    let seed = number("SEED", fastrand::u64(..));
+    let seed = novacron_lab::seed();
     println!("SEED={seed}");
     fastrand::seed(seed);
     let only = std::env::var("MIGRATION_ONLY").unwrap_or_default();

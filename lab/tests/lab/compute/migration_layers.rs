@@ -9,21 +9,18 @@ use std::{
     ops::RangeInclusive,
     path::{Path, PathBuf},
     process::Command,
-    time::{Duration, Instant},
 };
 
 use client::{Client, v1};
+use eventually::{LIMIT, Wait, until};
 use novacron_lab::{Cluster, Fencing, InjectedBug};
 
 use crate::{
     consoles::Consoles,
     harness::{await_phase, console_log, get, guest, spec},
-    ticking_guest::{
-        ATTEMPTS, TIMEOUT, TickingGuest, can_run, get_operation, migrate, real_cluster,
-    },
+    ticking_guest::{ATTEMPTS, TickingGuest, can_run, get_operation, migrate, real_cluster},
 };
 
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The size of the parts in which a driver sends a layer.
 const CHUNK_BYTES: u64 = 16 << 20;
 
@@ -58,7 +55,7 @@ impl Lab {
 
     async fn migrate(&self, vm: &str, host: &str) {
         let operation = migrate(&self.client, vm, host, 0).await;
-        let ended = self.client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+        let ended = self.client.wait(&operation, LIMIT, |_| ()).await.unwrap();
         assert_eq!(ended.status, "done", "{}", ended.message);
         assert_eq!(get(&self.client, vm).await.unwrap().host, host);
     }
@@ -95,7 +92,8 @@ impl Lab {
     /// Waits until the guest has written more numbers to `disks` disks. Returns all numbers so far, or `None` if the
     /// guest has crashed.
     async fn await_writes(&self, guest: &mut TickingGuest, disks: usize) -> Option<Numbers> {
-        let (begun, before) = (Instant::now(), self.numbers(guest));
+        let before = self.numbers(guest);
+        let wait = Wait::start();
         while guest.consoles.crash_message().is_none() {
             let now = self.numbers(guest);
             let has_more = |(disk, all): &(&String, &Vec<u32>)| {
@@ -104,8 +102,7 @@ impl Lab {
             if now.iter().filter(has_more).count() >= disks {
                 return Some(now);
             }
-            assert!(begun.elapsed() < TIMEOUT, "no writes:\n{}", guest.consoles.last_lines());
-            tokio::time::sleep(POLL_INTERVAL).await;
+            wait.pause(format!("no writes:\n{}", guest.consoles.last_lines())).await;
         }
         None
     }
@@ -158,14 +155,6 @@ fn qemu_io(arguments: &[&str], file: &Path) {
     assert!(output.status.success(), "{}: {output:?}", file.display());
 }
 
-async fn until(what: &str, mut is_true: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !is_true() {
-        assert!(begun.elapsed() < TIMEOUT, "timed out waiting for {what}");
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
-
 fn count_jumps_back(numbers: &Numbers) -> usize {
     numbers.values().flat_map(|all| all.windows(2)).filter(|pair| pair[1] <= pair[0]).count()
 }
@@ -199,8 +188,10 @@ async fn migrate_there_and_back(lab: &Lab) -> Option<()> {
         lab.migrate("db", target).await;
         let numbers = lab.await_writes(db, 2).await?;
         assert_eq!(count_jumps_back(&numbers), jumps, "a write was lost: {numbers:?}");
-        until("the removal of the source's volume", || lab.list(source, "volumes").is_empty())
-            .await;
+        until("the removal of the source's volume", async || {
+            lab.list(source, "volumes").is_empty()
+        })
+        .await;
     }
     lab.roll_back(db, "two", &two).await?;
 
@@ -217,7 +208,7 @@ async fn migrate_there_and_back(lab: &Lab) -> Option<()> {
         lab.run(&format!("snapshot delete db {name}"));
     }
     let volume = lab.list(0, "volumes").remove(0);
-    until("the merge of the volume's layers", || list(&volume).len() == 1).await;
+    until("the merge of the volume's layers", async || list(&volume).len() == 1).await;
     assert_eq!(count_jumps_back(&lab.await_writes(db, 2).await?), jumps);
     assert_eq!(lab.list(0, "incoming"), [""; 0].map(PathBuf::from));
     Some(())
@@ -254,18 +245,24 @@ async fn transfer_resumes_after_a_cancellation_and_a_killed_driver() {
     };
 
     let operation = migrate(&lab.client, "db", "h2", 4).await;
-    until("the first chunk", || staged_bytes() >= CHUNK_BYTES).await;
+    // Poll often, to interrupt the copy before it ends.
+    let wait = Wait::start().every(std::time::Duration::from_millis(50));
+    while staged_bytes() < CHUNK_BYTES {
+        wait.pause("the first chunk").await;
+    }
     lab.run(&format!("operation cancel {operation} --async"));
-    let ended = lab.client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+    let ended = lab.client.wait(&operation, LIMIT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "rolled_back", "{}", ended.message);
 
     let before = staged_bytes();
     let operation = migrate(&lab.client, "db", "h2", 8).await;
-    until("another chunk", || staged_bytes() >= before + CHUNK_BYTES).await;
+    while staged_bytes() < before + CHUNK_BYTES {
+        wait.pause("another chunk").await;
+    }
     lab.cluster.kill_driver(0).unwrap();
     assert_eq!(get_operation(&lab.client, &operation).await.unwrap().step, "copy");
     // The node may continue the same migration with its new driver process.
-    if lab.client.wait(&operation, TIMEOUT, |_| ()).await.unwrap().status != "done" {
+    if lab.client.wait(&operation, LIMIT, |_| ()).await.unwrap().status != "done" {
         lab.migrate("db", "h2").await;
     }
     assert_eq!(get(&lab.client, "db").await.unwrap().host, "h2");
@@ -299,10 +296,9 @@ async fn stopped_clone_migrates_and_a_host_with_snapshots_is_drained() {
     let backing = info.lines().find_map(|line| line.strip_prefix("backing file: ")).unwrap();
     assert!(backing.contains("/n2/"), "the image is not the target's: {backing}");
     lab.run("vm start copy");
-    let begun = Instant::now();
+    let wait = Wait::start();
     while !console_log(&lab.client, "copy").await.contains("GUEST-UP") {
-        assert!(begun.elapsed() < TIMEOUT, "the clone does not boot");
-        tokio::time::sleep(POLL_INTERVAL).await;
+        wait.pause("the clone does not boot").await;
     }
 
     lab.run("backup-policy set often --snapshots --every 1m");
@@ -310,17 +306,17 @@ async fn stopped_clone_migrates_and_a_host_with_snapshots_is_drained() {
         let list = lab.cluster.novacron(0, &["snapshot", "list", vm]).unwrap();
         list.lines().any(|line| line.contains("auto-") && line.contains("ready"))
     };
-    until("scheduled snapshots", || {
+    until("scheduled snapshots", async || {
         ["origin", "other", "db"].into_iter().all(has_scheduled_snapshot)
     })
     .await;
     lab.run("host drain h1");
     for (vm, phase) in [("origin", "stopped"), ("other", "stopped"), ("db", "running")] {
-        await_phase(&lab.client, vm, phase, TIMEOUT).await;
+        await_phase(&lab.client, vm, phase).await;
         assert_ne!(get(&lab.client, vm).await.unwrap().host, "h1");
         lab.assert_has_snapshot_data(vm, 4).await;
         assert!(has_scheduled_snapshot(vm), "{vm}");
     }
     let is_empty = || ["bodies", "volumes"].iter().all(|it| lab.list(0, it).is_empty());
-    until("the removal of the files on h1", is_empty).await;
+    until("the removal of the files on h1", async || is_empty()).await;
 }

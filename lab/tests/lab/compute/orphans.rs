@@ -3,27 +3,24 @@
 //! An orphan is a guest or its disks on a host, without a VM in the cluster's state. Node index 0 is `n1`, with host
 //! `h1`. `guest_pids` lists a host's QEMU processes: unchanged pids prove that no guest was restarted.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use client::v1;
+use eventually::{Wait, eventually};
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, InjectedBug};
 
 use crate::{
     harness::{await_phase, create, get, guest, options, spec, start},
-    ticking_guest::{TIMEOUT, can_run, real_cluster},
+    ticking_guest::{can_run, real_cluster},
 };
 
 /// Repeats a command until its output contains `expected`.
 async fn await_output(cluster: &Cluster, arguments: &[&str], expected: &str) -> String {
-    let begun = Instant::now();
-    loop {
-        let output = cluster.novacron(0, arguments);
-        match output {
-            Ok(output) if output.contains(expected) => return output,
-            output => assert!(begun.elapsed() < TIMEOUT, "{arguments:?}: {output:?}"),
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+    eventually(async || match cluster.novacron(0, arguments) {
+        Ok(output) if output.contains(expected) => Ok(output),
+        output => Err(format!("{arguments:?}: {output:?}")),
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -37,7 +34,7 @@ async fn guests_outlive_their_cluster() {
     let wanted = v1::VmSpec { disks: vec![v1::Disk { size_mib: 8 }], ..spec("tiny") };
     for name in ["web", "db"] {
         create(&client, name, wanted.clone()).await.unwrap();
-        await_phase(&client, name, "running", TIMEOUT).await;
+        await_phase(&client, name, "running").await;
     }
     let (web, db) = (get(&client, "web").await.unwrap().id, get(&client, "db").await.unwrap().id);
 
@@ -64,10 +61,9 @@ async fn guests_outlive_their_cluster() {
     cluster.novacron(0, &["node", "reset", "--yes"]).unwrap();
     cluster.novacron(0, &["init", "--access-out", "new.json"]).unwrap();
     cluster.start_node(0).unwrap();
-    let begun = Instant::now();
+    let wait = Wait::start();
     while !cluster.log(0).contains("novacron node adopt-host h1") {
-        assert!(begun.elapsed() < TIMEOUT, "{}", cluster.log(0));
-        tokio::time::sleep(Duration::from_millis(200)).await;
+        wait.pause(cluster.log(0)).await;
     }
     let output = cluster.novacron(0, &["node", "adopt-host", "h1"]).unwrap_err().to_string();
     assert!(output.contains("stop the node first"), "{output}");

@@ -8,6 +8,7 @@ use domain::{
     vm::{CPU_BASELINE, Disk, HardwareVersion, Os},
 };
 use drivers::{Driver, LaunchSpec, device::Device};
+use eventually::Wait;
 use novacron_lab::DeviceHost;
 
 use super::driver::{LibvirtFixture, name};
@@ -29,8 +30,9 @@ impl Bench {
 
     async fn restart_driver(&self) {
         self.0.host.start_driver(OFFERS).unwrap();
-        while self.0.driver.inventory().await.is_err() {
-            tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+        let wait = Wait::start();
+        while let Err(error) = self.0.driver.inventory().await {
+            wait.pause(error).await;
         }
     }
 

@@ -8,13 +8,12 @@
 use std::time::{Duration, Instant};
 
 use client::{Client, v1};
+use eventually::{LIMIT, Wait};
 use novacron_lab::{Cluster, Fencing, InjectedBug};
 
 use crate::{
     harness::get,
-    ticking_guest::{
-        ATTEMPTS, TIMEOUT, TickingGuest, can_run, get_operation, migrate, real_cluster,
-    },
+    ticking_guest::{ATTEMPTS, TickingGuest, can_run, get_operation, migrate, real_cluster},
 };
 
 /// A guest that rewrites 12 MiB as fast as it can. Copying them takes two seconds, and by then they are dirty again.
@@ -26,10 +25,10 @@ fn set_policy(cluster: &Cluster, words: &[&str]) {
 
 /// Sends a command to a guest's agent, retrying until it responds.
 async fn send_to_agent(cluster: &Cluster, node: usize, vm: &str, command: &str) {
-    let (begun, command) = (Instant::now(), format!(r#"{{"execute":"{command}"}}"#));
+    let command = format!(r#"{{"execute":"{command}"}}"#);
+    let wait = Wait::start();
     while let Err(reason) = cluster.virsh(node, &["qemu-agent-command", vm, &command]) {
-        assert!(begun.elapsed() < TIMEOUT, "its agent does not answer {command}: {reason}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        wait.pause(format!("its agent does not answer {command}: {reason}")).await;
     }
 }
 
@@ -68,7 +67,7 @@ async fn follows_its_policy(cluster: &Cluster, client: &Client, vm: &str) -> boo
         let (begun, before) = (Instant::now(), get(client, vm).await.unwrap());
         let operation = migrate(client, vm, "", 0).await;
         let mut allowed_ms = 0;
-        let ended = client.wait(&operation, TIMEOUT, |seen| {
+        let ended = client.wait(&operation, LIMIT, |seen| {
             allowed_ms = seen.progress.map_or(allowed_ms, |copy| copy.allowed_downtime_ms);
         });
         let ended = ended.await.unwrap();
@@ -110,7 +109,7 @@ async fn migrates_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
     assert!(guest.keeps_ticking(cluster, 5).await);
     send_to_agent(cluster, guest.host(client).await, &guest.id, "guest-ping").await;
     let moved = migrate(client, name, "", 0).await;
-    let moved = client.wait(&moved, TIMEOUT, |_| ()).await.unwrap();
+    let moved = client.wait(&moved, LIMIT, |_| ()).await.unwrap();
     assert_eq!(moved.status, "done", "{}", moved.message);
 
     if !guest.arrived_intact(cluster).await {
@@ -120,9 +119,9 @@ async fn migrates_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
     let source = guest.host(client).await;
     let begun = Instant::now();
     let operation = migrate(client, name, "", 12).await;
+    let wait = Wait::start().every(Duration::from_millis(50));
     while get_operation(client, &operation).await.is_none_or(|seen| seen.progress.is_none()) {
-        assert!(begun.elapsed() < TIMEOUT, "it is not copied");
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        wait.pause("it is not copied").await;
     }
     // `guest-hush` is a command of the test guest's agent, after which it no longer responds.
     send_to_agent(cluster, source, &guest.id, "guest-hush").await;
@@ -130,7 +129,7 @@ async fn migrates_back(cluster: &Cluster, client: &Client, name: &str) -> bool {
     let in_time =
         current.is_some_and(|seen| seen.steps.last().is_some_and(|step| step.name == "copy"));
     let ended = client
-        .wait(&operation, TIMEOUT * 2, |_| guest.consoles.open_new(cluster, &guest.id))
+        .wait(&operation, LIMIT * 2, |_| guest.consoles.open_new(cluster, &guest.id))
         .await
         .unwrap();
     // The guest may have arrived and responded before its agent was muted.

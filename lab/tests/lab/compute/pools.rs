@@ -7,12 +7,13 @@
 use std::time::Instant;
 
 use client::{Client, v1};
+use eventually::{LIMIT, Wait, eventually};
 use novacron_lab::{Cluster, Fencing, InjectedBug};
 
 use crate::{
     compute::failover::{await_failover, await_hosts},
     harness::{self, await_phase, create, get, spec},
-    ticking_guest::{ATTEMPTS, TIMEOUT, TickingGuest, can_run, migrate, real_cluster},
+    ticking_guest::{ATTEMPTS, TickingGuest, can_run, migrate, real_cluster},
 };
 
 /// Returns the boot count on the guest's disk, from its console on its current host.
@@ -27,18 +28,14 @@ fn boot_count(cluster: &Cluster, vm: &v1::Vm) -> Option<u32> {
 }
 
 async fn await_boots(cluster: &Cluster, client: &Client, name: &str, count: u32) {
-    let begun = Instant::now();
-    loop {
+    eventually(async || {
         let seen = boot_count(cluster, &get(client, name).await.unwrap());
         if seen == Some(count) {
-            return;
+            return Ok(());
         }
-        assert!(
-            begun.elapsed() < TIMEOUT,
-            "it was booted {seen:?} times with its disk, not {count}"
-        );
-        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-    }
+        Err(format!("it was booted {seen:?} times with its disk, not {count}"))
+    })
+    .await;
 }
 
 fn disks(cluster: &Cluster, vm: &str) -> Vec<String> {
@@ -76,7 +73,7 @@ async fn disks_in_a_pool_outlive_their_host() {
         // A live migration leaves the disk in place.
         assert!(guest.keeps_ticking(&cluster, 5).await);
         let operation = migrate(&client, "db", "", 0).await;
-        let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+        let ended = client.wait(&operation, LIMIT, |_| ()).await.unwrap();
         assert_eq!(ended.status, "done", "{}", ended.message);
         if guest.arrived_intact(&cluster).await {
             break guest;
@@ -89,7 +86,7 @@ async fn disks_in_a_pool_outlive_their_host() {
     // A stopped VM migrates too.
     cluster.novacron(0, &["vm", "stop", "db", "--force"]).unwrap();
     let operation = migrate(&client, "db", "", 0).await;
-    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, LIMIT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     cluster.novacron(0, &["vm", "start", "db"]).unwrap();
     await_boots(&cluster, &client, "db", 2).await;
@@ -111,10 +108,9 @@ async fn disks_in_a_pool_outlive_their_host() {
     // The host returns and removes the old instance, but not the disk.
     cluster.boot_host(victim).unwrap();
     await_hosts(&client, "ready", |host| host.status == "ready").await;
-    let begun = Instant::now();
+    let wait = Wait::start();
     while cluster.instance_directory(victim, &guest.id).exists() {
-        assert!(begun.elapsed() < TIMEOUT, "the old instance was not removed");
-        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+        wait.pause("the old instance was not removed").await;
     }
     assert!(guest.keeps_ticking(&cluster, 5).await);
     assert_eq!(disks(&cluster, &guest.id), ["disk-0.qcow2"]);
@@ -127,10 +123,10 @@ async fn disks_in_a_pool_outlive_their_host() {
     cluster.novacron(0, &["image", "create", "disk", "--raw", disk]).unwrap();
     let wanted = v1::VmSpec { pool: "shared".to_owned(), root_disk_mib: 100, ..spec("disk") };
     create(&client, "root", wanted).await.unwrap();
-    await_phase(&client, "root", "running", TIMEOUT).await;
+    await_phase(&client, "root", "running").await;
     let root = get(&client, "root").await.unwrap();
     assert_eq!(disks(&cluster, &root.id), ["root.qcow2"]);
     let operation = migrate(&client, "root", "", 0).await;
-    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, LIMIT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
 }

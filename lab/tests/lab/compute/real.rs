@@ -12,6 +12,7 @@ use std::{
 };
 
 use client::{Client, v1, v1::vms_client::VmsClient};
+use eventually::{LIMIT, Wait, eventually};
 use novacron_lab::{Cluster, Hosts};
 
 use crate::harness::{
@@ -19,32 +20,29 @@ use crate::harness::{
 };
 use crate::ticking_guest::can_run;
 
-const TIMEOUT: Duration = Duration::from_secs(120);
-
 /// Waits until a guest's console has a text `count` times. Returns how long that took.
 async fn await_console(client: &Client, name: &str, text: &str, count: usize) -> Duration {
     let begun = Instant::now();
-    loop {
+    eventually(async || {
         let seen = console_log(client, name).await;
         if seen.matches(text).count() >= count {
-            return begun.elapsed();
+            return Ok(begun.elapsed());
         }
-        assert!(begun.elapsed() < TIMEOUT, "{name} never printed {text:?} {count} times:\n{seen}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+        Err(format!("{name} never printed {text:?} {count} times:\n{seen}"))
+    })
+    .await
 }
 
 /// Waits until a VM's message contains this word.
 async fn await_message(client: &Client, name: &str, word: &str) {
-    let begun = Instant::now();
-    loop {
+    eventually(async || {
         let vm = get(client, name).await.unwrap();
         if vm.message.contains(word) {
-            return;
+            return Ok(());
         }
-        assert!(begun.elapsed() < TIMEOUT, "{name} is {} and says {:?}", vm.phase, vm.message);
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        Err(format!("{name} is {} and says {:?}", vm.phase, vm.message))
+    })
+    .await;
 }
 
 // Calls a method of the VM API, waits for its operation to end, and returns the operation.
@@ -56,7 +54,7 @@ macro_rules! act {
             .await
             .unwrap();
         client.record_revision(outcome.revision);
-        client.wait(&outcome.operation, TIMEOUT, |_| ()).await.unwrap()
+        client.wait(&outcome.operation, LIMIT, |_| ()).await.unwrap()
     }};
 }
 
@@ -83,7 +81,7 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     const NOTE: &str = "g.note=</cmdline>&amp;'";
     let cmdline = format!("g.tick=1 g.noshell=1 {NOTE}");
     let outcome = create(&client, "web", spec_of(&cmdline)).await.unwrap();
-    let ended = client.wait(&outcome.operation, TIMEOUT, |_| ()).await.unwrap();
+    let ended = client.wait(&outcome.operation, LIMIT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     let running = begun.elapsed();
     let vm = get(&client, "web").await.unwrap();
@@ -102,7 +100,7 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     assert_eq!(cluster.guest_pids(vm_node), pid);
     cluster.start_node(vm_node).unwrap();
     cluster.await_ready(vm_node).await.unwrap();
-    await_phase(&client, "web", "running", TIMEOUT).await;
+    await_phase(&client, "web", "running").await;
     assert_eq!(cluster.guest_pids(vm_node), pid, "the guest was started again");
     let ticks = console_log(&client, "web").await.matches("tick ").count();
     await_console(&client, "web", "tick ", ticks + 2).await;
@@ -128,7 +126,7 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     await_console(&client, "web", "GUEST-UP", 2).await;
     assert_eq!(cluster.guest_pids(vm_node), pid);
     act!(&client, reboot_vm, reboot(false).await);
-    await_phase(&client, "web", "running", TIMEOUT).await;
+    await_phase(&client, "web", "running").await;
     assert_ne!(cluster.guest_pids(vm_node), pid, "it was not shut down");
     await_console(&client, "web", "GUEST-UP", 3).await;
     let stop = async |force| v1::StopVmRequest {
@@ -161,8 +159,8 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     create(&client, "panics-once", panic("manual")).await.unwrap();
     create(&client, "leaves", spec_of("g.exit=1 g.noshell=1")).await.unwrap();
     await_console(&client, "panics", "GUEST-UP", 2).await;
-    await_phase(&client, "panics-once", "stopped", TIMEOUT).await;
-    await_phase(&client, "leaves", "stopped", TIMEOUT).await;
+    await_phase(&client, "panics-once", "stopped").await;
+    await_phase(&client, "leaves", "stopped").await;
     assert_eq!(console_log(&client, "panics-once").await.matches("GUEST-UP").count(), 1);
 
     // A failed start reports libvirt's error, and does not count as a guest that has ended.
@@ -185,7 +183,7 @@ async fn real_guest_goes_through_its_whole_lifecycle() {
     let unplugged = v1::VmSpec { nics, run_policy: "manual".to_owned(), ..spec_of("") };
     // It is placed once a host has reported the bridge, and then stays there with its disks.
     create(&client, "unplugged", unplugged).await.unwrap();
-    await_phase(&client, "unplugged", "running", TIMEOUT).await;
+    await_phase(&client, "unplugged", "running").await;
     run("vm stop unplugged --force");
     change_links(&["delete", "nowhere"]);
     run("vm start unplugged --async");
@@ -248,15 +246,14 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     await_console(&client, "web", "guest-ip 192.168.222.", 1).await;
     let output = console_log(&client, "web").await;
     // The host's DHCP server knows the guest's address.
-    let begun = Instant::now();
-    loop {
+    eventually(async || {
         let addresses = get(&client, "web").await.unwrap().addresses;
         if addresses.first().is_some_and(|it| output.contains(&format!("guest-ip {it}"))) {
-            break;
+            return Ok(());
         }
-        assert!(begun.elapsed() < TIMEOUT, "{addresses:?}: {output}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+        Err(format!("{addresses:?}: {output}"))
+    })
+    .await;
     let id = virsh(&["list", "--uuid"]);
     let id = id.lines().find(|id| output.contains(&format!("instance-id: {id}")));
     assert!(id.is_some(), "no seed of this instance: {output}");
@@ -280,15 +277,15 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     assert_eq!(run(&["host", "foreign", "h1", "-o", "name"]).trim(), "theirs");
 
     // Console input reaches the guest, and its output comes back.
-    let begun = Instant::now();
-    loop {
+    eventually(async || {
         // The shell computes 42, so the echo of the input alone does not match.
         let typed = type_at_console(&cluster, "web", "echo typed-$((40 + 2))\n");
         if typed.contains("typed-42") {
-            break;
+            return Ok(());
         }
-        assert!(begun.elapsed() < TIMEOUT, "{typed}");
-    }
+        Err(format!("{typed}"))
+    })
+    .await;
 
     run(&["vm", "delete", "web"]);
     assert_eq!(virsh(&["list", "--name"]).trim(), "theirs", "the foreign VM was changed");
@@ -297,10 +294,9 @@ async fn a_guest_has_disks_networks_and_a_seed() {
     let root = cluster.access_file().parent().unwrap().to_owned();
     assert!(processes_of(&root) > 0);
     drop(cluster);
-    let begun = Instant::now();
+    let wait = Wait::start();
     while processes_of(&root) > 0 {
-        assert!(begun.elapsed() < TIMEOUT, "processes of {} are left", root.display());
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        wait.pause(format!("processes of {} are left", root.display())).await;
     }
     assert!(!root.exists());
 }

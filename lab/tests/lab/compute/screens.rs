@@ -3,12 +3,10 @@
 //! The test guest shows `ID login: ` on its screen, with its VM's id. `Screenshot::text` reads the characters from the
 //! pixels. `migrate(client, vm, "", 0)` names no target and no bandwidth limit.
 
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::sync::Arc;
 
 use client::{Client, v1, v1::vms_client::VmsClient};
+use eventually::{LIMIT, eventually};
 use futures_util::{SinkExt, StreamExt};
 use novacron_lab::{Cluster, Guest, Hosts};
 use tokio::net::TcpStream;
@@ -28,7 +26,6 @@ use crate::{
     ticking_guest::{can_run, migrate},
 };
 
-const TIMEOUT: Duration = Duration::from_secs(180);
 /// The node that gets the requests.
 const NODE: usize = 0;
 
@@ -74,7 +71,7 @@ impl Viewer {
 
     async fn receive(&mut self, count: usize) -> Vec<u8> {
         while self.buffer.len() < count {
-            let next = tokio::time::timeout(TIMEOUT, self.socket.next()).await;
+            let next = tokio::time::timeout(LIMIT, self.socket.next()).await;
             match next.unwrap().unwrap().unwrap() {
                 Message::Binary(data) => self.buffer.extend_from_slice(&data),
                 Message::Ping(_) => {}
@@ -152,20 +149,20 @@ async fn screen_shows_the_login_before_and_after_a_migration() {
     let cmdline = "g.noshell=1 g.tick=0".to_owned();
     let wanted = v1::VmSpec { memory_mib: 256, cmdline, ..spec("tiny") };
     create(&client, "web", wanted).await.unwrap();
-    await_phase(&client, "web", "running", TIMEOUT).await;
+    await_phase(&client, "web", "running").await;
     let before = get(&client, "web").await.unwrap();
-    let (login, begun) = (format!("{} login: ", before.id), Instant::now());
-    loop {
+    let login = format!("{} login: ", before.id);
+    eventually(async || {
         let text = screenshot(&client, "web").await.text();
         if text.contains(&login) {
-            break;
+            return Ok(());
         }
-        assert!(begun.elapsed() < TIMEOUT, "no login:\n{text}");
-        tokio::time::sleep(Duration::from_millis(500)).await;
-    }
+        Err(format!("no login:\n{text}"))
+    })
+    .await;
 
     let operation = migrate(&client, "web", "", 0).await;
-    let ended = client.wait(&operation, TIMEOUT, |_| ()).await.unwrap();
+    let ended = client.wait(&operation, LIMIT, |_| ()).await.unwrap();
     assert_eq!(ended.status, "done", "{}", ended.message);
     assert_ne!(get(&client, "web").await.unwrap().host, before.host);
     let taken = screenshot(&client, "web").await.text();

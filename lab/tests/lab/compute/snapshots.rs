@@ -3,8 +3,7 @@
 //! The VM `db` is a real guest on a single host, and prints `GUEST-UP` at each boot. Commands are typed at its console.
 //! They end with `$((40 + 2))`, so that 42 in the output proves that they ran and were not just echoed.
 
-use std::time::{Duration, Instant};
-
+use eventually::{Wait, eventually};
 use novacron_lab::Hosts;
 
 use crate::{
@@ -13,8 +12,6 @@ use crate::{
     ticking_guest::can_run,
 };
 
-const TIMEOUT: Duration = Duration::from_secs(120);
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const PAGE: &str = include_str!("../../../../docs/vms/storage.md");
 
 /// The commands of the first block of a section, without `novacron` and comments.
@@ -41,33 +38,32 @@ async fn rollback_restores_a_vm_that_was_broken_from_inside() {
     run(&["image", "create", "disk", "--raw", guest().disk.to_str().unwrap()]);
     run(&["vm", "create", "db", "--image", "disk", "--memory", "128", "--nic", "none"]);
     let boots = async |count: usize| {
-        let begun = Instant::now();
+        let wait = Wait::start();
         while console_log(&client, "db").await.matches("GUEST-UP").count() < count {
-            assert!(begun.elapsed() < TIMEOUT, "it does not boot");
-            tokio::time::sleep(POLL_INTERVAL).await;
+            wait.pause("it does not boot").await;
         }
     };
     boots(1).await;
     run(snapshot);
 
-    let begun = Instant::now();
     // Overwrite the start of the guest's own disk, with its boot loader.
     let destroy = "dd if=/dev/zero of=/dev/vda bs=1M count=8 && sync && echo broken-$((40 + 2))\n";
+    let wait = Wait::start();
     while !type_at_console(&cluster, "db", destroy).contains("broken-42") {
-        assert!(begun.elapsed() < TIMEOUT, "the console does not respond");
+        wait.pause("the console does not respond").await;
     }
     run(&["vm", "reboot", "db", "--force"]);
-    loop {
+    eventually(async || {
         let shown = screenshot(&client, "db").await.text();
         if shown.contains("No bootable device") {
-            break;
+            return Ok(());
         }
-        assert!(begun.elapsed() < TIMEOUT, "it is not broken:\n{shown}");
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+        Err(format!("it is not broken:\n{shown}"))
+    })
+    .await;
 
     run(rollback);
-    await_phase(&client, "db", "running", TIMEOUT).await;
+    await_phase(&client, "db", "running").await;
     boots(2).await;
 }
 
@@ -80,13 +76,13 @@ async fn a_rollback_restores_a_volume_that_was_attached_again() {
     let run = |line: &str| cluster.novacron(0, &line.split(' ').collect::<Vec<_>>()).unwrap();
     // Repeats a command in the guest until it prints what is expected.
     let shell = |command: &str, expected: &str| {
-        let begun = Instant::now();
+        let wait = Wait::start();
         loop {
             let printed = type_at_console(&cluster, "db", &format!("{command}\n"));
             if printed.contains(expected) {
                 return;
             }
-            assert!(begun.elapsed() < TIMEOUT, "{command}: {printed}");
+            wait.block(format!("{command}: {printed}"));
         }
     };
     let write = |text: &str| {

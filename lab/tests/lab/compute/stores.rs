@@ -11,12 +11,10 @@ use domain::{
     image::{FileKind, Image},
 };
 use drivers::{Blocks, Extent, LaunchSpec, Part};
+use eventually::blocking::eventually;
 use fastrand::Rng;
 
-use crate::{
-    compute::{ceph::can_run, driver::file},
-    protection::replicas::until,
-};
+use crate::compute::{ceph::can_run, driver::file};
 use bench::{Bench, Host, Place};
 
 const MIB: usize = 1 << 20;
@@ -205,7 +203,7 @@ enum Encrypted {
 impl<H: Host> Bench<H> {
     /// Begins in the first place, and moves among all. `SEED` chooses other steps.
     async fn check_model(&mut self, places: &[Place], steps: usize, encrypted: Encrypted) {
-        let mut rng = Rng::with_seed(std::env::var("SEED").map_or(1, |seed| seed.parse().unwrap()));
+        let mut rng = Rng::with_seed(novacron_lab::seed());
         let key = KEY.parse().unwrap();
         self.key = (encrypted == Encrypted::Always).then_some(key);
         let mut vms = vec![self.create(places[0]).await];
@@ -228,7 +226,7 @@ async fn check(places: &[Place], steps: usize, encrypted: Encrypted) {
     }
     let mut bench = Bench::start().await;
     bench.check_model(places, steps, encrypted).await;
-    until(|| {
+    eventually(|| {
         let left = bench.ceph().images().unwrap();
         if left.is_empty() { Ok(()) } else { Err(format!("{left:?} are left")) }
     });

@@ -1,11 +1,9 @@
 //! A host vanishes during a copy: its link is cut before its power, so it closes no connection.
 
+use eventually::blocking::eventually;
 use novacron_lab::{Cluster, Fencing, InjectedBug};
 
-use crate::{
-    protection::replicas::until,
-    ticking_guest::{can_run, real_cluster},
-};
+use crate::ticking_guest::{can_run, real_cluster};
 
 fn try_run(cluster: &Cluster, line: &str) -> Result<String, String> {
     let output = cluster.novacron(2, &line.split(' ').collect::<Vec<_>>());
@@ -15,7 +13,7 @@ fn try_run(cluster: &Cluster, line: &str) -> Result<String, String> {
 /// Repeats a command, since the host that vanished may have been the leader.
 #[track_caller]
 fn run(cluster: &Cluster, line: &str) -> String {
-    until(|| try_run(cluster, line))
+    eventually(|| try_run(cluster, line))
 }
 
 #[track_caller]
@@ -24,7 +22,7 @@ fn await_operation(
     id: &str,
     is_wanted: impl Fn(&client::v1::Operation) -> bool,
 ) {
-    until(|| {
+    eventually(|| {
         let operation =
             serde_json::from_str(&try_run(cluster, &format!("operation get {id} -o json"))?)
                 .unwrap();
@@ -45,7 +43,7 @@ async fn bring_back(cluster: &mut Cluster, node: usize) {
     cluster.boot_host(node).unwrap();
     cluster.heal_partitions().unwrap();
     cluster.await_ready(node).await.unwrap();
-    until(|| {
+    eventually(|| {
         let hosts = try_run(cluster, "host list -o csv --no-headers --columns status")?;
         (hosts == "ready\nready\nready").then_some(()).ok_or(hosts)
     });
@@ -103,7 +101,7 @@ async fn no_migration_waits_for_a_host_that_has_vanished() {
     }
     println!("only the link between the two hosts fails, so no host is lost");
     run(&cluster, "cluster transfer-leader n3");
-    let guests = until(|| {
+    let guests = eventually(|| {
         Some(cluster.guest_pids_of(0, &id)).filter(|it| !it.is_empty()).ok_or(String::new())
     });
     let operation = run(&cluster, "vm migrate db --to h2 --bandwidth 1 --async");
@@ -130,9 +128,9 @@ async fn replica_is_copied_elsewhere_when_its_host_vanishes() {
         let seen = try_run(cluster, "replica list -o csv --no-headers --columns state,host")?;
         seen.contains(wanted).then_some(()).ok_or(seen)
     };
-    until(|| replica(&cluster, ",h2"));
+    eventually(|| replica(&cluster, ",h2"));
     std::thread::sleep(std::time::Duration::from_secs(3));
     vanish(&mut cluster, 1);
     run(&cluster, "host uncordon h3");
-    until(|| replica(&cluster, "ok,h3"));
+    eventually(|| replica(&cluster, "ok,h3"));
 }

@@ -3,14 +3,13 @@
 //! The guest boots from its root disk, and commands are typed at its console. It marks a disk by writing a word at
 //! `MARK_AT`, which is free space in the image's file system.
 
-use std::time::{Duration, Instant};
-
+use eventually::Wait;
 use novacron_lab::{Cluster, Hosts};
 
 use crate::{
     compute::real::type_at_console,
     harness::{cluster_of, get, guest},
-    ticking_guest::{TIMEOUT, can_run},
+    ticking_guest::can_run,
 };
 
 /// The number of a sector of 512 bytes.
@@ -30,14 +29,13 @@ fn shell(cluster: &Cluster, vm: &str, command: &str) -> String {
 }
 
 fn type_until<T>(cluster: &Cluster, vm: &str, keys: &str, find: impl Fn(&str) -> Option<T>) -> T {
-    let begun = Instant::now();
+    let wait = Wait::start();
     loop {
         let output = type_at_console(cluster, vm, keys);
         if let Some(found) = find(&output) {
             return found;
         }
-        assert!(begun.elapsed() < TIMEOUT, "{vm} does not respond:\n{output}");
-        std::thread::sleep(Duration::from_millis(500));
+        wait.block(format!("{vm} does not respond:\n{output}"));
     }
 }
 

@@ -5,17 +5,15 @@
 //! The VM `db` is a real guest (`g.write=1`), and `data` a volume. A disk's count continues from the number stored on
 //! it, so it jumps back only after a rollback or a lost write.
 
-use std::{
-    collections::BTreeMap,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeMap, time::Duration};
 
 use client::{Client, v1};
+use eventually::{LIMIT, eventually};
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, InjectedBug};
 
 use crate::{
     harness::{await_phase, guest, options, spec, start},
-    ticking_guest::{TIMEOUT, TickingGuest, can_run, real_cluster},
+    ticking_guest::{TickingGuest, can_run, real_cluster},
 };
 
 /// The commands that run in this order for each fault, with the number of disks that `db` has afterwards.
@@ -75,22 +73,19 @@ impl Trial {
 
     /// Waits until the guest has written more numbers to `disks` disks. Returns all numbers so far.
     async fn await_writes(&mut self, disks: usize) -> NumbersByDisk {
-        let (begun, before) = (Instant::now(), self.numbers());
-        loop {
+        let before = self.numbers();
+        eventually(async || {
             let now = self.numbers();
             let more = |(disk, all): &(&String, &Vec<u32>)| {
                 all.len() > before.get(*disk).map_or(0, Vec::len) + 2
             };
             if now.iter().filter(more).count() >= disks {
-                return now;
+                return Ok(now);
             }
             let output = self.guest.consoles.last_lines();
-            assert!(
-                begun.elapsed() < TIMEOUT,
-                "fewer than {disks} disks are written to:\n{output}"
-            );
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+            Err(format!("fewer than {disks} disks are written to:\n{output}"))
+        })
+        .await
     }
 
     /// Runs a command, injects a fault, and checks that the command completes in the end.
@@ -115,7 +110,7 @@ impl Trial {
         // A change that completes in its own log entry has no operation.
         let operation = response.trim();
         if !operation.is_empty() {
-            let ended = self.client.wait(operation, TIMEOUT, |_| ()).await.unwrap();
+            let ended = self.client.wait(operation, LIMIT, |_| ()).await.unwrap();
             if ended.status != "done" {
                 println!("  retrying, since it was {}: {}", ended.status, ended.message);
                 self.cluster.novacron(0, &words).unwrap();
@@ -123,7 +118,7 @@ impl Trial {
         }
         // Skip the restart backoff of a guest that was killed several times.
         self.cluster.novacron(0, &["vm", "start", "db"]).unwrap();
-        await_phase(&self.client, "db", "running", TIMEOUT).await;
+        await_phase(&self.client, "db", "running").await;
     }
 }
 
@@ -142,6 +137,7 @@ async fn flushed_writes_survive_every_kill() {
     if !can_run("disks under faults") {
         return;
     }
+    fastrand::seed(novacron_lab::seed());
     let cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
     let client = cluster.client().unwrap();
     cluster.novacron(0, &["volume", "create", "data", "--size", "64M"]).unwrap();

@@ -7,16 +7,15 @@
 use std::{
     path::Path,
     process::{Child, Command, Stdio},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
+use eventually::blocking::until;
 use guard::{Renewal, Request, send, since_boot};
 use novacron_lab::Watchdog;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{harness::programs, ticking_guest::can_run};
-
-const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Whether this machine can simulate a watchdog.
 pub fn has_watchdog() -> bool {
@@ -50,16 +49,8 @@ fn guest(host: &Path) -> Child {
         .args(["-uuid", "a", "-smbios", "type=1,manufacturer=NovaCron"])
         .spawn()
         .unwrap();
-    eventually("the guest is there", || console.exists());
+    until("the guest is there", || console.exists());
     guest
-}
-
-fn eventually(what: &str, condition: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !condition() {
-        assert!(begun.elapsed() < TIMEOUT, "not: {what}");
-        std::thread::sleep(Duration::from_millis(10));
-    }
 }
 
 /// Gives the guard a lease, and returns the fencing level that it guarantees.
@@ -83,18 +74,18 @@ fn stopped_guard_keeps_its_watchdog_armed_only_if_guests_run() {
     let (host, socket) = (host.path(), host.path().join("guard.sock"));
     assert!(!watchdog.is_armed());
     let mut guard = spawn_guard(host, watchdog.path());
-    eventually("it listens", || socket.exists());
+    until("it listens", || socket.exists());
     assert!(watchdog.is_armed());
     // A short lease leaves the watchdog no time to wait for a renewal.
     assert_eq!(renew_lease(host, 1, 10), "guard");
     assert_eq!(renew_lease(host, 2, 20), "watchdog");
     stop(&mut guard);
     // The kernel reports a closed file asynchronously, possibly after the process has exited.
-    eventually("it is disarmed, since no guest runs", || !watchdog.is_armed());
+    until("it is disarmed, since no guest runs", || !watchdog.is_armed());
 
     std::fs::remove_file(&socket).unwrap();
     let mut guard = spawn_guard(host, watchdog.path());
-    eventually("it listens", || socket.exists());
+    until("it listens", || socket.exists());
     assert_eq!(renew_lease(host, 2, 20), "watchdog");
     let mut guest = guest(host);
     stop(&mut guard);
@@ -114,11 +105,11 @@ fn watchdog_without_magic_close_is_not_relied_on() {
     let host = tempfile::tempdir().unwrap();
     let watchdog = Watchdog::without_magic_close(host.path()).unwrap();
     let mut guard = spawn_guard(host.path(), watchdog.path());
-    eventually("it listens", || host.path().join("guard.sock").exists());
+    until("it listens", || host.path().join("guard.sock").exists());
     assert_eq!(renew_lease(host.path(), 1, 20), "guard");
     guard.kill().unwrap();
     guard.wait().unwrap();
-    eventually("it is disarmed", || !watchdog.is_armed());
+    until("it is disarmed", || !watchdog.is_armed());
 }
 
 #[test]

@@ -1,20 +1,17 @@
 //! Nodes log JSON objects with the fields in docs/operations/logging.md, and no secret at any level.
 
-use std::{
-    collections::BTreeSet,
-    time::{Duration, Instant},
-};
+use std::collections::BTreeSet;
 
 use client::{
     Client, Options,
     v1::{self, credentials_client::CredentialsClient, tokens_client::TokensClient},
 };
+use eventually::{LIMIT, Wait};
 use novacron_lab::{Cluster, ClusterOptions, Hosts, status};
 use serde_json::Value;
 
 use crate::harness::{await_phase, create, create_simulated_image, options, spec, start};
 
-const TIMEOUT: Duration = Duration::from_secs(60);
 const USER_DATA: &str = "#cloud-config\npassword: hunter2\n";
 
 /// The expected lines about operations. Words: service, operation, phase, status, and the target host's driver.
@@ -37,7 +34,7 @@ async fn log_lines_are_json_without_secrets() {
     // Create secrets of every kind, and use credentials.
     let vm = v1::VmSpec { user_data: USER_DATA.to_owned(), ..spec("none") };
     create(&client, "web", vm).await.unwrap();
-    await_phase(&client, "web", "running", TIMEOUT).await;
+    await_phase(&client, "web", "running").await;
     cluster.novacron(0, &["vm", "stop", "web"]).unwrap();
     let mutation = client.new_mutation().await.unwrap();
     let request = v1::CreateTokenRequest { mutation, ..Default::default() };
@@ -61,7 +58,7 @@ async fn log_lines_are_json_without_secrets() {
         ca_pem: access.authority,
         server_name: access.server_name,
         bearer: bearer.clone(),
-        deadline: TIMEOUT,
+        deadline: LIMIT,
         traceparent: None,
     });
     status(&reader.unwrap()).await.unwrap();
@@ -70,13 +67,12 @@ async fn log_lines_are_json_without_secrets() {
     let admin = last(&cluster.access.bearer);
     let secrets = ["hunter2".to_owned(), last(&token), last(&bearer), admin];
     // An operation is logged a moment after it has ended.
-    let begun = Instant::now();
+    let wait = Wait::start();
     loop {
-        tokio::time::sleep(Duration::from_millis(500)).await;
         let logged_operations = logged_operations(&cluster, &secrets);
         let missing = EXPECTED.iter().find(|expected| !logged_operations.contains(**expected));
         let Some(missing) = missing else { break };
-        assert!(begun.elapsed() < TIMEOUT, "{missing:?} is not among {logged_operations:?}");
+        wait.pause(format!("{missing:?} is not among {logged_operations:?}")).await;
     }
 }
 

@@ -8,6 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use eventually::LIMIT;
 use novacron_lab::{COLLECTOR, ClusterOptions, Hosts, Traces};
 use opentelemetry_proto::tonic::{
     collector::trace::v1::{
@@ -21,8 +22,6 @@ use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Request, Response, Status};
 
 use crate::harness::{await_phase, create_simulated_image, get, options, start};
-
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A span and the node that exported it.
 #[derive(Clone)]
@@ -71,7 +70,7 @@ impl Collector {
             let has_parent =
                 |(name, parent): &(&str, &str)| parent_of(&found, name) == Some(*parent);
             let is_complete = expected.iter().all(has_parent) && nodes(&found).len() > 1;
-            let timeout = if is_complete { Duration::from_secs(3) } else { TIMEOUT };
+            let timeout = if is_complete { Duration::from_secs(3) } else { LIMIT };
             if begun.elapsed() > timeout {
                 return found;
             }
@@ -181,7 +180,7 @@ async fn creation_and_migration_each_give_one_trace() {
         cluster.novacron(0, &["host", "cordon", host]).unwrap();
     }
     cluster.novacron(0, &["vm", "create", "web", "--image", "none", "--memory", "256"]).unwrap();
-    await_phase(&client, "web", "running", TIMEOUT).await;
+    await_phase(&client, "web", "running").await;
     for host in &elsewhere {
         cluster.novacron(0, &["host", "uncordon", host]).unwrap();
     }

@@ -4,22 +4,17 @@
 //! `novacron-nat-PROJECT`; the others share `novacron-nat`. The guest's command `reach ADDRESS` prints the id of the VM
 //! that responds, or `nobody`.
 
-use std::{
-    io::Write,
-    net::IpAddr,
-    os::unix::net::UnixStream,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{io::Write, net::IpAddr, os::unix::net::UnixStream, sync::Arc};
 
 use domain::{Fence, vm::VmSpec};
 use drivers::{Driver, LaunchSpec, conformance::Fixture};
+use eventually::eventually;
 use novacron_lab::DriverHost;
 
 use crate::{
     compute::driver::{LibvirtFixture, name},
     harness::programs,
-    ticking_guest::{TIMEOUT, can_run},
+    ticking_guest::can_run,
 };
 
 /// A guest and its address.
@@ -47,18 +42,17 @@ impl LibvirtFixture {
 
     /// Waits until host and guest agree on the guest's address.
     async fn await_address(&self, launch: LaunchSpec) -> NatGuest {
-        let begun = Instant::now();
-        loop {
+        eventually(async || {
             let addresses = self.driver.addresses(launch.vm).await.unwrap();
             let (output, _) = self.output(&launch, 0).await;
             if let [address] = addresses[..]
                 && output.contains(&format!("guest-ip {address}\r"))
             {
-                return NatGuest { launch, address };
+                return Ok(NatGuest { launch: launch.clone(), address });
             }
-            assert!(begun.elapsed() < TIMEOUT, "{addresses:?}: {output}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+            Err(format!("{addresses:?}: {output}"))
+        })
+        .await
     }
 
     /// Whether one guest reaches another, according to its own console.
@@ -68,8 +62,8 @@ impl LibvirtFixture {
         // Keep the socket open: input is lost if it closes before the guest has read it.
         let mut console = UnixStream::connect(console).unwrap();
         writeln!(console, "reach {}", to.address).unwrap();
-        let (prefix, begun) = (format!("reached {}: ", to.address), Instant::now());
-        loop {
+        let prefix = format!("reached {}: ", to.address);
+        eventually(async || {
             let (output, _) = self.output(&from.launch, before).await;
             let responder = output.split_once(&prefix).and_then(|(_, rest)| rest.split_once('\r'));
             if let Some((responder, _)) = responder {
@@ -77,11 +71,11 @@ impl LibvirtFixture {
                     [&*to.launch.vm.to_string(), "nobody"].contains(&responder),
                     "{responder} answers"
                 );
-                return responder != "nobody";
+                return Ok(responder != "nobody");
             }
-            assert!(begun.elapsed() < TIMEOUT, "no answer: {output}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+            Err(format!("no answer: {output}"))
+        })
+        .await
     }
 
     fn has_network(&self, name: &str) -> bool {

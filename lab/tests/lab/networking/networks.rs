@@ -8,9 +8,10 @@ mod conversion;
 use std::{
     io::{BufRead, BufReader, Write},
     net::TcpStream,
-    time::{Duration, Instant},
+    time::Instant,
 };
 
+use eventually::{LIMIT, Wait, blocking};
 use novacron_lab::{COLLECTOR, Cluster, ClusterOptions, Fencing, Hosts};
 use serde_json::Value;
 
@@ -18,7 +19,7 @@ use crate::{
     compute::guest_access::{User, import_image},
     consoles::Consoles,
     harness::{options, start},
-    ticking_guest::{TIMEOUT, can_run},
+    ticking_guest::can_run,
 };
 
 const MANUAL: &str = include_str!("../../../../docs/vms/networks.md");
@@ -141,14 +142,11 @@ impl Lab {
 
     /// Connects to the published port of a host, and checks that `web` responds.
     fn connect_to_web(&self, node: usize) -> BufReader<TcpStream> {
-        let begun = Instant::now();
-        let stream = loop {
-            match self.cluster.connect_from_outside(node, 443) {
-                Ok(stream) => break stream,
-                Err(error) => assert!(begun.elapsed() < TIMEOUT, "h{}: {error}", node + 1),
-            }
-            std::thread::sleep(Duration::from_millis(200));
-        };
+        let stream = blocking::eventually(|| {
+            self.cluster
+                .connect_from_outside(node, 443)
+                .map_err(|error| format!("h{}: {error}", node + 1))
+        });
         greeted_by_web(stream)
     }
 
@@ -156,11 +154,12 @@ impl Lab {
     #[track_caller]
     fn check_connections(&mut self) {
         self.consoles.open_new(&self.cluster, &self.web_id);
-        let (before, begun) = (self.consoles.count("echoed "), Instant::now());
+        let before = self.consoles.count("echoed ");
+        let wait = Wait::start();
         while self.consoles.count("echoed ") < before + 5 {
             let has_ended = self.consoles.count("connection ended") > 0;
-            assert!(!has_ended && begun.elapsed() < TIMEOUT, "{}", self.consoles.last_lines());
-            std::thread::sleep(Duration::from_millis(100));
+            assert!(!has_ended, "{}", self.consoles.last_lines());
+            wait.block(self.consoles.last_lines());
         }
         // Equal source ports explain a connection that hangs: see "Published ports" in the manual.
         let sources: Vec<_> = self.outside.iter().map(|it| it.get_ref().local_addr()).collect();
@@ -174,7 +173,7 @@ impl Lab {
 }
 
 fn greeted_by_web(stream: TcpStream) -> BufReader<TcpStream> {
-    stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+    stream.set_read_timeout(Some(LIMIT)).unwrap();
     let (mut stream, mut name) = (BufReader::new(stream), String::new());
     stream.read_line(&mut name).unwrap();
     assert_eq!(name, "web\n");
@@ -268,14 +267,7 @@ fn open_connections(lab: &mut Lab) {
     let listener = lab.cluster.collector().unwrap();
     listener.set_nonblocking(true).unwrap();
     lab.spawn("web", &format!("nc {} {} {SERVER}", COLLECTOR.ip(), COLLECTOR.port()));
-    let begun = Instant::now();
-    let stream = loop {
-        match listener.accept() {
-            Ok((stream, _)) => break stream,
-            Err(error) => assert!(begun.elapsed() < TIMEOUT, "{error}"),
-        }
-        std::thread::sleep(Duration::from_millis(100));
-    };
+    let (stream, _) = blocking::eventually(|| listener.accept());
     lab.outside.push(greeted_by_web(stream));
     lab.check_connections();
 }
@@ -346,12 +338,11 @@ fn database_keeps_its_address_in_a_failover(lab: &mut Lab) {
     lab.step("failover");
     let (lost, address) = (lab.host_of("db"), lab.ipv4_of("db"));
     lab.cluster.power_off_host(lost).unwrap();
-    let begun = Instant::now();
     let is_elsewhere =
         |db: Value| db["phase"] == "running" && db["host"] != format!("h{}", lost + 1);
+    let wait = Wait::start();
     while !is_elsewhere(lab.get("db")) {
-        assert!(begun.elapsed() < TIMEOUT, "{}", lab.get("db"));
-        std::thread::sleep(Duration::from_millis(500));
+        wait.block(lab.get("db"));
     }
     lab.await_boot("db");
     assert_eq!(lab.ipv4_of("db"), address);

@@ -11,17 +11,17 @@ use std::{
     fmt::Debug,
     path::{Path, PathBuf},
     process::Command,
-    time::{Duration, Instant},
 };
 
 use client::{Client, v1, v1::vm_backups_client::VmBackupsClient};
+use eventually::eventually;
 use novacron_lab::{Cluster, ClusterOptions, Hosts};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
     compute::real::type_at_console,
     harness::{await_phase, console_log, get, guest, options, programs, start},
-    ticking_guest::{TIMEOUT, can_run},
+    ticking_guest::can_run,
 };
 
 const WRITER: &str = "g.tick=0 g.noshell=1 g.numbers=1";
@@ -32,15 +32,14 @@ async fn until<T: Debug>(
     look: impl AsyncFn() -> T,
     is_wanted: impl Fn(&T) -> bool,
 ) -> T {
-    let begun = Instant::now();
-    loop {
+    eventually(async || {
         let seen = look().await;
         if is_wanted(&seen) {
-            return seen;
+            return Ok(seen);
         }
-        assert!(begun.elapsed() < TIMEOUT, "waited in vain for {what}: {seen:?}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+        Err(format!("waited in vain for {what}: {seen:?}"))
+    })
+    .await
 }
 
 /// A directory for a repository, and a file with its password.
@@ -207,7 +206,7 @@ async fn vm_of_a_lost_host_is_restored_elsewhere_and_in_a_new_cluster() {
     let node = lost[1..].parse::<usize>().unwrap() - 1;
     lab.cluster.power_off_host(node).unwrap();
     lab.terminal = (node + 1) % 3;
-    await_phase(&lab.client, "db", "unknown", TIMEOUT).await;
+    await_phase(&lab.client, "db", "unknown").await;
     // The commands of docs/protection/vm-backups.md, "A host is lost".
     lab.run(&format!("host confirm-dead {lost}"));
     lab.run("backup test db --console-text GUEST-UP");

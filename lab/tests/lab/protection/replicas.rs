@@ -3,6 +3,8 @@
 use std::time::{Duration, Instant};
 
 use client::v1;
+pub(crate) use eventually::blocking::eventually as until;
+use eventually::blocking::eventually;
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, InjectedBug};
 
 use crate::{
@@ -10,8 +12,6 @@ use crate::{
     harness::{cluster, create, guest, options, spec, start},
     ticking_guest::{can_run, real_cluster},
 };
-
-const TIMEOUT: Duration = Duration::from_secs(300);
 
 fn try_run(cluster: &Cluster, line: &str) -> Result<String, String> {
     let output = cluster.novacron(2, &line.split(' ').collect::<Vec<_>>());
@@ -23,33 +23,20 @@ fn run(cluster: &Cluster, line: &str) -> String {
     try_run(cluster, line).unwrap()
 }
 
-/// Repeats an attempt until it succeeds.
-#[track_caller]
-pub(crate) fn until<T>(mut attempt: impl FnMut() -> Result<T, String>) -> T {
-    let begun = Instant::now();
-    loop {
-        match attempt() {
-            Ok(value) => return value,
-            Err(seen) => assert!(begun.elapsed() < TIMEOUT, "{seen}"),
-        }
-        std::thread::sleep(Duration::from_millis(500));
-    }
-}
-
 #[track_caller]
 fn await_output(cluster: &Cluster, line: &str, expected: &str) -> String {
-    until(|| {
+    eventually(|| {
         try_run(cluster, line).and_then(|it| if it.contains(expected) { Ok(it) } else { Err(it) })
     })
 }
 
 fn replicas(cluster: &Cluster) -> Vec<v1::Replica> {
-    serde_json::from_str(&until(|| try_run(cluster, "replica list -o json"))).unwrap()
+    serde_json::from_str(&eventually(|| try_run(cluster, "replica list -o json"))).unwrap()
 }
 
 #[track_caller]
 fn await_replica(cluster: &Cluster, is_wanted: impl Fn(&v1::Replica) -> bool) -> v1::Replica {
-    until(|| {
+    eventually(|| {
         let replica = replicas(cluster).remove(0);
         if is_wanted(&replica) { Ok(replica) } else { Err(format!("{replica:?}")) }
     })
@@ -95,7 +82,7 @@ async fn replica_follows_its_vm_and_an_old_one_waits_for_a_user() {
     assert!(
         try_run(&cluster, "replica accept db").unwrap_err().contains("not known to have ended")
     );
-    until(|| try_run(&cluster, "host confirm-dead h1"));
+    eventually(|| try_run(&cluster, "host confirm-dead h1"));
     await_output(&cluster, "vm get db", "novacron replica accept db");
     await_output(&cluster, "alert list", "vm-replica-overdue");
     run(&cluster, "replica accept db");
@@ -129,7 +116,7 @@ async fn age_of_100_replicas() {
     run(&cluster, "backup-policy set mirror --replica --every 1m");
     let ages = || replicas(&cluster).iter().map(|it| it.age_seconds).collect::<Option<Vec<_>>>();
     let sent_mib = || replicas(&cluster).iter().map(|it| it.sent_bytes).sum::<u64>() >> 20;
-    until(|| ages().ok_or_else(|| format!("{:?}", replicas(&cluster))));
+    eventually(|| ages().ok_or_else(|| format!("{:?}", replicas(&cluster))));
     let (begun, before_mib, mut samples) = (Instant::now(), sent_mib(), Vec::new());
     while begun.elapsed() < Duration::from_secs(240) {
         samples.extend(ages().unwrap());
@@ -158,7 +145,7 @@ fn numbers_on_disk(cluster: &Cluster) -> u64 {
     let read = format!(
         "mkdir /r{mark} && strings -n 1 /dev/vdb >/n && echo top{mark}=$(tail -n 1 /n). all{mark}=$(wc -l </n).\n"
     );
-    until(|| {
+    eventually(|| {
         type_at_console(cluster, "db", &read);
         let log = try_run(cluster, "vm logs db")?;
         let [top, count] = ["top", "all"].map(|name| last_number(&log, &format!("{name}{mark}=")));
@@ -182,11 +169,12 @@ async fn guest_continues_from_its_replica_and_the_lost_numbers_are_rescued() {
         last_number(&String::from_utf8_lossy(&std::fs::read(&console).unwrap()), "wrote=")
             .unwrap_or(0)
     };
-    let await_written =
-        |count| until(|| (written() >= count).then_some(()).ok_or("it does not write".to_owned()));
+    let await_written = |count| {
+        eventually(|| (written() >= count).then_some(()).ok_or("it does not write".to_owned()))
+    };
     await_output(&cluster, "vm logs db", "GUEST-UP");
     // `vm console` ends only when the guest is silent.
-    until(|| {
+    eventually(|| {
         let printed = type_at_console(&cluster, "db", "echo up-$((40 + 2))\n");
         if printed.contains("up-42") { Ok(()) } else { Err(printed) }
     });
@@ -203,13 +191,13 @@ async fn guest_continues_from_its_replica_and_the_lost_numbers_are_rescued() {
     // The policy begins the last update.
     let requested = replicas(&cluster)[0].updated_revision;
     let mut history = vec![(Instant::now(), written())];
-    let replica = until(|| {
+    let replica = eventually(|| {
         let replica = replicas(&cluster).remove(0);
         history.push((Instant::now(), written()));
         if replica.updated_revision > requested { Ok(replica) } else { Err(replica.message) }
     });
     await_written(written() + 10);
-    until(|| {
+    eventually(|| {
         let files = std::fs::read_dir(cluster.instance_directory(0, &id)).unwrap().flatten();
         let layers =
             files.filter(|it| it.file_name().to_string_lossy().starts_with("disk-0.")).count();
@@ -249,7 +237,7 @@ fn checksums(cluster: &Cluster, command: &str) -> String {
     let line = format!(
         "test -b /dev/vdd && mkdir /m{mark} && {command} && sync && echo sum{mark}=$(cat /dev/vdb /dev/vdd | md5sum)\n"
     );
-    until(|| {
+    eventually(|| {
         type_at_console(cluster, "db", &line);
         let log = try_run(cluster, "vm logs db")?;
         let sums = log
@@ -325,5 +313,5 @@ fn check_migration_and_deletion(cluster: &Cluster, id: &str) {
     let copies = || std::fs::read_dir(&directory).unwrap().count();
     assert_eq!(copies(), 1);
     run(cluster, "vm delete db");
-    until(|| (copies() == 0).then_some(()).ok_or("the replica stays".to_owned()));
+    eventually(|| (copies() == 0).then_some(()).ok_or("the replica stays".to_owned()));
 }

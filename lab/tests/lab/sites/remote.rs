@@ -8,6 +8,7 @@ mod witness;
 
 use std::time::{Duration, Instant};
 
+use eventually::blocking::eventually;
 use novacron_lab::{COLLECTOR, Cluster, ClusterOptions, Hosts};
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -18,7 +19,7 @@ use tokio::{
 use crate::{
     compute::real::type_at_console,
     harness::{guest, programs, start},
-    protection::replicas::{last_number, until},
+    protection::replicas::last_number,
     ticking_guest::can_run,
 };
 
@@ -34,7 +35,7 @@ fn run(cluster: &Cluster, line: &str) -> String {
 
 #[track_caller]
 fn await_output(cluster: &Cluster, line: &str, expected: &str) -> String {
-    until(|| {
+    eventually(|| {
         try_run(cluster, line).and_then(|it| if it.contains(expected) { Ok(it) } else { Err(it) })
     })
 }
@@ -100,7 +101,7 @@ fn start_writer(cluster: &Cluster) {
 /// Types a command until the guest's log has a number after `MARK=`, and returns that.
 fn ask(cluster: &Cluster, command: &str) -> u64 {
     let mark = format!("mark{}=", fastrand::u32(..));
-    until(|| {
+    eventually(|| {
         type_at_console(cluster, "db", &format!("echo {mark}$({command}).\n"));
         let log = try_run(cluster, "vm logs db")?;
         last_number(&log, &mark).ok_or(log)
@@ -128,7 +129,9 @@ fn written(cluster: &Cluster) -> u64 {
 }
 
 fn await_written(cluster: &Cluster, count: u64) {
-    until(|| (written(cluster) >= count).then_some(()).ok_or_else(|| run(cluster, "vm logs db")));
+    eventually(|| {
+        (written(cluster) >= count).then_some(()).ok_or_else(|| run(cluster, "vm logs db"))
+    });
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -230,7 +233,7 @@ async fn project_survives_a_lost_site_as_rehearsed_and_returns() {
     await_written(&ber, 5);
     let await_update = |cluster: &Cluster| {
         let begun = Instant::now();
-        until(|| {
+        eventually(|| {
             let standby = try_run(cluster, "standby get default -o json")?;
             let json: serde_json::Value = serde_json::from_str(&standby).unwrap();
             let age = Some(&json["inbound"]["copies"][0]["ageSeconds"]).filter(|it| it.is_string());
@@ -243,7 +246,7 @@ async fn project_survives_a_lost_site_as_rehearsed_and_returns() {
     await_update(&muc);
     run(&ber, "standby delete default");
     ask(&ber, &format!("head -c 512 /dev/zero | {write}"));
-    until(|| {
+    eventually(|| {
         let left = run(&ber, "snapshot list db -o csv --no-headers --columns name");
         if left.contains("standby-") { Err(left) } else { Ok(()) }
     });

@@ -10,13 +10,13 @@ mod own_hosts;
 
 use cloud::Simulated;
 use drivers::ErrorKind;
+use eventually::until;
 use serde_json::Value;
 
 use crate::{
     call::{check_refusals, list, number},
     harness::Lab,
     monitoring::metrics::scrape,
-    scripted::until,
     shell::Shell,
 };
 

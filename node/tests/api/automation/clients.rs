@@ -1,9 +1,10 @@
 //! Runs provision/tests, with the real OpenTofu, Ansible and Python.
 
+use conventions::root;
 use std::{path::PathBuf, process::Command};
 
 use crate::{
-    conventions::docs::{binary_dir, old_cluster, root},
+    docs::{binary_dir, old_cluster},
     harness::Lab,
 };
 
@@ -30,22 +31,32 @@ async fn check(file: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs Terraform, Ansible or Python"]
 async fn terraform_manages_every_kind() {
     // Stores need `novacron-backup`, which nodes in this process do not find.
     run_pytest("tests/test_kinds.py", None).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs Terraform, Ansible or Python"]
 async fn terraform_plans_only_what_changes() {
     check("tests/test_terraform.py").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs Terraform, Ansible or Python"]
+async fn terraform_state_of_a_release_has_an_empty_plan() {
+    run_pytest("tests/test_released.py", None).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs Terraform, Ansible or Python"]
 async fn ansible_lists_and_applies() {
     check("tests/test_ansible.py").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs Terraform, Ansible or Python"]
 async fn python_client_works() {
     check("tests/test_python.py").await;
 }

@@ -6,9 +6,10 @@ mod commands;
 mod load_credential;
 mod manifests;
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use client::Client;
+use eventually::eventually;
 use futures_util::{StreamExt, stream};
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
@@ -29,15 +30,14 @@ fn group(project: &str, name: &str, fields: &Value) -> Value {
 
 /// Repeats a call about the group `web` until its response passes the test.
 async fn await_web(client: &Client, name: &str, passes: impl Fn(&Value) -> bool) -> Value {
-    let deadline = Instant::now() + Duration::from_secs(180);
-    loop {
+    eventually(async || {
         let response = ok(client, name, json!({"vmGroup": "web"})).await;
         if passes(&response) {
-            return response;
+            return Ok(response);
         }
-        assert!(Instant::now() < deadline, "{name}: {response}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+        Err(format!("{name}: {response}"))
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]

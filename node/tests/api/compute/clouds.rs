@@ -9,10 +9,11 @@ use std::{path::PathBuf, process::Stdio};
 
 use cloud::{Cloud, Key, Machine, Simulated, State};
 use drivers::ErrorKind;
+use eventually::until;
 use tempfile::TempDir;
 use tokio::process::Command;
 
-use crate::{harness::Lab, scripted::until};
+use crate::harness::Lab;
 
 /// The region of the simulated cloud, and an endpoint that no other test uses.
 const REGION: &str = "sim-1";

@@ -13,11 +13,11 @@ use client::{
 };
 use cloud::{Fault, Simulated};
 use drivers::ErrorKind;
+use eventually::until;
 
 use crate::{
     compute::migration::set,
     harness::{Lab, create_vm, get_vm, spec, wait_done},
-    scripted::until,
 };
 
 /// The region of the simulated clouds.

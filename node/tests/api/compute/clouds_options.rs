@@ -5,13 +5,13 @@ use axum::{
     Router,
     http::{Method, StatusCode, Uri},
 };
+use eventually::until;
 use serde_json::json;
 use tokio::net::TcpListener;
 
 use crate::{
     compute::{clouds::Shell, clouds_failing::spec_at},
     harness::{Lab, create_vm, get_vm},
-    scripted::until,
 };
 
 const REFUSAL: &str = "compute is down for repairs";

@@ -11,11 +11,11 @@ use client::{
 use cloud::{Fault, Simulated};
 use domain::{envelope::Command, provider::ProviderCommand};
 use drivers::ErrorKind;
+use eventually::{Wait, until};
 
 use crate::{
     compute::clouds_failing::{REGION, add_providers, spec_at},
     harness::{Lab, create_vm, wait_done},
-    scripted::until,
 };
 
 const PROVIDER: &str = "cloud";
@@ -73,8 +73,9 @@ async fn failed_launch_is_replaced_even_if_its_deletion_is_refused_at_first() {
     let client = lab.client();
     cloud.inject(Fault::FailLaunch);
     let created = create_vm(&client, "db", spec_at(PROVIDER)).await.unwrap();
+    let wait = Wait::start().every(std::time::Duration::from_millis(10));
     while cloud.pending_faults() == [Fault::FailLaunch] {
-        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
+        wait.pause("no launch has failed").await;
     }
     (0..3).for_each(|_| cloud.inject(Fault::Refuse(ErrorKind::Throttled)));
     cloud.inject(Fault::LoseResponse);

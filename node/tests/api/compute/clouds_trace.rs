@@ -12,6 +12,7 @@ use axum::{Router, body::Bytes, http::StatusCode, routing::post};
 use client::v1::{self, operations_client::OperationsClient};
 use cloud::{Kind, Simulated};
 use domain::trace::Trace;
+use eventually::until;
 use opentelemetry_proto::tonic::{
     collector::trace::v1::{
         ExportTraceServiceRequest, ExportTraceServiceResponse,
@@ -27,7 +28,6 @@ use tonic::{Request, Response, Status};
 use crate::{
     compute::clouds_failing::{REGION, add_providers, spec_at},
     harness::{Lab, create_vm, get_vm, spec, wait_done},
-    scripted::until,
 };
 
 /// An arbitrary trace id.

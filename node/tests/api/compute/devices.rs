@@ -2,16 +2,16 @@
 
 use domain::name::Name;
 use drivers::device::Offer;
+use eventually::blocking::eventually;
 
 use crate::{harness::Lab, shell::Shell};
 
 /// Repeats a command until its output has `expected`.
 fn await_output(shell: &Shell, line: &str, expected: &str) {
-    let has_it = |_: &u32| {
-        std::thread::sleep(std::time::Duration::from_millis(200));
-        shell.run(line).out.contains(expected)
-    };
-    assert!((0..300).find(has_it).is_some(), "{line}: {}", shell.run(line).out);
+    eventually(|| {
+        let output = shell.run(line).out;
+        output.contains(expected).then_some(()).ok_or(format!("{line}: {output}"))
+    });
 }
 
 /// Starts two hosts with one `gpu` each.

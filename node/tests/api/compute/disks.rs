@@ -10,15 +10,13 @@ use std::sync::{Arc, OnceLock};
 use actors::LocalHost;
 use client::{Client, Error, v1};
 use drivers::simulator::{Options, Simulator};
+use eventually::until;
 use v1::{
     pools_client::PoolsClient, snapshots_client::SnapshotsClient, vms_client::VmsClient,
     volumes_client::VolumesClient,
 };
 
-use crate::{
-    harness::{Lab, create_vm, get_vm, spec, wait_done},
-    scripted::until,
-};
+use crate::harness::{Lab, create_vm, get_vm, spec, wait_done};
 
 macro_rules! call {
     ($client:expr, $service:path, $method:ident, $request:expr) => {

@@ -14,6 +14,7 @@ use std::{
 
 use client::v1;
 use domain::operation::Kind;
+use eventually::{LIMIT, until};
 use v1::operations_client::OperationsClient;
 
 use crate::{
@@ -22,11 +23,10 @@ use crate::{
         migration::{cancel, host, migrate, schedule_host},
     },
     fault_env::{
-        ExpectedState, FAULTS, FaultEnv, NODES, RUNNING, STOPPED, TIMEOUT, host_name,
-        run_concurrently,
+        ExpectedState, FAULTS, FaultEnv, NODES, RUNNING, STOPPED, host_name, run_concurrently,
     },
     harness::{create_vm, get_vm, spec, wait_done},
-    scripted::{Fault, until},
+    scripted::Fault,
     tally::FaultTally,
 };
 
@@ -309,7 +309,7 @@ impl DrainSuite {
     /// Checks that the result is an allowed one, both in the cluster's state and on the hosts.
     async fn check(&self, trial: &Trial, before: &RequestedOperation) {
         let (trial_host, what) = (trial.host(), trial.describe());
-        let ended = self.env.client.wait(&before.operation, TIMEOUT, |_| ()).await.unwrap();
+        let ended = self.env.client.wait(&before.operation, LIMIT, |_| ()).await.unwrap();
         let what = format!("{what}, {}", ended.status);
         let cancelled = trial.label.starts_with("cancelled");
         match (trial.kind, ended.status.as_str()) {
@@ -366,7 +366,7 @@ impl DrainSuite {
         // A restore skips a VM whose old instance is still being removed, so it may take several.
         until("the VMs return", async || {
             let again = schedule_host(client, &trial.host(), "restore").await;
-            let ended = client.wait(&again.operation, TIMEOUT, |_| ()).await.unwrap();
+            let ended = client.wait(&again.operation, LIMIT, |_| ()).await.unwrap();
             assert_eq!(ended.status, "done", "{} again: {}", trial.describe(), ended.message);
             let mut hosts = Vec::new();
             for slot in &SLOTS {

@@ -10,11 +10,12 @@ use std::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use client::{Client, Error, v1};
 use domain::id::HostId;
+use eventually::eventually;
 use newtype_uuid::GenericUuid;
 use uuid::Uuid;
 use v1::{
@@ -27,34 +28,30 @@ use crate::{
     harness::{Lab, create_vm, get_vm, spec, wait_done},
 };
 
-const TIMEOUT: Duration = Duration::from_secs(90);
-
 pub async fn await_host(
     client: &Client,
     name: &str,
     condition: impl Fn(&v1::Host) -> bool,
 ) -> v1::Host {
-    let started = Instant::now();
-    loop {
+    eventually(async || {
         let host = host(client, name).await;
         if condition(&host) {
-            return host;
+            return Ok(host);
         }
-        assert!(started.elapsed() < TIMEOUT, "{host:?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        Err(format!("{host:?}"))
+    })
+    .await
 }
 
 pub async fn await_vm(client: &Client, name: &str, condition: impl Fn(&v1::Vm) -> bool) -> v1::Vm {
-    let started = Instant::now();
-    loop {
+    eventually(async || {
         let vm = get_vm(client, name).await.unwrap();
         if condition(&vm) {
-            return vm;
+            return Ok(vm);
         }
-        assert!(started.elapsed() < TIMEOUT, "{vm:?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        Err(format!("{vm:?}"))
+    })
+    .await
 }
 
 async fn confirm_dead(client: &Client, name: &str) -> Result<v1::Outcome, Error> {
@@ -186,9 +183,8 @@ async fn refused_host_is_retried_with_a_backoff() {
         "the host's id was replaced"
     );
     // The cluster's status gives the reason.
-    let started = Instant::now();
     let client = lab.client();
-    loop {
+    eventually(async || {
         let call = client.call(v1::GetClusterRequest::default(), async |channel, request| {
             ClustersClient::new(channel).get_cluster(request).await
         });
@@ -198,10 +194,10 @@ async fn refused_host_is_retried_with_a_backoff() {
                 reason.contains("exists already") && reason.contains("node n1 drives"),
                 "{reason}"
             );
-            break;
+            return Ok(());
         }
-        assert!(started.elapsed() < TIMEOUT, "the status does not list the refused host");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+        Err("the status does not list the refused host")
+    })
+    .await;
     lab.cluster.stop().await;
 }

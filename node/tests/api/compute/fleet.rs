@@ -10,6 +10,7 @@ use std::{
 };
 
 use client::{Client, v1};
+use eventually::{LIMIT, Wait, eventually};
 use v1::vms_client::VmsClient;
 
 use crate::harness::{Lab, create_vm, get_vm, spec, wait_done};
@@ -87,6 +88,7 @@ fn memory_mib() -> u64 {
 /// Waits until all VMs run, and returns how long that took.
 async fn await_running(lab: &Lab, count: usize, timeout: Duration) -> Duration {
     let started = Instant::now();
+    let wait = Wait::start().within(timeout);
     loop {
         // Reads the state directly: listing thousands of VMs repeatedly would dominate the measurement.
         let view = lab.cluster.daemons.iter().flatten().next().unwrap().store.view();
@@ -99,15 +101,13 @@ async fn await_running(lab: &Lab, count: usize, timeout: Duration) -> Duration {
         if running == count {
             return started.elapsed();
         }
-        assert!(started.elapsed() < timeout, "{running} of {count} run after {timeout:?}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
+        wait.pause(format!("{running} of {count} run")).await;
     }
 }
 
 /// Waits until all nodes have applied the same entry, and checks that their hashes and states are equal.
 async fn assert_same_state(lab: &Lab) {
-    let deadline = Instant::now() + Duration::from_secs(30);
-    loop {
+    eventually(async || {
         let views: Vec<_> =
             lab.cluster.daemons.iter().flatten().map(|daemon| daemon.store.view()).collect();
         if views.windows(2).all(|pair| pair[0].last_applied == pair[1].last_applied) {
@@ -115,15 +115,16 @@ async fn assert_same_state(lab: &Lab) {
                 assert_eq!(pair[0].history_hash(), pair[1].history_hash());
                 assert!(pair[0].state == pair[1].state, "equal chains, different states");
             }
-            return;
+            return Ok(());
         }
-        assert!(Instant::now() < deadline, "the nodes do not agree");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+        Err("the nodes do not agree")
+    })
+    .await;
 }
 
 /// Set `FLEET=10000` for the full size.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs a fleet of VMs under faults"]
 async fn a_fleet_runs_although_drivers_fail() {
     let count: u32 = std::env::var("FLEET").ok().map_or(1_000, |text| text.parse().unwrap());
     // A simulated host fits more than a hundred VMs.
@@ -137,8 +138,7 @@ async fn a_fleet_runs_although_drivers_fail() {
     let accept_duration = started.elapsed();
     let after = await_running(&lab, size, Duration::from_secs(600)).await;
     println!("{count} VMs: accepted in {accept_duration:.1?}, all running {after:.1?} later");
-    let timeout = Duration::from_secs(60);
-    let seen = tokio::time::timeout(timeout, watcher).await.unwrap().unwrap();
+    let seen = tokio::time::timeout(LIMIT, watcher).await.unwrap().unwrap();
     println!("a watch saw each running: {seen:?}");
     assert_same_state(&lab).await;
     let client = lab.client();
@@ -168,6 +168,7 @@ async fn a_fleet_runs_although_drivers_fail() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs a fleet of VMs under faults"]
 async fn operations_complete_when_any_actor_is_killed() {
     let lab = Lab::start(3, 3, 0).await;
     lab.create_image("tiny").await;
@@ -190,6 +191,7 @@ async fn operations_complete_when_any_actor_is_killed() {
 
 /// A leader that stops transfers its leadership, so clients do not wait for an election.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs a fleet of VMs under faults"]
 async fn operations_complete_while_nodes_restart() {
     let mut lab = Lab::start(3, 3, 0).await;
     lab.create_image("tiny").await;

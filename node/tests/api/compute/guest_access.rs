@@ -13,6 +13,7 @@ use client::{
     v1::{self, guests_client::GuestsClient},
 };
 use drivers::guest_access::{CHUNK_BYTES, INPUT_BYTES_MAX};
+use eventually::eventually;
 use tempfile::TempDir;
 use tonic::Code;
 
@@ -60,13 +61,7 @@ impl Fixture {
 
     /// Waits until the VM's host has reported its capabilities.
     async fn await_access(&self, client: &Client, vm: &str) {
-        for _ in 0..600 {
-            if run(client, vm, &["true"]).await.is_ok() {
-                return;
-            }
-            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-        }
-        run(client, vm, &["true"]).await.unwrap();
+        eventually(async || run(client, vm, &["true"]).await).await;
     }
 
     fn write(&self, name: &str, content: &[u8]) {

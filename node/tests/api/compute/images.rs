@@ -10,11 +10,11 @@ use std::{
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     process::Command,
-    time::{Duration, Instant},
 };
 
 use client::{Client, Code, Error, Upload, v1};
 use domain::id::Digest;
+use eventually::{LIMIT, eventually};
 use http::Method;
 use serde_json::json;
 use v1::images_client::ImagesClient;
@@ -25,8 +25,6 @@ use crate::{
     identity::isolation::project,
     transports::rest,
 };
-
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Writes a file of random bytes and returns its upload description.
 fn file(directory: &Path, bytes: usize) -> Upload {
@@ -81,15 +79,14 @@ async fn image(client: &Client, name: &str) -> v1::Image {
 }
 
 async fn await_holders(client: &Client, name: &str, count: usize) -> Vec<String> {
-    let started = Instant::now();
-    loop {
+    eventually(async || {
         let holders = image(client, name).await.holders;
         if holders.len() >= count {
-            return holders;
+            return Ok(holders);
         }
-        assert!(started.elapsed() < TIMEOUT, "only {holders:?} hold {name}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        Err(format!("only {holders:?} hold {name}"))
+    })
+    .await
 }
 
 /// For each node, whether it has an intact copy of the file.
@@ -169,7 +166,7 @@ async fn rebuild_changes_the_vm_only_when_its_host_has_the_image() {
     let rebuild = async || {
         let path = "/v1/projects/default/vms/web:rebuild";
         let (_, outcome) = rest(&lab, Method::POST, path, Some(json!({"image": "new"}))).await;
-        let ended = admin.wait(outcome["operation"].as_str().unwrap(), TIMEOUT, |_| ()).await;
+        let ended = admin.wait(outcome["operation"].as_str().unwrap(), LIMIT, |_| ()).await;
         let vm = get_vm(&admin, "web").await.unwrap();
         assert_eq!((vm.phase.as_str(), vm.message.as_str()), ("running", ""));
         (ended.unwrap(), vm.spec.unwrap().image)

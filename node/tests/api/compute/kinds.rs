@@ -12,6 +12,7 @@ use std::{
 
 use client::{Client, Error, v1};
 use domain::operation::Kind;
+use eventually::{LIMIT, until};
 use v1::vms_client::VmsClient;
 
 use crate::{
@@ -22,12 +23,12 @@ use crate::{
         probes,
     },
     fault_env::{
-        DELETED, ExpectedState, FAULTS, FaultEnv, NODES, PAUSED, RUNNING, STOPPED, TIMEOUT,
-        host_name, run_concurrently,
+        DELETED, ExpectedState, FAULTS, FaultEnv, NODES, PAUSED, RUNNING, STOPPED, host_name,
+        run_concurrently,
     },
     harness::{Lab, create_vm, spec, wait_done},
     monitoring::alerts,
-    scripted::{Fault, Script, until},
+    scripted::{Fault, Script},
     tally::FaultTally,
 };
 
@@ -231,7 +232,7 @@ impl Suite {
     async fn check(&self, trial: &Trial<'_>, label: &str) {
         let Trial { case, vm, operation, .. } = trial;
         let what = format!("{} at call {} {label}", case.name(), trial.call_index);
-        let ended = self.env.client.wait(operation, TIMEOUT, |_| ()).await.unwrap();
+        let ended = self.env.client.wait(operation, LIMIT, |_| ()).await.unwrap();
         let expected = match ended.status.as_str() {
             "done" => case.after,
             "rolled_back" => {
@@ -282,6 +283,7 @@ fn is_undoable(kind: Kind) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs operations on a cluster with scripted faults"]
 async fn every_operation_completes_or_rolls_back_under_faults() {
     let tally = Arc::new(FaultTally::default());
     // Together these futures would overflow the stack of a debug build.
@@ -307,6 +309,7 @@ async fn every_operation_completes_or_rolls_back_under_faults() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs operations on a cluster with scripted faults"]
 async fn a_driver_without_volumes_is_asked_to_discard_a_deleted_vms_disks() {
     // Whether the driver lacks the capability `disks`, and the only call that may remove the VM's disks from the pool.
     for (lacks_disks, expected) in [(false, "removevolume"), (true, "discard")] {

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use client::{Client, Error, v1};
 use domain::{limit, operation::Kind};
+use eventually::{Wait, eventually};
 use v1::{
     hosts_client::HostsClient, operations_client::OperationsClient,
     settings_client::SettingsClient, vms_client::VmsClient,
@@ -141,8 +142,7 @@ async fn migrations_run_queue_and_can_be_cancelled() {
         wait_done(&client, &outcome).await;
     }
     let outcome = migrate(&client, "big", "", 0).await.unwrap();
-    let started = std::time::Instant::now();
-    loop {
+    eventually(async || {
         let request =
             v1::GetOperationRequest { operation: outcome.operation.clone(), ..Default::default() };
         let seen = client.call(request, async |channel, request| {
@@ -150,10 +150,11 @@ async fn migrations_run_queue_and_can_be_cancelled() {
         });
         let seen = seen.await.unwrap();
         if seen.message.contains("without enough memory") {
-            break;
+            return Ok(());
         }
-        assert!(started.elapsed() < Duration::from_secs(20), "{seen:?}");
-    }
+        Err(format!("{seen:?}"))
+    })
+    .await;
     cancel(&client, &outcome.operation).await.unwrap();
     assert_eq!(wait_done(&client, &outcome).await.status, "rolled_back");
     assert_eq!(get_vm(&client, "big").await.unwrap().phase, "running");
@@ -221,24 +222,21 @@ async fn drain_moves_every_vm_that_can_migrate() {
 
     let drain = schedule_host(&client, name, "drain").await;
     let started = std::time::Instant::now();
+    let wait = Wait::start();
     while drain_preview(&client, name).await != [("pinned".to_owned(), "stays".to_owned())] {
-        assert!(
-            started.elapsed() < Duration::from_secs(60),
-            "{:?}",
-            drain_preview(&client, name).await
-        );
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        wait.pause(format!("{:?}", drain_preview(&client, name).await)).await;
     }
     assert_eq!(host(&client, name).await.schedule, "draining");
     println!("{before} guests left in {:.1?}", started.elapsed());
     for n in 0..12 {
-        let vm = loop {
+        let vm = eventually(async || {
             let vm = get_vm(&client, &format!("vm{n}")).await.unwrap();
             if vm.phase == "running" {
-                break vm;
+                return Ok(vm);
             }
-            assert!(started.elapsed() < Duration::from_secs(60), "{vm:?}");
-        };
+            Err(format!("{vm:?}"))
+        })
+        .await;
         assert_ne!(vm.host, name);
     }
 

@@ -21,6 +21,7 @@ use drivers::{
     Driver, Owner, Ownership,
     simulator::{self, Options, Simulator, StateDirectories},
 };
+use eventually::until;
 use newtype_uuid::GenericUuid;
 use uuid::Uuid;
 use v1::hosts_client::HostsClient;
@@ -137,6 +138,7 @@ async fn disks_and_guests_of_another_cluster_are_kept() {
     let cluster = cluster.split('.').find_map(|part| part.parse().ok()).unwrap();
     driver.set_owner(&Owner { cluster, ..owner }).await.unwrap();
     await_host(&client, "host-0001", |host| host.status == "ready").await;
+    until("the orphan is found", async || !orphans(&client, "host-0001").await.is_empty()).await;
     // Longer than it takes the node to check all instances on the host.
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(execution_state(old.path(), vm), (1, true), "the guest was stopped or restarted");
@@ -200,9 +202,7 @@ async fn failover_keeps_the_old_disks_as_orphans() {
     }
     lab.cluster.stop_node(0).await;
     await_host(&client, "host-0001", |host| host.status == "lost").await;
-    while get_vm(&client, "web").await.unwrap().phase != "running" {
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    until("web runs", async || get_vm(&client, "web").await.unwrap().phase == "running").await;
     lab.cluster.start_node(0).await.unwrap();
     await_host(&client, "host-0001", |host| host.status == "ready" && host.vms == 0).await;
     let found = orphans(&client, "host-0001").await;

@@ -17,15 +17,13 @@ use domain::{
     image::{File, FileKind},
 };
 use drivers::ErrorKind;
+use eventually::until;
 use newtype_uuid::GenericUuid;
 use serde_json::json;
 use uuid::Uuid;
 use v1::projects_client::ProjectsClient;
 
-use crate::{
-    harness::{Lab, create_vm, spec},
-    scripted::until,
-};
+use crate::harness::{Lab, create_vm, spec};
 
 const PROJECT: &str = "red";
 

@@ -4,12 +4,10 @@
 //! is a VM with 1 vCPU, 64 MiB and the image `tiny`. A plan is a dry run for a list of desired VMs.
 
 use client::{Client, Error, v1};
+use eventually::until;
 use v1::{hosts_client::HostsClient, vms_client::VmsClient};
 
-use crate::{
-    harness::{Lab, create_vm, get_vm, spec, wait_done},
-    scripted::until,
-};
+use crate::harness::{Lab, create_vm, get_vm, spec, wait_done};
 
 async fn set_rack(client: &Client, host: &str, rack: &str) {
     let request = v1::LabelHostRequest {

@@ -6,13 +6,13 @@
 use std::time::Duration;
 
 use client::{Client, v1};
+use eventually::until;
 use serde_json::{Value, json};
 
 use crate::{
     call::{check_refusals, list, ok},
     harness::{Lab, get_vm, wait_done},
     identity::isolation::project,
-    scripted::until,
 };
 
 async fn start() -> (Lab, Client) {

@@ -7,7 +7,7 @@
 use std::{
     path::Path,
     sync::{Arc, Mutex},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use actors::{FencingAgent, StopReason};
@@ -17,6 +17,7 @@ use domain::{
     name::Name,
 };
 use drivers::Driver;
+use eventually::Wait;
 use v1::{clusters_client::ClustersClient, vms_client::VmsClient};
 
 use crate::{
@@ -27,7 +28,8 @@ use crate::{
     harness::{Lab, create_vm, get_vm, spec, wait_done},
 };
 
-const TIMEOUT: Duration = Duration::from_secs(60);
+/// Shorter than an announced absence, whose end would satisfy the waits too.
+const BEFORE_ABSENCE_ENDS: Duration = Duration::from_secs(60);
 
 /// A fencing agent that only creates this file and reports success.
 fn agent(host: &str, marker_file: &Path) -> FencingAgent {
@@ -40,14 +42,13 @@ fn agent(host: &str, marker_file: &Path) -> FencingAgent {
 }
 
 async fn await_phase(client: &Client, name: &str, phase: &str) {
-    let started = Instant::now();
+    let wait = Wait::start().within(BEFORE_ABSENCE_ENDS);
     loop {
         let vm = get_vm(client, name).await.unwrap();
         if vm.phase == phase {
             return;
         }
-        assert!(started.elapsed() < TIMEOUT, "not {phase}: {vm:?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        wait.pause(format!("not {phase}: {vm:?}")).await;
     }
 }
 
@@ -97,10 +98,9 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     await_phase(&client, &web, "running").await;
     // A node that stops without an announcement is fenced.
     lab.cluster.stop_node(2).await;
-    let started = Instant::now();
+    let wait = Wait::start().within(BEFORE_ABSENCE_ENDS);
     while !marker_file.exists() {
-        assert!(started.elapsed() < TIMEOUT, "the fencing agent did not run");
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        wait.pause("the fencing agent did not run").await;
     }
     lab.cluster.stop().await;
 }

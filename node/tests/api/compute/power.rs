@@ -6,6 +6,7 @@ use std::{fs, os::unix::fs::symlink, path::PathBuf, time::Duration};
 use actors::{PowerPrograms, ProgramCall};
 use client::v1;
 use domain::name::Name;
+use eventually::until;
 use tempfile::TempDir;
 
 use crate::{compute::failover::await_host, harness::Lab, shell::Shell};
@@ -20,15 +21,6 @@ struct Site {
 
 fn host(node: usize) -> String {
     format!("host-{:04}", node + 1)
-}
-
-async fn eventually(what: &str, condition: impl Fn() -> bool) {
-    let wait = async {
-        while !condition() {
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(120), wait).await.expect(what);
 }
 
 impl Site {
@@ -58,7 +50,7 @@ impl Site {
         let stores: Vec<_> =
             lab.cluster.daemons.iter().flatten().map(|it| it.store.clone()).collect();
         let leader = &stores[lab.leader().await];
-        eventually("voters", || leader.status().voters.len() == voters).await;
+        until("voters", async || leader.status().voters.len() == voters).await;
         let learners =
             (0..nodes).filter(|it| !leader.status().voters.contains(&stores[*it].node()));
         let site = Site { learners: learners.collect(), lab, shell, directory };
@@ -78,7 +70,8 @@ impl Site {
 
     /// Waits until a program has run, and forgets that it has.
     async fn await_run(&self, kind: &str, node: usize) {
-        eventually(kind, || fs::remove_file(self.file(&format!("{kind}{node}.ran"))).is_ok()).await;
+        until(kind, async || fs::remove_file(self.file(&format!("{kind}{node}.ran"))).is_ok())
+            .await;
     }
 
     async fn await_host(&self, node: usize, condition: impl Fn(&v1::Host) -> bool) -> v1::Host {
@@ -86,7 +79,7 @@ impl Site {
     }
 
     async fn await_output(&self, line: &str, part: &str) {
-        eventually(part, || self.shell.run(line).out.contains(part)).await;
+        until(part, async || self.shell.run(line).out.contains(part)).await;
     }
 
     /// Checks commands, in which `HOST` stands for the node's host.
@@ -107,7 +100,7 @@ impl Site {
         let leader = self.lab.leader().await;
         self.lab.cluster.stop_node(leader).await;
         let daemons = || self.lab.cluster.daemons.iter().flatten();
-        eventually("a new leader", || daemons().any(|it| it.store.status().is_leader)).await;
+        until("a new leader", async || daemons().any(|it| it.store.status().is_leader)).await;
         self.lab.cluster.start_node(leader).await.unwrap();
     }
 }
@@ -274,7 +267,7 @@ async fn host_is_woken_instead_of_renting_and_for_a_failover() {
 
     site.lab.cluster.stop_node(1).await;
     let confirm = format!("host confirm-dead {}", host(1));
-    eventually("the lease to expire", || site.shell.run(&confirm).code == Some(0)).await;
+    until("the lease to expire", async || site.shell.run(&confirm).code == Some(0)).await;
     site.await_run("wake", 2).await;
     site.check(2, &[("host get HOST", 0, "must fail over")]);
     site.lab.cluster.start_node(2).await.unwrap();

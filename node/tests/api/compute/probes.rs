@@ -8,6 +8,7 @@
 use std::sync::Arc;
 
 use client::{Client, v1};
+use eventually::{LIMIT, until};
 use v1::operations_client::OperationsClient;
 
 use crate::{
@@ -15,8 +16,8 @@ use crate::{
         failover::await_host,
         migration::{cancel, host},
     },
-    fault_env::{FAULTS, FaultEnv, NODES, TIMEOUT, host_name, run_concurrently},
-    scripted::{Fault, until},
+    fault_env::{FAULTS, FaultEnv, NODES, host_name, run_concurrently},
+    scripted::Fault,
     tally::FaultTally,
 };
 
@@ -135,7 +136,7 @@ fn record(env: &FaultEnv, trial: &Trial, label: &str) {
 async fn check(env: &FaultEnv, trial: &Trial) {
     let Trial { host, call_index, fault, operation } = trial;
     let what = format!("probe of {host} at call {call_index} {fault:?}");
-    let parent = env.client.wait(operation, TIMEOUT, |_| ()).await.unwrap();
+    let parent = env.client.wait(operation, LIMIT, |_| ()).await.unwrap();
     let child = child_of(&env.client, operation, host).await;
     let is_failure = matches!(fault, Fault::Fails | Fault::ResponseLost | Fault::Holds);
     // All calls before the faulty one fail too.
@@ -150,7 +151,7 @@ async fn check(env: &FaultEnv, trial: &Trial) {
         };
         assert!(child.message.contains(expected_text), "{what}: {}", child.message);
         retry(&env.client, &child.id).await;
-        let again = env.client.wait(&child.id, TIMEOUT, |_| ()).await.unwrap();
+        let again = env.client.wait(&child.id, LIMIT, |_| ()).await.unwrap();
         assert_eq!(again.status, "done", "{what}: {again:?}");
     } else {
         assert_eq!((&*child.status, &*parent.status), ("done", "done"), "{what}: {child:?}");
@@ -168,9 +169,9 @@ async fn check(env: &FaultEnv, trial: &Trial) {
 async fn check_cancelled(env: &FaultEnv, trial: &Trial) {
     let Trial { host, call_index, operation, .. } = trial;
     let next = probe(&env.client, vec![host.clone()]).await.operation;
-    let next = env.client.wait(&next, TIMEOUT, |_| ()).await.unwrap();
+    let next = env.client.wait(&next, LIMIT, |_| ()).await.unwrap();
     assert_eq!(next.status, "done", "{host}: {next:?}");
-    let parent = env.client.wait(operation, TIMEOUT, |_| ()).await.unwrap();
+    let parent = env.client.wait(operation, LIMIT, |_| ()).await.unwrap();
     let child = child_of(&env.client, operation, host).await;
     for row in [&parent, &child] {
         assert_eq!((&*row.status, &*row.message), ("rolled_back", "cancelled"), "{row:?}");
@@ -204,7 +205,7 @@ async fn lose_node(env: &mut FaultEnv, lost: usize, probed_node: usize, label: &
     env.lab.cluster.start_node(lost).await.unwrap();
     let env = &*env;
     run_concurrently(trials, async |trial| {
-        let parent = env.client.wait(&trial.operation, TIMEOUT, |_| ()).await.unwrap();
+        let parent = env.client.wait(&trial.operation, LIMIT, |_| ()).await.unwrap();
         let child = child_of(&env.client, &trial.operation, &trial.host).await;
         assert_eq!(parent.status, "done", "{label}: {child:?}");
         assert!(child.message.starts_with("answered in"), "{label}: {child:?}");

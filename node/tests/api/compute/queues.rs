@@ -21,6 +21,7 @@ use domain::{
     operation::{Class, Kind, Operation, Status},
     table::Row,
 };
+use eventually::Wait;
 use tokio::sync::Mutex;
 use v1::operations_client::OperationsClient;
 
@@ -44,14 +45,11 @@ async fn probe(client: &Client, class: &str) -> Result<v1::Outcome, Error> {
 
 /// Retries the request while the VM is busy. Returns the operation, or `None` if the VM's state does not allow it.
 async fn act_when_free(client: &Client, kind: Kind, vm: &str) -> Option<String> {
-    const TIMEOUT: Duration = Duration::from_secs(60);
-    let started = Instant::now();
+    let wait = Wait::start();
     loop {
         match request_vm_action(client, kind, vm, "").await {
             Ok(outcome) => return Some(outcome.operation),
-            Err(error) if error.reason() == "VM_BUSY" && started.elapsed() < TIMEOUT => {
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
+            Err(error) if error.reason() == "VM_BUSY" => wait.pause(error).await,
             // For example, a guest that is restarting cannot be rebooted.
             Err(error) if error.reason() == "VM_STATE" => return None,
             Err(error) => panic!("{kind:?} of {vm}: {error}"),
@@ -107,6 +105,7 @@ fn check_order(state: &State, class: Class) -> (usize, u64) {
 
 /// Set `OPERATIONS` for a longer run.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs many operations while actors and leaders die"]
 async fn every_operation_ends_although_workers_and_leaders_die() {
     let total: usize = std::env::var("OPERATIONS").map_or(1_000, |text| text.parse().unwrap());
     let lab = Lab::start(3, 9, 10).await;

@@ -8,10 +8,10 @@ use std::{
     collections::BTreeMap,
     process::{Command, Stdio},
     sync::Arc,
-    time::Duration,
 };
 
 use base64::{Engine, engine::general_purpose::STANDARD};
+use eventually::LIMIT;
 use futures_util::{SinkExt, StreamExt};
 use http::Method;
 use serde_json::{Value, json};
@@ -36,7 +36,6 @@ use crate::{
     transports::{connect, rest_as},
 };
 
-const TIMEOUT: Duration = Duration::from_secs(60);
 /// The node that the client connects to. It drives one of the two hosts.
 const NODE: usize = 1;
 
@@ -132,7 +131,7 @@ impl Fixture {
         let mut data = Vec::new();
         while !data.ends_with(b"\n") {
             let read = child.stdout.as_mut().unwrap().read_buf(&mut data);
-            assert!(tokio::time::timeout(TIMEOUT, read).await.unwrap().unwrap() > 0);
+            assert!(tokio::time::timeout(LIMIT, read).await.unwrap().unwrap() > 0);
         }
         (child, String::from_utf8(data).unwrap().trim().to_owned())
     }
@@ -166,7 +165,7 @@ async fn next_message(
     socket: &mut WebSocketStream<impl AsyncRead + AsyncWrite + Unpin>,
 ) -> Result<String, (u16, String)> {
     loop {
-        let message = tokio::time::timeout(TIMEOUT, socket.next()).await.unwrap().unwrap().unwrap();
+        let message = tokio::time::timeout(LIMIT, socket.next()).await.unwrap().unwrap().unwrap();
         match message {
             Message::Binary(data) if !data.is_empty() => {
                 return Ok(String::from_utf8(data.to_vec()).unwrap());
@@ -299,7 +298,7 @@ async fn vnc_viewer_reaches_the_screen_through_a_local_port() {
         let mut viewer = TcpStream::connect(address).await.unwrap();
         viewer.write_all(b", hello").await.unwrap();
         let mut seen = [0; b"screen of far, hello".len()];
-        tokio::time::timeout(TIMEOUT, viewer.read_exact(&mut seen)).await.unwrap().unwrap();
+        tokio::time::timeout(LIMIT, viewer.read_exact(&mut seen)).await.unwrap().unwrap();
         assert_eq!(&seen, b"screen of far, hello");
     }
     screen.kill().await.unwrap();

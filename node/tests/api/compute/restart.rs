@@ -6,11 +6,12 @@
 
 use std::{
     sync::{Arc, Mutex, OnceLock},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use actors::{LocalHost, StopReason};
 use domain::{host::Capacity, name::Name};
+use eventually::Wait;
 
 use crate::{
     compute::failover::await_host,
@@ -99,11 +100,10 @@ async fn absence_ends_when_the_node_is_back() {
         // Once this change is done, the node has applied its own announcement of the absence.
         wait_done(&client, &create_vm(&client, "web", spec()).await.unwrap()).await;
         let store = &lab.cluster.daemons[0].as_ref().unwrap().store;
-        let started = Instant::now();
+        let wait = Wait::start().within(Duration::from_secs(60));
         while store.view().state.leases.values().any(|lease| lease.absence.is_some()) {
             // If the node did not end the absence, it would last 135 s.
-            assert!(started.elapsed() < Duration::from_secs(60), "guard: {has_guard}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            wait.pause(format!("guard: {has_guard}")).await;
         }
         let fencing = if has_guard { "guard" } else { "none" };
         await_host(&client, "host-0001", |host| host.fencing == fencing).await;

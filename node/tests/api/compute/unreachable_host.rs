@@ -3,7 +3,7 @@
 //! `Lab::start(3, 3, 0)` is an in-process cluster of three nodes, where node index `i` drives the simulated host
 //! `host_name(i)`. `silent_ms` is the time since the leader last heard from a node; `None` if it never has.
 
-use std::time::{Duration, Instant};
+use eventually::eventually;
 
 use crate::{
     compute::{
@@ -26,16 +26,15 @@ async fn new_vms_avoid_the_host_of_a_dead_leader() {
     await_host(&client, &dead, |host| host.status == "ready").await;
     lab.cluster.stop_node(leader).await;
     // The status shows the node as unreachable seconds before its lease looks stale.
-    let started = Instant::now();
-    loop {
+    eventually(async || {
         let seen = cluster(&client, false).await;
         let node = seen.nodes.iter().find(|node| node.name == format!("n{}", leader + 1));
         if seen.from_leader && node.unwrap().silent_ms.is_none_or(|ms| ms > 2_000) {
-            break;
+            return Ok(());
         }
-        assert!(started.elapsed() < Duration::from_secs(60), "{seen:?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        Err(format!("{seen:?}"))
+    })
+    .await;
     // More VMs than hosts, so that spreading them would otherwise use the unreachable one.
     let names = ["a", "b", "c", "d"];
     for name in names {

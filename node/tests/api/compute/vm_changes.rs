@@ -3,8 +3,7 @@
 //! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. `rest`
 //! is an admin's call to the second node.
 
-use std::time::Duration;
-
+use eventually::LIMIT;
 use http::Method;
 use serde_json::{Value, json};
 
@@ -23,7 +22,7 @@ pub async fn change(lab: &Lab, method: Method, path: &str, body: Value) -> Value
     let (status, outcome) = rest(lab, method, path, Some(body)).await;
     assert!(status.is_success(), "{path}: {outcome}");
     if let Some(operation) = outcome["operation"].as_str() {
-        let ended = lab.client().wait(operation, Duration::from_secs(60), |_| ()).await.unwrap();
+        let ended = lab.client().wait(operation, LIMIT, |_| ()).await.unwrap();
         assert_eq!(ended.status, "done", "{path}: {}", ended.message);
     }
     outcome

@@ -8,10 +8,11 @@ use std::{
 use actors::{AlertReceiver, ReceiverKind};
 use axum::{Router, routing::post};
 use domain::{alert::Severity, name::Name};
+use eventually::until;
 use tokio::{io::AsyncReadExt, net::TcpListener};
 use tokio_rustls::{TlsAcceptor, rustls};
 
-use crate::{harness::Lab, scripted::until, shell::Shell};
+use crate::{harness::Lab, shell::Shell};
 
 const SECRET: &str = "hunter2";
 

@@ -8,9 +8,10 @@
 mod grants;
 mod target;
 
-use std::{collections::BTreeSet, time::Duration};
+use std::collections::BTreeSet;
 
 use client::{Client, v1};
+use eventually::LIMIT;
 use futures_util::{StreamExt, stream};
 use http::Method;
 use prost_reflect::{DescriptorPool, DynamicMessage, MethodDescriptor, SerializeOptions};
@@ -377,7 +378,7 @@ async fn watch_leaks_nothing(lab: &Lab, viewer: &Caller, secrets: &[&str]) {
         let request = v1::WatchRequest { since_revision, project, ..Default::default() };
         let mut watch = client.watch(request);
         loop {
-            let event = tokio::time::timeout(Duration::from_secs(60), watch.next()).await;
+            let event = tokio::time::timeout(LIMIT, watch.next()).await;
             let event = event.unwrap().unwrap();
             let text = format!("{event:?}");
             assert!(!secrets.iter().any(|secret| text.contains(secret)), "{text}");

@@ -1,6 +1,8 @@
 //! The commands `join` and `node reset`, and the access that they give a machine.
 
-use std::{path::Path, process::Stdio, time::Duration};
+use std::{path::Path, process::Stdio};
+
+use eventually::{LIMIT, until};
 
 use crate::{
     harness::Lab,
@@ -46,16 +48,12 @@ async fn joined_machine_manages_the_cluster_until_its_node_is_removed() {
 
     let first = join().await;
     let mut node = command(machine.path(), "run -c m2.toml").stderr(Stdio::null()).spawn().unwrap();
-    let registered = async {
-        while novacron::node_setup::is_credential_pending(&path("data")) {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(60), registered).await.unwrap();
+    let is_pending = || novacron::node_setup::is_credential_pending(&path("data"));
+    until("the credential is registered", async || !is_pending()).await;
     check(run("--access own.json credential list").await, "node-m2");
 
     admin.ok("cluster remove m2");
-    tokio::time::timeout(Duration::from_secs(60), node.wait()).await.unwrap().unwrap();
+    tokio::time::timeout(LIMIT, node.wait()).await.unwrap().unwrap();
     check(run("--access own.json credential list").await, "revoked");
     check(run("node reset --yes -c m2.toml").await, "novacron init");
 

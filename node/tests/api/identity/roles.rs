@@ -4,6 +4,7 @@
 //! `web` has `SECRET` in its user data. `client_as(role, name)` creates a cluster-wide credential.
 
 use client::{Client, v1};
+use eventually::LIMIT;
 use tonic::Code;
 use v1::{events_client::EventsClient, vms_client::VmsClient};
 
@@ -63,7 +64,7 @@ async fn viewers_read_no_secrets() {
             let since_revision = outcome.revision - 1;
             let request = v1::WatchRequest { since_revision, kinds, ..Default::default() };
             let mut watch = caller.watch(request);
-            let event = tokio::time::timeout(std::time::Duration::from_secs(20), watch.next());
+            let event = tokio::time::timeout(LIMIT, watch.next());
             let event = event.await.unwrap().unwrap();
             assert_eq!(format!("{event:?}").contains(SECRET), may_read);
         }

@@ -4,7 +4,9 @@
 //! admin. In the simulated cloud a small-1 costs 0.012/h, and 0.015/h with its disk and address. Exit codes: 1 other
 //! error, 2 invalid input, 3 no host fits, 4 not found.
 
-use crate::{harness::Lab, scripted::until, shell::Shell};
+use eventually::until;
+
+use crate::{harness::Lab, shell::Shell};
 
 /// Runs commands in order. Each row has a command, its exit code, and a part of its output.
 fn check(shell: &Shell, table: &[(&str, i32, &str)]) {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use client::{Client, v1};
 use domain::cost::Month;
+use eventually::{LIMIT, until};
 use raft_store::Consistency;
 use serde_json::{Value, json};
 
@@ -15,7 +16,6 @@ use crate::{
     compute::clouds_failing::{REGION, add_providers, spec_at},
     harness::{Lab, create_vm, get_vm, wait_done},
     identity::isolation::{delete_vm, project},
-    scripted::until,
 };
 
 const GROUPINGS: [&str; 5] = ["project", "provider", "region", "label", "account"];
@@ -134,7 +134,7 @@ async fn events_have_prices_but_no_bills(admin: &Client) {
         admin.watch(v1::WatchRequest { since_revision: first.revision, ..Default::default() });
     let mut watched = Vec::new();
     while !watched.iter().any(|change: &v1::Change| change.kind == "project" && change.deleted) {
-        let event = tokio::time::timeout(Duration::from_secs(60), watch.next()).await;
+        let event = tokio::time::timeout(LIMIT, watch.next()).await;
         watched.extend(event.unwrap().unwrap().changes.iter().cloned());
     }
     for change in events.events.iter().flat_map(|event| &event.changes).chain(&watched) {

@@ -9,13 +9,14 @@ use std::{
     path::Path,
     process::{Child, Command, Stdio},
     sync::{Arc, Mutex},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use actors::{AlertReceiver, ReceiverKind};
 use axum::{Router, body::Bytes, http::StatusCode, routing::post};
 use client::{Client, v1};
 use domain::{alert::Severity, name::Name, operation::Kind};
+use eventually::{LIMIT, until};
 use serde_json::Value;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -25,7 +26,7 @@ use v1::{alerts_client::AlertsClient, operations_client::OperationsClient};
 
 use crate::{
     compute::kinds::request_vm_action,
-    fault_env::{NODES, TIMEOUT},
+    fault_env::NODES,
     harness::{Lab, create_vm, spec},
     monitoring::doctor::free_address,
     scripted::Fault,
@@ -119,14 +120,6 @@ fn receiver(name: &str, kind: ReceiverKind, url: String) -> AlertReceiver {
     }
 }
 
-async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
-    let started = Instant::now();
-    while !condition().await {
-        assert!(started.elapsed() < TIMEOUT, "timed out waiting for {what}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-}
-
 async fn set_rule(client: &Client, name: &str, rule: v1::AlertRule) {
     let mutation = client.new_mutation().await.unwrap();
     let request = v1::SetAlertRuleRequest {
@@ -214,6 +207,7 @@ impl Alertmanager {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: waits for a real Alertmanager"]
 async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
     let directory = tempfile::tempdir().unwrap();
     let alertmanager = Alertmanager::start(directory.path());
@@ -228,7 +222,7 @@ async fn a_stopped_guest_is_an_alert_in_alertmanager_until_it_runs_again() {
     let labels = [("role".to_owned(), "db".to_owned())];
     let db = v1::VmSpec { labels: labels.clone().into(), ..spec() };
     let created = create_vm(&client, "db", db).await.unwrap();
-    client.wait(&created.operation, TIMEOUT, |_| ()).await.unwrap();
+    client.wait(&created.operation, LIMIT, |_| ()).await.unwrap();
     // Fires for each VM with the label role=db that does not run (the signal is 0).
     let rule = v1::AlertRule {
         signal: "vm-running".to_owned(),

@@ -4,22 +4,11 @@
 //! `Lab::start(nodes, hosts, 0)` runs a cluster in this process, with simulated hosts and no driver failures. Canaries
 //! boot from the image `canary`; `set` changes a cluster setting.
 
-use std::time::{Duration, Instant};
-
 use client::{Client, v1};
+use eventually::until;
 use v1::alerts_client::AlertsClient;
 
 use crate::{compute::migration::set, harness::Lab, monitoring::metrics::scrape};
-
-const TIMEOUT: Duration = Duration::from_secs(90);
-
-async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
-    let started = Instant::now();
-    while !condition().await {
-        assert!(started.elapsed() < TIMEOUT, "timed out waiting for {what}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
-}
 
 /// The value of a metric series on the first node; 0 if it is missing.
 async fn metric_value(lab: &Lab, series: &str) -> f64 {

@@ -21,6 +21,7 @@ use domain::{
     data_key::DataKeyCommand, envelope::Command, name::Name, principal::Principal,
     provider::ProviderCommand,
 };
+use eventually::until;
 use novacron::{
     config::Config,
     dev::Access,
@@ -32,7 +33,6 @@ use crate::{
     compute::clouds::Shell,
     harness::{Lab, client, create_vm, spec, wait_done},
     identity::secrets::{create_key, create_provider},
-    scripted::until,
 };
 
 /// The directory and configuration of a future node, which a test may break.

@@ -3,6 +3,7 @@
 use std::{ops::Range, time::UNIX_EPOCH};
 
 use client::v1::{self, forecasts_client::ForecastsClient};
+use eventually::until;
 use http::Method;
 
 use crate::{
@@ -154,11 +155,11 @@ async fn capacity_lasts_longer_with_more_hosts_and_shorter_with_more_vms() {
         let found: v1::CapacityForecast = get(&lab, 1, "/v1/capacity").await;
         found.resources[0].busy_percent == Some(10)
     };
-    crate::monitoring::usage::until("200 of 2,048 GiB to be busy", counts_idle_host).await;
+    until("200 of 2,048 GiB to be busy", counts_idle_host).await;
 
     // The first node begins its own history, in the format with peaks.
     let own = lab.directory().join("n1/series/cluster");
     let has_peaks = async || own.metadata().is_ok_and(|file| file.len() == 380_192);
-    crate::monitoring::usage::until("the first allocation", has_peaks).await;
+    until("the first allocation", has_peaks).await;
     lab.cluster.stop().await;
 }

@@ -9,7 +9,6 @@ use std::{
     io::Write,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
-    time::{Duration, Instant},
 };
 
 use client::v1;
@@ -20,6 +19,7 @@ use domain::{
     patch::Patch,
     project::ProjectCommand,
 };
+use eventually::{Wait, eventually, until};
 use http::{Method, StatusCode};
 use serde_json::{Value, json};
 use telemetry::{Kind, MetricDesc};
@@ -33,7 +33,6 @@ use crate::{
     call::ok,
     harness::{Lab, create_vm, spec, wait_done},
     monitoring::doctor::free_address,
-    scripted::until,
     tasks::propose_as_admin,
     transports::{rest, watch},
 };
@@ -111,11 +110,25 @@ async fn scraped_metrics_match_the_inventory() {
     generate_activity(&lab).await;
     let group = json!({"name": "pair", "spec": {"template": spec(), "min": 2, "max": 2}});
     ok(&lab.client(), "CreateVmGroup", group).await;
-    let mut texts = Vec::new();
-    // All nodes are scraped, because some metrics exist only on the leader.
-    for node in 0..3 {
-        texts.push(scrape(&lab, node).await);
+
+    // Ended operations and costs are counted a moment later.
+    let texts = eventually(async || {
+        let mut texts = Vec::new();
+        // All nodes are scraped, because some metrics exist only on the leader.
+        for node in 0..3 {
+            texts.push(scrape(&lab, node).await);
+        }
+        check_scrapes(&texts).map(|()| texts)
+    })
+    .await;
+    for text in &texts {
+        promtool(&["check", "metrics"], text);
     }
+    lab.cluster.stop().await;
+}
+
+/// Panics if a metric differs from the inventory. Returns an error if one is still missing.
+fn check_scrapes(texts: &[String]) -> Result<(), String> {
     let inventory: BTreeMap<&str, &MetricDesc> = novacron::metrics::inventory()
         .iter()
         .copied()
@@ -123,7 +136,7 @@ async fn scraped_metrics_match_the_inventory() {
         .map(|metric| (metric.name, metric))
         .collect();
     let mut seen = BTreeSet::new();
-    for text in &texts {
+    for text in texts {
         let scraped = parse_scrape(text);
         for (name, labels) in &scraped.labels {
             let metric = inventory.get(name.as_str());
@@ -139,11 +152,13 @@ async fn scraped_metrics_match_the_inventory() {
             assert!(text.contains(&format!("# HELP {name} {}", metric.help)), "{name} has no help");
             seen.insert(metric.name);
         }
-        promtool(&["check", "metrics"], text);
     }
     let missing: Vec<_> =
         inventory.keys().filter(|name| !seen.contains(*name) && !OPTIONAL.contains(name)).collect();
-    assert!(missing.is_empty(), "no node exports {missing:?}");
+    if !missing.is_empty() {
+        return Err(format!("no node exports {missing:?}"));
+    }
+
     // Series that must be above 0, summed over all nodes.
     for needle in [
         r#"vm_operations_total{service="vm-operations",operation="create",status="done"}"#,
@@ -159,9 +174,12 @@ async fn scraped_metrics_match_the_inventory() {
         let values = texts.iter().flat_map(|text| text.lines());
         let values =
             values.filter_map(|line| line.strip_prefix(needle)?.trim().parse::<f64>().ok());
-        assert!(values.sum::<f64>() > 0.0, "no node exports {needle}");
+        let is_positive = values.sum::<f64>() > 0.0;
+        if !is_positive {
+            return Err(format!("no node exports {needle}"));
+        }
     }
-    lab.cluster.stop().await;
+    Ok(())
 }
 
 /// Gives all hosts a price, and the default project a budget.
@@ -218,8 +236,6 @@ async fn generate_activity(lab: &Lab) {
     assert_eq!(status, StatusCode::NOT_FOUND);
     let (status, _) = watch(lab, "/v1/events:watch?sinceRevision=0", 0).await;
     assert_eq!(status, StatusCode::OK);
-    // Ended operations are counted a moment later.
-    tokio::time::sleep(Duration::from_millis(1_500)).await;
 }
 
 pub async fn scrape(lab: &Lab, node: usize) -> String {
@@ -384,15 +400,14 @@ impl Prometheus {
 
     /// Repeats the query until it returns at least `count` series.
     async fn await_series(&self, query: &str, count: usize) {
-        let deadline = Instant::now() + Duration::from_secs(60);
-        loop {
+        eventually(async || {
             let found = self.instant_query(query).await;
             if found.len() >= count {
-                return;
+                return Ok(());
             }
-            assert!(Instant::now() < deadline, "{query}: {found:?}");
-            tokio::time::sleep(Duration::from_millis(300)).await;
-        }
+            Err(format!("{query}: {found:?}"))
+        })
+        .await;
     }
 }
 
@@ -401,6 +416,7 @@ const MAY_BE_EMPTY: &[&str] =
     &["failures_total", "outcome!=", "code!=", "novacron_rented", "novacron_cloud"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "long: waits for a real Prometheus"]
 async fn a_prometheus_server_evaluates_the_dashboards_and_rules() {
     if !has_prometheus() {
         return;
@@ -433,13 +449,12 @@ async fn a_prometheus_server_evaluates_the_dashboards_and_rules() {
         let is_relevant = MACHINE_DEPENDENT.iter().all(|name| rule["name"] != *name);
         rule["health"] == "ok" && (rule["state"] == "inactive" || !is_relevant)
     };
-    let started = Instant::now();
+    let wait = Wait::start();
     loop {
         let rules = prometheus.rules().await;
         assert!(rules.len() > 10);
         let Some(rule) = rules.iter().find(|rule| !is_healthy(rule)) else { break };
-        assert!(started.elapsed() < Duration::from_secs(90), "{rule}");
-        tokio::time::sleep(Duration::from_millis(300)).await;
+        wait.pause(format!("{rule}")).await;
     }
     lab.cluster.stop().await;
 }

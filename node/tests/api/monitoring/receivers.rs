@@ -8,11 +8,12 @@ use actors::{AlertReceiver, ReceiverKind};
 use axum::{Json, Router, http::StatusCode, routing::post};
 use cli::CheckStatus;
 use domain::{alert::Severity, name::Name};
+use eventually::until;
 use http::Method;
 use novacron::doctor::check_cluster;
 use serde_json::{Value, json};
 
-use crate::{harness::Lab, scripted::until, shell::Shell, transports::rest_at};
+use crate::{harness::Lab, shell::Shell, transports::rest_at};
 
 #[derive(Default)]
 struct Chat {

@@ -4,10 +4,9 @@
 //! index 0 is `n1` and drives `host-0001`, and so on. A response's `silent` lists the nodes that did not respond; their
 //! samples are missing.
 
-use std::time::{Duration, Instant};
-
 use client::{Client, v1};
 use domain::operation::Kind;
+use eventually::{eventually, until};
 use http::Method;
 use v1::monitoring_client::MonitoringClient;
 
@@ -16,8 +15,6 @@ use crate::{
     harness::{Lab, client, create_vm, get_vm, spec, wait_done},
     transports::rest_at,
 };
-
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 async fn vm_usage(client: &Client) -> v1::ListUseResponse {
     let call = client.call(v1::ListUseRequest::default(), async |channel, request| {
@@ -43,22 +40,14 @@ async fn series(client: &Client, vm: &str) -> v1::Series {
 
 /// Like `series`, but retries until all nodes have responded.
 async fn complete_series(client: &Client, vm: &str) -> v1::Series {
-    let started = Instant::now();
-    loop {
+    eventually(async || {
         let series = series(client, vm).await;
         if series.silent.is_empty() {
-            return series;
+            return Ok(series);
         }
-        assert!(started.elapsed() < TIMEOUT, "{:?} do not respond", series.silent);
-    }
-}
-
-pub(crate) async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
-    let started = Instant::now();
-    while !condition().await {
-        assert!(started.elapsed() < TIMEOUT, "timed out waiting for {what}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+        Err(format!("{:?} do not respond", series.silent))
+    })
+    .await
 }
 
 /// A simulated guest keeps one processor busy.

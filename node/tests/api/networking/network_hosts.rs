@@ -13,6 +13,7 @@ use domain::{
     instance::ObservedState,
     network::{HostNetwork, LinkReport, Prefix, SHARED, Via},
 };
+use eventually::until;
 use net_protocol::{Error, Link, Status};
 use serde_json::json;
 
@@ -23,7 +24,7 @@ use crate::{
         migration::{migrate, schedule_host},
     },
     harness::{Lab, create_vm, get_vm, spec, wait_done},
-    scripted::{Fault, Script, until},
+    scripted::{Fault, Script},
 };
 
 type Condition = Box<dyn Fn(&HostNetwork) -> bool + Send>;

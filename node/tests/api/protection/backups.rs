@@ -8,9 +8,9 @@ mod stores;
 use std::{
     path::Path,
     process::{Child, Command, Stdio},
-    time::{Duration, Instant},
 };
 
+use eventually::blocking::until;
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -134,15 +134,6 @@ impl Machine {
         let findings: Vec<Value> = serde_json::from_str(&self.run("doctor -o json").out).unwrap();
         let finding = findings.into_iter().find(|it| it["check"] == check).unwrap_or_default();
         ["verdict", "found"].map(|field| finding[field].as_str().unwrap_or_default().to_owned())
-    }
-}
-
-#[track_caller]
-fn until(what: &str, mut condition: impl FnMut() -> bool) {
-    let started = Instant::now();
-    while !condition() {
-        assert!(started.elapsed() < Duration::from_secs(180), "timed out waiting for {what}");
-        std::thread::sleep(Duration::from_millis(200));
     }
 }
 

@@ -1,6 +1,8 @@
 //! The first copies of many replicas.
 
-use crate::{compute::vm_changes::get, harness::Lab, scripted::until, shell::Shell};
+use eventually::until;
+
+use crate::{compute::vm_changes::get, harness::Lab, shell::Shell};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn host_copies_more_replicas_than_it_can_start_at_once() {

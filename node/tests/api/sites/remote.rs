@@ -6,13 +6,11 @@ mod dns_program;
 mod rights;
 mod standby;
 
-use std::{
-    sync::{Arc, OnceLock},
-    time::Duration,
-};
+use std::sync::{Arc, OnceLock};
 
 use actors::LocalHost;
 use drivers::simulator::{Options, Simulator};
+use eventually::eventually;
 
 use crate::{harness::Lab, shell::Shell};
 
@@ -47,17 +45,12 @@ impl Site {
     }
 
     async fn await_output(&self, line: &str, part: &str) {
-        let text = || {
+        eventually(async || {
             let output = self.shell.run(line);
-            output.out + &output.err
-        };
-        let wait = async {
-            while !text().contains(part) {
-                tokio::time::sleep(Duration::from_millis(200)).await;
-            }
-        };
-        let waited = tokio::time::timeout(Duration::from_secs(120), wait).await;
-        assert!(waited.is_ok(), "{line}: no {part:?} in {}", text());
+            let text = output.out + &output.err;
+            text.contains(part).then_some(()).ok_or(format!("{line}: no {part:?} in {text}"))
+        })
+        .await;
     }
 
     /// Creates `web`, whose guest writes 3 MiB between two snapshots.

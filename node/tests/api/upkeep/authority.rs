@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use domain::name::Name;
+use eventually::until;
 use novacron::{
     dev::Access,
     files::IdentityFiles,
@@ -21,7 +22,6 @@ use super::json;
 use crate::{
     call::check_refusals,
     harness::{Lab, client},
-    scripted::until,
     shell::Shell,
 };
 

@@ -1,10 +1,11 @@
 //! Maintenance. The program counts its runs in `runs`, waits while `hold` exists, and fails while `fail` exists.
 
 use actors::StopReason;
+use eventually::until;
 use tempfile::TempDir;
 
 use super::{json, script, vms};
-use crate::{harness::Lab, scripted::until, shell::Shell};
+use crate::{harness::Lab, shell::Shell};
 
 struct Fixture {
     lab: Lab,

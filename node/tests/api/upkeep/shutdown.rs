@@ -1,7 +1,9 @@
 //! A shutdown of the whole cluster.
 
+use eventually::until;
+
 use super::{json, script, vms};
-use crate::{harness::Lab, scripted::until, shell::Shell};
+use crate::{harness::Lab, shell::Shell};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn guests_end_in_order_and_come_back_with_their_machines() {

@@ -16,13 +16,13 @@ use std::{
 };
 
 use anyhow::{Result, ensure};
+use eventually::Wait;
 use novacron_lab::{COLLECTOR, Cluster, ClusterOptions, Hosts};
 
 use super::{GUEST, members};
 use crate::{
     compute::guest_access::{User, import_image},
     harness::{options, start},
-    ticking_guest::TIMEOUT,
 };
 
 const MANUAL: &str = include_str!("../../../../../docs/vms/vm-groups.md");
@@ -111,7 +111,7 @@ impl Lab {
     /// Waits until the latest responses are from this many guests, and the group has no other VM. Returns the guests.
     #[track_caller]
     fn await_servers(&self, count: usize) -> BTreeSet<String> {
-        let begun = Instant::now();
+        let wait = Wait::start().every(Duration::from_secs(1));
         loop {
             let guests = BTreeSet::from_iter(
                 self.responses.lock().unwrap().iter().rev().take(24).flatten().cloned(),
@@ -119,12 +119,7 @@ impl Lab {
             if guests.len() == count && members(&self.user).len() == count {
                 return guests;
             }
-            assert!(
-                begun.elapsed() < TIMEOUT,
-                "{guests:?}: {}",
-                self.user.run(manual("vm-group get web")).1
-            );
-            sleep(Duration::from_secs(1));
+            wait.block(format!("{guests:?}: {}", self.user.run(manual("vm-group get web")).1));
         }
     }
 
@@ -171,7 +166,7 @@ impl Lab {
         let peak = Instant::now() + Duration::from_secs(3 * 60);
         self.pass(hour, &[27], LOW);
         while !self.why().starts_with("4 VMs: forecast 4") {
-            assert!(Instant::now() < peak, "{}", self.why());
+            assert!(peak > Instant::now(), "{}", self.why());
             sleep(Duration::from_secs(1));
         }
         self.await_servers(4);

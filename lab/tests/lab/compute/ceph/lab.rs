@@ -3,14 +3,12 @@
 //! `db` writes consecutive numbers to its disk, and prints each once it is flushed. At each boot it prints how many the
 //! disk has, up to the first gap.
 
+use eventually::blocking::eventually;
 use novacron_lab::{Ceph, Cluster, ClusterOptions, Hosts};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::{
-    harness::{guest, programs, start},
-    protection::replicas::until,
-};
+use crate::harness::{guest, programs, start};
 
 pub struct Lab {
     pub cluster: Cluster,
@@ -46,7 +44,7 @@ impl Lab {
         .await;
         cluster.await_voters(nodes).await.unwrap();
         let lab = Lab { cluster, terminal: 0, nodes };
-        until(|| {
+        eventually(|| {
             let hosts = lab.json("pool get ceph")?["hosts"].as_array().map(Vec::len);
             if hosts == Some(nodes) {
                 Ok(())
@@ -83,13 +81,13 @@ impl Lab {
 
     #[track_caller]
     pub fn await_output(&self, line: &str, expected: &str) {
-        until(|| {
+        eventually(|| {
             self.try_run(line).and_then(|it| if it.contains(expected) { Ok(()) } else { Err(it) })
         });
     }
 
     pub fn field(&self, vm: &str, field: &str) -> String {
-        until(|| self.json(&format!("vm get {vm}")))[field].as_str().unwrap().to_owned()
+        eventually(|| self.json(&format!("vm get {vm}")))[field].as_str().unwrap().to_owned()
     }
 
     pub fn create_db(&self, options: &str) {
@@ -114,7 +112,7 @@ impl Lab {
     /// Waits until `db` has flushed more numbers, and returns the last.
     pub fn await_writes(&self) -> u64 {
         let before = self.printed("db", "numbers written ").len();
-        until(|| {
+        eventually(|| {
             let written = self.printed("db", "numbers written ");
             written
                 .last()
@@ -129,7 +127,7 @@ impl Lab {
         let exists = self.try_run(&format!("vm get {vm}")).is_ok();
         let boots = if exists { self.printed(vm, "numbers found ").len() } else { 0 };
         self.run(lines);
-        until(|| {
+        eventually(|| {
             self.printed(vm, "numbers found ")
                 .get(boots)
                 .copied()
@@ -164,7 +162,7 @@ impl Lab {
     }
 
     pub fn await_images(&self, count: usize) {
-        until(|| {
+        eventually(|| {
             let images = self.ceph().images().unwrap();
             if images.len() == count { Ok(()) } else { Err(format!("{images:?}")) }
         });

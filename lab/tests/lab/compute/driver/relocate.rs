@@ -14,6 +14,7 @@ use domain::{
     vm::{Disk, VmSpec},
 };
 use drivers::{Driver, DriverError, LaunchSpec, conformance::Fixture};
+use eventually::eventually;
 use novacron_lab::DriverHost;
 use rustix::process::Signal;
 
@@ -98,15 +99,14 @@ impl WritingGuest {
     }
 
     async fn copy_until(&self, pivots: bool, condition: impl Fn(Option<Progress>) -> bool) {
-        let begun = std::time::Instant::now();
-        loop {
+        eventually(async || {
             let response = self.copy_once(pivots).await;
             if response.as_ref().is_ok_and(|progress| condition(*progress)) {
-                return;
+                return Ok(());
             }
-            assert!(begun.elapsed() < self.libvirt.timeout(), "{response:?}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+            Err(format!("{response:?}"))
+        })
+        .await;
     }
 
     /// Copies the disk completely, and allows the pivot.

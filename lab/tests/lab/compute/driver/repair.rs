@@ -8,11 +8,11 @@
 use std::{
     path::{Path, PathBuf},
     process::Command,
-    time::{Duration, Instant},
 };
 
 use domain::{Revision, disk::Layer, instance::ObservedState};
-use drivers::{Driver, conformance::Fixture};
+use drivers::Driver;
+use eventually::Wait;
 use serde_json::{Value, json};
 
 use super::relocate::WritingGuest;
@@ -26,13 +26,14 @@ impl WritingGuest {
     /// Keeps only the snapshots that these log entries requested. Retries as a node does, but not after a permanent
     /// error.
     async fn keep_snapshots(&self, entries: &[u64]) {
-        let (mut launch, begun) = (self.launch.clone(), Instant::now());
+        let mut launch = self.launch.clone();
         launch.disks.kept_layers = entries.iter().copied().map(layer).collect();
         let reconfigure = async || self.libvirt.driver.reconfiguring()?.reconfigure(&launch).await;
+        let wait = Wait::start();
         while let Err(error) = reconfigure().await {
             let is_permanent = error.kind == drivers::ErrorKind::Permanent;
-            assert!(!is_permanent && begun.elapsed() < self.libvirt.timeout(), "{error}");
-            tokio::time::sleep(Duration::from_millis(200)).await;
+            assert!(!is_permanent, "{error}");
+            wait.pause(error).await;
         }
     }
 
@@ -75,10 +76,9 @@ impl WritingGuest {
 
     /// Waits until QEMU's only job has this status; `Null`: until it has none.
     async fn await_job(&self, status: Value) {
-        let begun = Instant::now();
+        let wait = Wait::start();
         while self.qmp("query-jobs", &json!({}))[0]["status"] != status {
-            assert!(begun.elapsed() < self.libvirt.timeout(), "the job is not {status}");
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            wait.pause(format!("the job is not {status}")).await;
         }
     }
 

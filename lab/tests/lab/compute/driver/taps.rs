@@ -3,12 +3,7 @@
 //! The test sends plans to the host's `novacron-net`, as a node would. The guest prints `guest-ip ADDRESS` for each DHCP
 //! lease.
 
-use std::{
-    collections::BTreeMap,
-    net::Ipv4Addr,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeMap, net::Ipv4Addr, sync::Arc};
 
 use domain::{
     Fence,
@@ -17,6 +12,7 @@ use domain::{
     vm::VmSpec,
 };
 use drivers::{Connection, Driver, LaunchSpec, RoutedNic, conformance::Fixture};
+use eventually::until;
 use novacron_lab::DriverHost;
 
 use super::LibvirtFixture;
@@ -55,14 +51,6 @@ fn plan(launch: &LaunchSpec) -> HostNetwork {
 }
 
 impl LibvirtFixture {
-    async fn until(&self, what: &str, condition: impl Fn() -> bool) {
-        let begun = Instant::now();
-        while !condition() {
-            assert!(begun.elapsed() < self.timeout(), "never {what}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    }
-
     /// Starts a guest whose NIC is in no plan yet, and runs `fault` while the driver waits for that.
     async fn interrupt_start(&self, launch: &LaunchSpec, fault: impl AsyncFn()) {
         let id = launch.vm.to_string();
@@ -71,7 +59,7 @@ impl LibvirtFixture {
             // The record names the process once libvirt has created it.
             let record = || std::fs::read_to_string(self.host.record_path(&id)).unwrap();
             let is_waiting = || state().contains("paused") && record().contains(r#""process":{"#);
-            self.until("paused", is_waiting).await;
+            until("paused", async || is_waiting()).await;
             let seen = self.driver.observe_all().await.unwrap().instances;
             assert!(seen.iter().all(|it| (it.observed, it.starts) == (ObservedState::Ready, 0)));
             fault().await;
@@ -127,9 +115,9 @@ async fn guest_runs_only_after_its_taps_are_connected() {
     // An admin, or libvirt-guests at a reboot, restores the guest from saved memory.
     let is_attached = || net.status().unwrap().nics.contains_key(&launch.mac(0));
     host.virsh(&["managedsave", &id]).unwrap();
-    libvirt.until("detached", || !is_attached()).await;
+    until("detached", async || !is_attached()).await;
     host.virsh(&["start", &id]).unwrap();
     // As a node's next poll does, this subscribes to the events of the new libvirtd.
     driver.observe_all().await.unwrap();
-    libvirt.until("attached again", is_attached).await;
+    until("attached again", async || is_attached()).await;
 }

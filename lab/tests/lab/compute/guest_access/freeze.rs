@@ -2,20 +2,17 @@
 //!
 //! The VM `db` has a file system at `/mnt`, a shell on its console, and no NIC, so `vm exec` always uses the agent.
 
-use std::{
-    fs,
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::{fs, path::Path};
 
 use client::v1;
+use eventually::blocking::until;
 use novacron_lab::{Cluster, Hosts};
 
 use super::{User, import_image};
 use crate::{
     compute::real::type_at_console,
     harness::{cluster_of, spec},
-    ticking_guest::{TIMEOUT, TickingGuest, can_run},
+    ticking_guest::{TickingGuest, can_run},
 };
 
 const EXEC: &str = "novacron vm exec db --timeout 20 --";
@@ -55,7 +52,7 @@ async fn snapshots_freeze_a_guest_and_never_leave_it_frozen() {
         before_freeze(&user, &format!("echo {marker}; sleep 2"));
         let (code, operation) = user.run("novacron snapshot create db --async 2>/dev/null");
         assert_eq!(code, 0, "{operation}");
-        wait_for(&marker, || has_text(&console, &marker));
+        until(&marker, || has_text(&console, &marker));
         match victim {
             Victim::Driver => cluster.kill_real_driver(0).unwrap(),
             Victim::Libvirtd => cluster.kill_libvirtd(0).unwrap(),
@@ -77,7 +74,7 @@ fn layers_are_merged_if_the_agent_may_not_freeze(cluster: &Cluster, user: &User,
     snapshot(user, "blocked", "no");
     assert_eq!(layers(files).len(), 2);
     user.check("novacron snapshot delete db blocked", 0, &[]);
-    wait_for("the merge", || layers(files).len() == 1);
+    until("the merge", || layers(files).len() == 1);
     restart_agent(cluster, "");
     await_thaw(user);
 }
@@ -136,7 +133,7 @@ fn restart_agent(cluster: &Cluster, options: &str) {
 fn shell(cluster: &Cluster, command: &str) {
     type_at_console(cluster, "db", &format!("rm -f /run/ended; {command}; touch /run/ended\n"));
     let ask = "test -e /run/ended && echo ended-$((40 + 2))\n";
-    wait_for(command, || type_at_console(cluster, "db", ask).contains("ended-42"));
+    until(command, || type_at_console(cluster, "db", ask).contains("ended-42"));
 }
 
 /// The file names of the disk's layers.
@@ -148,13 +145,4 @@ fn layers(files: &Path) -> Vec<String> {
 
 fn has_text(file: &Path, text: &str) -> bool {
     String::from_utf8_lossy(&fs::read(file).unwrap()).contains(text)
-}
-
-#[track_caller]
-fn wait_for(what: &str, is_done: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !is_done() {
-        assert!(begun.elapsed() < TIMEOUT, "timed out: {what}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
 }

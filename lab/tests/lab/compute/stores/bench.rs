@@ -4,7 +4,7 @@
 use std::{
     path::{Path, PathBuf},
     sync::Arc,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use domain::{
@@ -14,6 +14,7 @@ use domain::{
     name::Name,
 };
 use drivers::{DiskKey, Driver, DriverError, Extent, LaunchSpec, Part};
+use eventually::{LIMIT, Wait};
 use novacron_lab::{Ceph, DriverHost, SanHost};
 
 use crate::{
@@ -42,7 +43,7 @@ pub trait Host {
 }
 
 impl Host for DriverHost {
-    const TIMEOUT: Duration = Duration::from_secs(120);
+    const TIMEOUT: Duration = LIMIT;
 
     fn directory(&self) -> PathBuf {
         self.state()
@@ -101,10 +102,9 @@ impl<H: Host> Bench<H> {
     }
 
     pub async fn eventually(&self, condition: impl AsyncFn() -> bool) {
-        let begun = Instant::now();
+        let wait = Wait::start().within(H::TIMEOUT).every(H::TIMEOUT / 200);
         while !condition().await {
-            assert!(begun.elapsed() < H::TIMEOUT, "it does not happen");
-            tokio::time::sleep(H::TIMEOUT / 200).await;
+            wait.pause("it does not happen").await;
         }
     }
 
@@ -164,17 +164,14 @@ impl<H: Host> Bench<H> {
         reasons: &[&str],
         call: impl AsyncFn() -> Result<T, DriverError>,
     ) -> T {
-        let begun = Instant::now();
+        let wait = Wait::start().within(H::TIMEOUT);
         loop {
-            match call().await {
+            let error = match call().await {
                 Ok(value) => return value,
-                Err(error) => assert!(
-                    reasons.iter().any(|it| error.message.contains(it))
-                        && begun.elapsed() < H::TIMEOUT,
-                    "{error}"
-                ),
-            }
-            tokio::time::sleep(Duration::from_millis(300)).await;
+                Err(error) => error,
+            };
+            assert!(reasons.iter().any(|reason| error.message.contains(reason)), "{error}");
+            wait.pause(error).await;
         }
     }
 
@@ -196,10 +193,11 @@ impl<H: Host> Bench<H> {
 
     /// Copies until nothing remains, and then allows the pivot.
     pub async fn copy_fully(&self, launch: &mut LaunchSpec, task: &mut CopyTask) {
-        let (driver, begun) = (self.driver().reconfiguring().unwrap(), Instant::now());
+        let driver = self.driver().reconfiguring().unwrap();
         let copy = async || driver.copy_volume(task, Some(launch)).await;
+        let wait = Wait::start().within(H::TIMEOUT);
         while self.patiently(copy).await.unwrap().remaining_bytes > 0 {
-            assert!(begun.elapsed() < H::TIMEOUT, "the copy does not end");
+            wait.pause("the copy does not end").await;
         }
         (task.may_pivot, launch.disks.pivot_target) = (true, Some(task.to.clone()));
         launch.disks.key = task.key;

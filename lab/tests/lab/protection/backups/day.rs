@@ -123,8 +123,7 @@ async fn restic_accepts_what_a_day_of_faults_leaves() {
     if !novacron_lab::isolate_test() {
         return;
     }
-    let seed = std::env::var("SEED").ok().and_then(|it| it.parse().ok());
-    let seed = seed.unwrap_or_else(|| fastrand::u64(..));
+    let seed = novacron_lab::seed();
     println!("SEED={seed}");
     let mut random = fastrand::Rng::with_seed(seed);
     let store = SmallStore::mount();

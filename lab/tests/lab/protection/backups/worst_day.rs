@@ -1,5 +1,9 @@
 //! Three hosts with Debian guests are destroyed. Only the store, its password and the recovery key remain.
 
+use std::time::Duration;
+
+use eventually::Wait;
+
 use super::*;
 
 /// Without KVM, three guests boot for minutes, and their first backups take as long.
@@ -22,14 +26,15 @@ const ADDRESS: &str = "ip -4 -o address show scope global | grep -o 'inet [0-9.]
 impl Lab {
     /// Repeats a script in a guest until it succeeds.
     fn exec(&self, vm: &str, script: &str) -> String {
-        let begun = Instant::now();
+        let wait = Wait::start().within(TIMEOUT).every(Duration::from_secs(5));
         loop {
             match self.cluster.novacron(0, &["vm", "exec", vm, "--", "sh", "-c", script]) {
                 Ok(output) => return output,
-                Err(error) if begun.elapsed() > TIMEOUT => {
-                    panic!("{error}\n{}", self.run(&format!("vm logs {vm}")))
+                Err(error) => {
+                    if let Err(error) = wait.try_block(error) {
+                        panic!("{error}\n{}", self.run(&format!("vm logs {vm}")));
+                    }
                 }
-                Err(_) => std::thread::sleep(Duration::from_secs(5)),
             }
         }
     }
@@ -57,11 +62,10 @@ impl Lab {
         VMS.iter().for_each(|vm| drop(self.exec(vm, FACTS)));
         self.run(&format!("store create nas {}", store.arguments()));
         self.run("backup-policy set nightly --store nas");
-        let begun = Instant::now();
+        let wait = Wait::start().within(TIMEOUT).every(Duration::from_secs(10));
         while self.run("backup status -o csv --no-headers --columns state") != "recent\n".repeat(3)
         {
-            assert!(begun.elapsed() < TIMEOUT, "{}", self.run("backup list"));
-            tokio::time::sleep(Duration::from_secs(10)).await;
+            wait.pause(self.run("backup list")).await;
         }
         self.run("cluster backup --store nas");
         for vm in VMS {

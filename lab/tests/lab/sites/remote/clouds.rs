@@ -8,9 +8,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use eventually::blocking::eventually;
 use novacron_lab::{Cluster, Hosts};
 
-use super::{await_output, qemu_cloud::QemuCloud, run, try_run, until};
+use super::{await_output, qemu_cloud::QemuCloud, run, try_run};
 use crate::{harness::cluster_of, ticking_guest::can_run};
 
 /// Each line of /numbers has a number, the time and the boot's id. The console gets it once it is on the disk.
@@ -29,7 +30,7 @@ ssh_authorized_keys:
   - "#;
 
 fn exec(cluster: &Cluster, command: &str) -> String {
-    until(|| {
+    eventually(|| {
         cluster
             .novacron(0, &["vm", "exec", "db", "--", "sh", "-c", command])
             .map_err(|it| it.to_string())

@@ -3,10 +3,11 @@
 
 use std::time::Duration;
 
+use eventually::blocking::eventually;
 use novacron_lab::{Cluster, ClusterOptions, Hosts};
 use tokio::sync::watch;
 
-use super::{add_peer, run, try_run, until};
+use super::{add_peer, run, try_run};
 use crate::{
     harness::{programs, start},
     ticking_guest::can_run,
@@ -35,7 +36,7 @@ const ROUNDS: &[&[Fault]] = &[
 
 /// Waits until one site runs both VMs, and the other has fresh copies. Returns the first.
 pub(super) fn await_owner(sites: &[Cluster; 2]) -> usize {
-    until(|| {
+    eventually(|| {
         let list = |line| sites.each_ref().map(|site| try_run(site, line).unwrap_or_default());
         let phases = list("vm list -o csv --no-headers --columns phase");
         let states = list("standby list -o csv --no-headers --columns state,vms,reason");
@@ -73,7 +74,7 @@ async fn project_runs_at_one_site_under_faults() {
     if !can_run("faults between two sites") {
         return;
     }
-    let seed = std::env::var("SEED").map_or(1, |seed| seed.parse().unwrap());
+    let seed = novacron_lab::seed();
     let mut random = fastrand::Rng::with_seed(seed);
     let options = || ClusterOptions::new(1, Hosts::Real, programs());
     let mut sites = [start(options()).await, start(options()).await];
@@ -89,7 +90,7 @@ async fn project_runs_at_one_site_under_faults() {
         let source = await_owner(&sites);
         let (target, delay) = (1 - source, Duration::from_millis(random.u64(..6_000)));
         println!("site {source} switches over; after {delay:?}: {faults:?}");
-        until(|| try_run(&sites[source], "standby switchover default --async"));
+        eventually(|| try_run(&sites[source], "standby switchover default --async"));
         tokio::time::sleep(delay).await;
         for fault in *faults {
             match fault {

@@ -1,12 +1,13 @@
 //! Live migrations between two clusters. The guest writes numbers, and continues after the last one on its disk when it
 //! boots. So a lost write shows as a number that is written twice.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use eventually::{Wait, blocking::eventually};
 use novacron_lab::{Cluster, ClusterOptions, Guest, Hosts};
 use tokio::sync::watch;
 
-use super::{add_peer, await_output, faults::check_one_site_at_a_time, run, try_run, until};
+use super::{add_peer, await_output, faults::check_one_site_at_a_time, run, try_run};
 use crate::{
     harness::{guest, programs, start},
     ticking_guest::can_run,
@@ -54,7 +55,7 @@ impl Sites {
 
     /// Waits until one site runs the guest, and may migrate it again. Returns that site.
     fn await_one_guest(&self) -> usize {
-        let owner = until(|| {
+        let owner = eventually(|| {
             let results = self
                 .sites
                 .each_ref()
@@ -65,7 +66,7 @@ impl Sites {
             (0..2).find(is_owner).ok_or(format!("{results:?} {guests:?}"))
         });
         let before = self.printed("numbers written ").len();
-        until(|| {
+        eventually(|| {
             (self.printed("numbers written ").len() > before + 3)
                 .then_some(())
                 .ok_or("it does not write".to_owned())
@@ -82,7 +83,7 @@ impl Sites {
         let (boots, last) = (self.boots(), self.printed("numbers written ").pop());
         run(&self.sites[owner], "vm stop db --force");
         run(&self.sites[owner], "vm start db");
-        until(|| (self.boots() > boots).then_some(()).ok_or("it does not boot".to_owned()));
+        eventually(|| (self.boots() > boots).then_some(()).ok_or("it does not boot".to_owned()));
         let (found, written) = (self.printed("numbers found "), self.printed("numbers written "));
         assert!(found.last().copied() >= last, "{found:?}, not {last:?}");
         // A line that a migration has cut in two can look like any one number, but no run of them.
@@ -152,7 +153,6 @@ const FAULTS: &[&[Fault]] = &[
 ];
 
 fn await_moment([source, target]: [&Cluster; 2], vm: &str, moment: Moment) {
-    let begun = Instant::now();
     let is_reached = || match moment {
         Moment::Streaming => true,
         Moment::Paused => source
@@ -160,13 +160,11 @@ fn await_moment([source, target]: [&Cluster; 2], vm: &str, moment: Moment) {
             .is_ok_and(|it| it.intervals.iter().all(|it| it.ended_us.is_some())),
         Moment::SourceEnded => source.guest_pids(0).is_empty(),
     };
+    let wait = Wait::start().every(Duration::from_millis(5));
     while target.guest_pids(0).is_empty() || !is_reached() {
-        assert!(
-            begun.elapsed() < Duration::from_secs(120),
-            "{}",
-            run(source, "operation list -o wide")
-        );
-        std::thread::sleep(Duration::from_millis(5));
+        if let Err(error) = wait.try_block("the moment does not come") {
+            panic!("{error}\n{}", run(source, "operation list -o wide"));
+        }
     }
 }
 

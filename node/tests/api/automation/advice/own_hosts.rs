@@ -5,9 +5,10 @@ use domain::{
     envelope::Command,
     principal::Principal,
 };
+use eventually::until;
 
 use super::access::shell_as;
-use crate::{harness::Lab, scripted::until, shell::Shell};
+use crate::{harness::Lab, shell::Shell};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn manifest_reverts_a_smaller_size_only_if_it_names_the_size() {

@@ -4,12 +4,13 @@
 //! the other way. Each step is a kind of operation and the index of the driver call at which it is blocked.
 
 use domain::operation::Kind;
+use eventually::until;
 
 use super::{DrainSuite, HOSTS, RequestedOperation, TARGETS, Trial, targets};
 use crate::{
     compute::migration::host,
     fault_env::{NODES, host_name, run_concurrently},
-    scripted::{Fault, until},
+    scripted::Fault,
 };
 
 impl DrainSuite {

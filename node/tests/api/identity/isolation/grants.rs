@@ -1,5 +1,6 @@
 //! Grants. The project `blue` has the VM `blue` with the label `team=shop`, and the VM `xenon` without it.
 
+use eventually::LIMIT;
 use novacron::dev::Access;
 
 use super::*;
@@ -85,10 +86,7 @@ async fn no_call_reveals_vms_that_a_grant_does_not_select() {
             let mut watch =
                 caller.client.watch(v1::WatchRequest { since_revision, ..Default::default() });
             loop {
-                let event = tokio::time::timeout(Duration::from_secs(60), watch.next())
-                    .await
-                    .unwrap()
-                    .unwrap();
+                let event = tokio::time::timeout(LIMIT, watch.next()).await.unwrap().unwrap();
                 assert!(!secrets.iter().any(|it| format!("{event:?}").contains(it)), "{event:?}");
                 if event.changes.iter().any(|change| change.kind == "vm" && change.deleted) {
                     break;

@@ -9,10 +9,10 @@ use std::{
 use cloud::{Change, Simulated, State};
 use disk_agent::{Agent, Exit};
 use drivers::health::SIMULATED_FAILURE;
+use eventually::until;
 use tokio::sync::oneshot;
 
 use super::{PHASE, Site};
-use crate::scripted::until;
 
 const MIB: usize = 1 << 20;
 

@@ -3,10 +3,11 @@
 use std::{path::Path, time::Duration};
 
 use actors::ProgramCall;
+use eventually::until;
 use serde_json::Value;
 
 use super::{PHASE, Site};
-use crate::{harness::Lab, scripted::until};
+use crate::harness::Lab;
 
 /// Starts a site whose program for DNS writes its input to `dns`.
 async fn site(dns: &Path) -> Site {

@@ -9,6 +9,7 @@ use std::{
 };
 
 use backup_job::{FailureKind, Task};
+use eventually::blocking::until;
 
 use crate::fixture::*;
 
@@ -21,20 +22,45 @@ fn is_locked(disk: &Path) -> bool {
     !write.unwrap().status.success()
 }
 
+fn has_idle_priority(pid: &str) -> bool {
+    let policy = output(Command::new("chrt").args(["-p", pid]));
+    String::from_utf8_lossy(&policy).contains("SCHED_IDLE")
+        && output(Command::new("ionice").args(["-p", pid])) == b"idle\n"
+}
+
+#[test]
+fn backup_runs_at_idle_priority() {
+    let Some(mut fixture) = Fixture::new() else { return };
+    let disk = fixture.disk("disk", 40 * MIB, None, &[(0, 40 << 10)]);
+    fixture.has_low_priority = true;
+    fixture.bandwidth_mib_s = 1;
+
+    let job = fixture.start(save(&disk));
+    until("the priority is idle", || has_idle_priority(&job.process.id().to_string()));
+}
+
+#[test]
+#[ignore = "long: waits for work of idle priority, which starves on a busy machine"]
+fn disk_is_read_at_idle_priority() {
+    let Some(mut fixture) = Fixture::new() else { return };
+    let disk = fixture.disk("disk", 40 * MIB, None, &[(0, 40 << 10)]);
+    fixture.has_low_priority = true;
+
+    let job = fixture.start_slowly(save(&disk));
+    for pid in [job.process.id().to_string(), job.child("qemu-nbd").to_string()] {
+        assert!(has_idle_priority(&pid));
+    }
+}
+
 #[test]
 fn a_killed_backup_releases_its_disk_and_can_be_repeated() {
     let Some(mut it) = Fixture::new() else { return };
     let disk = it.disk("disk", 40 * MIB, None, &[(0, 40 << 10)]);
     let job = it.start_slowly(save(&disk));
     assert!(is_locked(&disk));
-    for pid in [job.process.id().to_string(), job.child("qemu-nbd").to_string()] {
-        let policy = output(Command::new("chrt").args(["-p", &pid]));
-        assert!(String::from_utf8_lossy(&policy).contains("SCHED_IDLE"));
-        assert_eq!(output(Command::new("ionice").args(["-p", &pid])), b"idle\n");
-    }
-    wait_until("a pack is written", || !files(&it.path("store/data")).is_empty());
+    until("a pack is written", || !files(&it.path("store/data")).is_empty());
     drop(job);
-    wait_until("the disk is unlocked", || !is_locked(&disk));
+    until("the disk is unlocked", || !is_locked(&disk));
     assert_eq!(it.list(), []);
     it.save(backup("a", &disk));
     it.assert_restores("a", &disk);
@@ -54,7 +80,7 @@ fn a_job_ends_when_its_heartbeats_stop() {
         writeln!(input, "{}", serde_json::to_string(&it.job(save(&disk))).unwrap()).unwrap();
         let _open_input = (!closes_input).then_some(input);
         assert_eq!(job.wait().unwrap().code(), Some(3));
-        wait_until("the disk is unlocked", || !is_locked(&disk));
+        until("the disk is unlocked", || !is_locked(&disk));
     }
     assert_eq!(it.list(), []);
 }

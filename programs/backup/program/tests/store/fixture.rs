@@ -7,7 +7,6 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, ChildStdout, Command, Stdio},
     thread,
-    time::{Duration, Instant},
 };
 
 use backup_job::{
@@ -54,14 +53,6 @@ pub fn files(directory: &Path) -> BTreeMap<PathBuf, u64> {
         }
     }
     found
-}
-
-pub fn wait_until(condition: &str, is_met: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !is_met() {
-        assert!(begun.elapsed() < Duration::from_secs(300), "still not true: {condition}");
-        thread::sleep(Duration::from_millis(20));
-    }
 }
 
 /// Describes a backup with the disk `root`.
@@ -157,6 +148,8 @@ impl Drop for Running {
 }
 
 pub struct Fixture {
+    /// Whether jobs lower their priority, as they do for users. They then starve on a busy machine.
+    pub has_low_priority: bool,
     directory: TempDir,
     pub store: StoreAccess,
     pub bandwidth_mib_s: u32,
@@ -173,7 +166,7 @@ impl Fixture {
             append_only: false,
             damaged_files: [].into(),
         };
-        let fixture = Fixture { directory, store, bandwidth_mib_s: 0 };
+        let fixture = Fixture { has_low_priority: false, directory, store, bandwidth_mib_s: 0 };
         fs::create_dir(fixture.work_directory()).unwrap();
         fixture
     }
@@ -222,6 +215,9 @@ impl Fixture {
     pub fn start(&self, task: Task) -> Running {
         let mut command = Command::new(PROGRAM);
         command.env_clear().env("PATH", std::env::var_os("PATH").unwrap());
+        if !self.has_low_priority {
+            command.env("NOVACRON_TEST_NORMAL_PRIORITY", "1");
+        }
         Running::start(&mut command, &self.job(task))
     }
 

@@ -6,6 +6,7 @@ use std::{
 };
 
 use backup_job::{FailureKind, Task};
+use eventually::blocking::until;
 
 use crate::fixture::*;
 
@@ -28,7 +29,7 @@ fn a_prune_by_restic_never_leaves_a_damaged_backup() {
         it.store.append_only = append_only;
         let disk = it.disk("disk", 24 * MIB, None, &[(0, 24 << 10)]);
         let job = it.start_slowly(Task::Save(Box::new(backup("a", &disk))));
-        wait_until("a pack is written", || complete_files(&it, "data") > 0);
+        until("a pack is written", || complete_files(&it, "data") > 0);
         let signal =
             |name: &str| output(Command::new("kill").args([name, &job.process.id().to_string()]));
         signal("-STOP");
@@ -45,7 +46,7 @@ fn a_prune_by_restic_never_leaves_a_damaged_backup() {
 fn a_lock_of_restic_holds_up_a_prune_but_no_backup() {
     let Some(it) = Fixture::new() else { return };
     let mut writer = restic(&it, &["backup", "--stdin"]).stdin(Stdio::piped()).spawn().unwrap();
-    wait_until("restic has its lock", || complete_files(&it, "locks") > 0);
+    until("restic has its lock", || complete_files(&it, "locks") > 0);
     it.fails(Task::Prune, FailureKind::Transient, "has locked the store");
     it.save(backup("a", &it.disk("disk", MIB, None, &[(0, 64)])));
     writer.wait().unwrap();
@@ -62,7 +63,7 @@ fn an_exclusive_lock_holds_up_backups_until_its_job_is_killed() {
     let pipe = it.path("store/index").join("0".repeat(64));
     output(Command::new("mkfifo").arg(&pipe));
     let prune = it.start(Task::Prune);
-    wait_until("the prune has its lock", || complete_files(&it, "locks") > 0);
+    until("the prune has its lock", || complete_files(&it, "locks") > 0);
     for append_only in [true, false] {
         it.store.append_only = append_only;
         let save = Task::Save(Box::new(backup("c", &disk)));

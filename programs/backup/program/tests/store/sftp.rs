@@ -7,6 +7,7 @@ use std::{
 };
 
 use backup_job::{FailureKind, Output, Task};
+use eventually::blocking::until;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::fixture::*;
@@ -50,7 +51,7 @@ fn serve(options: &str) -> Option<(Fixture, Server)> {
     let _ = fs::create_dir("/run/sshd");
     let server = Command::new(SSHD).args(["-D", "-e", "-f"]).arg(it.path("sshd_config")).spawn();
     let server = Server(server.unwrap());
-    wait_until("sshd listens", || TcpStream::connect(address).is_ok());
+    until("sshd listens", || TcpStream::connect(address).is_ok());
     let user = String::from_utf8(output(Command::new("id").arg("-un"))).unwrap();
     it.store.url = format!("sftp://{}@{address}/{directory}store", user.trim());
     it.store.secret.ssh_key = fs::read_to_string(it.path("client")).unwrap().trim().into();

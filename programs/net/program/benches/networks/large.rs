@@ -7,12 +7,13 @@ use std::{
 };
 
 use domain::{network::PublicKey, vm::SpecPatch};
+use eventually::LIMIT;
 use net_protocol::Link;
 
 use crate::{
     cluster::{Cluster, guest},
     commands::{create_firewall, labels, patch},
-    machine::{TIMEOUT, client, host_address, within},
+    machine::{client, host_address, within},
     world::id,
 };
 
@@ -94,7 +95,7 @@ impl Large {
         let sender = within(&guest(CLIENT), || UdpSocket::bind("0.0.0.0:0").unwrap());
         for vm in SERVERS {
             let receiver = within(&guest(vm), || UdpSocket::bind("0.0.0.0:80").unwrap());
-            let timeout = if self.is_accepted { TIMEOUT } else { Duration::from_millis(50) };
+            let timeout = if self.is_accepted { LIMIT } else { Duration::from_millis(50) };
             receiver.set_read_timeout(Some(timeout)).unwrap();
             sender
                 .send_to(&[0], (self.cluster.state().vms[&id(vm)].addresses[0].ipv4, 80))

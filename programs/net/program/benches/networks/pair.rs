@@ -6,10 +6,12 @@ use std::{
     time::{Duration, Instant},
 };
 
+use eventually::{LIMIT, blocking::until};
+
 use crate::{
     cluster::{Cluster, guest},
     commands::migration,
-    machine::{TIMEOUT, client, create_namespace, eventually, guests_of, plug, sh, within},
+    machine::{client, create_namespace, guests_of, plug, sh, within},
     world::id,
 };
 
@@ -54,7 +56,7 @@ fn enable_offloading(host: u16) {
 fn await_link(vm: u128, namespace: &str, device: &str) {
     for (namespace, device) in [(namespace, device), (&guest(vm), "eth0")] {
         let show = format!("ip link show {device}");
-        eventually("the link is up", || sh(namespace, &show).contains("state UP"));
+        until("the link is up", || sh(namespace, &show).contains("state UP"));
     }
 }
 
@@ -62,9 +64,7 @@ fn add_to_bridge(vm: u128, host: u16) {
     let host = format!("h{host}");
     sh(&host, "ip link set tap master br0 up");
     await_link(vm, &host, "tap");
-    eventually("the port forwards", || {
-        sh(&host, "bridge link show dev tap").contains("forwarding")
-    });
+    until("the port forwards", || sh(&host, "bridge link show dev tap").contains("forwarding"));
 }
 
 impl Pair {
@@ -112,10 +112,10 @@ impl Pair {
 
     pub fn throughput_gbit(&self) -> f64 {
         let listener = within(&guest(self.server), || TcpListener::bind("0.0.0.0:80").unwrap());
-        let connect = || TcpStream::connect_timeout(&(self.address, 80).into(), TIMEOUT).unwrap();
+        let connect = || TcpStream::connect_timeout(&(self.address, 80).into(), LIMIT).unwrap();
         let mut sender = within(&guest(self.server - 1), connect);
         let (mut receiver, started) = (listener.accept().unwrap().0, Instant::now());
-        receiver.set_read_timeout(Some(TIMEOUT)).unwrap();
+        receiver.set_read_timeout(Some(LIMIT)).unwrap();
         std::thread::spawn(move || {
             let block = vec![1; 1 << 17];
             while started.elapsed() < TRANSFER {
@@ -154,7 +154,7 @@ impl Pair {
         };
         let started = Instant::now();
         while exchange().is_err() {
-            assert!(started.elapsed() < TIMEOUT, "vm{} does not respond", self.server);
+            assert!(started.elapsed() < LIMIT, "vm{} does not respond", self.server);
         }
         started.elapsed()
     }

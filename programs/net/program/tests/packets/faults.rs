@@ -3,10 +3,11 @@
 use std::time::{Duration, Instant};
 
 use domain::network::{Allow, Prefix, Protocol, PublishedPort, SHARED};
+use eventually::blocking::until;
 
 use crate::{
     lab::Lab,
-    machine::{client, delete_namespace, eventually, guests_of, isolated, sh},
+    machine::{client, delete_namespace, guests_of, isolated, sh},
     model::{BLUE, Guest, PRIVATE, RED},
     probe::{Connection, check},
     services::resolve,
@@ -60,7 +61,7 @@ fn process_waits_for_a_lock_that_outlives_its_predecessor() {
         lab.spawn(1);
         std::thread::sleep(Duration::from_millis(500));
         drop(lock);
-        eventually("a response", || client(1).apply(&lab.model.plan(1)).is_ok());
+        until("a response", || client(1).apply(&lab.model.plan(1)).is_ok());
     });
 }
 
@@ -70,7 +71,7 @@ fn killed_process_completes_the_last_plan() {
         let mut lab = Lab::start(false, 2, GUESTS);
         let settle = |lab: &Lab| {
             let plan = lab.model.plan(1);
-            eventually("no problems", || {
+            until("no problems", || {
                 client(1).apply(&plan).is_ok_and(|problems| problems.is_empty())
             });
         };
@@ -113,7 +114,7 @@ fn packets_pass_without_the_process_and_it_restarts_without_the_node() {
         lab.kill(1);
         check(&lab, "yes web db 80\nyes web outside@10.77.0.200 80\nno shop web 9/udp");
         lab.spawn(1);
-        eventually("the plan is back", || client(1).status().is_ok_and(|status| status.has_plan));
+        until("the plan is back", || client(1).status().is_ok_and(|status| status.has_plan));
         assert_eq!(resolve("web", &lab.model.guests["web"], "db A"), ["NoError 10.202.0.12"; 2]);
         connections.iter_mut().for_each(|one| one.exchange(true, "after the restart"));
         assert_eq!(devices(), before);
@@ -132,15 +133,13 @@ fn rules_return_after_a_flush_and_other_firewalls_cut_only_the_outside() {
         sh("outside", "ip route add 10.202.0.0/16 via 10.77.0.1");
         for namespace in ["h1", &guests_of(1, SHARED)] {
             sh(namespace, "nft flush ruleset");
-            eventually("the table is back", || {
-                sh(namespace, "nft list tables").contains("novacron")
-            });
+            until("the table is back", || sh(namespace, "nft list tables").contains("novacron"));
         }
         connection.exchange(true, "after the flush");
         check(&lab, "10.77.0.1 web outside@10.77.0.200 80\nno shop web 9/udp");
 
         sh("h1", "ip link delete nvo");
-        eventually("the routes are back", || sh("h1", "ip route").contains("nvo"));
+        until("the routes are back", || sh("h1", "ip route").contains("nvo"));
         connection.exchange(true, "with a new veth pair");
 
         // As Docker does it.
@@ -176,7 +175,7 @@ fn firewall_that_rejects_the_tunnels_port_is_left_alone() {
         sh("h2", RULES);
         let foreign = || sh("h2", "nft --handle list table inet other");
         let before = foreign();
-        eventually("the table is back", || sh("h2", "nft list tables").contains("novacron"));
+        until("the table is back", || sh("h2", "nft list tables").contains("novacron"));
         assert_eq!(foreign(), before);
         check(&lab, "no web db 9/udp\nyes cache db 80\nyes db outside@10.77.0.200 80");
         assert_eq!(resolve("db", &lab.model.guests["db"], "web A"), ["NoError 10.202.0.11"; 2]);
@@ -213,7 +212,7 @@ fn host_that_was_cut_off_works_with_its_old_plan_until_it_gets_a_new_one() {
         // The guard ends one guest, and it fails over.
         sh("mail", "ip link delete eth0");
         delete_namespace("mail");
-        eventually("the address is released", || sh("h3", "ip neighbour show proxy").is_empty());
+        until("the address is released", || sh("h3", "ip neighbour show proxy").is_empty());
         lab.guest("mail").host = Some(2);
         lab.apply();
         lab.boot("mail");

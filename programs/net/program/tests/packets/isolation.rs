@@ -3,12 +3,13 @@
 use std::{net::UdpSocket, time::Instant};
 
 use domain::network::{Allow, Prefix};
+use eventually::blocking::until;
 use net_protocol::{Client, Error};
 
 use crate::{
     commands::prefix,
     lab::Lab,
-    machine::{client, eventually, guests_of, isolated, sh, within},
+    machine::{client, guests_of, isolated, sh, within},
     model::{BLUE, Guest, PRIVATE, RED},
     probe::check,
 };
@@ -204,7 +205,7 @@ fn allowed_addresses_are_routed_and_claimed() {
         sh("web", &format!("for a in 10.202.0.98 10.202.0.99; do {announce} done 2>/dev/null"));
         let claims = || client(1).status().unwrap().claims;
         let claim = (lab.guest("web").mac(), shared.first());
-        eventually("the claim is reported", || claims() == [claim].into());
+        until("the claim is reported", || claims() == [claim].into());
         lab.model.holders.insert(shared, "web".to_owned());
         lab.apply();
         assert!(claims().is_empty());

@@ -4,16 +4,14 @@ use std::{
     fs::{self, File},
     net::Ipv4Addr,
     process::{Child, Command, Output, Stdio},
-    time::{Duration, Instant},
 };
 
 use domain::{network::LocalNic, vm::Mac};
+use eventually::blocking::until;
 use net_protocol::{Client, Link};
 use nix::sched::{CloneFlags, setns};
 
 pub const OUTSIDE: &str = "10.77.0.200";
-/// Long, because a busy machine must not fail a test.
-pub const TIMEOUT: Duration = Duration::from_secs(30);
 
 const ISOLATED: &str = "NOVACRON_NET_TEST_IS_ISOLATED";
 const PROGRAMS: &str = "ip nft wg wireguard-go conntrack ping busybox dhclient nsenter";
@@ -84,15 +82,6 @@ pub fn sh(namespace: &str, commands: &str) -> String {
     within(namespace, || succeed(Command::new("sh").args(["-ec", commands])))
 }
 
-#[track_caller]
-pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
-    let started = Instant::now();
-    while !is_true() {
-        assert!(started.elapsed() < TIMEOUT, "timed out: {what}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
-}
-
 /// The path of a namespace that `novacron-net` has created.
 pub fn guests_of(host: u16, namespace: u32) -> String {
     format!("/run/h{host}/net.d/{namespace}")
@@ -132,7 +121,7 @@ pub fn plug(name: &str, address: &str) {
     sh("lan", &commands);
     // With one segment for each packet, the link has an MTU like a wire.
     sh(name, &format!("ip link set lan up gso_max_segs 1; ip address add {address}/24 dev lan"));
-    eventually("the port forwards", || {
+    until("the port forwards", || {
         sh("lan", &format!("bridge link show dev {name}")).contains("forwarding")
     });
 }
@@ -154,7 +143,7 @@ pub fn start_host(host: u16) -> (Child, Link) {
     // Many distributions set this, and new namespaces must not depend on it.
     sh(&format!("h{host}"), "echo 1 > /proc/sys/net/ipv4/conf/all/rp_filter");
     let process = spawn(host);
-    eventually("the process listens", || client(host).status().is_ok());
+    until("the process listens", || client(host).status().is_ok());
     (process, client(host).link(host_address(host).into()).unwrap())
 }
 
@@ -187,5 +176,5 @@ pub fn set_routes((guest, device): (&str, &str), nic: &LocalNic) {
 
 pub fn await_carrier(guest: &str, device: &str) {
     let addresses = format!("ip -6 address show dev {device}");
-    eventually("the NIC is up", || sh(guest, &addresses).contains("fe80::"));
+    until("the NIC is up", || sh(guest, &addresses).contains("fe80::"));
 }

@@ -3,10 +3,11 @@
 use std::net::UdpSocket;
 
 use domain::network::{Allow, Prefix, Protocol, PublishedPort};
+use eventually::{LIMIT, blocking::until};
 
 use crate::{
     lab::Lab,
-    machine::{OUTSIDE, TIMEOUT, client, eventually, isolated, sh, within},
+    machine::{OUTSIDE, client, isolated, sh, within},
     model::{BLUE, RED},
     probe::{Connection, check},
 };
@@ -75,7 +76,7 @@ fn published_ports_and_external_addresses_lead_to_their_guests() {
             publish(&mut lab, Protocol::Udp, 5353, guest, 53);
             lab.apply();
             let receiver = within(guest, || UdpSocket::bind("0.0.0.0:53").unwrap());
-            receiver.set_read_timeout(Some(TIMEOUT)).unwrap();
+            receiver.set_read_timeout(Some(LIMIT)).unwrap();
             sender.send_to(b"x", "10.77.0.1:5353").unwrap();
             receiver.recv(&mut [0]).unwrap();
         }
@@ -85,12 +86,12 @@ fn published_ports_and_external_addresses_lead_to_their_guests() {
         let mac = sh("h1", "ip -brief link show lan").split_whitespace().nth(2).unwrap().to_owned();
         lab.guest("web").external = lab.guest("mail").external.take();
         lab.apply();
-        eventually("the address is announced", || entry().contains(&mac));
+        until("the address is announced", || entry().contains(&mac));
         check(&lab, "yes outside web@10.77.0.150 25\n10.77.0.2 mail outside@10.77.0.200 25");
 
         // The guard has killed the guest, and the host gets no new plan.
         sh("web", "ip link delete eth0");
-        eventually("the address is released", || sh("h1", "ip neighbour show proxy").is_empty());
+        until("the address is released", || sh("h1", "ip neighbour show proxy").is_empty());
     });
 }
 

@@ -7,12 +7,10 @@ use std::{
     time::Duration,
 };
 
+use eventually::LIMIT;
 use socket2::{Domain, SockRef, Socket, Type};
 
-use crate::{
-    lab::Lab,
-    machine::{TIMEOUT, within},
-};
+use crate::{lab::Lab, machine::within};
 
 /// The wait for a packet that must not arrive. Without encryption, the kernel delivers one before `send` returns.
 const SILENCE: Duration = Duration::from_millis(40);
@@ -32,7 +30,7 @@ pub fn check(lab: &Lab, table: &str) {
         let addresses =
             address.map_or_else(|| lab.model.guests[to].addresses().into(), |one| vec![one]);
         for address in addresses {
-            let timeout = if expected == "no" { SILENCE } else { TIMEOUT };
+            let timeout = if expected == "no" { SILENCE } else { LIMIT };
             let seen = Probe { from, source, to, address, timeout }.send(port);
             match expected {
                 "yes" | "no" => assert_eq!(seen.is_some(), expected == "yes", "{line}: {address}"),
@@ -114,7 +112,7 @@ impl Probe<'_> {
         client.connect_timeout(&SocketAddr::new(self.address, outer).into(), self.timeout).ok()?;
         let (client, server) = (TcpStream::from(client), listener.accept().ok()?.0);
         for stream in [&server, &client] {
-            stream.set_read_timeout(Some(TIMEOUT)).unwrap();
+            stream.set_read_timeout(Some(LIMIT)).unwrap();
         }
         Some(Connection { client, server })
     }
@@ -130,7 +128,7 @@ impl Connection {
     pub fn open(from: &str, to: &str, outer: u16, inner: u16) -> Connection {
         let (name, address) = split(to);
         let probe =
-            Probe { from, source: None, to: name, address: address.unwrap(), timeout: TIMEOUT };
+            Probe { from, source: None, to: name, address: address.unwrap(), timeout: LIMIT };
         probe.tcp(outer, inner).unwrap_or_else(|| panic!("{from} cannot connect to {to}"))
     }
 
@@ -141,7 +139,7 @@ impl Connection {
             let (mut sender, mut receiver) = self.ends(from_client);
             let mut received = vec![0; text.len()];
             let result = std::thread::scope(|scope| {
-                sender.set_write_timeout(Some(TIMEOUT)).unwrap();
+                sender.set_write_timeout(Some(LIMIT)).unwrap();
                 scope.spawn(move || sender.write_all(text.as_bytes()));
                 receiver.read_exact(&mut received)
             });

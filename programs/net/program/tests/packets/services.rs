@@ -6,6 +6,7 @@ use std::{
     net::{TcpListener, TcpStream, UdpSocket},
 };
 
+use eventually::{LIMIT, blocking::until};
 use hickory_proto::{
     op::{Message, Query},
     rr::{Name, RData, Record, rdata},
@@ -13,7 +14,7 @@ use hickory_proto::{
 
 use crate::{
     lab::Lab,
-    machine::{TIMEOUT, eventually, isolated, sh, within},
+    machine::{isolated, sh, within},
     model::{BLUE, Guest, PRIVATE, RED},
 };
 
@@ -45,7 +46,7 @@ fn dhclient(guest: &str, family: u8) -> String {
     command.args(format!("-{family} -d -q {files} eth0").split(' '));
     let mut client = within(guest, || command.spawn().unwrap());
     let has_lease = || fs::read_to_string("/run/leases").unwrap().contains(['.', ':']);
-    eventually("dhclient has a lease", has_lease);
+    until("dhclient has a lease", has_lease);
     client.kill().unwrap();
     client.wait().unwrap();
     last_lease()
@@ -86,7 +87,7 @@ fn dhcp_gives_each_nic_its_addresses_on_any_host() {
     isolated(|| {
         let mut lab = Lab::start(false, 2, GUESTS);
         send_garbage("web");
-        eventually("the router is advertised", || {
+        until("the router is advertised", || {
             let routes = sh("web", "ip -6 route");
             routes.contains("default via fe80::1 dev eth0 proto ra")
         });
@@ -107,9 +108,7 @@ fn dhcp_gives_each_nic_its_addresses_on_any_host() {
         let lease =
             "10.203.0.13/16 router= 10.203.0.1 blue.internal shop 1450 10.202.0.0/16 10.203.0.1";
         assert_eq!(dhcp4("shop", ""), lease);
-        eventually("no default router", || {
-            !sh("shop", "ip -6 route show default").contains("proto ra")
-        });
+        until("no default router", || !sh("shop", "ip -6 route show default").contains("proto ra"));
     });
 }
 
@@ -121,7 +120,7 @@ fn dhcp_responses_have_a_finished_checksum() {
         let _lab = Lab::start(false, 2, GUESTS);
         let mut raw =
             within("web", || Socket::new(Domain::IPV4, Type::RAW, Some(Protocol::UDP)).unwrap());
-        raw.set_read_timeout(Some(TIMEOUT)).unwrap();
+        raw.set_read_timeout(Some(LIMIT)).unwrap();
         dhcp4("web", "");
         let mut packet = [0; 1_500];
         let length = raw.read(&mut packet).unwrap();
@@ -161,7 +160,7 @@ pub fn resolve(name: &str, guest: &Guest, question: &str) -> [String; 2] {
     let server = (guest.gateway(), 53);
     let socket = within(name, || UdpSocket::bind("0.0.0.0:0").unwrap());
     socket.connect(server).unwrap();
-    socket.set_read_timeout(Some(TIMEOUT)).unwrap();
+    socket.set_read_timeout(Some(LIMIT)).unwrap();
     socket.send(&query(question)).unwrap();
     let mut by_udp = vec![0; 512];
     let length = socket.recv(&mut by_udp).unwrap();

@@ -3,14 +3,13 @@
 use std::{io::Read, os::unix::fs::PermissionsExt};
 
 use domain::network::{Protocol, PublishedPort, SHARED};
+use eventually::blocking::until;
 use net_protocol::Error;
 use socket2::{Domain, Socket, Type};
 
 use crate::{
     lab::Lab,
-    machine::{
-        client, create_namespace, eventually, guests_of, host_address, isolated, plug, sh, within,
-    },
+    machine::{client, create_namespace, guests_of, host_address, isolated, plug, sh, within},
     model::{Guest, RED},
     probe::{Connection, check},
 };
@@ -40,7 +39,7 @@ fn is_readable(send: impl FnOnce()) -> bool {
 fn await_heartbeats(lab: &Lab) {
     for host in lab.model.hosts.keys() {
         let heard = || client(*host).status().unwrap().heard_ms.len();
-        eventually("all peers are heard", || heard() == lab.model.hosts.len() - 1);
+        until("all peers are heard", || heard() == lab.model.hosts.len() - 1);
     }
 }
 
@@ -57,7 +56,7 @@ fn tunnels_carry_large_packets_and_switch_encryption() {
                 .for_each(|host| drop(client(*host).apply(&lab.model.plan(*host))));
             for host in [1, 2] {
                 // wireguard-go frees the port a moment after its device was deleted.
-                eventually("no problems", || client(host).status().unwrap().problems.is_empty());
+                until("no problems", || client(host).status().unwrap().problems.is_empty());
             }
             check(&lab, REACHABLE);
             let send = || Connection::open("web", "db@10.202.0.12", 80, 80).exchange(true, TEXT);
@@ -169,12 +168,12 @@ fn link_has_the_hosts_own_facts_and_clear_removes_the_rest() {
             !left.contains("nvo") && !left.contains("novacron") && !left.contains("net.d"),
             "{left}"
         );
-        eventually("the port is free", || {
+        until("the port is free", || {
             within("h1", || std::net::UdpSocket::bind("0.0.0.0:4790").is_ok())
         });
         lab.kill(1);
         lab.spawn(1);
-        eventually("no plan", || client(1).status().is_ok_and(|status| !status.has_plan));
+        until("no plan", || client(1).status().is_ok_and(|status| !status.has_plan));
         assert_eq!(client(1).link(host_address(1).into()).unwrap().key, link.key);
     });
 }

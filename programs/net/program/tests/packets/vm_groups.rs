@@ -7,6 +7,7 @@ use std::{
 };
 
 use domain::{envelope::Command, network::SHARED, vm_group::VmGroupCommand};
+use eventually::LIMIT;
 use hickory_proto::op::{Message, ResponseCode};
 
 use crate::{
@@ -15,7 +16,7 @@ use crate::{
         addressed, checked, create_firewall, create_group, create_network, private, scale,
         with_prefix,
     },
-    machine::{OUTSIDE, TIMEOUT, client, create_lan, host_address, isolated, plug, sh, within},
+    machine::{OUTSIDE, client, create_lan, host_address, isolated, plug, sh, within},
     services::query,
     world::{World, id},
 };
@@ -67,20 +68,20 @@ fn set_health(cluster: &mut Cluster, vms: impl IntoIterator<Item = u128>, has_pa
 }
 
 fn connect(from: &str, host: u16) -> io::Result<TcpStream> {
-    within(from, || TcpStream::connect_timeout(&(host_address(host), 8_080).into(), TIMEOUT))
+    within(from, || TcpStream::connect_timeout(&(host_address(host), 8_080).into(), LIMIT))
 }
 
 /// Returns the number of the guest at the other end.
 fn ask(mut stream: &TcpStream) -> io::Result<u8> {
     let mut number = [0];
-    stream.set_read_timeout(Some(TIMEOUT))?;
+    stream.set_read_timeout(Some(LIMIT))?;
     stream.write_all(&number)?;
     stream.read_exact(&mut number).map(|()| number[0])
 }
 
 fn open_flow() -> UdpSocket {
     let socket = within("outside", || UdpSocket::bind("0.0.0.0:0").unwrap());
-    socket.set_read_timeout(Some(TIMEOUT)).unwrap();
+    socket.set_read_timeout(Some(LIMIT)).unwrap();
     socket
 }
 
@@ -174,7 +175,7 @@ fn name_rotates_over_the_healthy_members_and_fits_one_datagram() {
         let resolve = |vm, gateway: &str, kind: &str| {
             let (socket, mut bytes) =
                 (within(&guest(vm), || UdpSocket::bind("0.0.0.0:0").unwrap()), [0; 512]);
-            socket.set_read_timeout(Some(TIMEOUT)).unwrap();
+            socket.set_read_timeout(Some(LIMIT)).unwrap();
             socket
                 .send_to(&query(&format!("{group}.default.internal {kind}")), (gateway, 53))
                 .unwrap();
@@ -270,14 +271,12 @@ fn ask_by_name(cluster: &Cluster) -> BTreeSet<u8> {
     let gateway = cluster.nics(CLIENT)[0].2.gateway;
     within(&guest(CLIENT), || {
         let (socket, mut bytes) = (UdpSocket::bind("0.0.0.0:0").unwrap(), [0; 512]);
-        socket.set_read_timeout(Some(TIMEOUT)).unwrap();
+        socket.set_read_timeout(Some(LIMIT)).unwrap();
         socket.send_to(&query("web.default.internal A"), (gateway, 53)).unwrap();
         let length = socket.recv(&mut bytes).unwrap();
         let answers = Message::from_vec(&bytes[..length]).unwrap().answers;
         let addresses = answers.iter().map(|it| (it.data.ip_addr().unwrap(), 80).into());
-        addresses
-            .map(|it| ask(&TcpStream::connect_timeout(&it, TIMEOUT).unwrap()).unwrap())
-            .collect()
+        addresses.map(|it| ask(&TcpStream::connect_timeout(&it, LIMIT).unwrap()).unwrap()).collect()
     })
 }
 

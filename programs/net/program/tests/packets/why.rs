@@ -18,6 +18,7 @@ use domain::{
     project::ProjectCommand,
     vm::SpecPatch,
 };
+use eventually::LIMIT;
 use fastrand::Rng;
 use socket2::{Domain, Socket, Type};
 
@@ -27,7 +28,7 @@ use crate::{
         create_firewall, create_in, create_network, join, key, labels, patch, prefix, vm_spec,
         with_prefix,
     },
-    machine::{OUTSIDE, TIMEOUT, create_lan, host_address, isolated, set_routes, sh, within},
+    machine::{OUTSIDE, create_lan, host_address, isolated, set_routes, sh, within},
     world::{id, name},
 };
 
@@ -217,7 +218,7 @@ fn listen(guest: &str) -> [TcpListener; TCP_PORTS.len()] {
 impl Probe {
     /// Returns the source address that the sender has chosen, if it got a response.
     fn send(&self) -> Option<IpAddr> {
-        let timeout = if self.explanation.answer == Answer::Yes { TIMEOUT } else { SILENCE };
+        let timeout = if self.explanation.answer == Answer::Yes { LIMIT } else { SILENCE };
         let to = SocketAddr::new(self.to, self.question.port.first);
         let (icmp, echo_request) = match self.to {
             IpAddr::V4(_) => (socket2::Protocol::ICMPV4, 8),
