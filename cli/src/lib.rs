@@ -176,9 +176,18 @@ struct Session {
 impl Session {
     /// Connects to the selected cluster. `timeout` is that of the whole command.
     async fn connect(common: GlobalOptions, timeout: Duration) -> Result<Session> {
+        let own_project = common.access.read()?.project;
+        let client = common.access.connect(timeout).await?;
+
+        // With JSON, programs parse standard error too.
+        let on_wait: fn() = match common.output.is_structured() {
+            true => || (),
+            false => || eprintln!("waiting for an automatic snapshot or backup of the VM"),
+        };
+
         Ok(Session {
-            own_project: common.access.read()?.project,
-            client: common.access.connect(timeout).await?,
+            own_project,
+            client: client.with_background_timeout(timeout, on_wait),
             chosen_project: OnceLock::new(),
             access: common.access,
             output: common.output,

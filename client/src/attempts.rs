@@ -10,6 +10,8 @@ use crate::{Client, Error, error, retry_delays};
 pub(crate) struct Attempts<'a> {
     client: &'a Client,
     pub(crate) deadline: Instant,
+    started: Instant,
+    has_waited_for_background: bool,
     /// The index of the node that the current attempt uses.
     node: usize,
     delays: Box<dyn Iterator<Item = Duration> + Send>,
@@ -19,8 +21,16 @@ pub(crate) struct Attempts<'a> {
 
 impl Attempts<'_> {
     pub(crate) fn new(client: &Client) -> Attempts<'_> {
-        let (deadline, delays) = (Instant::now() + client.deadline, Box::new(retry_delays()));
-        Attempts { client, deadline, node: 0, delays, errors: BTreeMap::new() }
+        let started = Instant::now();
+        Attempts {
+            client,
+            deadline: started + client.deadline,
+            started,
+            has_waited_for_background: false,
+            node: 0,
+            delays: Box::new(retry_delays()),
+            errors: BTreeMap::new(),
+        }
     }
 
     /// Returns the channel and the headers for the next attempt.
@@ -35,6 +45,11 @@ impl Attempts<'_> {
 
     /// Returns the delay before the next attempt, or the error that ends the call.
     pub(crate) fn failed(&mut self, status: Status) -> Result<Sleep, Error> {
+        if error::is_background(&status) && self.started.elapsed() < self.client.background_timeout
+        {
+            return Ok(self.wait_for_background());
+        }
+
         match error::is_retryable(&status) {
             true => self.switch_node(status),
             false => Err(Error::Refused(Box::new(status))),
@@ -44,6 +59,18 @@ impl Attempts<'_> {
     /// Like [`Attempts::failed`], for a node that has not responded.
     pub(crate) fn timed_out(&mut self) -> Result<Sleep, Error> {
         self.switch_node(Status::deadline_exceeded("the request timed out"))
+    }
+
+    /// Gives the next attempt a full timeout, since the node has responded.
+    fn wait_for_background(&mut self) -> Sleep {
+        if !self.has_waited_for_background {
+            self.has_waited_for_background = true;
+            (self.client.on_background_wait)();
+        }
+
+        let next = Instant::now() + self.delays.next().unwrap_or_default();
+        self.deadline = next + self.client.deadline;
+        sleep_until(next)
     }
 
     fn switch_node(&mut self, status: Status) -> Result<Sleep, Error> {

@@ -73,6 +73,12 @@ impl Error {
         status.get_details_error_info()?.metadata.remove("operation")
     }
 
+    /// Whether the request was refused because of background work that ends by itself, such as a policy's backup.
+    #[must_use]
+    pub fn is_background(&self) -> bool {
+        matches!(self, Error::Refused(status) if is_background(status))
+    }
+
     /// Every invalid field, with its problem.
     #[must_use]
     pub fn violations(&self) -> Vec<(String, String)> {
@@ -90,6 +96,10 @@ impl Error {
             Error::InvalidOption(_) | Error::Unreachable(_) | Error::Timeout(_) => None,
         }
     }
+}
+
+pub(crate) fn is_background(status: &Status) -> bool {
+    status.get_details_error_info().is_some_and(|info| info.metadata.contains_key("background"))
 }
 
 /// Whether a retry, on this node or another, may succeed.

@@ -65,6 +65,9 @@ pub struct Client {
     deadline: Duration,
     /// Whether [`Client::discover`] adds the addresses that the nodes advertise.
     learns_nodes: bool,
+    /// See [`Client::with_background_timeout`].
+    background_timeout: Duration,
+    on_background_wait: fn(),
 }
 
 /// The newest revision seen in a response, and when it was seen.
@@ -76,6 +79,9 @@ struct SeenRevision {
 
 /// How long a seen revision counts as recent. Much shorter than the time for which the cluster remembers request ids.
 const SEEN_AGE_MAX: Duration = Duration::from_secs(120);
+
+/// The longest time for which a call is repeated because of background work. Its request id must stay valid.
+const BACKGROUND_TIMEOUT_MAX: Duration = Duration::from_secs(300);
 
 /// Largest response, bytes. Set it as the decoding limit of methods with large responses.
 pub const MESSAGE_BYTES_MAX: usize = 64 << 20;
@@ -108,6 +114,8 @@ impl Client {
             seen: Arc::default(),
             deadline: options.deadline,
             learns_nodes: true,
+            background_timeout: Duration::ZERO,
+            on_background_wait: || (),
         }
         .on_behalf_of(&options.bearer, options.traceparent)
     }
@@ -160,6 +168,17 @@ impl Client {
     #[must_use]
     pub fn with_timeout(self, deadline: Duration) -> Client {
         Client { deadline, ..self }
+    }
+
+    /// Lets each call wait for the cluster's own snapshots and backups for up to `timeout`, at most 5 minutes. Without
+    /// this, only the node waits, for some seconds. `on_wait` runs once for each call that outlasts the node's wait.
+    #[must_use]
+    pub fn with_background_timeout(self, timeout: Duration, on_wait: fn()) -> Client {
+        Client {
+            background_timeout: timeout.min(BACKGROUND_TIMEOUT_MAX),
+            on_background_wait: on_wait,
+            ..self
+        }
     }
 
     /// Returns the metadata for a change: a new request id and the last revision seen. The cluster refuses an id that

@@ -25,6 +25,7 @@ mod pages;
 mod rest;
 
 // Handlers read and change the cluster only through these.
+mod background;
 mod caller_store;
 mod change;
 mod mask;

@@ -138,7 +138,7 @@ fn read_patch<T>(
 pub fn invalid(field: &str, message: impl std::fmt::Display) -> Rejected {
     let violation = Violation::new(field, message.to_string());
     let message = format!("{field}: {message}");
-    Rejected { operation: None, reason: Reason::Invalid, message, violations: vec![violation] }
+    Rejected { violations: vec![violation], ..Rejected::new(Reason::Invalid, message) }
 }
 
 /// Formats a wall time as RFC 3339; empty for 0.

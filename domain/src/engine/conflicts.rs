@@ -187,7 +187,11 @@ impl Condition {
             Condition::Busy => {
                 restore::ensure_not_stuck(vm)?;
                 let operation = vm.operation.filter(|_| state.has(Feature::Conditions));
-                operation::ensure_none(vm).map_err(|refusal| Rejected { operation, ..refusal })
+                operation::ensure_none(vm).map_err(|refusal| Rejected {
+                    operation,
+                    is_background: state.is_taking_automatic_snapshot(vm),
+                    ..refusal
+                })
             }
             Condition::Migration => check_if(state.migration_of(vm.id).is_some()),
             Condition::Advice => {

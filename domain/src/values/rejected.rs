@@ -278,13 +278,23 @@ pub struct Rejected {
     /// The operation after whose end the same request may succeed. Since protocol 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operation: Option<crate::id::OperationId>,
+    /// Whether the obstacle is background work that ends by itself, such as a policy's snapshot. Only the node that has
+    /// computed the refusal knows this: it is neither stored nor sent to peers.
+    #[serde(skip)]
+    pub is_background: bool,
 }
 
 impl Rejected {
     /// Creates a refusal with a message about this specific case.
     #[must_use]
     pub fn new(reason: Reason, message: impl Into<String>) -> Rejected {
-        Rejected { reason, message: message.into(), violations: Vec::new(), operation: None }
+        Rejected {
+            reason,
+            message: message.into(),
+            violations: Vec::new(),
+            operation: None,
+            is_background: false,
+        }
     }
 
     /// Nothing called `name` exists.

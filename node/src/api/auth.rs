@@ -30,7 +30,7 @@ use tonic::{Code, Status, transport::server::TcpConnectInfo};
 
 use identity::identify;
 
-use super::{CallerStore, errors, pages, rest, websocket};
+use super::{CallerStore, call, errors, pages, rest, websocket};
 
 /// An authenticated caller.
 #[derive(Clone, Debug)]
@@ -205,6 +205,8 @@ pub(crate) async fn enforce_deadline<F: Future<Output = Response>>(
     next: impl FnOnce(Request) -> F,
 ) -> Response {
     let Some(limit) = grpc_timeout(request.headers()) else { return next(request).await };
+    call::note(|facts| facts.timeout = Some(limit));
+
     match tokio::time::timeout(limit, next(request)).await {
         Ok(response) => response,
         Err(_) => Status::deadline_exceeded("the caller's deadline passed").into_http::<Body>(),

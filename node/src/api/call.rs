@@ -1,9 +1,10 @@
-//! What the audit trail needs to know about the current call. Its steps add to that as they learn it.
+//! Facts about the current call, mostly for the audit trail. Its steps add them as they learn them.
 
 use std::{
     collections::BTreeSet,
     net::IpAddr,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
 };
 
 use domain::{audit::Origin, id::CredentialId, name::Name};
@@ -25,6 +26,8 @@ pub(super) struct Facts {
     pub(super) project: Option<Name>,
     /// The name or id of the object that the request names.
     pub(super) object: Option<Name>,
+    /// The caller's `grpc-timeout`.
+    pub(super) timeout: Option<Duration>,
     /// Whether it asks for a change.
     pub(super) is_change: bool,
     /// Whether the log has its command, so that the chain of changes records it.

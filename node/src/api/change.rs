@@ -17,7 +17,9 @@ use raft_store::Consistency;
 use tonic::{Response, Status};
 
 use super::{
-    Api, call, errors,
+    Api,
+    background::BackgroundWait,
+    call, errors,
     mask::{Keys, Mask},
     visible::CallerView,
 };
@@ -86,7 +88,7 @@ impl Api {
     }
 
     /// The part of a change that does not depend on its message, and is compiled only once. After an etag mismatch, the
-    /// command is built again up to `retries` times.
+    /// command is built again up to `retries` times. It is also built again after a wait for background work.
     fn propose<'a>(
         &'a self,
         mutation: v1::Mutation,
@@ -97,7 +99,10 @@ impl Api {
         call::note(|facts| facts.is_change = !mutation.validate_only);
         Box::pin(async move {
             let request = self.with_since(request.map_err(errors::rejected)?)?;
-            let (mut since, mut failures) = (Revision::from_u64(mutation.since_revision), 0);
+            let mut since = Revision::from_u64(mutation.since_revision);
+            let mut failures = 0;
+            let mut wait = BackgroundWait::default();
+
             loop {
                 let command = match self.build(since, &*build).await {
                     Ok(command) => command,
@@ -106,6 +111,14 @@ impl Api {
                         return self.stored_response(request.as_ref()).await?.ok_or(error);
                     }
                 };
+
+                // A batch is accepted even if its VMs refuse, so it must wait beforehand.
+                if let Command::Vm(VmCommand::Batch { action, vms, .. }) = &command {
+                    while self.view(None).await?.batch_must_wait(*action, vms) && wait.pause().await
+                    {
+                    }
+                }
+
                 let done = match mutation.validate_only {
                     true => {
                         let mut view = self.view(None).await?;
@@ -114,15 +127,58 @@ impl Api {
                     false => self.commit(request.clone(), command).await,
                 };
                 match done {
-                    Err(error) if failures < retries && errors::is_etag_mismatch(&error) => {
-                        failures += 1
+                    Err(error)
+                        if failures < retries
+                            && errors::has_reason(&error, Reason::EtagMismatch) =>
+                    {
+                        failures += 1;
+                        tokio::time::sleep(Duration::from_millis(fastrand::u64(..20 * failures)))
+                            .await;
+                    }
+                    Err(error) if errors::has_reason(&error, Reason::VmBusy) => {
+                        Box::pin(self.await_background(
+                            &mut wait,
+                            request.as_ref(),
+                            &*build,
+                            error,
+                        ))
+                        .await?;
                     }
                     done => return done.map(Response::new),
                 }
-                tokio::time::sleep(Duration::from_millis(fastrand::u64(..20 * failures))).await;
+
                 since = Revision::from_u64(self.view(None).await?.revision());
             }
         })
+    }
+
+    /// Returns when a command that got `refusal` is worth another attempt. Dry runs find that out, so that waiting adds
+    /// nothing to the log.
+    async fn await_background(
+        &self,
+        wait: &mut BackgroundWait,
+        request: Option<&Request>,
+        build: &Build<'_>,
+        refusal: Status,
+    ) -> Result<(), Status> {
+        // The first view must be at least as new as the refusal.
+        let mut view = self.view(None).await?;
+        let mut has_paused = false;
+
+        loop {
+            let result =
+                build(&view, new_id()).and_then(|command| view.dry_run(request.cloned(), command));
+            let Some(busy) = result.err().filter(|error| error.reason == Reason::VmBusy) else {
+                // Each attempt pauses at least once, which limits their number.
+                return if has_paused || wait.pause().await { Ok(()) } else { Err(refusal) };
+            };
+
+            has_paused = busy.is_background && wait.pause().await;
+            if !has_paused {
+                return Err(errors::rejected(busy));
+            }
+            view = self.store.latest()?;
+        }
     }
 
     /// Proposes a command, and lists what it has taken away.

@@ -44,8 +44,15 @@ pub fn rejected(rejected: Rejected) -> Status {
     for violation in &rejected.violations {
         details.add_bad_request_violation(&violation.field, &violation.message);
     }
+
+    let mut metadata = HashMap::new();
     if let Some(operation) = rejected.operation {
-        let metadata = [("operation".to_owned(), operation.to_string())];
+        metadata.insert("operation".to_owned(), operation.to_string());
+    }
+    if rejected.is_background {
+        metadata.insert("background".to_owned(), "true".to_owned());
+    }
+    if !metadata.is_empty() {
         details.set_error_info(rejected.reason.code(), DOMAIN, metadata);
         details.set_retry_info(Some(BUSY_RETRY_DELAY));
     }
@@ -88,8 +95,8 @@ pub(crate) fn propose_failed(error: ProposeError) -> Status {
     }
 }
 
-pub(super) fn is_etag_mismatch(status: &Status) -> bool {
-    status.get_details_error_info().is_some_and(|it| it.reason == Reason::EtagMismatch.code())
+pub(super) fn has_reason(status: &Status, reason: Reason) -> bool {
+    status.get_details_error_info().is_some_and(|info| info.reason == reason.code())
 }
 
 /// The error for a read that could not be served.

@@ -32,6 +32,7 @@ use domain::{
     Feature, Registered, Revision, State,
     envelope::{Command, Envelope, Outcome, Request},
     event::Change,
+    id::{OperationId, VmId},
     lock::{Lock, LockKey},
     name::Name,
     principal::Role,
@@ -40,7 +41,7 @@ use domain::{
     scope::Scope,
     setting::Key,
     table::Row,
-    vm::redact_hosts,
+    vm::{BatchAction, redact_hosts},
 };
 use proto::{convert, v1};
 use raft_store::View;
@@ -225,6 +226,13 @@ impl CallerView {
     /// Returns the stored outcome if the caller has made this request before.
     pub(super) fn stored_outcome(&self, request: &Request) -> Result<Option<Outcome>, Refused> {
         Ok(self.state().earlier_response(&self.caller.principal, request)?)
+    }
+
+    /// Whether one of a batch's VMs would refuse the action until background work has ended.
+    pub(super) fn batch_must_wait(&self, action: BatchAction, vms: &[(VmId, OperationId)]) -> bool {
+        let state = self.state();
+        let mut rows = vms.iter().filter_map(|(id, _)| state.vms.get(id));
+        rows.any(|vm| action.waits_for_background(state, vm))
     }
 
     /// Applies a command as the caller to this copy of the state only. Nothing is proposed.

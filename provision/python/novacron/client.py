@@ -85,9 +85,12 @@ class Client(Methods):
             try:
                 return self._exchange(verb, path, body, deadline, is_repeatable)
             except Refused as refusal:
-                if "operation" not in refusal.metadata or time.monotonic() > deadline:
+                if time.monotonic() > deadline:
                     raise
-                self.wait_operation(operation=refusal.metadata["operation"], timeout_ms=1000)
+                if "operation" in refusal.metadata:
+                    self.wait_operation(operation=refusal.metadata["operation"], timeout_ms=1000)
+                elif "background" not in refusal.metadata:
+                    raise
                 time.sleep(random.uniform(0.02, 0.1))
 
     def rows(self, method: str, field: str, request: Mapping[str, Any]) -> Rows[Any]:

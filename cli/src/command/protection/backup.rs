@@ -193,18 +193,30 @@ fn describe(backup: &v1::Backup) -> String {
     plain(&format!("backup {id} of VM {} from {taken}", backup.vm))
 }
 
+/// Begins a backup after that of the VM's policy. An upload can take hours, and so outlast a request id.
+async fn create(session: &Session, mut request: v1::CreateBackupRequest) -> Result<v1::Outcome> {
+    let started = std::time::Instant::now();
+    loop {
+        request.mutation = session.client.new_mutation().await?;
+        match call!(session, VmBackupsClient, create_backup, request.clone()).await {
+            Err(error) if error.is_background() && started.elapsed() < session.timeout => {}
+            result => return Ok(result?),
+        }
+    }
+}
+
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     session.ensure_protocol("`backup`", protocol::BACKUPS).await?;
     match verb {
         Verb::Create { vm, project, store, must_freeze } => {
             let request = v1::CreateBackupRequest {
-                mutation: session.client.new_mutation().await?,
+                mutation: None,
                 project: project.resolve(session),
                 vm: vm.clone(),
                 store: store.unwrap_or_default(),
                 must_freeze,
             };
-            let outcome = call!(session, VmBackupsClient, create_backup, request).await?;
+            let outcome = create(session, request).await?;
             let done = format!("backup {} of VM {vm} created", short_id(&outcome.object));
             session.finish(&done, Some(outcome)).await
         }

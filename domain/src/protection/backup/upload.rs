@@ -61,6 +61,10 @@ pub fn ensure_can_back_up(state: &State, vm: &Vm, store: &Name) -> Result<(), Re
     let refuse = |reason, why: &str| {
         Err(Rejected::new(reason, format!("VM {} cannot be backed up: {why}", vm.name)))
     };
+    let busy = |why, is_background| {
+        refuse(Reason::VmBusy, why).map_err(|refusal| Rejected { is_background, ..refusal })
+    };
+
     if let Some(host) = state.host_of(vm) {
         if host.zone().is_some() {
             let why = "the disks of rented machines cannot be read; use a backup tool in the guest";
@@ -72,10 +76,12 @@ pub fn ensure_can_back_up(state: &State, vm: &Vm, store: &Name) -> Result<(), Re
         let why = format!("store {} is {reason}; label the store, or use another", store.name);
         return refuse(Reason::HostUnfit, &why);
     }
-    if state.upload_of(vm.id).is_some() {
-        return refuse(Reason::VmBusy, "its last backup is not finished; wait for it");
+
+    if let Some(last) = state.upload_of(vm.id) {
+        return busy("its last backup is not finished; wait for it", is_background(state, last));
     }
     snapshot::ensure_can_take(state, vm, true)?;
+
     match state.instance_of(vm.id) {
         Some(instance) if !state.is_reachable(instance) => {
             refuse(Reason::VmState, "its host is unreachable")
@@ -85,10 +91,19 @@ pub fn ensure_can_back_up(state: &State, vm: &Vm, store: &Name) -> Result<(), Re
         }
         // The manifest must describe the disks that the snapshot gets.
         Some(instance) if instance.changes < vm.changes => {
-            refuse(Reason::VmBusy, "a change of its disks is not finished; try again later")
+            // No operation tracks this change. Usually the host begins a checkpoint, or merges an old one.
+            let is_progressing = instance.failure.is_none();
+            busy("a change of its disks is not finished; try again later", is_progressing)
         }
         Some(_) | None => Ok(()),
     }
+}
+
+/// Whether a policy has begun this upload, and the VM's host can finish it.
+fn is_background(state: &State, backup: &Backup) -> bool {
+    let instance = state.instance_of(backup.manifest.vm);
+    backup.manifest.policy.is_some()
+        && instance.is_some_and(|instance| state.is_reachable(instance))
 }
 
 /// Begins a backup that a user has requested.
@@ -347,5 +362,8 @@ pub(crate) fn ensure_not_uploaded(state: &State, row: &Snapshot) -> Result<(), R
     let upload = state.upload_of(row.vm).filter(|backup| row.backup() == Some(backup.id()));
     let Some(backup) = upload else { return Ok(()) };
     let message = format!("backup {} is being read from it; try again later", backup.id());
-    Err(Rejected::new(Reason::VmBusy, message))
+    Err(Rejected {
+        is_background: is_background(state, backup),
+        ..Rejected::new(Reason::VmBusy, message)
+    })
 }

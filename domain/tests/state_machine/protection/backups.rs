@@ -3,6 +3,7 @@
 //! `cluster()` has the store `vault` and the running VM 1 on host 1, with one disk and one NIC. `run_hosts` does what
 //! hosts and the planner would do, except uploads and restores, which the tests report themselves.
 
+mod background;
 mod boot_tests;
 mod formats;
 mod identity;

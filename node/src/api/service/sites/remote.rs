@@ -53,7 +53,12 @@ impl Api {
                 operation,
             })
         };
-        view.clone().dry_run(None, command(Term::default(), new_id())).map_err(errors::rejected)?;
+        // The change below waits for background work.
+        if let Err(refusal) = view.clone().dry_run(None, command(Term::default(), new_id()))
+            && !refusal.is_background
+        {
+            return Err(errors::rejected(refusal));
+        }
 
         let opened = view.peer_cluster(&Sealer::new(&self.files.authority), &to);
         let (name, peer) = opened.map_err(|reason| unreachable_cluster(&reason))?;

@@ -1,7 +1,7 @@
 //! Dry run of creating or updating VMs. The commands are applied to a copy of the state, and the planner places the
 //! result. Nothing is proposed.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use domain::{
     envelope::Command,
@@ -18,7 +18,9 @@ use proto::{
 use tonic::Status;
 
 use super::{create_command, explain::show_host_fit, update};
-use crate::api::{Api, call, change::new_id, errors, visible::CallerView};
+use crate::api::{
+    Api, background::BackgroundWait, call, change::new_id, errors, visible::CallerView,
+};
 
 /// Most VMs in one plan, and most networks.
 const VMS_MAX: usize = 1_000;
@@ -33,6 +35,8 @@ struct Plan {
     /// Each VM's index in `rows`.
     row_indexes: BTreeMap<VmId, usize>,
     has_clones: bool,
+    /// Whether background work has made a VM refuse its update.
+    must_wait: bool,
 }
 
 impl Api {
@@ -41,26 +45,22 @@ impl Api {
         message: v1::PlanVmsRequest,
     ) -> Result<v1::PlanVmsResponse, Status> {
         check_count("vms", message.vms.len()).map_err(errors::rejected)?;
-        let mut view = self.view(message.freshness.as_ref()).await?;
-        let revision = view.revision();
-        let planned = tokio::task::spawn_blocking(move || {
-            plan_networks(&mut view, &message.networks)?;
-            let mut plan =
-                Plan { view, rows: Vec::new(), row_indexes: BTreeMap::new(), has_clones: false };
-            for (index, desired) in message.vms.into_iter().enumerate() {
-                plan.add_vm(index, desired, message.exact);
+
+        let message = Arc::new(message);
+        let mut wait = BackgroundWait::default();
+        let (vms, revision) = loop {
+            let view = self.view(message.freshness.as_ref()).await?;
+            let revision = view.revision();
+            let message = message.clone();
+            let planned = tokio::task::spawn_blocking(move || Plan::new(view, &message)).await;
+            let planned = planned.map_err(|_| Status::internal("planning failed unexpectedly"))?;
+            let plan = planned.map_err(errors::rejected)?;
+
+            if !(plan.must_wait && wait.pause().await) {
+                break (plan.rows, revision);
             }
-            plan.place();
-            let changes = plan.rows.iter_mut().flat_map(|row| &mut row.changes);
-            for change in
-                changes.filter(|it| message.omit_secrets && SECRET_FIELDS.contains(&&*it.field))
-            {
-                (change.old, change.new) = Default::default();
-            }
-            Ok(plan.rows)
-        });
-        let vms = planned.await.map_err(|_| Status::internal("planning failed unexpectedly"))?;
-        let vms = vms.map_err(errors::rejected)?;
+        };
+
         let is_shown = |it: &v1::FieldChange| it.field.contains("user_data") && !it.old.is_empty();
         if vms.iter().flat_map(|row| &row.changes).any(is_shown) {
             call::note_user_data("");
@@ -151,6 +151,31 @@ fn with_immutable_fields(mut rejected: Rejected, old: &VmSpec, new: &VmSpec) -> 
 }
 
 impl Plan {
+    fn new(mut view: CallerView, message: &v1::PlanVmsRequest) -> Result<Plan, Rejected> {
+        // The VMs may use the new networks.
+        plan_networks(&mut view, &message.networks)?;
+
+        let mut plan = Plan {
+            view,
+            rows: Vec::new(),
+            row_indexes: BTreeMap::new(),
+            has_clones: false,
+            must_wait: false,
+        };
+        for (index, desired) in message.vms.iter().enumerate() {
+            plan.add_vm(index, desired.clone(), message.exact);
+        }
+        plan.place();
+
+        for change in plan.rows.iter_mut().flat_map(|row| &mut row.changes) {
+            if message.omit_secrets && SECRET_FIELDS.contains(&&*change.field) {
+                change.old.clear();
+                change.new.clear();
+            }
+        }
+        Ok(plan)
+    }
+
     fn add_vm(&mut self, index: usize, desired: v1::WantedVm, is_exact: bool) {
         let v1::WantedVm { project, name, mut spec, from } = desired;
         if let (Ok(vm), Some(spec), None) = (self.view.vm(&project, &name), &mut spec, &from) {
@@ -165,7 +190,10 @@ impl Plan {
         let decided = self.create_or_update(&request, &mut row, is_exact);
         match decided {
             Ok(vm) => drop(self.row_indexes.insert(vm, index)),
-            Err(rejected) => refuse(&mut row, rejected),
+            Err(rejected) => {
+                self.must_wait |= rejected.is_background;
+                refuse(&mut row, rejected);
+            }
         }
         self.rows.push(row);
     }
