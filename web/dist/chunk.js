@@ -467,10 +467,13 @@ var ApiError = class _ApiError extends Error {
     super(message);
     this.status = status;
     this.reason = details.find((detail) => detail.reason)?.reason ?? "";
+    this.isBackground = details.some((detail) => detail.metadata?.background);
     for (const { field = "", description = "" } of details.flatMap((detail) => detail.fieldViolations ?? [])) this.fields[camel(field)] ??= description;
   }
   status;
   reason;
+  /** Whether the obstacle is background work that ends by itself, such as a policy's backup. */
+  isBackground;
   /** Validation errors, by field name. */
   fields = {};
   /** An error about one field that the page finds by itself. */
@@ -485,6 +488,7 @@ noQuorum.listen(() => reads.forEach((read3) => read3.abort()));
 var NO_FRESHNESS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)\b|:(consoleLog|picture|previewDrain|usage)\b/;
 var withFreshness = (path) => noQuorum.get() && !NO_FRESHNESS.test(path) ? `${path}${path.includes("?") ? "&" : "?"}freshness.stale=true` : path;
 var TIMEOUT_MS = 2e4;
+var BACKGROUND_TIMEOUT_MS = 3e5;
 var RETRY_DELAYS_MS = [200, 600, 1500, 3e3];
 var UI_HEADER = { "x-novacron-ui": "1" };
 async function get(path, signal) {
@@ -500,10 +504,21 @@ async function change(method, path, body = {}) {
   if (noQuorum.get()) throw new ApiError(0, "");
   const mutation = { requestId: crypto.randomUUID(), sinceRevision: lastSeen.revision };
   const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
-  const response = await (method === "DELETE" ? send(method, `${path}${path.includes("?") ? "&" : "?"}${query}`) : send(method, path, { ...body, mutation }));
+  const response = await afterBackgroundWork(() => method === "DELETE" ? send(method, `${path}${path.includes("?") ? "&" : "?"}${query}`) : send(method, path, { ...body, mutation }));
   const outcome = await response.json();
   if (outcome.losses?.length) lossyOutcome.set(outcome);
   return outcome;
+}
+async function afterBackgroundWork(attempt) {
+  const deadline = performance.now() + BACKGROUND_TIMEOUT_MS;
+  for (; ; ) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof ApiError && error.isBackground) || performance.now() > deadline) throw error;
+    }
+    await new Promise((wake2) => setTimeout(wake2, 100 + 400 * Math.random()));
+  }
 }
 async function post(path, body, signal) {
   return await (await send("POST", path, body, signal)).json();

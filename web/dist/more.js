@@ -3478,16 +3478,16 @@ var AccessTabs = ({ current }) => a(Tabs, { label: text2.pages.access ?? "", bas
 var t17 = text2.audit;
 var TITLE = text2.pages.audit ?? "";
 var LIMIT = 1e3;
-var whole = (value) => a("span", { title: value, children: value });
+var whole = (value) => a("span", { class: "wraps", title: value, children: value });
 var isAccepted = ({ result }) => result === "OK" || result === "REPEATED";
 var COLUMNS = [
   { id: "at", name: t17.at, cell: ({ at }) => a(Time, { at }) },
   { id: "by", name: t17.by, share: 1.4, cell: ({ person, credential }) => whole(person || credential) },
   { id: "address", name: t17.address, wide: true, cell: ({ address: address2 }) => whole(address2) },
-  { id: "call", name: t17.call, share: 2, cell: ({ call }) => whole(call) },
+  { id: "call", name: t17.call, share: 2.6, cell: ({ call }) => whole(call) },
   { id: "object", name: t17.object, share: 1.5, wide: true, cell: ({ project, object, objectId }) => whole([project, object || objectId].filter(Boolean).join("/")) },
   { id: "detail", name: t17.detail, share: 1.3, wide: true, cell: ({ detail, repeats }) => whole([repeats && t17.repeats(repeats), detail].filter(Boolean).join(": ")) },
-  { id: "result", name: t17.result, share: 1.7, cell: (row) => a(State, { state: isAccepted(row) ? "done" : "refused", word: row.result?.toLowerCase().replaceAll("_", " ") }) }
+  { id: "result", name: t17.result, share: 2.3, cell: (row) => a(State, { state: isAccepted(row) ? "done" : "refused", word: row.result?.toLowerCase().replaceAll("_", " ") }) }
 ];
 var Audit = () => hasRole("admin") ? a(Records, {}) : a(Heading, { title: TITLE, children: text2.access.adminsOnly });
 function Records() {
@@ -3512,7 +3512,7 @@ function Records() {
       a(Command, { line: novacron("audit list", [], { by, object, call, refused: Boolean(refused), since: period, limit: LIMIT }) })
     ] }),
     value?.silentNodes?.length ? a("p", { class: "message", children: t17.silent(value.silentNodes) }) : null,
-    a(Table, { name: TITLE, columns: COLUMNS, rows, id: ({ chain, number: number2 }) => `${chain} ${number2}`, rowLabel: ({ call: call2 = "" }) => call2, empty: value ? a("p", { children: t17.none }) : error === void 0 ? a("p", { children: text2.vms.loading }) : a("p", { class: "wrong", children: errorMessage(error) }) })
+    a(Table, { tall: true, name: TITLE, columns: COLUMNS, rows, id: ({ chain, number: number2 }) => `${chain} ${number2}`, rowLabel: ({ call: call2 = "" }) => call2, empty: value ? a("p", { children: t17.none }) : error === void 0 ? a("p", { children: text2.vms.loading }) : a("p", { class: "wrong", children: errorMessage(error) }) })
   ] });
 }
 

@@ -9,6 +9,7 @@ export interface Violation {
 
 interface Detail {
   reason?: string;
+  metadata?: Record<string, string>;
   fieldViolations?: Violation[];
 }
 
@@ -18,12 +19,15 @@ const camel = (name: string) => name.replace(/_(\w)/g, (_, letter: string) => le
 /** An error response from the API. Status 0: there was no response, or the change was not sent. */
 export class ApiError extends Error {
   readonly reason: string;
+  /** Whether the obstacle is background work that ends by itself, such as a policy's backup. */
+  readonly isBackground: boolean;
   /** Validation errors, by field name. */
   readonly fields: Record<string, string> = {};
 
   constructor(readonly status: number, message: string, details: Detail[] = []) {
     super(message);
     this.reason = details.find((detail) => detail.reason)?.reason ?? "";
+    this.isBackground = details.some((detail) => detail.metadata?.background);
     for (const { field = "", description = "" } of details.flatMap((detail) => detail.fieldViolations ?? [])) this.fields[camel(field)] ??= description;
   }
 
@@ -51,6 +55,8 @@ const NO_FRESHNESS = /^\/v1\/(session|search|version|events)|\/(foreign|orphans)
 const withFreshness = (path: string) => (noQuorum.get() && !NO_FRESHNESS.test(path) ? `${path}${path.includes("?") ? "&" : "?"}freshness.stale=true` : path);
 
 const TIMEOUT_MS = 20_000;
+/** How long a change waits for background work. Its request id must stay valid. */
+const BACKGROUND_TIMEOUT_MS = 300_000;
 const RETRY_DELAYS_MS = [200, 600, 1500, 3000];
 const UI_HEADER = { "x-novacron-ui": "1" };
 
@@ -75,10 +81,23 @@ export async function change<T = unknown>(method: Method, path: string, body: ob
   if (noQuorum.get()) throw new ApiError(0, "");
   const mutation = { requestId: crypto.randomUUID(), sinceRevision: lastSeen.revision };
   const query = new URLSearchParams(Object.entries(mutation).map(([name, value]) => [`mutation.${name}`, value]));
-  const response = await (method === "DELETE" ? send(method, `${path}${path.includes("?") ? "&" : "?"}${query}`) : send(method, path, { ...body, mutation }));
+  const response = await afterBackgroundWork(() => (method === "DELETE" ? send(method, `${path}${path.includes("?") ? "&" : "?"}${query}`) : send(method, path, { ...body, mutation })));
   const outcome = (await response.json()) as Outcome;
   if (outcome.losses?.length) lossyOutcome.set(outcome);
   return outcome as T;
+}
+
+/** Repeats a change while the cluster's own snapshot or backup blocks it. The node holds each attempt for some seconds. */
+async function afterBackgroundWork(attempt: () => Promise<Response>): Promise<Response> {
+  const deadline = performance.now() + BACKGROUND_TIMEOUT_MS;
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof ApiError && error.isBackground) || performance.now() > deadline) throw error;
+    }
+    await new Promise((wake) => setTimeout(wake, 100 + 400 * Math.random()));
+  }
 }
 
 /** Sends a POST without a request id, for calls such as a plan that do not change the cluster's state. */

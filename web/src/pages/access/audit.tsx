@@ -19,17 +19,17 @@ const TITLE = text.pages.audit ?? "";
 const LIMIT = 1000;
 
 /** A cell whose text may be too long for its column. */
-const whole = (value?: string) => <span title={value}>{value}</span>;
+const whole = (value?: string) => <span class="wraps" title={value}>{value}</span>;
 const isAccepted = ({ result }: AuditRecord) => result === "OK" || result === "REPEATED";
 
 const COLUMNS: Column<AuditRecord>[] = [
   { id: "at", name: t.at, cell: ({ at }) => <Time at={at} /> },
   { id: "by", name: t.by, share: 1.4, cell: ({ person, credential }) => whole(person || credential) },
   { id: "address", name: t.address, wide: true, cell: ({ address }) => whole(address) },
-  { id: "call", name: t.call, share: 2, cell: ({ call }) => whole(call) },
+  { id: "call", name: t.call, share: 2.6, cell: ({ call }) => whole(call) },
   { id: "object", name: t.object, share: 1.5, wide: true, cell: ({ project, object, objectId }) => whole([project, object || objectId].filter(Boolean).join("/")) },
   { id: "detail", name: t.detail, share: 1.3, wide: true, cell: ({ detail, repeats }) => whole([repeats && t.repeats(repeats), detail].filter(Boolean).join(": ")) },
-  { id: "result", name: t.result, share: 1.7, cell: (row) => <State state={isAccepted(row) ? "done" : "refused"} word={row.result?.toLowerCase().replaceAll("_", " ")} /> },
+  { id: "result", name: t.result, share: 2.3, cell: (row) => <State state={isAccepted(row) ? "done" : "refused"} word={row.result?.toLowerCase().replaceAll("_", " ")} /> },
 ];
 
 export const Audit = () => (hasRole("admin") ? <Records /> : <Heading title={TITLE}>{text.access.adminsOnly}</Heading>);
@@ -60,7 +60,7 @@ function Records() {
         <Command line={novacron("audit list", [], { by, object, call, refused: Boolean(refused), since: period, limit: LIMIT })} />
       </div>
       {value?.silentNodes?.length ? <p class="message">{t.silent(value.silentNodes)}</p> : null}
-      <Table name={TITLE} columns={COLUMNS} rows={rows} id={({ chain, number }) => `${chain} ${number}`} rowLabel={({ call = "" }) => call} empty={value ? <p>{t.none}</p> : error === undefined ? <p>{text.vms.loading}</p> : <p class="wrong">{errorMessage(error)}</p>} />
+      <Table tall name={TITLE} columns={COLUMNS} rows={rows} id={({ chain, number }) => `${chain} ${number}`} rowLabel={({ call = "" }) => call} empty={value ? <p>{t.none}</p> : error === undefined ? <p>{text.vms.loading}</p> : <p class="wrong">{errorMessage(error)}</p>} />
     </>
   );
 }
