@@ -195,7 +195,7 @@ async function openPage({ endpoints, authority, server_name: name, bearer }, rev
 
 async function killedNode() {
   const noticed = await rounds(3, async () => {
-    const cluster = await startNodes();
+    const cluster = await startNodes(["n1", "n2", "n3"]);
     const seconds = await withPage(cluster, async (page) => {
       await page.getByRole("heading", { name: "All is well." }).waitFor();
       const began = performance.now();

@@ -20,7 +20,7 @@ export async function start(...options) {
   const directory = await mkdtemp(join(tmpdir(), "novacron-web-"));
   const child = spawn(program, ["dev", "--directory", directory, ...options], { stdio: ["ignore", "pipe", "inherit"] });
   const end = async () => {
-    if (child.exitCode === null) await new Promise((ended) => child.on("exit", ended) && child.kill("SIGINT"));
+    if (child.exitCode === null && !child.signalCode) await new Promise((ended) => child.on("exit", ended) && child.kill("SIGINT"));
     await rm(directory, { recursive: true, force: true });
   };
   // Keep reading: the process would exit if its output were closed.

@@ -1,6 +1,7 @@
 // Fills a cluster of simulated hosts with the data of a small company, so that pages look realistic.
 // Usage: NOVACRON_ACCESS=FILE node dev/fill.mjs, for a cluster of `novacron dev`
 import { fileURLToPath } from "node:url";
+import { until } from "../test/api.mjs";
 import { access, callApi } from "./cluster.mjs";
 
 const GIB = 1024;
@@ -36,7 +37,7 @@ export async function fill(cluster) {
     return JSON.parse(text);
   };
   const each = (rows, act) => Promise.all(rows.map(act));
-  const done = ({ operation }) => operation && send("POST", `/v1/operations/${operation}:wait`);
+  const done = ({ operation }) => operation && until(cluster, `/v1/operations/${operation}`, ({ done, status }) => done || status === "stuck");
 
   await send("POST", "/v1/data-key");
   await send("POST", "/v1/providers", { name: "burst", kind: "simulator", credentials: btoa("any"), regions: ["north"], vcpusMax: 64, priceMaxMicrosPerHour: "8000000" });

@@ -1,10 +1,10 @@
 // Checks each page with axe, in light and dark mode: names, roles, contrast, order of headings.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { call } from "./api.mjs";
 import { audit } from "./axe.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 
 const PAGES =
   "/ /vms /vms/new /vms/default/seed-00001 /vms/default/seed-00001/console /vms/default/seed-00001/screen /vms/default/seed-00001/disks /vms/default/db/network /vms/default/seed-00001/backups /vms/deleted /vms/usage /backups /backups/replicas /recovery /vms/default/seed-00001/placement /vms/default/seed-00001/history /groups /groups/new /capacity /hosts /hosts/host-0001 /operations /alerts /events /cost /cost/advice /cost/savings /cost/budgets /cost/prices /networks /networks/default/lab /networks/firewalls /networks/check?project=default&from=192.0.2.1&to=db&port=5432 /networks/addresses /images /volumes /pools /providers /policies /projects /projects/default /access /audit /settings /settings/nodes /settings/secrets /settings/places /nowhere".split(" ");
@@ -22,7 +22,8 @@ before(async () => {
   await create("addresses", { name: "www", pool: "office", vm: "db" });
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 for (const colorScheme of ["light", "dark"]) {
   test(`axe finds nothing in ${colorScheme} pages`, async () => {

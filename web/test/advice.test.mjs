@@ -1,9 +1,9 @@
 // Advice for rented VMs whose machine type got dear: applied, undone and dismissed. The tests run in order, on one page.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
 import { call, until } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 import { accessible, act, actByCommand, button, fact, fill, heading, link, refused, row, run, submit, type } from "./steps.mjs";
 
 const SHOP = "/v1/projects/shop";
@@ -37,7 +37,7 @@ before(async () => {
   browser = await open(cluster);
   page = await browser.visit("/cost/advice", { bypassCSP: true });
 });
-after(() => browser.end());
+after(() => (browser ?? cluster)?.end());
 
 test("after a price has risen, the page has the advice with its bound and its reasons", async () => {
   await heading(page, "No change is advised");

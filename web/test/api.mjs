@@ -1,7 +1,7 @@
 // Calls the API directly, to set up tests and for actions that the dashboard does not offer.
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
 import { callApi } from "../dev/cluster.mjs";
+import { eventually } from "./eventually.mjs";
 
 /** Sends a request, which must succeed, and returns the response. */
 export async function call(cluster, method, path, body) {
@@ -11,12 +11,11 @@ export async function call(cluster, method, path, body) {
   return JSON.parse(text);
 }
 
-/** Reads a path until the response passes the test, for about two minutes, and returns it. */
-export async function until(cluster, path, holds) {
-  for (let poll = 0; ; poll++) {
-    const found = await call(cluster, "GET", path);
-    if (holds(found)) return found;
-    assert.ok(poll < 400, `${path}: ${JSON.stringify(found)}`);
-    await sleep(300);
-  }
-}
+/** Reads a path until the response passes the test, and returns it. */
+export const until = (cluster, path, holds) => eventually(`${path} to pass ${holds}`, () => call(cluster, "GET", path), holds);
+
+/** Waits until all operations have ended. */
+export const untilIdle = (cluster) => until(cluster, "/v1/operations?page.pageSize=5&page.filter=done!%3Dtrue", ({ operations }) => !operations);
+
+/** Waits until the operation that a response names has ended, if there is one. The API's `:wait` would return after 30 s. */
+export const untilEnded = (cluster, { operation }) => operation && until(cluster, `/v1/operations/${operation}`, ({ done }) => done);

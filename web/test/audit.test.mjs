@@ -1,9 +1,10 @@
 // The audit trail, with its filters, for the admins of the cluster and of a project.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { call, until } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { becomes } from "./eventually.mjs";
 import { accessible, button, link, row, run, visitAs } from "./steps.mjs";
 
 const MARKUP = "<img src=x>";
@@ -25,7 +26,8 @@ before(async () => {
   await until(cluster, "/v1/audit", ({ records = [] }) => Object.keys(bearers).every((name) => records.some(({ credential }) => credential === name)));
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 test("each filter narrows the records, and the command lists the same", async () => {
   const page = await browser.visit("/access", { bypassCSP: true });
@@ -35,7 +37,7 @@ test("each filter narrows the records, and the command lists the same", async ()
   const shows = async (name, count = 1) => {
     await records(page, "Networks/CreateNetwork").waitFor({ state: "detached" });
     await records(page, name).waitFor();
-    assert.equal(await records(page).count(), count);
+    await becomes(() => records(page).count(), count);
     assert.match(await run(page, ""), new RegExp(name));
   };
   for (const [label, value, count] of [["Credential or user", "ada", 1], ["Object", "seed-00001", 2], ["Call", "stopvm", 1]]) {
@@ -67,4 +69,10 @@ test("a project's admin sees the project's records, and an operator none", async
   await records(page, "shop/lab").waitFor();
   assert.equal(await records(page, "seed-0000").count(), 0);
   await (await visitAs(browser, bearers.ada, "/audit")).getByText("Only admins see this.").waitFor();
+});
+
+test("long names of calls fit a phone", async () => {
+  const page = await browser.visit("/audit", { viewport: { width: 390, height: 800 } });
+  await records(page, "Credentials/CreateCredential").first().waitFor();
+  assert.deepEqual(await page.$$eval("main, td", (all) => all.filter((it) => it.scrollWidth > it.clientWidth).map((it) => it.innerText)), []);
 });

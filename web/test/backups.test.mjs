@@ -5,15 +5,20 @@ import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
+import { after, afterEach, before, test } from "node:test";
 import { promisify } from "node:util";
-import { program, start } from "../dev/cluster.mjs";
-import { call } from "./api.mjs";
+import { program } from "../dev/cluster.mjs";
+import { call, untilIdle } from "./api.mjs";
 import { audit } from "./axe.mjs";
-import { WAIT_MS, open } from "./browser.mjs";
+import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { eventually } from "./eventually.mjs";
+import { activate } from "./steps.mjs";
 
 const PASSWORD = "correct horse";
 const SHOP = "/v1/projects/shop";
+/** A window of eight hours that stays closed while the tests run, so that the policy starts no backup of its own. */
+const WINDOW = [8, 16].map((hours) => `${String((new Date().getUTCHours() + hours) % 24).padStart(2, "0")}:00`).join("-");
 
 let cluster;
 let browser;
@@ -21,11 +26,7 @@ let directory;
 const api = (...request) => call(cluster, ...request);
 const createVm = (name) => api("POST", `${SHOP}/vms`, { name, spec: { vcpus: 1, memoryMib: 64, disks: [{ sizeMib: 1024 }], image: "debian", nics: [{ network: "nat" }] } });
 const backupsOf = async (vm) => (await api("GET", `${SHOP}/backups?vm=${vm}`)).backups ?? [];
-
-async function until(what, condition) {
-  for (const end = Date.now() + 2 * WAIT_MS; !(await condition()); await new Promise((wake) => setTimeout(wake, 200))) assert.ok(Date.now() < end, `timed out waiting for ${what}`);
-}
-const idle = () => until("operations", async () => !(await api("GET", "/v1/operations?page.filter=done!%3Dtrue")).operations);
+const idle = () => untilIdle(cluster);
 
 before(async () => {
   assert.ok(existsSync(`${program}-backup`), "run `scripts/cargo-all build` first");
@@ -37,8 +38,9 @@ before(async () => {
   await idle();
   browser = await open(cluster);
 });
+afterEach(() => browser?.closePages());
 after(async () => {
-  await browser?.end();
+  await (browser ?? cluster)?.end();
   await rm(directory, { recursive: true, force: true });
 });
 
@@ -49,8 +51,7 @@ const row = (page, table, text = "") => page.getByRole("table", { name: table, e
 
 /** Opens a dialog by its button, and fills in fields by their labels. */
 async function fill(opens, fields = {}) {
-  // The key, because a table ignores a click on a row that has just moved.
-  await opens.press("Enter");
+  await activate(opens);
   const dialog = opens.page().getByRole("dialog");
   await dialog.waitFor();
   await dialog.locator("details").evaluateAll((groups) => groups.forEach((group) => (group.open = true)));
@@ -107,8 +108,8 @@ test("each VM gets a policy, a backup or a reason, until all are safe", async ()
 
 test("a policy's default age follows its interval, and a new policy does not replace it", async () => {
   const page = await browser.visit("/backups/policies");
-  await act(button(page, "Change"), { "Begin only between": "22:00-06:00" });
-  await row(page, "Policies", "22:00-06:00").waitFor();
+  await act(button(page, "Change"), { "Begin only between": WINDOW });
+  await row(page, "Policies", WINDOW).waitFor();
   const dialog = await fill(button(page, "Change"), { Every: "7d", Daily: "30" });
   await dryRun(dialog);
   await submit(dialog);
@@ -156,13 +157,13 @@ test("a backup is tested, protected and deleted in its VM's tab", async () => {
   await act(button(page, "Back up now"));
   const own = row(page, "Backups", "by hand");
   await act(button(own, "Test"), { "Text on the console": "GUEST-UP" });
-  await own.getByText("passed").waitFor({ timeout: 2 * WAIT_MS });
-  await button(own, "Protect").click();
+  await own.getByText("passed").waitFor();
+  await activate(button(own, "Protect"));
   await own.getByText("protected").waitFor();
   assert.equal(await button(own, "Delete").count(), 0);
   await act(button(own, "Unprotect"));
   await act(button(own, "Delete"), { confirm: "db" });
-  await until("the deletion", async () => (await backupsOf("db")).length === 1);
+  await eventually("the deletion", () => backupsOf("db"), ({ length }) => length === 1);
 });
 
 test("a deleted VM comes back from its event, and one that was deleted at once from its backup", async () => {

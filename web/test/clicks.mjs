@@ -33,6 +33,7 @@ export async function watch(page) {
 }
 
 async function note(page) {
+  if (page.isClosed()) return;
   const scripts = await page.coverage.stopJSCoverage();
   const lines = scripts.flatMap(({ url, source = "", functions }) => {
     const ran = new Set(functions.filter(({ ranges }) => ranges[0].count).map(({ ranges }) => ranges[0].startOffset));

@@ -1,11 +1,12 @@
 // Each command that a page shows is run, and prints the rows that the page has.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { after, before, test } from "node:test";
+import { after, afterEach, before, test } from "node:test";
 import { promisify } from "node:util";
-import { program, start } from "../dev/cluster.mjs";
+import { program } from "../dev/cluster.mjs";
 import { fill } from "../dev/fill.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 
 /** Pages with a table and its CLI command. Those marked with `none` have a filter that no command can express. */
 const PAGES = [
@@ -43,7 +44,8 @@ before(async () => {
   await fill(cluster);
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 /** Opens a page that is tall enough for all rows. */
 const visit = (path) => browser.visit(path.replaceAll(" ", "+"), { viewport: { width: 1600, height: 4000 } });
@@ -67,7 +69,6 @@ for (const path of PAGES) {
     const ids = printed.map((row) => [row.id, row.name, row.alertRule].find((id) => shown.includes(id)) ?? JSON.stringify(row));
     assert.deepEqual(ids.sort(), shown.sort(), line);
     assert.ok(shown.length, path);
-    await page.context().close();
   });
 }
 
@@ -75,7 +76,6 @@ for (const path of NONE) {
   test(`${path} shows no command, as none finds the same`, async () => {
     const page = await visit(path);
     assert.equal(await page.locator("main .toolbar .command").count(), 0);
-    await page.context().close();
   });
 }
 

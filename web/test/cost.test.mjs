@@ -1,11 +1,11 @@
 // A budget is set, a VM is refused and the reason found; then the page Cost adds up.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { call } from "./api.mjs";
 import { audit } from "./axe.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 
 const FORMULA = "=1+1";
 const OVER_BUDGET = /over the budget of project shop/i;
@@ -24,7 +24,8 @@ before(async () => {
   await api("PATCH", "/v1/projects/shop", { offers: { hostLabels: ["cloud"], providers: [{ provider: "burst", priceMaxMicrosPerHour: "3000000", vmPriceMaxMicrosPerHour: "500000" }] } });
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 const button = (place, name) => place.getByRole("button", { name, exact: true });
 
@@ -97,7 +98,7 @@ test("a change keeps a VM's end and rules, unless their fields are cleared", asy
 });
 
 test("a budget that is nearly taken or exceeded needs a decision", async () => {
-  const { takenMicros = 0, takenNextMonthMicros } = (await api("GET", "/v1/projects/shop")).budget;
+  const { takenMicros = 0, takenNextMonthMicros = 0 } = (await api("GET", "/v1/projects/shop")).budget;
   const taken = Math.max(takenMicros, takenNextMonthMicros) / 1e6;
   const page = await browser.visit("/cost/budgets");
   await button(page.getByRole("row", { name: "shop" }), "Change").click();

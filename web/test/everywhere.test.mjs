@@ -8,10 +8,12 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
-import { access, program, start } from "../dev/cluster.mjs";
+import { access, program } from "../dev/cluster.mjs";
 import { files } from "../dev/server.mjs";
 import { call, until } from "./api.mjs";
-import { WAIT_MS, open } from "./browser.mjs";
+import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { WAIT_MS } from "./eventually.mjs";
 import { startNodes } from "./nodes.mjs";
 import { accessible, button, heading, link, row, run } from "./steps.mjs";
 

@@ -1,10 +1,10 @@
 // The search, filters, views and columns.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { fill } from "../dev/fill.mjs";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 
 const WEB = "/v1/projects/shop/vms/web-2";
 let cluster;
@@ -19,7 +19,8 @@ before(async () => {
   await call(cluster, "PATCH", WEB, { spec: { ...spec, nics: [{ network: "nat" }], description: "Serves the Pictures\nsecond line" }, etag });
   web = await call(cluster, "GET", WEB);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 async function search(page, typed) {
   await page.keyboard.press("Control+k");
@@ -57,6 +58,7 @@ test("a verb in the search opens the dialog of its button, and the right arrow o
   const dialog = (name) => page.getByRole("dialog", { name, exact: true });
   for (const [typed, title] of [["reboot web-1", "Reboot web-1?"], ["Restart  spark-1", "Reboot spark-1?"], ["drain 0003", "Drain host-0003?"], ["silence wiki", "Silence alerts about wiki"]]) {
     await search(page, typed);
+    await page.getByRole("option", { selected: true }).waitFor();
     await page.keyboard.press("Enter");
     await dialog(title).getByRole("button", { name: "Cancel" }).click();
   }

@@ -1,9 +1,9 @@
 // Forecasts of a VM and a host, and the page Capacity. The tests run in order, on one page.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
-import { call } from "./api.mjs";
+import { call, untilEnded } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 import { seed, wave } from "./series.mjs";
 import { accessible, act, button, fill, heading, link, refused, row, run } from "./steps.mjs";
 
@@ -24,12 +24,12 @@ before(async () => {
   await api("POST", "/v1/images", { name: "debian" });
   host = await api("GET", "/v1/hosts/host-0001");
   const { operation } = await api("POST", "/v1/projects/default/vms", { name: "web", spec: { vcpus: 8, memoryMib: host.memoryMib * 0.75, image: "debian" } });
-  await api("POST", `/v1/operations/${operation}:wait`, {});
+  await untilEnded(cluster, { operation });
   vm = await api("GET", "/v1/projects/default/vms/web");
   browser = await open(cluster);
-  page = await browser.visit("/", { bypassCSP: true, timezoneId: "UTC" });
+  page = await browser.visit("/", { bypassCSP: true });
 });
-after(() => browser.end());
+after(() => (browser ?? cluster)?.end());
 
 /** Usage with a daily wave, and one peak six hours ago. */
 const usage = (day, age) => [Math.abs(age - 0.25) < 0.01 ? 7 : 1 + 3 * wave(day) + 0.1 * Math.sin(997 * day), vm.spec.memoryMib * MIB, 0, 0, MIB * wave(day), MIB];

@@ -1,9 +1,9 @@
 // Fills in and submits every form, and checks the result.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 import * as steps from "./steps.mjs";
 
 const IN_DEFAULT = "--project default";
@@ -99,7 +99,8 @@ before(async () => {
   // Only the API can acquire locks.
   await call(cluster, "POST", "/v1/projects/default/locks/nightly:acquire", { owner: "backup-1", ttlMs: "3600000" });
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 async function fill(dialog, fields) {
   await dialog.waitFor();
@@ -115,7 +116,7 @@ for (const { path, row, opens, fields, says = "novacron", sends, shows } of FORM
   test(`${path}: ${opens} ${row ?? ""}`, async () => {
     const page = await browser.visit(path);
     const place = row ? page.getByRole("row", { name: row }).first() : page.locator("main");
-    await place.getByRole("button", { name: opens, exact: true }).first().click();
+    await steps.activate(steps.button(place, opens).first());
     if (sends) {
       const dialog = page.getByRole("dialog");
       await fill(dialog, fields);
@@ -126,7 +127,6 @@ for (const { path, row, opens, fields, says = "novacron", sends, shows } of FORM
       await send.waitFor({ state: "detached" });
     }
     await (shows ? page.getByText(shows).first().waitFor() : place.waitFor({ state: "detached" }));
-    await page.context().close();
   });
 }
 

@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
-import { call, until } from "./api.mjs";
+import { after, afterEach, before, test } from "node:test";
+import { call, until, untilIdle } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 import { act, button, fill, heading, link, refused, row, run, type, visitAs } from "./steps.mjs";
 
 const WEB = "/vms/shop/web";
@@ -18,7 +18,7 @@ let directory;
 /** The calls that the cluster has refused with 403. */
 const denied = [];
 const api = (...request) => call(cluster, ...request);
-const idle = () => until(cluster, "/v1/operations?page.filter=done!%3Dtrue", ({ operations }) => !operations);
+const idle = () => untilIdle(cluster);
 const result = (page, what) => page.getByRole("status").getByText(what).waitFor();
 
 before(async () => {
@@ -41,8 +41,9 @@ before(async () => {
   await idle();
   browser = await open(cluster);
 });
+afterEach(() => browser?.closePages());
 after(async () => {
-  await browser?.end();
+  await (browser ?? cluster)?.end();
   await rm(directory, { recursive: true, force: true });
   assert.deepEqual(denied, []);
 });
@@ -87,7 +88,6 @@ for (const project of [undefined, "shop"]) {
     assert.deepEqual(denied, []);
     await go(page, "/images");
     await heading(page, "This page is closed to you");
-    await page.context().close();
   });
 }
 

@@ -1,17 +1,15 @@
 // A VM group from its creation to its deletion, and a VM's schedule. The tests run in order, on one page.
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
-import { start } from "../dev/cluster.mjs";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { becomes, eventually } from "./eventually.mjs";
 import { seed, wave } from "./series.mjs";
 import { accessible, act, actByCommand, button, fact, fill, heading, link, refused, row, run, submit, type } from "./steps.mjs";
 
 const SHOP = "/v1/projects/shop";
 const WEB = "/groups/shop/web";
-/** A group takes a step every ten seconds, and a rollback takes several. */
-const POLLS_MAX = 300;
 
 let cluster;
 let browser;
@@ -22,15 +20,7 @@ const shows = (words) => page.getByText(words).first().waitFor();
 const read = (name = "web") => api("GET", `${SHOP}/vm-groups/${name}`);
 const members = async () => (await api("GET", `${SHOP}/vms?page.filter=group=web`)).vms ?? [];
 const decisive = (source) => page.locator("tr.chosen").filter({ hasText: source }).waitFor();
-
-async function until(holds) {
-  for (let poll = 0; poll < POLLS_MAX; poll++) {
-    const group = await read();
-    if (await holds(group)) return group;
-    await sleep(1000);
-  }
-  assert.fail(JSON.stringify(await read()));
-}
+const until = (holds) => eventually(`the group to pass ${holds}`, read, holds);
 const complete = (vms) => until(({ state, counts }) => state === "complete" && counts.healthy === vms && !counts.draining);
 
 before(async () => {
@@ -40,7 +30,7 @@ before(async () => {
   browser = await open(cluster);
   page = await browser.visit("/groups", { bypassCSP: true });
 });
-after(() => browser.end());
+after(() => (browser ?? cluster)?.end());
 
 test("the form refuses bad input at its field, and creates the same group as its command", async () => {
   await shows("No groups yet");
@@ -51,7 +41,7 @@ test("the form refuses bad input at its field, and creates the same group as its
   for (const [label, value] of [["Most VMs", "1"], ["Target", "0"], ["VMs at times", "often"], ["Health check", "udp"]]) {
     await type(form, { ...rules, [label]: value });
     await refused(form, /./);
-    assert.equal(await form.getByLabel(new RegExp(`^${label}`)).getAttribute("aria-invalid"), "true", label);
+    await becomes(() => form.getByLabel(new RegExp(`^${label}`)).getAttribute("aria-invalid"), "true");
   }
   await type(form, rules);
   await accessible(page);
@@ -156,7 +146,7 @@ test("the list is filtered, its command prints its rows, and the search finds a 
   await go("/groups");
   await button(page, "short of VMs 1").click();
   await shows("nowhere is short of VMs");
-  assert.deepEqual(await row(page, "Groups").getByRole("link").allInnerTexts(), ["nowhere"]);
+  await becomes(() => row(page, "Groups").getByRole("link").allInnerTexts(), ["nowhere"]);
   assert.deepEqual(JSON.parse(await run(page, "-o json")).map(({ name }) => name), ["nowhere"]);
   await page.keyboard.press("Control+k");
   await page.getByRole("combobox", { name: /A name/ }).fill("twin");

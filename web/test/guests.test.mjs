@@ -1,9 +1,10 @@
 // A guest's console and screen in the VM's page.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { becomes, eventually } from "./eventually.mjs";
 import { mockRelay, reportReached, screen } from "./guests.mjs";
 
 let cluster;
@@ -13,7 +14,8 @@ before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "1", "--seed-vms", "2");
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 /** Opens a tab of a VM's page, connected to a mock guest. */
 async function visit(part, guest) {
@@ -50,15 +52,15 @@ test("a console is typed at, copied from and left, and follows the guest to anot
   await frame.getByText("[whoami]").first().waitFor();
   await frame.locator(".xterm-rows span", { hasText: "[whoami]" }).dblclick({ force: true, position: { x: 120, y: 6 } });
   await page.keyboard.press("Control+Shift+c");
-  assert.match(await page.evaluate(() => navigator.clipboard.readText()), /whoami/);
+  await eventually("the copied word", () => page.evaluate(() => navigator.clipboard.readText()), (text) => text.includes("whoami"));
 
   assert.equal(await focused(frame), "TEXTAREA");
   await page.keyboard.press("Control+]");
   assert.equal(await focused(frame), "BUTTON");
 
   await sockets[0].close({ code: 1012, reason: "the VM has moved to another host; connect again" });
+  await becomes(() => sockets.length, 2);
   await frame.getByText("Connected").waitFor();
-  while (sockets.length < 2) await page.waitForEvent("websocket");
   assert.equal(asked.tickets, 2);
 });
 
@@ -72,12 +74,12 @@ test("a console takes the keys as soon as it is connected, and shows its last li
   await frame.locator("textarea:focus").waitFor();
   await page.keyboard.type("gh");
   await page.getByRole("heading", { name: "seed-00001", level: 1 }).waitFor();
-  assert.equal(typed, "gh");
+  await becomes(() => typed, "gh");
   for (const height of [700, 800, 911, 1080]) {
     await page.setViewportSize({ width: 1280, height });
     await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
-    const left = await frame.locator(".shown").evaluate((shown) => shown.getBoundingClientRect().bottom - shown.querySelector(".xterm-screen").getBoundingClientRect().bottom);
-    assert.ok(left >= 0, `${left} pixels are left below the last line at a height of ${height}`);
+    const left = () => frame.locator(".shown").evaluate((shown) => shown.getBoundingClientRect().bottom - shown.querySelector(".xterm-screen").getBoundingClientRect().bottom);
+    await eventually(`space below the last line at a height of ${height}`, left, (pixels) => pixels >= 0);
   }
   // Each line of the log begins at the left.
   const lines = await frame.locator(".xterm-rows > div").allInnerTexts();
@@ -99,7 +101,7 @@ test("a screen is seen, gets Ctrl Alt Del, and is saved", async () => {
   const [saved] = await Promise.all([page.waitForEvent("download"), frame.getByRole("button", { name: "Save picture" }).click()]);
   assert.equal(saved.suggestedFilename(), "seed-00001.png");
   assert.deepEqual([...(await readFile(await saved.path())).subarray(1, 4)], [...Buffer.from("PNG")]);
-  assert.deepEqual(keys, [0xffe3, 0xffe9, 0xffff]);
+  await becomes(() => keys, [0xffe3, 0xffe9, 0xffff]);
   await frame.locator("canvas").click();
   await page.keyboard.press("Control+]");
   assert.equal(await focused(frame), "BUTTON");

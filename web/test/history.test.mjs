@@ -1,16 +1,17 @@
 // Notes, the defaults of a new VM, histories, and charts.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
-import { call } from "./api.mjs";
+import { after, afterEach, before, test } from "node:test";
+import { call, untilEnded } from "./api.mjs";
 import { audit } from "./axe.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { becomes } from "./eventually.mjs";
 
 let cluster;
 let browser;
 const path = (name) => `/v1/projects/default/vms/${name}`;
 const read = (name) => call(cluster, "GET", path(name));
-const settle = ({ operation }) => operation && call(cluster, "POST", `/v1/operations/${operation}:wait`, {});
+const settle = (response) => untilEnded(cluster, response);
 
 async function patch(name, change) {
   const { spec, etag } = await read(name);
@@ -21,7 +22,8 @@ before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "3", "--seed-vms", "8");
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 const NOTES = "Ask <b>Maria</b>\nSee https://wiki.example.com/a?b=c, not javascript:alert(1)";
 
@@ -40,7 +42,6 @@ for (const [address, list, name] of [["/vms/default/seed-00001", "/vms", "seed-0
     await page.getByTitle("Ask <b>Maria</b>", { exact: true }).filter({ hasText: name }).first().click();
     await save("Edit notes", "");
     await page.getByRole("button", { name: "Add notes" }).waitFor();
-    await page.context().close();
   });
 }
 
@@ -68,7 +69,6 @@ test("a new VM has the cluster's defaults, and the next one has the same SSH key
   const second = await create("second", { "Storage pool": "shared", "If possible, apart": "app=web", Networks: "", Notes: "Try" });
   assert.ok(second.userData.includes(key));
   assert.deepEqual([second.failover, second.placement.preferApartFrom, second.nics, second.description], ["restart", { app: "web" }, undefined, "Try"]);
-  await page.context().close();
 });
 
 test("a VM's history says what was changed and what happened, under any name, and a change is taken back", async () => {
@@ -98,7 +98,6 @@ test("a VM's history says what was changed and what happened, under any name, an
   await entries.first().filter({ hasText: "Memory 3 GiB →" }).waitFor();
   const now = (await read("wiki")).spec;
   assert.deepEqual([now.memoryMib, now.labels], [spec.memoryMib, spec.labels]);
-  await page.context().close();
 });
 
 test("the events hide sessions until asked, and create a deleted VM again with its last spec", async () => {
@@ -151,7 +150,6 @@ test("charts are read by keys and mouse, zoom into the URL, mark operations, and
   await page.getByText(/^highest 0\.2 at/).waitFor();
   await page.getByRole("button", { name: "1 h" }).click();
   await page.getByText(/^highest 0\.9 at/).waitFor();
-  await page.context().close();
 });
 
 test("the usage of a filter's VMs is stacked: the five largest and the rest", async () => {
@@ -166,6 +164,6 @@ test("the usage of a filter's VMs is stacked: the five largest and the rest", as
   await page.route("**/v1/usage?*", (route) => route.fulfill({ json: { total: { stepSeconds: 10, until: "1800000000", samples: samples(23) }, parts, partCount: 8 } }));
   await page.reload();
   const cpus = page.locator(".chart", { hasText: "CPUs" });
-  assert.equal(await cpus.locator("b").innerText(), "23");
-  assert.deepEqual(await cpus.locator(".line-name").allInnerTexts(), [...[6, 5, 4, 3, 2].map((number) => `default/vm-${number} ${number}`), "3 others 3"]);
+  await becomes(() => cpus.locator("b").innerText(), "23");
+  await becomes(() => cpus.locator(".line-name").allInnerTexts(), [...[6, 5, 4, 3, 2].map((number) => `default/vm-${number} ${number}`), "3 others 3"]);
 });

@@ -1,9 +1,11 @@
 // User journeys from the first visit on, against a cluster with simulated hosts.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { becomes } from "./eventually.mjs";
+import { stopClock } from "./steps.mjs";
 
 let cluster;
 let browser;
@@ -12,7 +14,8 @@ before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "3", "--seed-vms", "60");
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 const rows = (page) => page.locator("table[aria-label=VMs] tbody tr[aria-rowindex]");
 
@@ -24,7 +27,7 @@ test("sign-in refuses a wrong credential, and then opens the requested page", as
   await page.getByLabel("Credential").fill(JSON.stringify({ bearer: cluster.bearer }));
   await page.getByRole("button", { name: "Sign in" }).click();
   await page.getByRole("link", { name: "seed-00007" }).waitFor();
-  assert.equal(await rows(page).count(), 1);
+  await becomes(() => rows(page).count(), 1);
 });
 
 test("a link signs in once, and signing out ends the session", async () => {
@@ -110,13 +113,14 @@ test("how full a host is follows from its VMs without a reload", async () => {
 test("a node that hangs counts as unreachable", async () => {
   const page = await browser.visit("/");
   await page.route("**/v1/events:watch?*", () => undefined);
-  await page.clock.install();
+  const now = Date.now();
+  await page.clock.setFixedTime(now);
   await page.reload();
   await page.settled();
   const lost = page.getByText("No events arrive.").first();
   assert.equal(await lost.count(), 0);
-  for (let attempt = 0; attempt < 4 && !(await lost.count()); attempt++) await page.clock.fastForward(13_000);
-  await lost.waitFor({ timeout: 1000 });
+  await page.clock.setFixedTime(now + 13_000);
+  await lost.waitFor();
 });
 
 test("an invalid field is marked, and once it is corrected the VM is created and runs", async () => {
@@ -141,7 +145,7 @@ test("filter and order are in the URL and survive a reload", async () => {
   await page.getByLabel("Filter VMs").fill("state:running seed-0001");
   await page.reload();
   await page.getByRole("link", { name: "seed-00019" }).waitFor();
-  assert.equal(await rows(page).count(), 10);
+  await becomes(() => rows(page).count(), 10);
   assert.match(await rows(page).first().innerText(), /seed-00019/);
   assert.match(page.url(), /q=state%3Arunning\+seed-0001/);
 });
@@ -175,6 +179,7 @@ test("deleting shows what is lost and requires the name", async () => {
 
 test("the keyboard alone leads everywhere", async () => {
   const page = await browser.visit("/");
+  await stopClock(page);
   await page.keyboard.press("g");
   await page.keyboard.press("v");
   await page.getByRole("heading", { name: "VMs", level: 1 }).waitFor();
@@ -183,6 +188,7 @@ test("the keyboard alone leads everywhere", async () => {
   assert.match(page.url(), /q=seed-00003/);
   await page.keyboard.press("Control+k");
   await page.keyboard.type("host-0002");
+  await page.getByRole("option", { name: "host-0002", selected: true }).waitFor();
   await page.keyboard.press("Enter");
   await page.getByRole("heading", { name: "host-0002", level: 1 }).waitFor();
   await page.keyboard.press("?");

@@ -1,9 +1,9 @@
 // Journeys in a cluster with 5,000 VMs.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 
 const VMS = 5000;
 const PATH = "/v1/projects/default/vms/seed-04321";
@@ -14,7 +14,8 @@ before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "50", "--seed-vms", String(VMS));
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 test("one VM among 5,000 is found, explained and restarted in seven steps", async () => {
   const { spec, etag, host } = await call(cluster, "GET", PATH);
@@ -37,7 +38,6 @@ test("one VM among 5,000 is found, explained and restarted in seven steps", asyn
   }
   const { phase, restartNeeded } = await call(cluster, "GET", PATH);
   assert.deepEqual([phase, restartNeeded], ["running", undefined]);
-  await page.context().close();
 });
 
 test("the server finds the busiest VMs, and an action on thousands needs their number and shows the filter as its command", async () => {

@@ -1,8 +1,9 @@
 // Kills a node while a page is open. The page continues with another node, and explains the failure.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
+import { after, afterEach, before, test } from "node:test";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { becomes } from "./eventually.mjs";
 import { startNodes } from "./nodes.mjs";
 
 let cluster;
@@ -12,7 +13,8 @@ before(async () => {
   cluster = await startNodes(["n1", "n2", "n3"]);
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 test("a killed node is one problem, and its VMs are unknown without a reload", async () => {
   await call(cluster, "POST", "/v1/images", { name: "tiny" });
@@ -23,10 +25,10 @@ test("a killed node is one problem, and its VMs are unknown without a reload", a
 
   // The first node is also the leader.
   await cluster.kill("n1");
-  await page.getByRole("heading", { name: "Node n1 is unreachable" }).waitFor({ timeout: 60_000 });
-  await page.getByText("Its host is lost; the state of 1 VM is unknown.").waitFor({ timeout: 60_000 });
+  await page.getByRole("heading", { name: "Node n1 is unreachable" }).waitFor();
+  await page.getByText("Its host is lost; the state of 1 VM is unknown.").waitFor();
   await page.getByRole("link", { name: /1 unknown/ }).waitFor();
-  assert.equal(await page.locator(".problem").count(), 1);
+  await becomes(() => page.locator(".problem").count(), 1);
 
   await page.getByRole("button", { name: "Confirm it is off" }).click();
   const dialog = page.getByRole("dialog", { name: "Is host-n1 powered off?" });

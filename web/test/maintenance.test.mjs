@@ -1,9 +1,9 @@
 // Plans, starts and follows a maintenance. Simulated hosts have no program and never reboot.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { call, until } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 import { accessible, button, fill, heading, link, row, submit, type, visitAs } from "./steps.mjs";
 
 let cluster;
@@ -19,7 +19,8 @@ before(async () => {
   // The nodes become voters after the start.
   await until(cluster, "/v1/cluster", ({ nodes, losable }) => nodes.length === 3 && losable === 1);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 test("a plan with an obstacle cannot be started", async () => {
   const [{ name }] = await hosts();
@@ -39,7 +40,6 @@ test("a plan with an obstacle cannot be started", async () => {
   await starts.click({ trial: true });
   assert.equal(await obstacles.count(), 0);
   assert.equal(await dialog.locator(".command code").innerText(), "novacron cluster maintain --manual --stop-pinned");
-  await page.context().close();
 });
 
 test("the cluster maintains the selected hosts without the tab that started it", async () => {
@@ -62,7 +62,6 @@ test("the cluster maintains the selected hosts without the tab that started it",
   await reaches("done");
   await row(page, "Machines", "done").nth(1).waitFor();
   assert.deepEqual((await hosts()).map(({ schedule }) => schedule), ["open", "open", "open"]);
-  await page.context().close();
 });
 
 test("an admin resumes, retries and cancels a stuck maintenance, and an operator only sees it", async () => {
@@ -76,8 +75,7 @@ test("an admin resumes, retries and cancels a stuck maintenance, and an operator
   assert.equal(await other.locator("main .heading").getByRole("button").count(), 0);
 
   const page = await browser.visit(`/operations/${operation}`);
-  await button(page, "Retry").click();
-  await reaches("running");
+  await Promise.all([reaches("running"), button(page, "Retry").click()]);
   await reaches("stuck");
   await button(page, "Resume step").waitFor();
   await submit(await fill(button(page, "Cancel")));

@@ -1,22 +1,24 @@
 // Menus of VMs and hosts, actions on many, and their results in the footer.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
-import { call } from "./api.mjs";
+import { after, afterEach, before, test } from "node:test";
+import { call, untilEnded } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { becomes } from "./eventually.mjs";
 
 let cluster;
 let browser;
 const path = (name) => `/v1/projects/default/vms/${name}`;
 const read = (name) => call(cluster, "GET", path(name));
-const settle = ({ operation }) => operation && call(cluster, "POST", `/v1/operations/${operation}:wait`, {});
+const settle = (response) => untilEnded(cluster, response);
 
 before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "3", "--seed-vms", "12");
   browser = await open(cluster);
   await call(cluster, "POST", "/v1/images", { name: "fresh" });
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 const result = (page, what) => page.getByRole("status").getByText(what).waitFor();
 const press = (page, name) => page.getByRole("status").getByRole("button", { name }).click();
@@ -53,11 +55,10 @@ test("a name has the same menu by right click, by its button and by the dot key,
   for (const key of [".", "End", "Home", "r", "r", "Enter"]) await page.keyboard.press(key);
   await page.getByRole("dialog", { name: "Reboot seed-00001?" }).waitFor();
   await page.keyboard.press("Escape");
-  assert.equal(await link.evaluate((element) => element === document.activeElement), true);
+  await becomes(() => link.evaluate((element) => element === document.activeElement), true);
 
   await row.getByRole("link", { name: /^host-/ }).click({ button: "right" });
   await page.getByRole("menu", { name: /^host-/ }).getByRole("menuitem", { name: "Drain" }).waitFor();
-  await page.context().close();
 });
 
 test("labels, protection, failover and snapshots apply to all selected VMs, which stay selected", async () => {
@@ -84,7 +85,6 @@ test("labels, protection, failover and snapshots apply to all selected VMs, whic
   await act(page, "2 VMs", "Failover", { "If its host is lost": "rebuild" }, "Save");
   await result(page, "Failover of 2 VMs: done");
   for (const name of ["seed-00009", "seed-00010"]) assert.equal((await read(name)).spec.failover, "rebuild");
-  await page.context().close();
 });
 
 test("the VMs for which a change failed are named, and can be tried again", async () => {
@@ -99,7 +99,6 @@ test("the VMs for which a change failed are named, and can be tried again", asyn
   await settle(await call(cluster, "DELETE", `${path("seed-00005")}/snapshots/twice`));
   await press(page, "Try again");
   await result(page, "Snapshots of 3 VMs: done");
-  await page.context().close();
 });
 
 test("a batch ends with how many of its parts failed, also in the title of a hidden tab", async () => {
@@ -120,7 +119,6 @@ test("a batch ends with how many of its parts failed, also in the title of a hid
   await page.getByRole("button", { name: "Resume", exact: true }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Resume" }).click();
   await result(page, "Resume 3 VMs: done");
-  await page.context().close();
 });
 
 test("a VM is renamed under its open page, cloned and rebuilt", async () => {
@@ -150,7 +148,6 @@ test("a VM is renamed under its open page, cloned and rebuilt", async () => {
   await result(page, "Rebuild mail-1: done");
   const rebuilt = await read("mail-1");
   assert.deepEqual([rebuilt.id, rebuilt.spec.image], [id, "fresh"]);
-  await page.context().close();
 });
 
 test("a viewer has no menus", async () => {
@@ -160,7 +157,6 @@ test("a viewer has no menus", async () => {
   await page.getByRole("button", { name: "Sign in" }).click();
   await page.getByRole("table").getByRole("link", { name: "seed-00001" }).press(".");
   assert.equal(await page.getByRole("menu").or(page.getByRole("button", { name: "Actions for" })).count(), 0);
-  await page.context().close();
 });
 
 const schedules = async () => (await call(cluster, "GET", "/v1/hosts")).hosts.map(({ schedule }) => schedule);

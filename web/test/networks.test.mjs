@@ -1,10 +1,10 @@
 // From a new network to firewalls and external addresses. The tests run in order.
 import assert from "node:assert/strict";
 import { after, afterEach, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
-import { call } from "./api.mjs";
+import { call, untilEnded } from "./api.mjs";
 import { open } from "./browser.mjs";
-import { accessible, act, actByCommand, button, fact, fill, heading, link, refused, row, run, submit, type } from "./steps.mjs";
+import { start } from "./cluster.mjs";
+import { accessible, act, actByCommand, button, fact, fill, heading, link, refused, row, run, stopClock, submit, type } from "./steps.mjs";
 
 const SHOP = "/v1/projects/shop";
 const HOSTILE = "<b>&amp;";
@@ -13,7 +13,7 @@ let cluster;
 let browser;
 const api = (...request) => call(cluster, ...request);
 const readVm = (name) => api("GET", `${SHOP}/vms/${name}`);
-const done = ({ operation }) => operation && api("POST", `/v1/operations/${operation}:wait`, {});
+const done = (response) => untilEnded(cluster, response);
 const createVm = async (name, more) => done(await api("POST", `${SHOP}/vms`, { name, spec: { vcpus: 1, memoryMib: 64, image: "debian", ...more } }));
 
 async function changeVm(name, changes) {
@@ -28,19 +28,10 @@ before(async () => {
   await api("POST", "/v1/projects/default/networks", { name: "tools" });
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
-let pages = [];
-// An open page keeps reading, which slows the later tests.
-afterEach(async () => {
-  for (const page of pages) await page.context().close();
-  pages = [];
-});
-
-async function visit(path, options) {
-  pages.push(await browser.visit(path, { bypassCSP: true, ...options }));
-  return pages.at(-1);
-}
+const visit = (path, options) => browser.visit(path, { bypassCSP: true, ...options });
 
 const rule = (page, name) => page.getByRole("list", { name: "Firewalls" }).getByRole("listitem").filter({ has: page.getByRole("heading", { name }) });
 
@@ -48,6 +39,7 @@ const listed = async (page) => JSON.parse(await run(page.locator("main"), "-o js
 
 test("networks are created, changed, joined, separated and deleted", async () => {
   const page = await visit("/");
+  await stopClock(page);
   await page.keyboard.type("gn");
   await heading(page, "Networks");
   const dialog = await fill(button(page, "Create network"), { Name: "lab", Project: "shop", "IPv4 prefix": "10.200.0.0/8" });

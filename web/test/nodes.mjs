@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { access, callApi, program } from "../dev/cluster.mjs";
+import { eventually } from "./eventually.mjs";
 
 const run = promisify(execFile);
 
@@ -71,11 +72,7 @@ export async function startConfigured(names, sections, options = []) {
 }
 
 /** Polls the cluster's status until `test` passes. */
-async function until(cluster, test) {
-  for (let attempt = 0; attempt < 200; attempt++) {
-    const state = await callApi(cluster, { path: "/v1/cluster" }).then(async (response) => JSON.parse(await response.text()), () => ({}));
-    if (state.nodes && test(state)) return;
-    await new Promise((wake) => setTimeout(wake, 300));
-  }
-  throw new Error("the cluster did not get ready");
+function until(cluster, test) {
+  const read = () => callApi(cluster, { path: "/v1/cluster" }).then(async (response) => JSON.parse(await response.text()), (error) => error);
+  return eventually(`the cluster to pass ${test}`, read, (state) => state.nodes && test(state));
 }

@@ -1,8 +1,8 @@
 // Retrying, resuming, cancelling and abandoning operations that make no progress.
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
+import { after, afterEach, before, test } from "node:test";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 
 /** Each entry has a state, the button to click, the dialog's button if there is one, and the resulting state. */
 const DECISIONS = [
@@ -21,7 +21,8 @@ before(async () => {
   browser = await open(cluster);
   await call(cluster, "POST", "/v1/images", { name: "tiny" });
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 /** Creates an unplaceable VM. With `isStuck`, its operation is stuck after a second. */
 async function startOperation(name, isStuck) {

@@ -28,7 +28,7 @@ before(async () => {
 });
 after(async () => {
   await rm(directory, { recursive: true });
-  await browser.end();
+  await (browser ?? cluster)?.end();
 });
 
 test("the dialog says why a voter's host cannot sleep", async () => {

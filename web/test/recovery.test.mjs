@@ -3,9 +3,10 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
-import { program, start } from "../dev/cluster.mjs";
+import { program } from "../dev/cluster.mjs";
 import { call, until } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 import { accessible, act, actByCommand, button, fill, heading, refused, row, submit, type } from "./steps.mjs";
 
 const STANDBY = "/v1/projects/default/standby";

@@ -4,9 +4,10 @@ import { execFile } from "node:child_process";
 import { dirname } from "node:path";
 import { after, before, test } from "node:test";
 import { promisify } from "node:util";
-import { program, start } from "../dev/cluster.mjs";
+import { program } from "../dev/cluster.mjs";
 import { call, until } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 import { accessible, act, actByCommand, button, fact, fill, link, refused, row, run, submit, type } from "./steps.mjs";
 
 const VMS = "/v1/projects/default/vms";
@@ -22,7 +23,7 @@ before(async () => {
   browser = await open(cluster);
   page = await browser.visit("/backups/policies", { bypassCSP: true });
 });
-after(() => browser.end());
+after(() => (browser ?? cluster)?.end());
 
 test("a replica policy stays one when the form or its command changes it", async () => {
   const dialog = await fill(button(page, "Create replica policy"), { Name: "mirror", Every: "5s" });

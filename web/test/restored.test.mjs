@@ -3,11 +3,12 @@ import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, before, test } from "node:test";
+import { after, afterEach, before, test } from "node:test";
 import { promisify } from "node:util";
-import { program, start } from "../dev/cluster.mjs";
+import { program } from "../dev/cluster.mjs";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 import { startNodes } from "./nodes.mjs";
 
 let browser;
@@ -25,6 +26,7 @@ before(async () => {
   browser = await open(await startNodes(["n1"], "--restore", file));
   await rm(directory, { recursive: true });
 });
+afterEach(() => browser?.closePages());
 after(() => browser.end());
 
 test("secrets are unlocked with the recovery key, and with no other", async () => {

@@ -1,9 +1,10 @@
 // Tables change while they are used. Every action must apply to the row that the user saw.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
-import { call } from "./api.mjs";
+import { after, afterEach, before, test } from "node:test";
+import { call, untilIdle } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { becomes } from "./eventually.mjs";
 
 let cluster;
 let browser;
@@ -15,8 +16,10 @@ before(async () => {
   browser = await open(cluster);
   await call(cluster, "POST", "/v1/images", { name: "tiny" });
   for (const number of [10, 11, 12, 13]) for (const group of ["select", "focus", "click"]) await create(`${group}-${number}`);
+  await untilIdle(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 /** Lists a group's VMs, and can insert one above them. With `unseen`, the user has no time to notice it. */
 async function visit(group, { unseen } = {}) {
@@ -87,7 +90,7 @@ test("after a dialog the focus returns to what opened it, also if its row has mo
   await page.locator("tr", { hasText: /^a/ }).waitFor({ state: "attached" });
   await page.keyboard.press("Escape");
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  assert.equal(await grow(/^n /).evaluate((button) => button === document.activeElement), true);
+  await becomes(() => grow(/^n /).evaluate((button) => button === document.activeElement), true);
 
   await page.goto(`${browser.address}/vms/default/select-10`);
   const stop = page.getByRole("button", { name: "Stop" });
@@ -96,11 +99,11 @@ test("after a dialog the focus returns to what opened it, also if its row has mo
     await page.keyboard.press("Enter");
     await page.getByRole("dialog").waitFor();
     await close();
-    assert.equal(await stop.evaluate((button) => button === document.activeElement), true);
+    await becomes(() => stop.evaluate((button) => button === document.activeElement), true);
   }
   await page.keyboard.press("Control+k");
   await page.getByRole("dialog").waitFor();
   await page.keyboard.press("Escape");
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  assert.equal(await stop.evaluate((button) => button === document.activeElement), true);
+  await becomes(() => stop.evaluate((button) => button === document.activeElement), true);
 });

@@ -1,6 +1,6 @@
 // The dashboard of `novacron dev --sample`, as a newcomer finds it.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
+import { after, afterEach, before, test } from "node:test";
 import { start } from "../dev/cluster.mjs";
 import { open } from "./browser.mjs";
 import { heading, row } from "./steps.mjs";
@@ -9,6 +9,9 @@ import { heading, row } from "./steps.mjs";
 const PAGES = {
   "/": "6 of 6 hosts ready",
   "/vms": "checkout-1",
+  "/vms/new": "SSH keys",
+  "/vms/shop/orders-db": "running",
+  "/vms/usage": "CPUs",
   "/vms/deleted": "old-wiki",
   "/groups": "complete",
   "/hosts": "6 in total",
@@ -18,7 +21,10 @@ const PAGES = {
   "/cost": "Most expensive VMs",
   "/cost/advice": "thumbnails",
   "/cost/savings": "preview",
+  "/cost/budgets": "shop",
+  "/cost/prices": "a kWh",
   "/capacity": /^Memory lasts for about/,
+  "/backups": "no recent backup",
   "/backups/replicas": "orders-db",
   "/backups/policies": "daily",
   "/recovery": "To add a site",
@@ -28,9 +34,12 @@ const PAGES = {
   "/networks/addresses": "203.0.113.10",
   "/images": "debian-13",
   "/volumes": "uploads",
+  "/pools": "shared",
+  "/policies": "New policy",
   "/providers": "cloud",
   "/projects": "shop",
   "/access": "grafana",
+  "/audit": "admin",
   "/settings": "voters-max",
 };
 
@@ -41,7 +50,8 @@ before(async () => {
   cluster = await start("--sample");
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 test("the printed link signs in any browser", async () => {
   for (const _ of [1, 2]) {
@@ -50,12 +60,20 @@ test("the printed link signs in any browser", async () => {
   }
 });
 
+test("each page of the navigation is among the tested pages", async () => {
+  const page = await browser.visit("/");
+  const paths = await page.locator(".spots li > a").evaluateAll((links) => links.map(({ pathname }) => pathname));
+  assert.ok(paths.length);
+  assert.deepEqual(paths.filter((path) => !(path in PAGES)), []);
+});
+
 for (const width of [1280, 390]) {
   test(`at ${width} pixels, each page has content and fits`, async () => {
     const page = await browser.visit("/", { viewport: { width, height: 800 } });
     for (const [path, words] of Object.entries(PAGES)) {
       await page.goto(browser.address + path);
       await page.locator("main").getByText(words).locator("visible=true").first().waitFor();
+      await page.settled();
       const cut = await page.$$eval("main, td", (all) => all.filter((it) => it.scrollWidth > it.clientWidth && (it.matches("main") || (!it.querySelector(".labels") && !it.innerText.includes(" ")))).map((it) => it.innerText));
       assert.deepEqual(cut, [], path);
     }

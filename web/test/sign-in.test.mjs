@@ -5,9 +5,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { access, program, start } from "../dev/cluster.mjs";
+import { access, program } from "../dev/cluster.mjs";
 import { call } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
 import { CLIENT, startProvider } from "./provider.mjs";
 
 const ALGORITHMS = ["RS256", "ES256", "EdDSA"];
@@ -33,7 +34,7 @@ before(async () => {
 });
 after(async () => {
   for (const provider of providers) provider.end();
-  await browser?.end();
+  await (browser ?? cluster)?.end();
   await rm(directory, { recursive: true, force: true });
 });
 

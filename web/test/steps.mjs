@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { program } from "../dev/cluster.mjs";
 import { audit } from "./axe.mjs";
-import { WAIT_MS } from "./browser.mjs";
+import { WAIT_MS } from "./eventually.mjs";
 
 export const button = (place, name) => place.getByRole("button", { name, exact: true });
 export const link = (place, name) => place.getByRole("link", { name, exact: true });
@@ -24,6 +24,7 @@ export async function visitAs(browser, bearer, path, options) {
 
 /** Fills in fields by the beginnings of their labels. */
 export async function type(form, fields) {
+  await form.waitFor();
   await form.locator("details").evaluateAll((groups) => groups.forEach((group) => (group.open = true)));
   for (const [label, value] of Object.entries(fields)) {
     const field = form.getByLabel(new RegExp(`^${label}`)).first();
@@ -32,10 +33,19 @@ export async function type(form, fields) {
   }
 }
 
+/** Presses Enter on a control once it is enabled. A table would ignore a click on a row that has just moved. */
+export const activate = (control) => control.and(control.page().locator(":not(:disabled, [aria-disabled=true])")).press("Enter");
+
+/** Stops `Date.now()` until the next load, so that nothing in the page expires, however slow the machine is. Timers still run. */
+export const stopClock = (page) =>
+  page.evaluate(() => {
+    const now = Date.now();
+    Date.now = () => now;
+  });
+
 /** Opens a dialog by its button, and fills it in. */
 export async function fill(opens, fields = {}) {
-  // The key, because a table ignores a click on a row that has just moved.
-  await opens.press("Enter");
+  await activate(opens);
   const dialog = opens.page().getByRole("dialog");
   await dialog.waitFor();
   await type(dialog, fields);

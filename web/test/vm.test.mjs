@@ -1,9 +1,10 @@
 // A VM's page shows its current state, and changes only what the user edited.
 import assert from "node:assert/strict";
-import { after, before, test } from "node:test";
-import { start } from "../dev/cluster.mjs";
-import { call } from "./api.mjs";
+import { after, afterEach, before, test } from "node:test";
+import { call, untilEnded } from "./api.mjs";
 import { open } from "./browser.mjs";
+import { start } from "./cluster.mjs";
+import { becomes, eventually } from "./eventually.mjs";
 
 const SEEDS = 60;
 let cluster;
@@ -14,14 +15,15 @@ before(async () => {
   cluster = await start("--nodes", "1", "--hosts", "3", "--seed-vms", String(SEEDS));
   browser = await open(cluster);
 });
-after(() => browser.end());
+afterEach(() => browser?.closePages());
+after(() => (browser ?? cluster)?.end());
 
 test("the summary of a VM lists its operations, however many others there were since", async () => {
-  await call(cluster, "POST", `/v1/operations/${(await call(cluster, "POST", `${path("seed-00001")}:reboot`, {})).operation}:wait`, {});
+  await untilEnded(cluster, await call(cluster, "POST", `${path("seed-00001")}:reboot`, {}));
   const others = Array.from({ length: SEEDS - 10 }, (_, index) => `seed-${String(index + 10).padStart(5, "0")}`);
   for (let round = 0; round < 5; round++) {
     const { operation } = await call(cluster, "POST", "/v1/projects/default/vms:act", { action: "reboot", vms: others });
-    await call(cluster, "POST", `/v1/operations/${operation}:wait`, {});
+    await untilEnded(cluster, { operation });
   }
   const page = await browser.visit("/vms/default/seed-00001");
   await page.locator(".lately").getByText("Reboot").waitFor();
@@ -38,8 +40,7 @@ test("what was measured before a VM stopped is not its usage now, and sizes are 
   for (const [seconds, shown] of [[-40, "1 GiB"], [600, "–"]]) {
     age = seconds;
     await page.goto(`${browser.address}/vms/default/seed-00002`);
-    await memory.waitFor();
-    assert.equal(await memory.innerText(), shown);
+    await becomes(() => memory.innerText(), shown);
   }
 });
 
@@ -95,9 +96,7 @@ test("the overview shows no numbers before they have arrived", async () => {
   await page.reload();
   await page.getByRole("heading", { name: "Looking…", level: 1 }).waitFor();
   assert.doesNotMatch(await page.innerText("body"), /\b0 (VMs|hosts)|Create the first VM|Nothing has happened yet/);
-  assert.ok(held.length > 0);
-  await page.unrouteAll({ behavior: "ignoreErrors" });
-  await page.context().close();
+  await eventually("a held request", () => held.length);
 });
 
 test("what a VM's host does not support is not offered", async () => {
@@ -110,6 +109,7 @@ test("what a VM's host does not support is not offered", async () => {
   await page.goto(`${browser.address}/vms/default/seed-00004`);
   await page.getByRole("button", { name: "Reboot" }).waitFor();
   await page.locator(".about").getByText("running").waitFor();
+  await page.settled();
   for (const name of ["Migrate", "Pause"]) assert.equal(await page.getByRole("button", { name }).count(), 0, name);
   assert.equal(await page.getByRole("link", { name: "Screen" }).count(), 0);
 });

@@ -5,8 +5,6 @@ import { access } from "../../dev/cluster.mjs";
 import { open } from "../browser.mjs";
 import { isOnScreen } from "./screen.mjs";
 
-/** Guests are slow without KVM. */
-const TIMEOUT_MS = 120_000;
 const LINES = ["typed at the console, seen on the screen", "and the same again on the other host"];
 
 let browser;
@@ -16,7 +14,6 @@ before(async () => {
   const file = process.env.NOVACRON_ACCESS;
   browser = await open({ file, ...(await access(file)), end: async () => undefined });
   page = await browser.visit("/images");
-  page.context().setDefaultTimeout(TIMEOUT_MS);
 });
 after(() => browser?.end());
 
