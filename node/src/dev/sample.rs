@@ -27,7 +27,7 @@ use requests::Requests;
 
 const DAY_S: u64 = 86_400;
 /// The longest wait for one step, which usually takes less than a second.
-const TIMEOUT: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(300);
 /// The region of the provider in `month.yaml`.
 const REGION: &str = "us-1";
 /// The size of each host.
@@ -87,7 +87,7 @@ impl<'a> Sample<'a> {
         }
         let load = usage::load_now();
         sample.post_load(load).await?;
-        sample.refresh_advice().await?;
+        sample.refresh_advice(0).await?;
         let is_settled = |state: &State| {
             state.unfinished_operation_count() == 0
                 && state.vm_groups.values().all(|group| {
@@ -155,7 +155,7 @@ impl<'a> Sample<'a> {
             try_join_all(requests).await?;
         }
         let Some(vm) = day.apply_advice else { return Ok(()) };
-        self.refresh_advice().await?;
+        self.refresh_advice(day.days_ago).await?;
         let state = self.store.view().state.clone();
         let advice = state.advice.values().find(|advice| advice.name.as_str() == vm);
         let id = advice.with_context(|| format!("there is no advice for VM {vm}"))?.id;
@@ -167,12 +167,15 @@ impl<'a> Sample<'a> {
     }
 
     /// Runs the tasks that evaluate the usage so far and compute the advice.
-    async fn refresh_advice(&self) -> Result<()> {
-        let today_ms = wall_ms() - DAY_S * 500;
-        self.restart(&["peaks"]).await;
+    async fn refresh_advice(&self, days_ago: u64) -> Result<()> {
+        // A report of the previous day can arrive after the jump, so only its length of history tells them apart. A
+        // report covers up to two days less than have passed, and a jump takes at least four.
+        let days_min = usage::DAYS - days_ago - 3;
         let has_needs =
-            |state: &State| state.needs.values().any(|it| it.reported_wall_ms > today_ms);
+            |state: &State| state.needs.values().any(|row| u64::from(row.needs.days) >= days_min);
+        self.restart(&["peaks"]).await;
         self.run_until("the needs of VMs", &["needs", "leader"], has_needs).await?;
+
         let outcome = self.requests.send("POST /v1/advice:refresh", &json!({})).await?;
         let requested: u64 = outcome["revision"].as_str().unwrap_or_default().parse()?;
         let is_planned = |state: &State| {
