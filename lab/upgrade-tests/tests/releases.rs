@@ -16,11 +16,17 @@ mod sample;
 #[path = "../../../domain/tests/state_machine/world.rs"]
 mod world;
 
-#[allow(warnings, clippy::all, reason = "a copy of code that is linted elsewhere")]
+#[cfg(not(clippy))]
+#[allow(warnings, reason = "a copy of code that is linted elsewhere")]
 mod next {
     include!(concat!(env!("OUT_DIR"), "/next/domain/src/lib.rs"));
 }
 
+// Clippy would spend minutes on two more copies of `domain`, so this release stands in for them.
+#[cfg(clippy)]
+use novacron_domain as next;
+#[cfg(all(clippy, has_previous))]
+use novacron_domain as previous;
 use novacron_domain::{
     cluster::{PROTOCOL_OLDEST, PROTOCOL_VERSION},
     codec::encode,
@@ -78,7 +84,7 @@ fn the_previous_release_agrees_at_its_protocols() {
 #[test]
 #[cfg(has_previous)]
 fn the_previous_release_has_the_recorded_hashes() {
-    history::replay!(previous, history::PROTOCOL_6);
+    history::replay!(previous, "../../domain/tests/recorded/protocol-7.zst");
 }
 
 #[test]

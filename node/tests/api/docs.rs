@@ -11,8 +11,8 @@ use std::{
 };
 
 use conventions::{pages, root};
-use eventually::until;
 use domain::{State, host::Host, limit::REQUEST_WINDOW_MS};
+use eventually::until;
 
 use crate::{harness::Lab, shell::Shell};
 

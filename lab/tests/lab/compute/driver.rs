@@ -163,8 +163,20 @@ async fn libvirt_conforms() {
         return;
     }
     let libvirt = LibvirtFixture::connect(DriverHost::start(&programs()).unwrap()).await;
-    // The stream of changes is opened in the background.
-    tokio::time::sleep(Duration::from_secs(1)).await;
+
+    // The stream of changes is opened in the background, and misses earlier ones.
+    let driver = libvirt.driver();
+    let changes = driver.changes();
+    eventually::until("a change arrives", async || {
+        let launch = libvirt.launch_spec(Fence::new(1, 1));
+        driver.prepare(&launch).await.unwrap();
+        driver.start(&launch).await.unwrap();
+        driver.kill(launch.vm, launch.fence).await.unwrap();
+        driver.release(launch.vm, launch.fence).await.unwrap();
+        !changes.is_empty()
+    })
+    .await;
+
     conformance::run(&libvirt).await.unwrap();
 }
 

@@ -1,10 +1,10 @@
 //! A guest that the previous release has started.
 
 use novacron_lab::{Cluster, ClusterOptions, Hosts};
+use eventually::blocking::eventually;
 
 use crate::{
     harness::{guest, options, programs, start},
-    protection::replicas::until,
     ticking_guest::can_run,
 };
 
@@ -17,7 +17,7 @@ fn run(cluster: &Cluster, node: usize, line: &str) -> Result<String, String> {
 /// The options of the only guest's QEMU that describe its hardware.
 fn hardware(cluster: &Cluster) -> Vec<String> {
     let pid =
-        until(|| match &(0..3).flat_map(|node| cluster.guest_pids(node)).collect::<Vec<_>>()[..] {
+        eventually(|| match &(0..3).flat_map(|node| cluster.guest_pids(node)).collect::<Vec<_>>()[..] {
             [pid] => Ok(*pid),
             pids => Err(format!("{pids:?}")),
         });
@@ -81,12 +81,12 @@ async fn check_upgrade(hardware_flags: &str) {
     for node in [1, 2] {
         upgrade(&mut cluster, node).await;
     }
-    until(|| run(&cluster, 1, "vm migrate db --to h2"));
+    eventually(|| run(&cluster, 1, "vm migrate db --to h2"));
     assert_eq!(hardware(&cluster), before);
 
     upgrade(&mut cluster, 0).await;
     let raised = format!("\"protocolVersion\": {}", domain::cluster::PROTOCOL_VERSION);
-    until(|| {
+    eventually(|| {
         run(&cluster, 1, "cluster status -o json")
             .and_then(|it| it.contains(&raised).then_some(()).ok_or(it))
     });

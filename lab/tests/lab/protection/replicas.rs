@@ -3,7 +3,6 @@
 use std::time::{Duration, Instant};
 
 use client::v1;
-pub(crate) use eventually::blocking::eventually as until;
 use eventually::blocking::eventually;
 use novacron_lab::{Cluster, ClusterOptions, Fencing, Hosts, InjectedBug};
 

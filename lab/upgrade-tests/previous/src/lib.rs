@@ -1,4 +1,6 @@
 //! The state machine of the previous release. As a crate of its own, it is not compiled again when `domain` changes.
-#![allow(warnings, clippy::all, clippy::restriction, reason = "released code")]
+#![allow(warnings, reason = "released code")]
 
+// Clippy has checked this code before its release.
+#[cfg(not(clippy))]
 include!(concat!(env!("OUT_DIR"), "/release/domain/src/lib.rs"));
