@@ -32,7 +32,7 @@ use self::checks::Violation;
 use crate::{
     encoding::{all_command_names, command_name},
     random_cluster::Rng,
-    world::{FIRST_WALL_MS, id, name},
+    world::{FIRST_WALL_MS, id, log_entry, name},
 };
 
 const STEP_MS: u64 = 5_000;
@@ -143,6 +143,7 @@ impl Walk {
             command,
         };
         let applied = before.apply(before.index + 1, envelope.clone());
+        log_entry(&before, &envelope, &applied.state);
         if std::env::var_os("TRACE").is_some() {
             let reply = applied.reply.as_ref().map(drop).map_err(|it| &it.message);
             println!(

@@ -1,7 +1,8 @@
 //! Long random histories. A `RandomCluster` applies one pseudo-random sequence of commands and faults for each seed.
 //! The effect of an entry at a given protocol must never change. A history's hash (`chain`) covers every row that an
-//! entry changed. The snapshot has the hashes of the releases: 1233af9 for protocol 4, a5b2af1b for 5 and 7dfe8d85
-//! for 6. If one of these lines (protocol, seed, hash) changes, nodes of that release would diverge from this one.
+//! entry changed. The snapshot has the hashes of the releases: 1233af9 for protocol 4, a5b2af1b for 5, 7dfe8d85
+//! for 6 and 805f2c5b for 7. If one of these lines (protocol, seed, hash) changes, nodes of that release would diverge
+//! from this one.
 //!
 //! To run more: `HISTORY_SEEDS=300 HISTORY_STEPS=600 scripts/cargo-all test --test state_machine history::`
 

@@ -1,6 +1,7 @@
 //! Users and programs, their credentials, and their locks.
 
 pub(crate) mod data_key;
+mod grants;
 pub(crate) mod lock;
 pub(crate) mod node_credentials;
 pub(crate) mod session;

@@ -4,7 +4,7 @@
 //! depending on the expected type. A host is reachable while its lease lasts. Nothing here renews leases, so a long
 //! `tick` makes all hosts unreachable. Prices are in micros (millionths of the currency) per hour: 10,000 is 0.01/h.
 
-use std::{cell::RefCell, io::Write, path::Path};
+use std::{cell::RefCell, io::Write, path::PathBuf};
 
 use newtype_uuid::{GenericUuid, TypedUuid, TypedUuidKind};
 use novacron_domain::{
@@ -225,9 +225,7 @@ impl World {
             command,
         };
         let applied = self.state.apply(self.state.index + 1, envelope.clone());
-        if let Some(directory) = std::env::var_os("RECORD") {
-            log_entry(directory.as_ref(), &self.state, &envelope, &applied.state);
-        }
+        log_entry(&self.state, &envelope, &applied.state);
         invariant::check(&applied.state).unwrap();
         check_refusal(&self.state, &applied);
         self.state = applied.state.clone();
@@ -329,10 +327,13 @@ impl World {
     }
 }
 
-/// Appends an entry to a log for `recorded::record`. A log is a state and its entries, each with its length before it.
-fn log_entry(directory: &Path, before: &State, envelope: &Envelope, after: &State) {
+/// Appends an entry to a log for `recorded::record`, if `RECORD` names a directory. A log is a state and its entries,
+/// each with its length before it.
+pub fn log_entry(before: &State, envelope: &Envelope, after: &State) {
     // The last state of each log of this test.
     thread_local!(static ENDS: RefCell<Vec<State>> = RefCell::default());
+
+    let Some(directory) = std::env::var_os("RECORD").map(PathBuf::from) else { return };
     ENDS.with_borrow_mut(|ends| {
         let mut values = vec![encode(envelope)];
         let number = ends.iter().rposition(|end| end.chain == before.chain && end == before);

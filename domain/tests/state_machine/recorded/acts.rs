@@ -74,11 +74,15 @@ fn on_vm(state: &State, row: &Vm, new: u128) -> Vec<VmCommand> {
         VmCommand::Delete { vm, etag: None, operation, now: false },
         VmCommand::Migrate { vm, to: None, overrides, priority: 1, operation },
         VmCommand::MoveDisks { vm, pool: Some(name("fast")), operation, encrypt: false },
+        VmCommand::MoveDisks { vm, pool: row.spec.pool.clone(), operation, encrypt: true },
+        VmCommand::Rescue { vm, operation },
         VmCommand::Rename { vm, name: name("renamed") },
         VmCommand::Rebuild { vm, image: None, user_data: None, etag: None, operation },
         update(|spec| spec.description = "new".to_owned()),
         update(|spec| spec.memory_mib += 16),
         update(|spec| spec.disks.push(Disk { size_mib: 1 })),
+        update(|spec| spec.cdroms.push(None)),
+        update(|spec| spec.devices = [(name("gpu"), 2)].into()),
         update(|spec| spec.placement.countries = ["DE".parse().unwrap()].into()),
     ];
     clone.into_iter().chain(others).collect()
@@ -100,6 +104,7 @@ fn on_disks(state: &State, row: &Vm, new: u128) -> Vec<Command> {
             VolumeCommand::Attach { volume, vm, operation },
             VolumeCommand::Detach { volume, operation },
             VolumeCommand::Move { volume, pool: Some(name("fast")), operation, encrypt: false },
+            VolumeCommand::Move { volume, pool: Some(name("fast")), operation, encrypt: true },
             VolumeCommand::Update { volume, size_mib, delete_with_vm: None, etag: None },
         ]
     });

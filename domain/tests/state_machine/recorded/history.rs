@@ -1,9 +1,9 @@
 //! The format of recorded histories. `lab/upgrade-tests` replays them with the previous release, too.
 
+use std::{fs::File, path::Path};
+
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
-
-pub const PROTOCOL_6: &[u8] = include_bytes!("../../recorded/protocol-6.zst");
 
 #[derive(Serialize, Deserialize)]
 pub struct History {
@@ -21,9 +21,14 @@ pub struct Entry {
     pub is_trial: bool,
     /// The first bytes of the history's hash.
     pub hash: ByteBuf,
+    /// The first bytes of the hash of the audit trail's head, which `hash` does not cover. Empty before protocol 7.
+    #[serde(default)]
+    pub audit_hash: ByteBuf,
 }
 
-pub fn read(file: &[u8]) -> Vec<History> {
+/// Reads a file of histories. Its path is relative to the crate of the test program.
+pub fn read(path: &str) -> Vec<History> {
+    let file = File::open(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap();
     rmp_serde::from_slice(&zstd::decode_all(file).unwrap()).unwrap()
 }
 
@@ -48,6 +53,13 @@ macro_rules! replay {
                     envelope(),
                     applied.reply,
                 );
+                assert!(
+                    applied.state.audit_head.hash.as_bytes().starts_with(&entry.audit_hash),
+                    "{}: the audit record of {:?} differs",
+                    history.name,
+                    envelope(),
+                );
+
                 if !entry.is_trial {
                     state = applied.state;
                 }

@@ -2,16 +2,20 @@
 //!
 //! ```text
 //! export RECORD=$(mktemp -d)
-//! scripts/cargo-all test --test state_machine -- --skip random_walks --skip recorded::
+//! SEEDS=0..2 scripts/cargo-all test --test state_machine -- --skip random_walks --skip recorded::
 //! scripts/cargo-all test --test state_machine -- --ignored recorded::
 //! ```
 //!
 //! It keeps the entries that have a new kind of effect. Whenever a VM is in a new condition, it tries every act on it.
+//!
+//! If `PROTOCOL_VERSION` was raised already, `RECORD_PROTOCOL` names the released protocol. In both cases,
+//! `--test releases` must then confirm the file with the release's own code.
 
-use std::{collections::BTreeSet, fs, mem::discriminant, path::Path};
+use std::{collections::BTreeSet, fs, io::Write as _, mem::discriminant, path::Path};
 
 use novacron_domain::{
     Applied, State,
+    audit::Origin,
     cluster::PROTOCOL_VERSION,
     codec::{decode, encode},
     envelope::Envelope,
@@ -29,9 +33,18 @@ use crate::world::id;
 /// After this many entries without a new kind of effect, a new history begins.
 const GAP_MAX: usize = 20;
 const HASH_BYTES: usize = 3;
+/// The tests of which every entry is kept, because their cases differ in ways that `effect` does not see.
+const KEPT_WHOLE: [&str; 4] = [
+    "automation::maintenance::",
+    "compute::any_guest::",
+    "compute::encryption::",
+    "identity::grants::",
+];
 
 #[derive(Default)]
 struct Recorder {
+    /// The protocol of the release.
+    protocol: u32,
     histories: Vec<History>,
     /// The kinds of effects, and the conditions of VMs.
     seen: BTreeSet<String>,
@@ -49,13 +62,25 @@ impl Recorder {
         records.unwrap().into_iter().for_each(|record| loader.push(record).unwrap());
         // Some tests change a state by hand, so that it cannot be loaded.
         let Ok(mut state) = loader.finish() else { return };
+        state.protocol_version = state.protocol_version.min(self.protocol);
+
+        let keeps_all = KEPT_WHOLE.iter().any(|module| name.starts_with(module));
         // The entries since the last one that was kept.
         let mut gap: Option<Vec<Entry>> = None;
         for envelope in values.map(|value| decode::<Envelope>(value).unwrap()) {
             let (entry, applied) = apply(&state, &envelope, false);
+
+            // Older protocols have their own files, and the release cannot switch to a newer one.
+            if applied.state.protocol_version != self.protocol {
+                state = applied.state;
+                state.protocol_version = state.protocol_version.min(self.protocol);
+                gap = None;
+                continue;
+            }
+
             let is_new = self.seen.insert(effect(&envelope, &applied));
             let (trials, further) = self.try_acts(name, &applied.state, &envelope);
-            if is_new || !trials.is_empty() {
+            if keeps_all || is_new || !trials.is_empty() {
                 self.histories.extend(gap.is_none().then(|| history(name, &state, Vec::new())));
                 let entries = gap.replace(Vec::new()).into_iter().flatten().chain([entry]);
                 self.histories.last_mut().unwrap().entries.extend(entries.chain(trials));
@@ -87,7 +112,18 @@ impl Recorder {
                     Access::Node => Principal::Node(1),
                     _ => Principal::Credential(id(1)),
                 };
-                let envelope = Envelope { principal, request: None, command, ..last.clone() };
+                let origin = Origin {
+                    call: "Trial".to_owned(),
+                    address: "192.0.2.1".to_owned(),
+                    object: vm.name.to_string(),
+                };
+                let envelope = Envelope {
+                    principal,
+                    request: None,
+                    origin: Some(origin.into()),
+                    command,
+                    ..last.clone()
+                };
                 let (trial, applied) = apply(state, &envelope, true);
                 trials.push(trial);
                 let (next, later) = self.try_acts(name, &applied.state, last);
@@ -107,7 +143,8 @@ fn history(name: &str, state: &State, entries: Vec<Entry>) -> History {
 fn apply(state: &State, envelope: &Envelope, is_trial: bool) -> (Entry, Applied) {
     let applied = state.apply(state.index + 1, envelope.clone());
     let hash = applied.state.chain.as_bytes()[..HASH_BYTES].to_vec().into();
-    (Entry { envelope: encode(envelope).into(), is_trial, hash }, applied)
+    let audit_hash = applied.state.audit_head.hash.as_bytes()[..HASH_BYTES].to_vec().into();
+    (Entry { envelope: encode(envelope).into(), is_trial, hash, audit_hash }, applied)
 }
 
 /// Returns the kind of command, and its refusal or the kinds of rows that it has changed.
@@ -117,7 +154,13 @@ fn effect(envelope: &Envelope, Applied { state, reply }: &Applied) -> String {
     let event = state.events.iter().last().filter(|it| it.revision == state.revision());
     let changes = event.iter().flat_map(|it| &it.changes);
     let kinds: BTreeSet<_> = changes.map(|it| format!("{:?}", discriminant(it))).collect();
-    format!("{command:?} {:?} {kinds:?}", reply.as_ref().err().map(|it| it.reason))
+
+    // Many checks share a reason. The first plain words of the message tell them apart, without ids and numbers.
+    let refusal = reply.as_ref().err().map(|refusal| {
+        let words = refusal.message.split(' ').filter(|word| word.chars().all(char::is_alphabetic));
+        (refusal.reason, words.take(8).collect::<Vec<_>>())
+    });
+    format!("{command:?} {refusal:?} {kinds:?}")
 }
 
 /// Returns all that may keep an act from happening to the VM.
@@ -136,6 +179,8 @@ fn condition(state: &State, vm: &Vm) -> String {
         vm.incoming().is_some(),
         remote.replication.is_some(),
         remote.isolation.is_some(),
+        vm.spec.encrypt,
+        state.instance_of(vm.id).is_some_and(|instance| !instance.spec.devices.is_empty()),
     ];
     let (step, cloud) =
         (remote.outgoing.map(|it| discriminant(&it.step)), remote.cloud.map(|it| it.1));
@@ -147,14 +192,19 @@ fn condition(state: &State, vm: &Vm) -> String {
 #[ignore = "it writes the file of a release; see the top of this file"]
 fn record() {
     let logs = fs::read_dir(std::env::var("RECORD").unwrap()).unwrap();
-    let mut recorder = Recorder::default();
+    let protocol =
+        std::env::var("RECORD_PROTOCOL").map_or(PROTOCOL_VERSION, |text| text.parse().unwrap());
+    let mut recorder = Recorder { protocol, ..Recorder::default() };
     for path in logs.map(|entry| entry.unwrap().path()).collect::<BTreeSet<_>>() {
         recorder.add_log(path.file_name().unwrap().to_str().unwrap(), &fs::read(&path).unwrap());
     }
     let entries: usize = recorder.histories.iter().map(|it| it.entries.len()).sum();
     println!("{} histories have {entries} entries", recorder.histories.len());
+
     let bytes = rmp_serde::to_vec(&recorder.histories).unwrap();
-    let file = format!("tests/recorded/protocol-{PROTOCOL_VERSION}.zst");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join(format!("tests/recorded/protocol-{protocol}.zst"));
     let compressed = zstd::encode_all(&bytes[..], 19).unwrap();
-    fs::write(Path::new(env!("CARGO_MANIFEST_DIR")).join(file), compressed).unwrap();
+    let mut file = fs::File::create_new(path).expect("the file of a release is never replaced");
+    file.write_all(&compressed).unwrap();
 }
