@@ -25,4 +25,3 @@ pub fn pages() -> Vec<PathBuf> {
     pages.retain(|page| !page.parent().unwrap().ends_with("adr"));
     pages
 }
-

@@ -29,7 +29,7 @@ async fn during_snapshot(command: &str) -> (Lab, Shell, Arc<Script>) {
     let shell = Shell::new(&lab);
 
     lab.create_image("tiny").await;
-    shell.ok("vm create web --image tiny --pool shared --failover stay");
+    shell.ok("vm create web --image tiny --disk 32M --pool shared --failover stay");
 
     script.hold();
     script.arm("web", 0, Fault::Holds);

@@ -4,6 +4,7 @@
 
 mod allocations;
 mod automation;
+mod background;
 mod call;
 mod changes;
 mod cli_mistakes;
@@ -12,11 +13,10 @@ mod compute;
 mod concurrency;
 mod confirmation;
 mod consequences;
-mod docs;
-mod background;
 mod dashboard;
 mod dev_kill;
 mod digests;
+mod docs;
 mod endpoints;
 mod errors;
 mod event_history;

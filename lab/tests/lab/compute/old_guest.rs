@@ -1,7 +1,7 @@
 //! A guest that the previous release has started.
 
-use novacron_lab::{Cluster, ClusterOptions, Hosts};
 use eventually::blocking::eventually;
+use novacron_lab::{Cluster, ClusterOptions, Hosts};
 
 use crate::{
     harness::{guest, options, programs, start},
@@ -16,11 +16,12 @@ fn run(cluster: &Cluster, node: usize, line: &str) -> Result<String, String> {
 
 /// The options of the only guest's QEMU that describe its hardware.
 fn hardware(cluster: &Cluster) -> Vec<String> {
-    let pid =
-        eventually(|| match &(0..3).flat_map(|node| cluster.guest_pids(node)).collect::<Vec<_>>()[..] {
+    let pid = eventually(|| {
+        match &(0..3).flat_map(|node| cluster.guest_pids(node)).collect::<Vec<_>>()[..] {
             [pid] => Ok(*pid),
             pids => Err(format!("{pids:?}")),
-        });
+        }
+    });
     let text = std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap();
     // QEMU's default, which libvirt spells out in a migration.
     let text = text.replace(",hypervisor=on", "");
