@@ -283,7 +283,7 @@ async fn a_guest_has_disks_networks_and_a_seed() {
         if typed.contains("typed-42") {
             return Ok(());
         }
-        Err(format!("{typed}"))
+        Err(typed.to_string())
     })
     .await;
 
