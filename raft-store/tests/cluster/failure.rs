@@ -4,8 +4,10 @@
 //! `create_project(store, name, n)` is a sample write with the request id `n`. A node's directory has the Raft `log/`,
 //! `snapshot/` files, and a copy of the state in the sled database `state/`. `id(1)` is the admin's credential.
 
+use std::path::Path;
+
 use domain::{envelope::Command, node::NodeCommand, principal::Principal};
-use eventually::LIMIT;
+use eventually::{LIMIT, until};
 use novacron_raft_store::{Consistency, ProposeError, StoreError, Timing};
 
 use crate::harness::{Cluster, create_project, id, name};
@@ -77,6 +79,24 @@ async fn directory_in_use_or_without_its_log_is_refused() {
     }
 }
 
+/// Stops node 1 when no snapshot is due, since the writer of one would outlive the node.
+async fn stop_between_snapshots(cluster: &mut Cluster, timing: &Timing) {
+    let directory = cluster.nodes[&1].directory.join("snapshot");
+    let applied = cluster.leader().await.view().state.index;
+    let index_of = |path: &Path| {
+        let name = path.file_name()?.to_str()?.strip_suffix(".snapshot")?;
+        name.split('-').next()?.parse::<u64>().ok()
+    };
+
+    until("a recent snapshot", async || {
+        let files = std::fs::read_dir(&directory).unwrap();
+        let newest = files.filter_map(|file| index_of(&file.unwrap().path())).max();
+        newest.is_some_and(|index| index + timing.snapshot_entries > applied)
+    })
+    .await;
+    cluster.stop(1).await;
+}
+
 /// The node starts with a damaged sled copy or with a damaged newest snapshot, using the other.
 #[tokio::test(flavor = "multi_thread")]
 async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
@@ -87,7 +107,7 @@ async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
         create_project(&cluster.leader().await, &format!("p{n}"), n).await.unwrap();
     }
     let directory = cluster.nodes[&1].directory.clone();
-    cluster.stop(1).await;
+    stop_between_snapshots(&mut cluster, &timing).await;
     std::fs::write(directory.join("state/db"), vec![0x5a; 10_000]).unwrap();
     let store = cluster.open(1).await;
     // The 200 projects and `default`.
@@ -96,7 +116,7 @@ async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
         201
     );
     drop(store);
-    cluster.stop(1).await;
+    stop_between_snapshots(&mut cluster, &timing).await;
 
     let mut snapshots: Vec<_> = std::fs::read_dir(directory.join("snapshot"))
         .unwrap()
@@ -114,7 +134,7 @@ async fn damaged_copy_or_snapshot_is_recovered_from_the_other() {
         cluster.leader().await.read(Consistency::Linearizable).await.unwrap().state.projects.len(),
         201
     );
-    cluster.stop(1).await;
+    stop_between_snapshots(&mut cluster, &timing).await;
 
     // With neither, the node reports the damage and does not serve.
     let snapshots = std::fs::read_dir(directory.join("snapshot")).unwrap();
