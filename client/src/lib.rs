@@ -170,7 +170,7 @@ impl Client {
         Client { deadline, ..self }
     }
 
-    /// Lets each call wait for the cluster's own snapshots and backups for up to `timeout`, at most 5 minutes. Without
+    /// Sets how long each call waits for the cluster's own snapshots and backups: `timeout`, at most 5 minutes. Without
     /// this, only the node waits, for some seconds. `on_wait` runs once for each call that outlasts the node's wait.
     #[must_use]
     pub fn with_background_timeout(self, timeout: Duration, on_wait: fn()) -> Client {
