@@ -138,7 +138,13 @@ fn write_launch(launch: &LaunchSpec) -> pb::Order {
         publish: BTreeSet::new(),
         ..VmSpec::clone(&launch.spec)
     };
-    let image = Image { disk_mib: 0, project: None, os: Os::Linux, ..Image::clone(&launch.image) };
+    let image = Image {
+        disk_mib: 0,
+        project: None,
+        os: Os::Linux,
+        retired: false,
+        ..Image::clone(&launch.image)
+    };
     pb::Order {
         vm: launch.vm.to_string(),
         fence: launch.fence.as_u64(),
@@ -317,6 +323,7 @@ mod tests {
                 holders: Default::default(),
                 revision: Revision::ZERO,
                 os: Default::default(),
+                retired: false,
             }),
             pool: None,
             rental: None,

@@ -7,6 +7,8 @@
 //!  VM is deleted ──► retained ──► undeleted: a VM again, on the same host
 //!                       └───────► purged ──► hosts have removed the files ──► the row is deleted
 //! ```
+//!
+//! Deleted volumes pass through the same stages. They expire here too, and compete with deleted VMs for space.
 
 mod command;
 mod purge;
@@ -29,12 +31,13 @@ use std::{
 };
 
 use imbl::{OrdMap, OrdSet};
+use newtype_uuid::GenericUuid;
 use serde::{Deserialize, Serialize};
 
 use crate::{
     Revision, State,
     disk::{CopyLocation, DiskOwner, DiskPlace, OwnsDisks},
-    id::{HostId, VmId, VolumeId},
+    id::{HostId, ImageId, VmId, VolumeId},
     name::Name,
     snapshot::Snapshot,
     table::{Resource, Sums, identify, shift},
@@ -42,13 +45,13 @@ use crate::{
     volume::{Attachment, Volume},
 };
 
-/// The state of a deleted VM's files.
+/// The state of the files of a deleted VM or volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
-    /// The VM can be undeleted, until it expires or its space is needed.
+    /// It can be undeleted, until it expires or its space is needed.
     Retained,
-    /// The deletion is from before a recovery or restore, so the VM may have been undeleted in the lost part of the
+    /// The deletion is from before a recovery or restore, so it may have been undeleted in the lost part of the
     /// log. Its files may be in use, and only a user purges them.
     OnHold,
     /// Hosts are removing the files.
@@ -116,6 +119,37 @@ impl DeletedVm {
         }
         sizes
     }
+
+    /// The images that its disks are based on, or were rebuilt from.
+    fn images(&self) -> impl Iterator<Item = ImageId> {
+        let pending = self.vm.rollback.and_then(|rollback| rollback.image);
+        [Some(self.vm.image), self.vm.rebuilt_from, pending].into_iter().flatten()
+    }
+
+    fn kept_files(&self) -> KeptFiles {
+        KeptFiles {
+            owner: DiskOwner::Vm(self.vm.id),
+            stage: self.stage,
+            deleted: self.deleted,
+            until_ms: self.until_ms,
+            has_removals: !self.removals.is_empty(),
+            sizes: self.sizes(),
+        }
+    }
+}
+
+/// The facts that decide when a deleted VM or volume is purged.
+pub(crate) struct KeptFiles {
+    pub(crate) owner: DiskOwner,
+    pub(crate) stage: Stage,
+    /// The entry that deleted the owner.
+    pub(crate) deleted: Revision,
+    /// See [`DeletedVm::until_ms`].
+    pub(crate) until_ms: u64,
+    /// Whether hosts have yet to remove some of the files.
+    pub(crate) has_removals: bool,
+    /// The size of the disks in each place, MiB.
+    pub(crate) sizes: BTreeMap<DiskPlace, u64>,
 }
 
 impl Resource for DeletedVm {
@@ -139,6 +173,9 @@ impl Resource for DeletedVm {
         let [was, is] = [old, new].map(|row| row.filter(|row| row.can_be_undeleted()));
         let host = |row: &DeletedVm| (row.host, row.vm.id);
         shift(&mut indexes.retained_by_host, was.map(host), is.map(host));
+        replace(&mut indexes.retained_by_image, [was, is], |row| {
+            row.images().map(|image| (image, row.vm.id)).collect()
+        });
         indexes.networks.update_retained(was.map(|row| &*row.vm), is.map(|row| &*row.vm));
         replace(&mut indexes.retained_macs, [old, new], |row| {
             let macs = row.vm.macs.iter().filter(|_| row.can_be_undeleted());
@@ -147,15 +184,15 @@ impl Resource for DeletedVm {
     }
 }
 
-/// The indexes of deleted VMs.
+/// The indexes of deleted VMs. Those for expiry and space have the deleted volumes too.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct DeletedVmIndex {
     /// The rows that can be undeleted, by project, name and age.
     by_name: OrdSet<(Name, Name, Revision, VmId)>,
     /// The rows that wait for their `until_ms`.
-    by_expiry: OrdSet<(u64, VmId)>,
+    by_expiry: OrdSet<(u64, DiskOwner)>,
     /// The retained rows, by the places of their disks and by age.
-    by_place: OrdSet<(DiskPlace, Revision, VmId)>,
+    by_place: OrdSet<(DiskPlace, Revision, DiskOwner)>,
     /// The size of the retained disks in each place, MiB.
     retained_mib: Sums<DiskPlace, u64>,
     /// The size of the purged disks in each place, MiB.
@@ -171,28 +208,7 @@ impl DeletedVmIndex {
             row.can_be_undeleted().then_some(entry)
         };
         shift(&mut self.by_name, old.and_then(name), new.and_then(name));
-        let expiry = |row: &DeletedVm| {
-            let is_waiting = match row.stage {
-                Stage::Retained => true,
-                Stage::OnHold => false,
-                Stage::Purged => row.removals.is_empty(),
-            };
-            is_waiting.then_some((row.until_ms, row.vm.id))
-        };
-        shift(&mut self.by_expiry, old.and_then(expiry), new.and_then(expiry));
-        replace(&mut self.by_place, [old, new], |row| {
-            let places = row.sizes().into_keys().filter(|_| row.stage == Stage::Retained);
-            places.map(|place| (place, row.deleted, row.vm.id)).collect()
-        });
-        let sums =
-            [(Stage::Retained, &mut self.retained_mib), (Stage::Purged, &mut self.purged_mib)];
-        for (stage, sums) in sums {
-            let sizes = |row: Option<&DeletedVm>| {
-                row.filter(|row| row.stage == stage).map(DeletedVm::sizes).unwrap_or_default()
-            };
-            sizes(old).into_iter().for_each(|size| sums.shift(Some(size), None));
-            sizes(new).into_iter().for_each(|size| sums.shift(None, Some(size)));
-        }
+        self.update_files(old.map(DeletedVm::kept_files), new.map(DeletedVm::kept_files));
         for volume in old.into_iter().flat_map(|row| &row.volumes) {
             self.by_volume.remove(&volume.id);
         }
@@ -200,13 +216,49 @@ impl DeletedVmIndex {
             self.by_volume.extend(row.volumes.iter().map(|volume| (volume.id, row.vm.id)));
         }
     }
+
+    /// Replaces the entries for the expiry and the space of one row.
+    pub(crate) fn update_files(&mut self, old: Option<KeptFiles>, new: Option<KeptFiles>) {
+        let old = old.as_ref();
+        let new = new.as_ref();
+
+        let expiry = |files: &KeptFiles| {
+            let is_waiting = match files.stage {
+                Stage::Retained => true,
+                Stage::OnHold => false,
+                Stage::Purged => !files.has_removals,
+            };
+            is_waiting.then_some((files.until_ms, files.owner))
+        };
+        shift(&mut self.by_expiry, old.and_then(expiry), new.and_then(expiry));
+
+        replace(&mut self.by_place, [old, new], |files| {
+            let places = files.sizes.keys().filter(|_| files.stage == Stage::Retained);
+            places.map(|place| (*place, files.deleted, files.owner)).collect()
+        });
+
+        let sums =
+            [(Stage::Retained, &mut self.retained_mib), (Stage::Purged, &mut self.purged_mib)];
+        for (stage, sums) in sums {
+            for files in old.iter().filter(|files| files.stage == stage) {
+                for (place, size_mib) in &files.sizes {
+                    sums.shift(Some((*place, *size_mib)), None);
+                }
+            }
+            for files in new.iter().filter(|files| files.stage == stage) {
+                for (place, size_mib) in &files.sizes {
+                    sums.shift(None, Some((*place, *size_mib)));
+                }
+            }
+        }
+    }
 }
 
 /// Replaces a changed row's entries in an index that has several for each row.
-fn replace<K: Ord + Clone>(
+fn replace<R, K: Ord + Clone>(
     index: &mut OrdSet<K>,
-    rows: [Option<&DeletedVm>; 2],
-    entries: impl Fn(&DeletedVm) -> BTreeSet<K>,
+    rows: [Option<&R>; 2],
+    entries: impl Fn(&R) -> BTreeSet<K>,
 ) {
     let [old, new] = rows.map(|row| row.map(&entries).unwrap_or_default());
     for entry in old.difference(&new) {
@@ -223,9 +275,20 @@ impl State {
         let found = found.take_while(move |(owner, ..)| owner == project);
         found.filter_map(|(.., id)| self.deleted_vms.get(id))
     }
+
+    /// Whether a VM that can be undeleted needs the image.
+    pub(crate) fn is_image_of_deleted_vm(&self, image: ImageId) -> bool {
+        let next = self.indexes.retained_by_image.range((image, first_vm())..).next();
+        next.is_some_and(|(other, _)| *other == image)
+    }
 }
 
 /// The id that sorts before all others.
 fn first_vm() -> VmId {
-    newtype_uuid::GenericUuid::from_untyped_uuid(uuid::Uuid::nil())
+    VmId::from_untyped_uuid(uuid::Uuid::nil())
+}
+
+/// The owner that sorts before all others.
+fn first_owner() -> DiskOwner {
+    DiskOwner::Volume(VolumeId::from_untyped_uuid(uuid::Uuid::nil()))
 }

@@ -128,7 +128,9 @@ impl OwnsDisks for Volume {
         self.size_mib.into()
     }
     fn pool(&self) -> Option<(&Name, Option<PoolId>)> {
-        Some((self.pool.as_ref()?, self.place.and_then(DiskPlace::pool)))
+        // The space of a volume that was kept at its deletion counts as free.
+        let name = self.pool.as_ref().filter(|_| self.retention.is_none())?;
+        Some((name, self.place.and_then(DiskPlace::pool)))
     }
     fn current_location(&self, _: &State) -> Option<CopyLocation> {
         self.location()
@@ -146,13 +148,13 @@ impl OwnsDisks for Volume {
         self.created
     }
     fn is_deleting(&self) -> bool {
-        self.deleting
+        self.deleting && !self.can_be_undeleted()
     }
     fn revision(&self) -> Revision {
         self.revision
     }
     fn deleted_copy(&self) -> Option<CopyLocation> {
-        self.location().filter(|_| self.deleting)
+        self.location().filter(|_| self.is_deleting())
     }
     fn put_copies(&self, draft: &mut Draft, copies: Copies) {
         draft.put(Volume { copies, ..self.clone() });

@@ -3,9 +3,11 @@
 mod command;
 pub mod content;
 mod decide;
+mod retirement;
 mod size;
 
 pub use command::ImageCommand;
+pub(crate) use retirement::{delete_retired, project_deleted};
 pub(crate) use size::allocate_image_disks;
 
 use std::{collections::BTreeSet, sync::Arc};
@@ -18,7 +20,7 @@ use crate::{
     id::{Digest, ImageId, NodeId},
     limit,
     name::Name,
-    table::{Resource, identify, replace_name},
+    table::{Resource, identify, replace_name, shift},
     variants::variants,
     vm::Os,
 };
@@ -88,6 +90,9 @@ pub struct Image {
     /// The operating system on it, which clients propose for its VMs. Since protocol 7.
     #[serde(default, skip_serializing_if = "crate::state::is_zero")]
     pub os: Os,
+    /// Whether it stays only for those that use it already, and is deleted after the last of them. Since protocol 8.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub retired: bool,
     /// The entry that changed it last.
     pub revision: Revision,
 }
@@ -96,9 +101,18 @@ impl Image {
     /// Creates a shared image without files.
     #[must_use]
     pub fn new(id: ImageId, name: Name) -> Image {
-        let (files, origin, holders, os) = Default::default();
-        let revision = Revision::ZERO;
-        Image { id, name, project: None, files, disk_mib: 0, origin, holders, os, revision }
+        Image {
+            id,
+            name,
+            project: None,
+            files: Vec::new(),
+            disk_mib: 0,
+            origin: String::new(),
+            holders: BTreeSet::new(),
+            os: Os::default(),
+            retired: false,
+            revision: Revision::ZERO,
+        }
     }
 
     /// Whether it is a CD.
@@ -127,9 +141,21 @@ impl Resource for Image {
         self.origin.len()
     }
 
+    /// A retired image does not block the deletion of its project.
+    fn rows_in<'a>(state: &'a State, project: &'a Name) -> impl Iterator<Item = &'a Arc<Image>> {
+        state.images.values().filter(move |row| row.project() == Some(project) && !row.retired)
+    }
+
+    fn count_in(state: &State, project: &Name) -> usize {
+        state.images.values().filter(|row| row.project() == Some(project)).count()
+    }
+
     fn reindex(state: &mut State, old: Option<&Image>, new: Option<&Image>) {
         let name = |image: &Image| ((image.project.clone(), image.name.clone()), image.id);
         replace_name(&mut state.indexes.image_names, old.map(name), new.map(name));
+
+        let retired = |image: &Image| image.retired.then_some(image.id);
+        shift(&mut state.indexes.retired_images, old.and_then(retired), new.and_then(retired));
     }
 }
 

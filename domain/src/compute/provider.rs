@@ -8,9 +8,10 @@ mod currency;
 mod decide;
 mod offers;
 mod prices;
+mod regions;
 mod tariff;
 
-pub use command::{NewZone, ProviderCommand};
+pub use command::{NewZone, ProviderCommand, RegionChange};
 pub(crate) use currency::check_plausible;
 pub use currency::{Currency, format_cents};
 pub use prices::Prices;

@@ -7,19 +7,23 @@
 //!                 └────────────────────────────────┘
 //! ```
 //!
-//! Its files are created when it is first attached, either in a pool or on that VM's host.
+//! Its files are created when it is first attached, either in a pool or on that VM's host. They outlast its deletion by
+//! a day, so that it can be undeleted.
 
 mod command;
 mod decide;
 mod deletion;
 mod migration;
 mod relocate;
+mod retention;
 
 pub use command::VolumeCommand;
 pub(crate) use decide::{create, placed_for, pool_problem};
 pub(crate) use deletion::{continue_deletion, forget_project, mark_deleting, vm_deleted};
 pub use migration::SecondCopy;
 pub(crate) use migration::{follow_vm, instance_removed, keep_old_copies, reserve_target, switch};
+pub use retention::Retention;
+pub(crate) use retention::{hold_all, host_removed, purge};
 
 use std::sync::Arc;
 
@@ -104,9 +108,12 @@ pub struct Volume {
     /// Whether guests can only read it: it holds a disk of a backup. Since protocol 6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub read_only: bool,
-    /// Whether it is being deleted: a host must still remove its files.
+    /// Whether it was deleted. A host must still remove its files, now or at the end of its retention.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub deleting: bool,
+    /// Set if its files were kept at its deletion. It then uses no quota or capacity. Since protocol 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retention: Option<Retention>,
     /// Whether its project was deleted while its files waited for removal. A new project of that name does not own it.
     /// Since protocol 6.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -142,6 +149,10 @@ impl Volume {
 
     /// The host that it is on or moving to, and the capacity that it needs there.
     pub(crate) fn host_allocation(&self) -> Option<(HostId, Capacity)> {
+        if self.retention.is_some() {
+            return None;
+        }
+
         let destination = self.copies.moving.as_ref().map(|moving| moving.to.place);
         Some((self.place.into_iter().chain(destination).find_map(DiskPlace::host)?, self.size()))
     }
@@ -203,6 +214,7 @@ impl Resource for Volume {
         let vm = |row: &Volume| row.attached.map(|attached| (attached.vm, row.id));
         shift(&mut state.indexes.volumes_by_vm, old.and_then(vm), new.and_then(vm));
         disk::reindex(state, old, new);
+        retention::reindex(state, old, new);
         state
             .indexes
             .allocated_by_host

@@ -193,6 +193,7 @@ pub(crate) fn tick(draft: &mut Draft) {
         snapshot::expire,
         deleted_vm::expire,
         deleted_vm::reclaim_space,
+        crate::image::delete_retired,
         backup::check_tests,
         backup_store::continue_deletions,
         vm_group::tick,

@@ -104,10 +104,11 @@ impl State {
         in_flight.copied().or_else(|| self.next_canary_host())
     }
 
-    /// Whether canaries are enabled: the interval is set and their image exists.
+    /// Whether canaries are enabled: the interval is set and their image exists and is not retired.
     #[must_use]
     pub fn has_canaries(&self) -> bool {
-        self.setting(Key::CanaryIntervalMs) > 0 && self.image_named(&canary_name()).is_some()
+        self.setting(Key::CanaryIntervalMs) > 0
+            && self.image_named(&canary_name()).is_some_and(|image| !image.retired)
     }
 
     /// Returns the host for the next canary: among those that are due, the one whose last canary is oldest.

@@ -65,6 +65,10 @@ pub const DELETED_VMS_MAX: usize = 10_000;
 pub const DELETED_VMS_PER_PROJECT_MAX: usize = 1_000;
 /// Free space of a host or pool below which its deleted VMs are purged, percent.
 pub const DELETED_VMS_FREE_PERCENT_MIN: u64 = 10;
+/// Deleted volumes in a cluster, beyond which further ones are removed at once.
+pub const DELETED_VOLUMES_MAX: usize = 10_000;
+/// Deleted volumes of one project, beyond which its oldest is purged.
+pub const DELETED_VOLUMES_PER_PROJECT_MAX: usize = 1_000;
 /// Most volumes in a cluster.
 pub const VOLUMES_MAX: usize = 200_000;
 /// Volumes that one host copies to other pools at a time.

@@ -273,6 +273,18 @@ features! {
         /// Operations maintain the machines, rotate the CA, and shut the cluster down.
         Upkeep,
     }
+    8 => {
+        /// A VM can be pinned to its host, and unpinned.
+        PinChanges,
+        /// Regions can be added to a provider, and removed from it.
+        RegionChanges,
+        /// An image that is in use can be retired, and is deleted with its last user.
+        RetiredImages,
+        /// A volume can be renamed.
+        VolumeRenames,
+        /// Deleted volumes are kept for a day.
+        VolumeUndelete,
+    }
 }
 
 impl State {

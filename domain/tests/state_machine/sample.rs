@@ -49,7 +49,7 @@ use novacron_domain::{
     patch::Patch,
     principal::{Principal, Role},
     project::{Offers, ProjectCommand, Quota},
-    provider::ProviderCommand,
+    provider::{NewZone, ProviderCommand, RegionChange},
     region::Offer,
     rental::Spend,
     scope::Scope,
@@ -108,7 +108,37 @@ pub fn commands() -> Vec<Command> {
     all.push(import());
     all.extend(any_guest());
     all.extend(upkeep::commands());
+    all.extend(kept_data());
     all
+}
+
+/// The commands that change an object in place, or keep its data.
+fn kept_data() -> [Command; 6] {
+    let volume = id(5);
+    let zone = NewZone {
+        host: id(13),
+        name: name("z13"),
+        region: "south".to_owned(),
+        zone: "south-a".to_owned(),
+    };
+    let regions = RegionChange { added: vec![zone], removed: ["west".to_owned()].into() };
+
+    [
+        Command::Volume(VolumeCommand::Rename { volume, name: name("logs") }),
+        Command::Volume(VolumeCommand::SoftDelete { volume, etag: Some(Revision::new(1, 2)) }),
+        Command::Volume(VolumeCommand::Undelete { volume, name: Some(name("found")) }),
+        Command::Volume(VolumeCommand::Purge { volume }),
+        Command::Image(ImageCommand::Retire { image: id(1) }),
+        Command::Provider(ProviderCommand::Update {
+            provider: id(1),
+            credentials: None,
+            limit: None,
+            etag: None,
+            budget_micros: Default::default(),
+            options: None,
+            regions: Some(Box::new(regions)),
+        }),
+    ]
 }
 
 fn conditional() -> [Command; 2] {
@@ -343,6 +373,7 @@ fn provider() -> [ProviderCommand; 11] {
             etag: Some(fence()),
             budget_micros: Default::default(),
             options: None,
+            regions: None,
         },
         ProviderCommand::MapImage {
             provider,
@@ -640,6 +671,7 @@ fn costs() -> [Command; 7] {
             etag: None,
             budget_micros: Patch::Clear,
             options: None,
+            regions: None,
         }),
         Command::Provider(ProviderCommand::Offers {
             provider,

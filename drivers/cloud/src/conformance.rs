@@ -125,6 +125,7 @@ fn build_launch_spec(
             holders: BTreeSet::default(),
             revision: Revision::ZERO,
             os: Default::default(),
+            retired: false,
         }),
         image_paths: Default::default(),
         rebuild_from: None,

@@ -50,6 +50,7 @@ pub fn launch_spec(n: u64, fence: Fence) -> LaunchSpec {
             holders: Default::default(),
             revision: Revision::ZERO,
             os: Default::default(),
+            retired: false,
         }),
         image_paths: Default::default(),
         rebuild_from: None,

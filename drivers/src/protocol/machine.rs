@@ -192,6 +192,7 @@ mod tests {
                 holders: Default::default(),
                 revision: Revision::ZERO,
                 os: Default::default(),
+                retired: false,
             }),
             hardware: Default::default(),
         }

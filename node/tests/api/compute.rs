@@ -15,6 +15,7 @@ pub(crate) mod fleet;
 pub(crate) mod guest_access;
 pub(crate) mod images;
 mod import;
+mod kept_data;
 pub(crate) mod kinds;
 mod lists;
 pub(crate) mod migration;

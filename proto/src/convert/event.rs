@@ -96,7 +96,9 @@ fn change(state: &State, event: &Event, row: &Change) -> Option<v1::Change> {
     let mut change = v1::Change {
         kind: row.kind().to_owned(),
         object: row.id_text(),
-        deleted: row.is_delete(),
+        // The row of a deleted volume stays while its files are kept.
+        deleted: row.is_delete()
+            || matches!(row, Change::Volume(Row::Put(row)) if row.retention.is_some()),
         ..Default::default()
     };
     // For some resources the change includes the whole object.

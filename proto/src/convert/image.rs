@@ -25,6 +25,7 @@ pub fn image(state: &State, image: &Image) -> v1::Image {
         holders: names.map(|node| node.name.to_string()).collect(),
         project: image.project.as_ref().map(ToString::to_string).unwrap_or_default(),
         os: image.os.as_str().to_owned(),
+        retired: image.retired,
     }
 }
 

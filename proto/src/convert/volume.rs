@@ -1,6 +1,6 @@
 //! Volumes.
 
-use domain::{State, disk::DiskPlace, volume::Volume};
+use domain::{State, deleted_vm::Stage, disk::DiskPlace, volume::Volume};
 
 use super::format_time;
 use crate::v1;
@@ -29,6 +29,25 @@ pub fn volume(state: &State, volume: &Volume) -> v1::Volume {
         serial: volume.serial(),
         created_at: format_time(volume.created_wall_ms),
         etag: volume.revision.as_u64(),
+    }
+}
+
+/// A volume that can be undeleted, as the API shows it.
+#[must_use]
+pub fn deleted_volume(state: &State, volume: &Volume) -> v1::DeletedVolume {
+    let expiring = volume.retention.filter(|retention| retention.stage == Stage::Retained);
+    let left_ms = expiring.map_or(0, |retention| retention.until_ms.saturating_sub(state.now_ms));
+    let deleted_at = volume.retention.map(|retention| format_time(retention.deleted_wall_ms));
+
+    v1::DeletedVolume {
+        id: volume.id.to_string(),
+        project: volume.project.to_string(),
+        name: volume.name.to_string(),
+        deleted_at: deleted_at.unwrap_or_default(),
+        expires_in_seconds: left_ms.div_ceil(1_000),
+        size_mib: volume.size_mib,
+        pool: volume.pool.as_ref().map(ToString::to_string).unwrap_or_default(),
+        on_hold: volume.stage() == Some(Stage::OnHold),
     }
 }
 

@@ -10,15 +10,15 @@ use client::{
     Upload,
     v1::{self, images_client::ImagesClient},
 };
-use domain::{image::FileKind, name::Name};
+use domain::{Feature, image::FileKind, name::Name};
 use tonic::{Code, Status};
 
 use super::project::Owner;
 use crate::{
-    Session, all_pages, call,
-    confirm::Confirm,
+    Session, all_pages, call, change,
+    confirm::{Confirm, Question},
     exit::Exit,
-    output::{self, Column, at, column, number, wide},
+    output::{self, Column, at, column, number, showing, wide, yes_no},
     progress::TransferBar,
     source::{
         LocalFile, Source,
@@ -60,6 +60,18 @@ pub enum ImageVerb {
     Catalogue(Mirrors),
     /// Delete an image that no VM uses.
     Delete {
+        /// The name or id of the image.
+        name: String,
+        #[command(flatten)]
+        owner: Owner,
+        #[command(flatten)]
+        confirm: Confirm,
+    },
+    /// Delete an image once nothing needs it.
+    ///
+    /// Until then its VMs, deleted VMs and VM groups keep working, but it cannot be chosen for new VMs. Creating the
+    /// image again from the same files puts it back into use.
+    Retire {
         /// The name or id of the image.
         name: String,
         #[command(flatten)]
@@ -109,7 +121,7 @@ pub struct Create {
     #[arg(long, value_name = "FILE|URL", requires = "kernel")]
     initrd: Option<String>,
     /// A CD or DVD, for `vm create --cdrom`.
-    #[arg(long, value_name = "FILE|URL", conflicts_with_all = ["from", "from_vm", "disk", "qcow2", "raw", "kernel"])]
+    #[arg(long, value_name = "FILE|URL", conflicts_with_all = ["from", "from_vm", "disk", "qcow2", "raw", "kernel", "initrd"])]
     iso: Option<String>,
     /// The operating system on it, which `vm create` then assumes.
     #[arg(long, value_name = "FAMILY", value_parser = ["linux", "windows"], conflicts_with_all = ["from", "from_vm"])]
@@ -135,7 +147,7 @@ struct ChecksumFlags {
 }
 
 /// Returns the columns for images. `origin` formats the ORIGIN cell.
-fn columns(origin: fn(&serde_json::Value) -> String) -> [Column; 8] {
+fn columns(origin: fn(&serde_json::Value) -> String) -> [Column; 9] {
     [
         column("NAME", |row| at(row, "name")),
         column("VMS", |row| number(row, "vms")),
@@ -145,6 +157,7 @@ fn columns(origin: fn(&serde_json::Value) -> String) -> [Column; 8] {
         wide("ID", |row| at(row, "id")),
         wide("PROJECT", |row| at(row, "project")),
         wide("DISK", |row| format!("{} MiB", number(row, "diskMib"))),
+        wide("RETIRED", |row| yes_no(row, "retired")),
     ]
 }
 
@@ -210,6 +223,8 @@ pub(crate) async fn ensure_name_free(
     match call!(session, ImagesClient, get_image, request).await {
         // A project's image may have the same name as a cluster-wide one.
         Ok(found) if found.project.is_empty() && is_in_project => Ok(()),
+        // The cluster decides by the content.
+        Ok(found) if found.retired => Ok(()),
         Ok(_) => Err(refused(
             Code::AlreadyExists,
             format!("image {name} exists already; choose another name"),
@@ -353,22 +368,51 @@ pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {
             let project = owner.project;
             let request = v1::GetImageRequest { image: name, project, freshness: None };
             let image = call!(session, ImagesClient, get_image, request).await?;
-            session.output.row(&image, &columns(|row| at(row, "origin")))
+            session
+                .output
+                .row(&image, &showing(&columns(|row| at(row, "origin")), "RETIRED", image.retired))
         }
         ImageVerb::List => {
             let request = v1::ListImagesRequest::default();
             let (images, _) = all_pages!(session, ImagesClient, list_images, request, images);
-            session.output.rows(&images, &columns(short_origin))
+            let has_retired = images.iter().any(|image| image.retired);
+            session.output.rows(&images, &showing(&columns(short_origin), "RETIRED", has_retired))
         }
-        ImageVerb::Delete { name, owner, confirm } => {
-            confirm.ask(&format!("Delete image {name}?")).await?;
-            let what = format!("image {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let project = owner.project;
-            session.ensure_project_option(&project).await?;
-            let request = v1::DeleteImageRequest { mutation, image: name, project };
-            let outcome = call!(session, ImagesClient, delete_image, request).await?;
-            session.finish(&what, Some(outcome)).await
-        }
+        ImageVerb::Delete { name, owner, .. } => delete(session, owner.project, name).await,
+        ImageVerb::Retire { name, owner, .. } => retire(session, owner.project, name).await,
     }
+}
+
+async fn delete(session: &Session, project: String, name: String) -> Result<()> {
+    session.ensure_project_option(&project).await?;
+
+    let text = format!("Delete image {name}?");
+    let request =
+        v1::DeleteImageRequest { mutation: None, image: name.clone(), project, retire: false };
+    let outcome =
+        change!(session, ImagesClient, delete_image, request, Question::Ask(&text)).await?;
+    session.finish(&format!("image {name} deleted"), Some(outcome)).await
+}
+
+async fn retire(session: &Session, project: String, name: String) -> Result<()> {
+    session.ensure_protocol("`image retire`", Feature::RetiredImages.protocol()).await?;
+
+    let text = format!("Delete image {name} once nothing needs it?");
+    let request = v1::DeleteImageRequest {
+        mutation: None,
+        image: name.clone(),
+        project: project.clone(),
+        retire: true,
+    };
+    let outcome =
+        change!(session, ImagesClient, delete_image, request, Question::Ask(&text)).await?;
+    session.client.record_revision(outcome.revision);
+
+    let request = v1::GetImageRequest { image: outcome.object.clone(), project, freshness: None };
+    let found = call!(session, ImagesClient, get_image, request).await;
+    let done = match found {
+        Err(error) if error.code() == Some(Code::NotFound) => format!("image {name} deleted"),
+        Ok(_) | Err(_) => format!("image {name} retired"),
+    };
+    session.finish(&done, Some(outcome)).await
 }

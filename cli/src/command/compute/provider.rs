@@ -9,7 +9,7 @@ use client::v1::{self, providers_client::ProvidersClient};
 use domain::rental::format_per_hour;
 
 use crate::{
-    Session, all_pages, budget, call,
+    Session, all_pages, budget, call, change,
     output::{Column, at, column, number, wide},
     price, protocol,
     spec::parse_mib,
@@ -33,7 +33,7 @@ pub enum Verb {
     /// List providers, with what is rented and what it costs.
     #[command(visible_alias = "ls")]
     List,
-    /// Change the limits, budget, options or credentials of a provider.
+    /// Change the limits, budget, regions, options or credentials of a provider.
     ///
     /// A limit below the current usage stops nothing: it only keeps more from being rented. Without flags, the
     /// command accepts prices that have changed so much that the cluster still uses the old ones.
@@ -140,6 +140,12 @@ pub struct NewProvider {
 pub struct UpdateFlags {
     /// The name or id of the provider.
     name: String,
+    /// Also rent in this region; repeat for more.
+    #[arg(long = "add-region", value_name = "NAME")]
+    added_regions: Vec<String>,
+    /// Give up a region that has no machines, with its mapped images and prices; repeat for more.
+    #[arg(long = "remove-region", value_name = "NAME")]
+    removed_regions: Vec<String>,
     #[command(flatten)]
     access: AccessFlags,
     /// The most virtual CPUs that may be rented at one time; 0 to rent nothing more.
@@ -184,7 +190,6 @@ const OFFER_COLUMNS: &[Column] = &[
 ];
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
-    let mutation = session.client.new_mutation().await?;
     let (what, outcome) = match verb {
         Verb::Create(new) => return create(session, *new).await,
         Verb::Get { name } => return details::show(session, &get(session, name).await?),
@@ -198,8 +203,9 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::MapImage { name, image, region, id } => {
             let what = format!("image {image} mapped at provider {name}");
             let called = if id == "none" { String::new() } else { id };
-            let request = v1::MapImageRequest { mutation, provider: name, region, image, called };
-            (what, call!(session, ProvidersClient, map_image, request).await?)
+            let request =
+                v1::MapImageRequest { mutation: None, provider: name, region, image, called };
+            (what, change!(session, ProvidersClient, map_image, request).await?)
         }
         Verb::UploadImage { name, image, region } => {
             let what = format!("image {image} uploaded to provider {name}");
@@ -212,14 +218,17 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Confirm { name } => {
             let what = format!("provider {name} confirmed");
-            let request = v1::ConfirmProviderRequest { mutation, provider: name };
-            (what, call!(session, ProvidersClient, confirm_provider, request).await?)
+            let request = v1::ConfirmProviderRequest { mutation: None, provider: name };
+            (what, change!(session, ProvidersClient, confirm_provider, request).await?)
         }
         Verb::Delete { name, abandon } => {
             let what = format!("provider {name} deleted");
-            let request =
-                v1::DeleteProviderRequest { mutation, provider: name, abandon: Some(abandon) };
-            (what, call!(session, ProvidersClient, delete_provider, request).await?)
+            let request = v1::DeleteProviderRequest {
+                mutation: None,
+                provider: name,
+                abandon: Some(abandon),
+            };
+            (what, change!(session, ProvidersClient, delete_provider, request).await?)
         }
         Verb::Offers { name, region, vcpus, memory } => {
             let request = v1::ListOffersRequest {
@@ -257,11 +266,9 @@ async fn create(session: &Session, new: NewProvider) -> Result<()> {
     let request = v1::CreateProviderRequest { mutation, ..new.request()? };
     let outcome = call!(session, ProvidersClient, create_provider, request).await?;
     if budget.is_some() {
-        let mutation = session.client.new_mutation().await?;
         let provider = provider.clone();
-        let request =
-            v1::UpdateProviderRequest { mutation, provider, budget, ..Default::default() };
-        let updated = call!(session, ProvidersClient, update_provider, request).await;
+        let request = v1::UpdateProviderRequest { provider, budget, ..Default::default() };
+        let updated = change!(session, ProvidersClient, update_provider, request).await;
         updated
             .with_context(|| format!("{what} without a budget; use `novacron provider update`"))?;
     }
@@ -281,9 +288,25 @@ async fn update(session: &Session, change: UpdateFlags) -> Result<()> {
     if sets_budget {
         session.ensure_protocol("--budget", protocol::COSTS).await?;
     }
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::UpdateProviderRequest { mutation, ..change.request()? };
-    let outcome = call!(session, ProvidersClient, update_provider, request).await?;
+    let with_regions = change.with_regions(session).await?;
+    let mut request = change.request()?;
+    if let Some(provider) = with_regions {
+        request.regions = provider.regions;
+        request.etag = provider.etag;
+    }
+
+    // Without options the call accepts new prices, which are no part of the provider.
+    if request != (v1::UpdateProviderRequest { provider: name.clone(), ..Default::default() }) {
+        session.track("provider", &[("name", &name)]).await;
+    }
+    if !request.credentials.is_empty() || request.node_role {
+        session.note_difference("credentials: replaced");
+    }
+    if !request.proxy_password.is_empty() {
+        session.note_difference("proxy password: replaced");
+    }
+
+    let outcome = change!(session, ProvidersClient, update_provider, request).await?;
     session.finish(&format!("provider {name} updated"), Some(outcome)).await?;
     // This only adds remarks, so errors are ignored.
     if sets_budget && let Ok(provider) = get(session, name).await {
@@ -293,6 +316,38 @@ async fn update(session: &Session, change: UpdateFlags) -> Result<()> {
 }
 
 impl UpdateFlags {
+    /// Returns the provider with its regions after the change, if the options name any.
+    async fn with_regions(&self, session: &Session) -> Result<Option<v1::Provider>> {
+        if self.added_regions.is_empty() && self.removed_regions.is_empty() {
+            return Ok(None);
+        }
+        let since = domain::Feature::RegionChanges.protocol();
+        session.ensure_protocol("--add-region or --remove-region", since).await?;
+
+        let mut provider = get(session, self.name.clone()).await?;
+        let refuse =
+            |problem: String| Err(crate::Exit::Usage(format!("--remove-region: {problem}")).into());
+        for region in &self.removed_regions {
+            if self.added_regions.contains(region) {
+                return refuse(format!("{region} is also in --add-region; leave one out"));
+            }
+            if !provider.regions.contains(region) {
+                let known = provider.regions.join(", ");
+                return refuse(format!(
+                    "provider {} has no region {region}; it has {known}",
+                    self.name
+                ));
+            }
+        }
+
+        provider.regions.retain(|region| !self.removed_regions.contains(region));
+        provider.regions.extend(self.added_regions.iter().cloned());
+        if provider.regions.is_empty() {
+            return refuse("a provider needs a region; use `novacron provider delete`".to_owned());
+        }
+        Ok(Some(provider))
+    }
+
     fn request(self) -> Result<v1::UpdateProviderRequest> {
         Ok(v1::UpdateProviderRequest {
             credentials: self.access.credentials()?,

@@ -9,7 +9,7 @@ mod console;
 mod cp;
 pub(crate) mod create;
 mod delete;
-mod deleted;
+pub(crate) mod deleted;
 mod exec;
 mod filter;
 mod guest;
@@ -24,6 +24,7 @@ pub(crate) mod remote;
 pub(crate) mod schedule;
 mod screen;
 mod ssh;
+mod update;
 mod verb;
 
 pub use adopt::Adopt;
@@ -46,7 +47,6 @@ use crate::{
     exit::{Exit, exit_code},
     manifest, metrics,
     output::{self, Column, Format, bytes, column, number, plain},
-    spec::SpecFlags,
 };
 
 const USAGE_COLUMNS: &[Column] = &[
@@ -72,7 +72,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Import(import) => import::run(session, import).await,
         Verb::Adopt(adopt) => adopt::run(session, adopt).await,
         Verb::Get { name, project } => {
-            let vm = get(session, &project.resolve(session), &name).await?;
+            let omit_secrets = !session.output.shows_secrets();
+            let vm = read(session, &project.resolve(session), &name, omit_secrets).await?;
             show_manifest(session, slice::from_ref(&vm)).unwrap_or_else(|| {
                 session.output.row(&vm, &columns::columns_of(&vm))?;
                 session.output.note(vm.spec.as_ref().map_or("", |spec| &spec.description));
@@ -106,9 +107,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Metrics { name, project, window } => {
             metrics::show_vm(session, project, name, &window).await
         }
-        Verb::Update { name, project, spec } => {
-            update(session, &project.resolve(session), &name, *spec).await
-        }
+        Verb::Update(options) => update::run(session, options).await,
         Verb::Schedule(options) => schedule::run(session, options).await,
         Verb::Start { selection, boot } => {
             bulk::apply_to_each(session, selection, boot.map_or(Action::Start, |_| Action::Rescue))
@@ -164,7 +163,7 @@ async fn rename(session: &Session, project: String, name: String, new_name: Stri
 
 /// Refuses a name that another VM has, before slow work is done for a new one.
 async fn ensure_name_free(session: &Session, project: &str, name: &str, how: &str) -> Result<()> {
-    match get(session, project, name).await {
+    match look_up(session, project, name).await {
         Ok(_) => {
             Err(Exit::Usage(format!("VM {name} exists already; choose another name{how}")).into())
         }
@@ -175,7 +174,7 @@ async fn ensure_name_free(session: &Session, project: &str, name: &str, how: &st
 
 /// Refuses to detach a volume that is not attached to the named VM.
 async fn ensure_attached(session: &Session, project: &str, vm: &str, volume: &str) -> Result<()> {
-    let vm = get(session, project, vm).await?;
+    let vm = look_up(session, project, vm).await?;
     let request = v1::GetVolumeRequest {
         project: project.to_owned(),
         volume: volume.to_owned(),
@@ -224,14 +223,28 @@ async fn send_create(session: &Session, request: v1::CreateVmRequest) -> Result<
         session.ensure_protocol("an import of further disks", crate::protocol::ANY_GUEST).await?;
     }
     let name = request.name.clone();
-    let request = v1::CreateVmRequest { mutation: session.client.new_mutation().await?, ..request };
-    let outcome = call!(session, VmsClient, create_vm, request).await?;
+
+    let outcome = change!(session, VmsClient, create_vm, request).await?;
     session.finish_vm(&name, "created", &outcome).await
 }
 
+/// Returns a VM with its whole spec. Use [`look_up`] unless the secrets are shown, compared or sent back.
 pub(crate) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::Vm> {
-    let (project, vm) = (project.to_owned(), name.to_owned());
-    let request = v1::GetVmRequest { project, vm, freshness: None };
+    read(session, project, name, false).await
+}
+
+/// Returns a VM without its secrets.
+pub(crate) async fn look_up(session: &Session, project: &str, name: &str) -> Result<v1::Vm> {
+    read(session, project, name, true).await
+}
+
+async fn read(session: &Session, project: &str, name: &str, omit_secrets: bool) -> Result<v1::Vm> {
+    let request = v1::GetVmRequest {
+        project: project.to_owned(),
+        vm: name.to_owned(),
+        freshness: None,
+        omit_secrets,
+    };
     Ok(call!(session, VmsClient, get_vm, request).await?)
 }
 
@@ -239,14 +252,23 @@ pub(crate) async fn list(
     session: &Session,
     project: &str,
     page: v1::Page,
-) -> Result<(Vec<v1::Vm>, u64)> {
-    let request =
-        v1::ListVmsRequest { project: project.to_owned(), page: Some(page), ..Default::default() };
-    Ok(all_pages!(session, VmsClient, list_vms, request, vms))
+    omit_secrets: bool,
+) -> Result<Vec<v1::Vm>> {
+    let request = v1::ListVmsRequest {
+        project: project.to_owned(),
+        page: Some(page),
+        omit_secrets,
+        ..Default::default()
+    };
+    Ok(all_pages!(session, VmsClient, list_vms, request, vms).0)
 }
 
 async fn describe(session: &Session, project: &str, name: &str) -> Result<()> {
     let vm = get(session, project, name).await?;
+    if matches!(session.output.format, Format::Json | Format::Ndjson) {
+        return session.output.row(&vm, COLUMNS);
+    }
+
     print!("{}", to_yaml(&serde_json::to_value(&vm)?));
     let page = v1::Page {
         filter: format!("project={} AND vm={}", vm.project, vm.name),
@@ -309,20 +331,4 @@ pub(crate) async fn replace_spec(
         }
         (vm, retries_left) = (current, retries_left - 1);
     }
-}
-
-async fn update(session: &Session, project: &str, name: &str, flags: SpecFlags) -> Result<()> {
-    let vm = get(session, project, name).await?;
-    let mut spec = vm.spec.clone().unwrap_or_default();
-    flags.apply_to(&mut spec)?;
-    let done = if vm.spec.as_ref() == Some(&spec) { "unchanged" } else { "updated" };
-    session.ensure_spec_options(&[&spec]).await?;
-    let outcome = replace_spec(session, vm, spec).await?;
-    session.finish_vm(name, done, &outcome).await?;
-    let vm = get(session, project, name).await?;
-    // If its host is lost, the VM starts elsewhere with the whole change.
-    if vm.restart_needed && vm.phase != "unknown" {
-        eprintln!("part of the change takes effect when the VM is rebooted");
-    }
-    Ok(())
 }

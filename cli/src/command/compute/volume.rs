@@ -1,13 +1,15 @@
 //! Volumes.
 
+mod deleted;
+
 use anyhow::Result;
 use clap::{Args, Subcommand};
 use client::v1::{self, volumes_client::VolumesClient};
+use domain::Feature;
 
 use super::vm::Project;
 use crate::{
-    Session, all_pages, call,
-    confirm::Confirm,
+    Session, all_pages, call, change,
     output::{Column, at, column, number, showing, wide, yes_no},
     spec::parse_mib,
 };
@@ -97,6 +99,18 @@ pub enum Verb {
         /// A filter, such as `state=available AND pool=fast`.
         #[arg(short = 'l', long, value_name = "FILTER", default_value = "")]
         selector: String,
+        /// List the deleted volumes that can be brought back.
+        #[arg(long)]
+        deleted: bool,
+    },
+    /// Give a volume another name. Its VM keeps it, with the same serial number.
+    Rename {
+        /// The name or id of the volume.
+        name: String,
+        /// The name that it gets.
+        new_name: String,
+        #[command(flatten)]
+        project: Project,
     },
     /// Grow a volume, even while a guest uses it.
     ///
@@ -123,16 +137,18 @@ pub enum Verb {
         #[command(flatten)]
         project: Project,
     },
-    /// Delete a volume that no VM has, with all data on it.
+    /// Delete a volume that no VM has.
+    ///
+    /// For a day, `volume undelete` brings it back with its data, unless its space is needed earlier.
     #[command(visible_alias = "rm")]
-    Delete {
-        /// The name or id of the volume.
-        name: String,
-        #[command(flatten)]
-        project: Project,
-        #[command(flatten)]
-        confirm: Confirm,
-    },
+    Delete(deleted::Delete),
+    /// Bring back a volume that was deleted within the last day.
+    #[command(
+        after_help = "Examples:\n  novacron volume list --deleted\n  novacron volume undelete data --name data-old"
+    )]
+    Undelete(deleted::Undelete),
+    /// Remove the data of a deleted volume for good.
+    Purge(deleted::Purge),
 }
 
 const COLUMNS: &[Column] = &[
@@ -176,16 +192,19 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let volume = call!(session, VolumesClient, get_volume, request).await?;
             session.output.row(&volume, COLUMNS)
         }
-        Verb::List { project, all_projects, selector } => {
+        Verb::List { project, all_projects, selector, deleted } => {
             let project = if all_projects { "-".to_owned() } else { project.resolve(session) };
             let page = v1::Page { filter: selector, page_size: 1000, ..Default::default() };
+            if deleted {
+                return deleted::show(session, project, page, all_projects).await;
+            }
+
             let request = v1::ListVolumesRequest { project, page: Some(page), freshness: None };
             let (volumes, _) = all_pages!(session, VolumesClient, list_volumes, request, volumes);
             session.output.rows(&volumes, &showing(COLUMNS, "PROJECT", all_projects))
         }
         Verb::Resize { name, size, project } => {
             let request = v1::UpdateVolumeRequest {
-                mutation: session.client.new_mutation().await?,
                 project: project.resolve(session),
                 volume: name.clone(),
                 size_mib: Some(size),
@@ -193,27 +212,37 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 etag: 0,
                 ..Default::default()
             };
-            let outcome = call!(session, VolumesClient, update_volume, request).await?;
+            session.track("volume", &[("project", &request.project), ("name", &name)]).await;
+            let outcome = change!(session, VolumesClient, update_volume, request).await?;
             session.finish(&format!("volume {name} resized"), Some(outcome)).await
         }
         Verb::Move { name, to, project } => {
             move_volume(session, project.resolve(session), name, to).await
         }
-        Verb::Delete { name, project, confirm } => {
-            let project_name = project.resolve(session);
-            confirm
-                .ask(&format!("Delete volume {name} of project {project_name} with all its data?"))
-                .await?;
-            let request = v1::DeleteVolumeRequest {
-                mutation: session.client.new_mutation().await?,
-                project: project.resolve(session),
-                volume: name.clone(),
-                etag: 0,
-            };
-            let outcome = call!(session, VolumesClient, delete_volume, request).await?;
-            session.finish(&format!("volume {name} deleted"), Some(outcome)).await
+        Verb::Rename { name, new_name, project } => {
+            rename(session, project.resolve(session), name, new_name).await
         }
+        Verb::Delete(options) => deleted::delete(session, options).await,
+        Verb::Undelete(options) => deleted::undelete(session, options).await,
+        Verb::Purge(options) => deleted::purge(session, options).await,
     }
+}
+
+async fn rename(
+    session: &Session,
+    project: String,
+    volume: String,
+    new_name: String,
+) -> Result<()> {
+    session.ensure_protocol("`volume rename`", Feature::VolumeRenames.protocol()).await?;
+
+    let done = format!("volume {volume} renamed to {new_name}");
+    let request =
+        v1::RenameVolumeRequest { mutation: None, project, volume, new_name: new_name.clone() };
+    let outcome = change!(session, VolumesClient, rename_volume, request).await?;
+    session.finish(&done, Some(outcome)).await?;
+    session.add_to_result("name", new_name);
+    Ok(())
 }
 
 /// How long a change waits for the VM's present operation, so that several volumes can be attached at once.
@@ -242,7 +271,7 @@ pub(crate) async fn attach(
 pub(crate) async fn detach(session: &Session, project: String, volume: String) -> Result<()> {
     let done = format!("volume {volume} detached");
     let mutation = session.client.new_mutation().await?;
-    let request = v1::DetachVolumeRequest { mutation, project, volume };
+    let request = v1::DetachVolumeRequest { mutation, project, volume, for_deletion: false };
     let call =
         session.client.call_when_idle(request, patience(session), async |channel, request| {
             VolumesClient::new(channel).detach_volume(request).await

@@ -147,6 +147,9 @@ pub(super) fn check(state: &State, group: &VmGroup) -> Result<(), Rejected> {
             "a member cannot begin with an empty disk; install one VM, and make an image from it";
         Rejected::check_violations(vec![Violation::new("template.image", message)])?;
     }
+    let earlier = state.vm_groups.get(&group.id).into_iter().flat_map(|old| old.templates());
+    let earlier: Vec<_> = earlier.map(|template| &*template.spec).collect();
+    state.check_not_retired(&group.project, "template", &group.template.spec, &earlier)?;
     Rejected::check_violations(network::reach_violations(state, group))?;
     let mut draft = dry_run(state);
     if let Some(project) = state.projects.get(&group.project) {

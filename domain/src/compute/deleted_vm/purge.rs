@@ -10,6 +10,7 @@ use crate::{
     limit,
     name::Name,
     table::Resource,
+    volume,
 };
 
 /// Lists all files for removal. The row stays at least until the lease time `until_ms`.
@@ -71,15 +72,22 @@ pub(crate) fn copy_removed(
     }
 }
 
-/// Purges the rows whose day is over, a bounded number per call.
+/// Purges the VMs and volumes whose day is over, a bounded number per call.
 pub(crate) fn expire(draft: &mut Draft) {
     let state = draft.state();
     let due = state.indexes.deleted_vms.by_expiry.iter().take_while(|(at, _)| *at <= state.now_ms);
-    let due = due.take(limit::BATCH_MAX).filter_map(|(_, id)| state.deleted_vms.get(id).cloned());
-    for row in due.collect::<Vec<_>>() {
-        match row.stage {
-            Stage::Purged => draft.delete::<DeletedVm>(row.key()),
-            Stage::Retained | Stage::OnHold => purge(draft, &row, 0),
+    let due: Vec<_> = due.take(limit::BATCH_MAX).map(|(_, owner)| *owner).collect();
+
+    for owner in due {
+        match owner {
+            DiskOwner::Volume(id) => volume::purge(draft, id, 0),
+            DiskOwner::Vm(id) => {
+                let Some(row) = draft.state().deleted_vms.get(&id).cloned() else { continue };
+                match row.stage {
+                    Stage::Purged => draft.delete::<DeletedVm>(id),
+                    Stage::Retained | Stage::OnHold => purge(draft, &row, 0),
+                }
+            }
         }
     }
 }

@@ -1,14 +1,14 @@
-//! The space that deleted VMs hold. Admission counts it as free, and the oldest of them are purged when it is needed.
+//! The space that deleted VMs and volumes hold. Admission counts it as free, and the oldest are purged when it is needed.
 //!
 //! Only the size to which a disk can grow is known, not how much of it was written. Purging may therefore free less
 //! than expected, and then continues after the host's next report.
 
-use super::{first_vm, purge::purge};
+use super::{first_owner, purge::purge};
 use crate::{
     Draft, Revision, State,
-    disk::DiskPlace,
+    disk::{DiskOwner, DiskPlace},
     host::{FileSystemUsage, Host},
-    limit,
+    limit, volume,
 };
 
 /// How long purged disks count as free space, milliseconds. Until its host reports the new usage, the old report would
@@ -71,7 +71,7 @@ impl State {
     }
 }
 
-/// Purges the oldest deleted VMs in each place that needs their space.
+/// Purges the oldest deleted VMs and volumes in each place that needs their space.
 pub(crate) fn reclaim_space(draft: &mut Draft) {
     let state = draft.state();
     let places = state.indexes.deleted_vms.retained_mib.keys().copied();
@@ -81,18 +81,23 @@ pub(crate) fn reclaim_space(draft: &mut Draft) {
     }
 }
 
-/// Purges the oldest deleted VMs in a place until `incoming_mib` fit there.
+/// Purges the oldest deleted VMs and volumes in a place until `incoming_mib` fit there.
 pub(crate) fn make_room(draft: &mut Draft, place: DiskPlace, incoming_mib: u64) {
     for _ in 0..PURGES_PER_PLACE_MAX {
         let state = draft.state();
         let mut rows =
-            state.indexes.deleted_vms.by_place.range((place, Revision::ZERO, first_vm())..);
+            state.indexes.deleted_vms.by_place.range((place, Revision::ZERO, first_owner())..);
         let oldest = rows.next().filter(|(at, ..)| *at == place);
         let oldest = oldest.filter(|_| state.needs_space(place, incoming_mib));
-        let Some(row) = oldest.and_then(|(.., id)| state.deleted_vms.get(id)).cloned() else {
-            return;
-        };
+        let Some(&(.., owner)) = oldest else { return };
+
         let until_ms = state.now_ms + USAGE_REPORT_DELAY_MS;
-        purge(draft, &row, until_ms);
+        match owner {
+            DiskOwner::Volume(id) => volume::purge(draft, id, until_ms),
+            DiskOwner::Vm(id) => {
+                let Some(row) = state.deleted_vms.get(&id).cloned() else { return };
+                purge(draft, &row, until_ms);
+            }
+        }
     }
 }

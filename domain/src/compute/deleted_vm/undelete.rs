@@ -154,7 +154,7 @@ fn restore_snapshots(draft: &mut Draft, row: &DeletedVm) -> Result<(), Rejected>
             Some(volume) if own.contains(id) || has_kept_layers(row, volume) => {
                 Some((*id, volume.name.clone()))
             }
-            Some(volume) if !volume.deleting => None,
+            Some(volume) if !volume.deleting || volume.can_be_undeleted() => None,
             // The volume belongs to another deleted VM, which may have merged the layers.
             None if state.indexes.deleted_vms.by_volume.contains_key(id) => None,
             Some(_) | None => Some((*id, name.clone())),

@@ -86,7 +86,10 @@ impl State {
         let deleted = self.deleted_vms.values();
         let deleted = deleted.filter(|row| of_vm(&row.vm) || row.volumes.iter().any(of_volume));
         vms.map(|vm| format!("VM {}/{}", vm.project, vm.name))
-            .chain(volumes.map(|volume| format!("volume {}/{}", volume.project, volume.name)))
+            .chain(volumes.map(|volume| {
+                let noun = if volume.can_be_undeleted() { "the deleted volume" } else { "volume" };
+                format!("{noun} {}/{}", volume.project, volume.name)
+            }))
             .chain(deleted.map(|row| format!("the deleted VM {}/{}", row.vm.project, row.vm.name)))
             .next()
     }

@@ -45,6 +45,7 @@ pub(crate) fn copy_removed(
 /// Drops the copies on a host that was removed. Files that were moving to it stay where they were.
 pub(crate) fn host_removed(draft: &mut Draft, host: HostId) {
     deleted_vm::host_removed(draft, host);
+    volume::host_removed(draft, host);
     let (work, place) = (&draft.state().indexes.file_work, DiskPlace::Host(host));
     let removals = work.removals_in(place, None).map(|(owner, _)| owner);
     let owners: BTreeSet<DiskOwner> = work.moves().chain(removals).collect();

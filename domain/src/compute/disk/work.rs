@@ -63,7 +63,8 @@ impl State {
     /// Whether a volume has left this copy behind when it migrated to a host that is now lost.
     fn may_be_last_copy(&self, owner: DiskOwner, copy: u64) -> bool {
         let DiskOwner::Volume(id) = owner else { return false };
-        let row = self.volumes.get(&id).filter(|row| !row.deleting && row.copies.current == copy);
+        let row =
+            self.volumes.get(&id).filter(|row| !row.is_deleting() && row.copies.current == copy);
         let host = row.and_then(|row| self.hosts.get(&row.place?.host()?));
         host.is_some_and(|host| !host.is_guest_state_known())
     }

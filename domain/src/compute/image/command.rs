@@ -57,6 +57,11 @@ pub enum ImageCommand {
         /// The image.
         image: ImageId,
     },
+    /// Deletes an image once nothing needs it. Until then it is retired. Since protocol 8.
+    Retire {
+        /// The image.
+        image: ImageId,
+    },
 }
 
 impl ResourceCommand for ImageCommand {
@@ -69,6 +74,7 @@ impl ResourceCommand for ImageCommand {
                 .needs_if(*disk_mib > 0, Feature::ImageSizes)
                 .needs_if(project.is_some(), Feature::Tenants),
             ImageCommand::Delete { .. } => Facts::OPERATOR,
+            ImageCommand::Retire { .. } => Facts::OPERATOR.needs(Feature::RetiredImages),
             ImageCommand::Held { .. } => Facts::NODE,
             ImageCommand::Measured { .. } => Facts::NODE.needs(Feature::ImageSizes),
         }
@@ -77,7 +83,10 @@ impl ResourceCommand for ImageCommand {
     fn scope(&self, state: &State) -> CommandScope {
         match self {
             ImageCommand::Create { project: Some(project), .. } => CommandScope::project(project),
-            ImageCommand::Delete { image } => match state.images.get(image) {
+            ImageCommand::Delete { image } | ImageCommand::Retire { image } => match state
+                .images
+                .get(image)
+            {
                 // Every project can see a shared image, so the error need not hide that it exists.
                 Some(row) if row.project.is_none() => CommandScope::Cluster,
                 row => CommandScope::object(Image::KIND, image, row.and_then(|row| row.project())),

@@ -1,8 +1,8 @@
 //! Handlers of the image commands.
 
-use super::{FileKind, Image, ImageCommand, size};
+use super::{FileKind, Image, ImageCommand, retirement, size};
 use crate::{
-    Draft, Revision,
+    Draft, Feature,
     id::{ImageId, NodeId},
     limit,
     principal::Principal,
@@ -17,17 +17,15 @@ pub(super) fn decide(draft: &mut Draft, command: ImageCommand) -> Result<(), Rej
     match command {
         ImageCommand::Create { image, name, project, files, disk_mib, origin, holder, os } => {
             let holders = holder.into_iter().collect();
-            let revision = Revision::ZERO;
-            create(
-                draft,
-                Image { id: image, name, project, files, disk_mib, origin, holders, os, revision },
-            )
+            let empty = Image::new(image, name);
+            create(draft, Image { project, files, disk_mib, origin, holders, os, ..empty })
         }
         ImageCommand::Held { image } => add_holder(draft, image),
         ImageCommand::Measured { image, disk_mib } => {
             size::record_disk_size(draft, image, disk_mib)
         }
         ImageCommand::Delete { image } => delete(draft, image),
+        ImageCommand::Retire { image } => retirement::retire(draft, image),
     }
 }
 
@@ -37,9 +35,22 @@ fn create(draft: &mut Draft, image: Image) -> Result<(), Rejected> {
     {
         return Err(Rejected::not_found(Project::KIND, project));
     }
-    if state.indexes.image_names.contains_key(&(image.project.clone(), image.name.clone())) {
-        return Err(Rejected::name_taken(Image::KIND, &image.name));
+
+    let namesake = state.indexes.image_names.get(&(image.project.clone(), image.name.clone()));
+    if let Some(old) = namesake.and_then(|id| state.images.get(id)).cloned() {
+        if !old.retired {
+            return Err(Rejected::name_taken(Image::KIND, &image.name));
+        }
+        if old.files == image.files {
+            let origin = limit::truncate(&image.origin);
+            draft.put(Image { retired: false, origin, os: image.os, ..Image::clone(&old) });
+            draft.reply_object(Image::KIND, old.id);
+            return Ok(());
+        }
+        retirement::free_name(draft, &old)?;
     }
+
+    let state = draft.state();
     // A project's image takes precedence, so it would change the template without a rollout.
     let user = image.project.as_ref().and_then(|project| {
         let mut groups = state.vm_groups_in(project);
@@ -102,10 +113,19 @@ fn add_holder(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
 fn delete(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
     let state = draft.state();
     let image = state.images.get(&id).ok_or_else(|| Rejected::not_found(Image::KIND, id))?;
+    let refuse = |mut message: String| {
+        if state.has(Feature::RetiredImages) && !image.retired {
+            message.push_str(". `novacron image retire` deletes it once nothing needs it");
+        }
+        Err(Rejected::new(Reason::ImageInUse, message))
+    };
+
     let vm_count = state.vm_count_of_image(id);
     if vm_count > 0 {
-        let message = format!("image {} is used by {vm_count} VMs; delete them first", image.name);
-        return Err(Rejected::new(Reason::ImageInUse, message));
+        return refuse(format!(
+            "image {} is used by {vm_count} VMs; delete them first",
+            image.name
+        ));
     }
     let uses_it = |vm: &Vm| state.image_in(&vm.project, &image.name).is_some_and(|it| it.id == id);
     if let Some(Vm { name, project, .. }) = medium_user(state, &image.name, uses_it).map(|vm| &**vm)
@@ -115,7 +135,7 @@ fn delete(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
             false => "wait until the VM is created",
         };
         let message = format!("image {} is used by VM {project}/{name}; {remedy}", image.name);
-        return Err(Rejected::new(Reason::ImageInUse, message));
+        return refuse(message);
     }
     if let Some(group) = state.group_using_image(id) {
         let message = format!(
@@ -123,10 +143,16 @@ fn delete(draft: &mut Draft, id: ImageId) -> Result<(), Rejected> {
              group, or wait until another template has passed its trial",
             image.name, group.name, group.project
         );
-        return Err(Rejected::new(Reason::ImageInUse, message));
+        return refuse(message);
     }
-    draft.delete::<Image>(id);
-    draft.add_effect(Effect::ImageDeleted(id));
+
+    remove(draft, id);
     draft.reply_object(Image::KIND, id);
     Ok(())
+}
+
+/// Deletes an image that no VM or group uses.
+pub(super) fn remove(draft: &mut Draft, id: ImageId) {
+    draft.delete::<Image>(id);
+    draft.add_effect(Effect::ImageDeleted(id));
 }

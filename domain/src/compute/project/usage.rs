@@ -45,9 +45,10 @@ impl Usage {
         }
     }
 
-    /// The usage of a volume, attached or not.
+    /// The usage of a volume, attached or not. One that was kept at its deletion has none.
     pub(super) fn of_volume(volume: &Volume) -> Usage {
-        Usage { disk_mib: volume.size_mib.into(), ..Usage::default() }
+        let disk_mib = if volume.retention.is_some() { 0 } else { volume.size_mib.into() };
+        Usage { disk_mib, ..Usage::default() }
     }
 
     fn combine(self, other: Usage, op: fn(u64, u64) -> u64) -> Usage {
@@ -115,7 +116,10 @@ pub(crate) fn allocation_before(state: &State, vm: VmId, old: Option<&Instance>)
 
 /// Counts a volume whose row has changed.
 pub(crate) fn volume_changed(state: &mut State, old: Option<&Volume>, new: Option<&Volume>) {
-    let usage_entry = |volume: &Volume| Some((volume.project()?.clone(), Usage::of_volume(volume)));
+    let usage_entry = |volume: &Volume| {
+        let project = volume.project().filter(|_| volume.retention.is_none())?;
+        Some((project.clone(), Usage::of_volume(volume)))
+    };
     state.indexes.usage.shift(old.and_then(usage_entry), new.and_then(usage_entry));
 }
 

@@ -1,6 +1,6 @@
 //! Commands about providers, and nodes' reports about them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +17,7 @@ use crate::{
     sealed::Sealed,
 };
 
-/// A zone of a new provider, which becomes a host.
+/// A new zone of a provider, which becomes a host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NewZone {
@@ -29,6 +29,16 @@ pub struct NewZone {
     pub region: String,
     /// The provider's name for the zone.
     pub zone: String,
+}
+
+/// A change of a provider's regions.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RegionChange {
+    /// The zones of the new regions. The proposing node has listed them.
+    pub added: Vec<NewZone>,
+    /// The regions that it gives up, with their mapped images and prices. They must have no machines.
+    pub removed: BTreeSet<String>,
 }
 
 /// A command about a provider. Since protocol 5, unless a variant says otherwise.
@@ -57,7 +67,7 @@ pub enum ProviderCommand {
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         options: BTreeMap<String, String>,
     },
-    /// Change its limit, budget, credentials or options. Fields that are `None` stay unchanged.
+    /// Change its limit, budget, credentials, options or regions. Fields that are `None` stay unchanged.
     Update {
         /// The provider.
         provider: ProviderId,
@@ -73,6 +83,9 @@ pub enum ProviderCommand {
         /// Replaces all of [`Provider::options`](super::Provider::options).
         #[serde(default, skip_serializing_if = "Option::is_none")]
         options: Option<BTreeMap<String, String>>,
+        /// Adds or removes regions. Since protocol 8.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        regions: Option<Box<RegionChange>>,
     },
     /// Set or remove the provider's name for an image in a region.
     MapImage {
@@ -186,7 +199,8 @@ impl ResourceCommand for ProviderCommand {
             ProviderCommand::MapImage { .. } | ProviderCommand::SetPrice { .. } => {
                 Facts::ADMIN.grows()
             }
-            ProviderCommand::Update { budget_micros, options, .. } => Facts::ADMIN
+            ProviderCommand::Update { budget_micros, options, regions, .. } => Facts::ADMIN
+                .needs_if(regions.is_some(), Feature::RegionChanges)
                 .needs_if(!budget_micros.is_keep(), Feature::Costs)
                 .needs_if(options.is_some(), Feature::ProviderOptions),
             ProviderCommand::SetExtraPrice { .. } => Facts::ADMIN.needs(Feature::Costs),

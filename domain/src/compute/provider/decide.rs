@@ -2,7 +2,9 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Extra, NewZone, Prices, Provider, ProviderCommand, currency, offers, option_bytes};
+use super::{
+    Extra, NewZone, Prices, Provider, ProviderCommand, currency, offers, option_bytes, regions,
+};
 use crate::{
     Draft, Feature, Revision, State,
     id::{ImageId, ProviderId},
@@ -40,8 +42,17 @@ pub(super) fn decide(draft: &mut Draft, command: ProviderCommand) -> Result<(), 
             };
             create(draft, row, zones)
         }
-        ProviderCommand::Update { provider, credentials, limit, etag, budget_micros, options } => {
-            update(draft, provider, credentials, limit, budget_micros, options, etag)
+        ProviderCommand::Update {
+            provider,
+            credentials,
+            limit,
+            etag,
+            budget_micros,
+            options,
+            regions,
+        } => {
+            update(draft, provider, credentials, limit, budget_micros, options, etag)?;
+            regions.map_or(Ok(()), |change| regions::change(draft, provider, *change))
         }
         ProviderCommand::MapImage { provider, region, image, provider_image_id } => {
             map_image(draft, provider, region, image, provider_image_id)
@@ -158,13 +169,28 @@ fn create(draft: &mut Draft, row: Provider, zones: Vec<NewZone>) -> Result<(), R
     if zones.is_empty() {
         violations.push(Violation::new("regions", "have no zone; name at least one region"));
     }
+    check_zones(state, &row, &zones, violations)?;
+
+    draft.add_effect(Effect::ZonesAdded(row.id, row.name.clone(), row.kind.clone(), zones));
+    put(draft, row);
+    Ok(())
+}
+
+/// Refuses new zones whose region or name is taken. Names that are too long are reported together with `violations`.
+pub(super) fn check_zones(
+    state: &State,
+    row: &Provider,
+    zones: &[NewZone],
+    mut violations: Vec<Violation>,
+) -> Result<(), Rejected> {
     let texts = zones.iter().flat_map(|zone| [&zone.region, &zone.zone]);
     if texts.chain([&row.account]).any(|text| text.len() > limit::EXTERNAL_NAME_BYTES_MAX) {
         let message = format!("a name is longer than {} bytes", limit::EXTERNAL_NAME_BYTES_MAX);
         violations.push(Violation::new("regions", message));
     }
     Rejected::check_violations(violations)?;
-    for zone in &zones {
+
+    for zone in zones {
         let other = state.hosts.values().find_map(|host| {
             let other = state.providers.get(&host.zone()?.provider)?;
             // Ignore the endpoint: one account may have several URLs. Two providers for it would delete each other's
@@ -185,8 +211,6 @@ fn create(draft: &mut Draft, row: Provider, zones: Vec<NewZone>) -> Result<(), R
             return Err(Rejected::name_taken("a host named", &zone.name));
         }
     }
-    draft.add_effect(Effect::ZonesAdded(row.id, row.name.clone(), row.kind.clone(), zones));
-    put(draft, row);
     Ok(())
 }
 

@@ -63,13 +63,20 @@ impl State {
             false => self.volumes_attached_before(snapshot.vm, snapshot.layer),
         };
         let current = self.volumes_not_detaching(snapshot.vm);
-        let coverage = |volume: &(VolumeId, Name)| match self.volumes.get(&volume.0) {
-            _ if current.contains(volume) => RollbackCoverage::Restored,
-            Some(row) if !row.deleting => RollbackCoverage::Detached,
-            Some(_) | None => RollbackCoverage::Deleted,
+
+        // A volume may have been renamed since the snapshot.
+        let coverage = |(id, old_name): &(VolumeId, Name)| {
+            let Some(row) = self.volumes.get(id).filter(|row| !row.deleting) else {
+                return (old_name.clone(), RollbackCoverage::Deleted);
+            };
+            match current.iter().any(|(other, _)| other == id) {
+                true => (row.name.clone(), RollbackCoverage::Restored),
+                false => (row.name.clone(), RollbackCoverage::Detached),
+            }
         };
-        let mut all: Vec<_> = kept.iter().map(|it| (it.1.clone(), coverage(it))).collect();
-        let later = current.iter().filter(|volume| !kept.contains(volume));
+        let mut all: Vec<_> = kept.iter().map(coverage).collect();
+
+        let later = current.iter().filter(|(id, _)| kept.iter().all(|(other, _)| other != id));
         all.extend(later.map(|(_, name)| (name.clone(), RollbackCoverage::AttachedLater)));
         all.sort_by(|one, other| one.0.cmp(&other.0));
         all

@@ -1,7 +1,10 @@
 //! Which fields of a VM's spec can change, and when a change takes effect.
 
 use super::{Nic, Vm, VmSpec};
-use crate::rejected::{Reason, Rejected, Violation};
+use crate::{
+    Feature, State,
+    rejected::{Reason, Rejected, Violation},
+};
 
 /// When a changed field takes effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +51,8 @@ pub const FIELDS: &[(&str, TakesEffect, Differs)] = &[
     ("deletion_protection", TakesEffect::Live, |a, b| {
         a.deletion_protection != b.deletion_protection
     }),
-    ("host", TakesEffect::Never, |a, b| a.host != b.host),
+    // Before protocol 8, it cannot change.
+    ("host", TakesEffect::Live, |a, b| a.host != b.host),
     ("labels", TakesEffect::Live, |a, b| a.labels != b.labels),
     // Applies to the next placement or migration; a running VM is not moved.
     ("placement", TakesEffect::Live, |a, b| a.placement != b.placement),
@@ -92,6 +96,7 @@ pub(crate) struct ChangeTiming {
 /// # Errors
 /// [`Reason::FieldImmutable`], naming the field, if a changed field is immutable.
 pub(crate) fn check(
+    state: &State,
     old: &VmSpec,
     new: &VmSpec,
     can_reconfigure: bool,
@@ -104,6 +109,9 @@ pub(crate) fn check(
                 TakesEffect::NextStart
             }
             TakesEffect::Reconfigure | TakesEffect::Never => TakesEffect::Never,
+            TakesEffect::Live if *field == "host" && !state.has(Feature::PinChanges) => {
+                TakesEffect::Never
+            }
             TakesEffect::Live | TakesEffect::NextStart => *takes_effect,
         };
         match (differs(old, new), takes_effect) {

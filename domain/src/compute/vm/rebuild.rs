@@ -61,6 +61,7 @@ pub(super) fn begin(
     let vm = rebuilt(&old, &image, user_data.clone());
     let offers = project::offers_for_caller(draft, &old.project)?;
     admission::admit(state, &old.project, offers, &vm.spec, Admitted::Vm(&old))?;
+    state.check_not_retired(&old.project, "spec", &vm.spec, &[&old.spec])?;
     check_capacity(draft, &old, &vm)?;
     let opened = operation::open(draft, operation, Kind::Rebuild, &old)?;
     if host_has_image(state, &old, &image) {

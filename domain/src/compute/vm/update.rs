@@ -19,7 +19,7 @@ use crate::{
     pool::ensure_pool_capacity_for_vm,
     project,
     reconcile::{Effect, Recheck},
-    rejected::{Reason, Rejected},
+    rejected::{Reason, Rejected, Violation},
 };
 
 pub(super) fn update(
@@ -34,7 +34,8 @@ pub(super) fn update(
     let mut spec = patch.apply(&vm.spec);
     pin_machine_type(draft.state(), &vm, &mut spec);
     check_spec_change(draft.state(), &vm, &spec)?;
-    let change = mutability::check(&vm.spec, &spec, can_reconfigure(draft.state(), &vm, &spec))?;
+    let is_reconfigurable = can_reconfigure(draft.state(), &vm, &spec);
+    let change = mutability::check(draft.state(), &vm.spec, &spec, is_reconfigurable)?;
     if change.reconfigure {
         mutability::check_disks(&vm, &spec)?;
         draft.state().ensure_allowed(&vm, Act::Reconfigure)?;
@@ -47,6 +48,10 @@ pub(super) fn update(
     }
     let offers = project::offers_for_caller(draft, &vm.project)?;
     admission::admit(draft.state(), &vm.project, offers, &spec, Admitted::Vm(&vm))?;
+    draft.state().check_not_retired(&vm.project, "spec", &spec, &[&vm.spec])?;
+    if spec.host != vm.spec.host {
+        check_pin(draft, &vm, &spec)?;
+    }
     draft.reply_object("vm", id);
     if spec == *vm.spec {
         return Ok(());
@@ -101,6 +106,31 @@ fn check_spec_change(state: &State, vm: &Vm, spec: &VmSpec) -> Result<(), Reject
     allowed.or_else(
         |refusal| if spec.differs_only_in_labels(&vm.spec) { Ok(()) } else { Err(refusal) },
     )
+}
+
+/// Refuses a changed pin that the VM would violate, or that the caller may not remove.
+fn check_pin(draft: &Draft, vm: &Vm, spec: &VmSpec) -> Result<(), Rejected> {
+    let refuse = |message: String| {
+        let refused = Rejected::check_violations(vec![Violation::new("spec.host", message)]);
+        refused.map_err(|invalid| Rejected { reason: Reason::FieldImmutable, ..invalid })
+    };
+    if project::is_project_scoped(draft) {
+        return refuse(
+            "changing it needs a role in the cluster; ask an admin of the cluster".to_owned(),
+        );
+    }
+    let Some(wanted) = &spec.host else { return Ok(()) };
+
+    let state = draft.state();
+    state.ensure_allowed(vm, Act::ChangePlaces)?;
+    let Some(host) = state.host_of(vm).filter(|host| host.name != *wanted) else { return Ok(()) };
+
+    let name = &vm.name;
+    let unpin = if vm.spec.host.is_some() { "remove its pin, " } else { "" };
+    refuse(format!(
+        "is {wanted}, but VM {name} is on host {}; {unpin}run `novacron vm migrate {name} --to {wanted}`, and then pin it",
+        host.name
+    ))
 }
 
 /// Gives the NICs of a VM that has its new spec their MAC and IP addresses, and checks that its host can connect them.

@@ -49,7 +49,7 @@ pub enum VolumeCommand {
         /// The revision that the change is based on.
         etag: Option<Revision>,
     },
-    /// Delete a volume with its data.
+    /// Delete a volume with its data, at once.
     Delete {
         /// The volume.
         volume: VolumeId,
@@ -112,6 +112,32 @@ pub enum VolumeCommand {
         /// The driver's message.
         message: String,
     },
+    /// Delete a volume, and keep its files for a day. Since protocol 8.
+    SoftDelete {
+        /// The volume.
+        volume: VolumeId,
+        /// The revision that the decision is based on.
+        etag: Option<Revision>,
+    },
+    /// Bring a deleted volume back. Since protocol 8.
+    Undelete {
+        /// The volume.
+        volume: VolumeId,
+        /// A new name. `None`: its old one.
+        name: Option<Name>,
+    },
+    /// Remove the files of a deleted volume now. Since protocol 8.
+    Purge {
+        /// The volume.
+        volume: VolumeId,
+    },
+    /// Give a volume another name. Since protocol 8.
+    Rename {
+        /// The volume.
+        volume: VolumeId,
+        /// The new name, unique in the project.
+        name: Name,
+    },
 }
 
 impl ResourceCommand for VolumeCommand {
@@ -127,6 +153,11 @@ impl ResourceCommand for VolumeCommand {
             | VolumeCommand::Delete { .. }
             | VolumeCommand::Attach { .. }
             | VolumeCommand::Detach { .. } => Facts::OPERATOR,
+            // An undelete adds no row.
+            VolumeCommand::SoftDelete { .. }
+            | VolumeCommand::Undelete { .. }
+            | VolumeCommand::Purge { .. } => Facts::OPERATOR.needs(Feature::VolumeUndelete),
+            VolumeCommand::Rename { .. } => Facts::OPERATOR.needs(Feature::VolumeRenames),
             VolumeCommand::Copied { .. } | VolumeCommand::Removed(_) => Facts::NODE,
             VolumeCommand::FilesRemoved { .. } => Facts::NODE.needs(Feature::FencedRemovals),
             VolumeCommand::RemovalFailed { .. } => Facts::NODE.needs(Feature::UnifiedRemoval),
@@ -138,6 +169,10 @@ impl ResourceCommand for VolumeCommand {
             VolumeCommand::Create { project, .. } => CommandScope::project(project),
             VolumeCommand::Update { volume, .. }
             | VolumeCommand::Delete { volume, .. }
+            | VolumeCommand::SoftDelete { volume, .. }
+            | VolumeCommand::Undelete { volume, .. }
+            | VolumeCommand::Purge { volume }
+            | VolumeCommand::Rename { volume, .. }
             | VolumeCommand::Attach { volume, .. }
             | VolumeCommand::Detach { volume, .. }
             | VolumeCommand::Move { volume, .. } => {

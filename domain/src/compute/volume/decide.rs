@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Attachment, Volume, VolumeCommand, deletion::delete, relocate};
+use super::{Attachment, Volume, VolumeCommand, deletion::delete, relocate, retention};
 use crate::{
     Draft, Feature, Revision, State,
     conflicts::Act,
@@ -45,6 +45,7 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
                 delete_with_vm,
                 read_only: false,
                 deleting: false,
+                retention: None,
                 project_deleted: false,
                 first_id: None,
                 created_wall_ms: draft.wall_ms(),
@@ -55,7 +56,11 @@ pub(super) fn decide(draft: &mut Draft, command: VolumeCommand) -> Result<(), Re
         VolumeCommand::Update { volume, size_mib, delete_with_vm, etag } => {
             update(draft, volume, size_mib, delete_with_vm, etag)
         }
-        VolumeCommand::Delete { volume, etag } => delete(draft, volume, etag),
+        VolumeCommand::Delete { volume, etag } => delete(draft, volume, etag, false),
+        VolumeCommand::SoftDelete { volume, etag } => delete(draft, volume, etag, true),
+        VolumeCommand::Undelete { volume, name } => retention::undelete(draft, volume, name),
+        VolumeCommand::Purge { volume } => retention::purge_now(draft, volume),
+        VolumeCommand::Rename { volume, name } => rename(draft, volume, name),
         VolumeCommand::Attach { volume, vm, operation } => attach(draft, volume, vm, operation),
         VolumeCommand::Detach { volume, operation } => detach(draft, volume, operation),
         VolumeCommand::Move { volume, pool, encrypt, operation } => {
@@ -179,6 +184,26 @@ fn update(
         draft.add_effect(Effect::Reconfigure(attached.vm, None));
     }
     draft.put(new);
+    Ok(())
+}
+
+fn rename(draft: &mut Draft, id: VolumeId, name: Name) -> Result<(), Rejected> {
+    // The operation of a move stores the volume's name.
+    let old = find_volume(draft.state(), id, None)?;
+    draft.reply_object("volume", id);
+    if old.name == name {
+        return Ok(());
+    }
+
+    let state = draft.state();
+    if let Some(attached) = old.attached {
+        state.ensure_allowed(&vm::find_vm(draft, attached.vm, None)?, Act::Update)?;
+    }
+    if state.volume_named(&old.project, &name).is_some() {
+        return Err(Rejected::name_taken_in(&old.project, "volume", &name));
+    }
+
+    draft.put(Volume { name, ..Volume::clone(&old) });
     Ok(())
 }
 

@@ -3,10 +3,11 @@
 use super::{
     Volume,
     decide::{find_volume_even_if_moving, in_use_error},
-    relocate,
+    relocate, retention,
 };
 use crate::{
     Draft, Feature, Revision,
+    deleted_vm::Stage,
     disk::{Copies, DiskOwner},
     id::{VmId, VolumeId},
     name::Name,
@@ -14,18 +15,21 @@ use crate::{
     table::Resource,
 };
 
-/// Deletes a volume, unless a VM has it or a move of it can still be cancelled.
+/// Deletes a volume, unless a VM has it or a move of it can still be cancelled. `retain` is whether to keep its files.
 pub(super) fn delete(
     draft: &mut Draft,
     id: VolumeId,
     etag: Option<Revision>,
+    retain: bool,
 ) -> Result<(), Rejected> {
     let volume = find_volume_even_if_moving(draft.state(), id, etag)?;
     if let Some(attached) = volume.attached {
         return Err(in_use_error(draft.state(), &volume, attached.vm));
     }
     relocate::end_move_for_deletion(draft, &volume)?;
-    mark_deleting(draft, &volume);
+
+    let retention = if retain { retention::begin(draft, &volume) } else { None };
+    mark_deleting(draft, &Volume { retention, ..Volume::clone(&volume) });
     draft.reply_object("volume", id);
     Ok(())
 }
@@ -66,18 +70,37 @@ pub(crate) fn continue_deletion(
 ) {
     let Some(old) = draft.state().volumes.get(&id).cloned() else { return };
     let new = Volume { place: old.place.filter(|_| has_current), copies, ..Volume::clone(&old) };
-    if !has_current && new.copies.unused.is_empty() {
-        draft.delete::<Volume>(id);
-    } else if new != *old {
-        draft.put(new);
+    put_or_delete(draft, new);
+}
+
+/// Stores a deleted volume, or deletes its row if it has no files and nothing to wait for.
+pub(super) fn put_or_delete(draft: &mut Draft, volume: Volume) {
+    let state = draft.state();
+    let is_waiting = volume.retention.is_some_and(|retention| retention.until_ms > state.now_ms);
+
+    if !volume.has_files() && !is_waiting {
+        draft.delete::<Volume>(volume.id);
+    } else if state.volumes.get(&volume.id).is_none_or(|old| **old != volume) {
+        draft.put(volume);
     }
 }
 
-/// Takes the volumes that still wait for removal out of a deleted project.
+/// Purges the deleted volumes of a deleted project, and takes those that wait for removal out of it.
 pub(crate) fn forget_project(draft: &mut Draft, project: &Name) {
     if !draft.state().has(Feature::OrphanedVolumes) {
         return;
     }
+
+    for row in draft.state().volumes_with_retention(project).cloned().collect::<Vec<_>>() {
+        // The files of a volume on hold may be in use, and are left where they are.
+        if row.stage() == Some(Stage::OnHold) {
+            draft.delete::<Volume>(row.id);
+        } else {
+            draft.put(Volume { project_deleted: true, ..Volume::clone(&row) });
+            retention::purge(draft, row.id, 0);
+        }
+    }
+
     for owner in draft.state().indexes.file_work.removals().collect::<Vec<_>>() {
         if let DiskOwner::Volume(id) = owner
             && let Some(row) = draft.state().volumes.get(&id).cloned()

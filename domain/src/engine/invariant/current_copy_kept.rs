@@ -7,7 +7,7 @@ use crate::{
 };
 
 pub(super) fn check(state: &State) -> Result<(), String> {
-    for volume in state.volumes.values().filter(|volume| !volume.deleting) {
+    for volume in state.volumes.values().filter(|volume| !volume.is_deleting()) {
         if volume.location().is_some_and(|current| volume.copies.unused.contains(&current)) {
             return Err(format!("the current copy of volume {} is to be removed", volume.name));
         }

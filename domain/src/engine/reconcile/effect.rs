@@ -51,8 +51,10 @@ pub(crate) enum Effect {
     ProjectDeleted(Name),
     /// An image was deleted.
     ImageDeleted(ImageId),
-    /// A provider was added, with its name and kind: each of its zones is a host.
+    /// A provider, with this name and kind, has new zones. Each is a host.
     ZonesAdded(ProviderId, Name, Name, Vec<NewZone>),
+    /// A provider has given up these zones.
+    ZonesRemoved(Vec<HostId>),
     /// The provider of this name was deleted, and its zones with it.
     ProviderDeleted(Name, Vec<HostId>),
     /// There is a new data key, with which these secrets are sealed.
@@ -206,6 +208,7 @@ impl Effect {
                 cost::forget_project(draft, &name);
                 advice::project_deleted(draft, &name);
                 deleted_vm::project_deleted(draft, &name);
+                image::project_deleted(draft, &name);
                 network::project_deleted(draft, &name);
                 remote::project_deleted(draft, &name);
             }
@@ -215,6 +218,11 @@ impl Effect {
             }
             Effect::ZonesAdded(id, name, kind, zones) => {
                 host::add_zones(draft, id, &name, &kind, zones)
+            }
+            Effect::ZonesRemoved(zones) => {
+                host::remove_zones(draft, zones);
+                location::forget_removed_origins(draft);
+                advice::recheck_savings(draft);
             }
             Effect::ProviderDeleted(name, zones) => {
                 host::remove_zones(draft, zones);

@@ -54,6 +54,8 @@ pub(crate) struct Indexes {
     /// Clones whose disks are not created yet, by source VM and snapshot layer.
     pub(crate) pending_clones: OrdSet<(VmId, Layer, VmId)>,
     pub(crate) volume_names: ByName<(Name, Name), VolumeId>,
+    /// The volumes that were kept after their deletion, by project, name and age.
+    pub(crate) deleted_volumes: OrdSet<(Name, Name, Revision, VolumeId)>,
     pub(crate) volumes_by_vm: OrdSet<(VmId, VolumeId)>,
     /// Volumes that have a second copy, by the VM with which they migrate.
     pub(crate) second_copies: OrdSet<(VmId, VolumeId)>,
@@ -99,6 +101,9 @@ pub(crate) struct Indexes {
     /// VMs that can be undeleted, by the host that keeps their files.
     pub(crate) retained_by_host: OrdSet<(HostId, VmId)>,
     pub(crate) image_names: ByName<(Option<Name>, Name), ImageId>,
+    pub(crate) retired_images: OrdSet<ImageId>,
+    /// VMs that can be undeleted, by the images of their disks.
+    pub(crate) retained_by_image: OrdSet<(ImageId, VmId)>,
     pub(crate) provider_names: ByName<Name, ProviderId>,
     /// The rentals of each project at each provider.
     pub(crate) rental_spend: Sums<(ProviderId, Name), Spend>,

@@ -72,6 +72,7 @@ impl State {
         crate::cloud_migration::hold_all(&mut draft);
         remote::hold_all(&mut draft);
         deleted_vm::hold_all(&mut draft);
+        volume::hold_all(&mut draft);
         vm_group::hold_all(&mut draft);
         volume::keep_old_copies(&mut draft);
         for id in self.hosts.keys().copied() {

@@ -99,7 +99,8 @@ fn find_target(draft: &Draft, source: &Source, id: VmId) -> Result<(Vm, Arc<Host
             vm.name,
             state.phase(&vm).as_str()
         );
-        return Err(Rejected::new(Reason::VmState, message));
+        let is_background = state.is_changing_disks_in_background(&vm);
+        return Err(Rejected { is_background, ..Rejected::new(Reason::VmState, message) });
     };
     host.require(Capability::Backup)?;
     Ok((vm, host))
@@ -222,6 +223,7 @@ pub(crate) fn create_volume(
         delete_with_vm,
         read_only,
         deleting: false,
+        retention: None,
         project_deleted: false,
         first_id,
         created_wall_ms: draft.wall_ms(),

@@ -174,6 +174,7 @@ fn image_for(
         origin: format!("backup {}", manifest.id),
         holders: [].into(),
         os: manifest.spec.os,
+        retired: false,
         revision: Revision::ZERO,
     });
     Ok(name)

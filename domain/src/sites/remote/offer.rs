@@ -10,6 +10,7 @@ use super::{
 use crate::{
     Draft, Feature, Revision, State,
     backup::VolumeManifest,
+    deleted_vm::Stage,
     image::Image,
     limit,
     name::Name,
@@ -19,7 +20,7 @@ use crate::{
     restore,
     snapshot::{self, Snapshot},
     vm::{self, NewVm, Origin, Predecessor, SpecPatch, Vm, VmCommand, VmSpec},
-    volume::{Volume, VolumeCommand},
+    volume::{self, Volume, VolumeCommand},
 };
 
 impl Receiver {
@@ -48,6 +49,21 @@ impl Receiver {
             Some(vm) if vm.passive().is_none() || self.term <= known => Ok(false),
             Some(_) | None => clash::make_room(draft, (&self.project, self.id), offer),
         }
+    }
+
+    /// Purges the deleted volumes whose ids the offer needs. Returns whether there were any: the source must then repeat
+    /// the offer.
+    pub(super) fn purge_older_volumes(&self, draft: &mut Draft, offer: &Offer) -> bool {
+        let rows =
+            offer.volumes.iter().filter_map(|offered| draft.state().volumes.get(&offered.id));
+        let rows =
+            rows.filter(|row| row.project == self.project && row.stage() == Some(Stage::Retained));
+        let ids: Vec<_> = rows.map(|row| row.id).collect();
+
+        for id in &ids {
+            volume::purge(draft, *id, 0);
+        }
+        !ids.is_empty()
     }
 
     /// Creates a passive copy. It is admitted like any other VM.
@@ -94,6 +110,7 @@ impl Receiver {
                     origin: String::new(),
                     holders: [].into(),
                     os: offer.spec.os,
+                    retired: false,
                     revision: Revision::ZERO,
                 });
                 Ok(())
@@ -240,7 +257,7 @@ pub(super) fn set_spec(draft: &mut Draft, vm: &Vm, spec: VmSpec) -> Result<Vm, R
     vm::find_vm(draft, vm.id, None)
 }
 
-/// Reserves the offered volumes that a copy lacks, and grows the others.
+/// Reserves the offered volumes that a copy lacks, and grows and renames the others.
 fn update_volumes(draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<(), Rejected> {
     let ids: BTreeSet<_> = offer.volumes.iter().map(|volume| volume.id).collect();
     if ids.len() != offer.volumes.len() || ids.len() > limit::VOLUMES_PER_VM_MAX {
@@ -253,9 +270,23 @@ fn update_volumes(draft: &mut Draft, vm: &Vm, offer: &Offer) -> Result<(), Rejec
                 let volume = VolumeManifest { pool, delete_with_vm: true, ..offered.clone() };
                 restore::create_volume(draft, vm, volume, false)?;
             }
+            Some(row) if row.can_be_undeleted() => {
+                let message =
+                    format!("it has a deleted copy of volume {}; purge that first", offered.name);
+                return Err(Rejected::new(Reason::NameTaken, message));
+            }
             Some(row) if row.deleting => return Err(busy(vm)),
-            Some(row) if row.attached.is_some_and(|it| it.vm == vm.id) => {
-                let (volume, size_mib) = (row.id, Some(offered.size_mib));
+            Some(row) if row.attached.is_some_and(|attached| attached.vm == vm.id) => {
+                let volume = row.id;
+                let state = draft.state();
+                if state.has(Feature::VolumeRenames)
+                    && state.volume_named(&vm.project, &offered.name).is_none()
+                {
+                    let renamed = Volume { name: offered.name.clone(), ..Volume::clone(row) };
+                    draft.put(renamed);
+                }
+
+                let size_mib = Some(offered.size_mib);
                 VolumeCommand::Update { volume, size_mib, delete_with_vm: None, etag: None }
                     .decide(draft)?;
             }

@@ -48,7 +48,8 @@ impl Receiver {
         }
         let vm = draft.state().vms.get(&self.id).filter(|vm| vm.project == self.project).cloned();
         if let Order::Offer(offer) = &order
-            && self.resolve_clashes(draft, vm.as_deref(), offer)?
+            && (self.resolve_clashes(draft, vm.as_deref(), offer)?
+                || self.purge_older_volumes(draft, offer))
         {
             draft.reply_object("vm", self.id);
             return Ok(());

@@ -278,6 +278,7 @@ fn only_a_provider_update_accepts_changed_prices() {
                 etag: None,
                 budget_micros: Default::default(),
                 options: None,
+                regions: None,
             },
             true,
         ),
@@ -314,6 +315,7 @@ fn placements_in_one_entry_respect_the_spending_limits() {
             etag: None,
             budget_micros: Default::default(),
             options: None,
+            regions: None,
         };
         world.apply_as_admin(Command::Provider(update)).unwrap();
         for n in 1..=5 {

@@ -63,6 +63,7 @@ fn an_update_of_the_provider_reopens_its_zones() {
             etag: None,
             budget_micros: Default::default(),
             options: None,
+            regions: None,
         };
         world.apply_as_admin(Command::Provider(update)).unwrap();
         assert_eq!(zone(&world).is_backing_off("m1", world.state.now_ms), protocol == 5);

@@ -108,7 +108,7 @@ fn begin_deletion(world: &mut World, vm: u128, now: bool) -> OperationId {
 }
 
 /// Deletes a VM, and returns the action with which its host has released it.
-fn delete(world: &mut World, vm: u128, now: bool) -> Action {
+pub fn delete(world: &mut World, vm: u128, now: bool) -> Action {
     begin_deletion(world, vm, now);
     let (action, row) = (next_action(world, vm), world.state.instance_of(id(vm)).unwrap());
     let report = Report { released: true, ..Report::new(row.id, row.fence, ObservedState::Absent) };
@@ -116,7 +116,7 @@ fn delete(world: &mut World, vm: u128, now: bool) -> Action {
     action
 }
 
-fn undelete(world: &mut World, new_name: Option<&str>) -> Result<OperationId, Rejected> {
+pub fn undelete(world: &mut World, new_name: Option<&str>) -> Result<OperationId, Rejected> {
     let (operation, instance) = (new_operation(world), id(5_000 + u128::from(world.state.index)));
     let name = new_name.map(name);
     let undelete =
@@ -124,7 +124,7 @@ fn undelete(world: &mut World, new_name: Option<&str>) -> Result<OperationId, Re
     world.apply_as_admin(Command::DeletedVm(undelete)).map(|_| operation)
 }
 
-fn purge(world: &mut World) {
+pub fn purge(world: &mut World) {
     world.apply_as_admin(Command::DeletedVm(DeletedVmCommand::Purge { vm: id(1) })).unwrap();
 }
 
@@ -134,12 +134,12 @@ fn listed(world: &World) -> Vec<String> {
 }
 
 /// Advances the clock. The hosts then get new leases.
-fn wait(world: &mut World, ms: u64) {
+pub fn wait(world: &mut World, ms: u64) {
     world.tick(ms);
     (1..=3).for_each(|host| drop(world.apply_as_node(grant(host)).unwrap()));
 }
 
-fn report_free_space(world: &mut World, free_mib: u64) {
+pub fn report_free_space(world: &mut World, free_mib: u64) {
     let (host, fence) = (id(1), world.state.hosts[&id(1)].fence);
     let disk = Some(FileSystemUsage { size_mib: 10_000, free_mib });
     let space = DiskUsage { disk, ..DiskUsage::default() };

@@ -53,6 +53,7 @@ const SEQUENCES: &[&str] = &[
     "backup-store.create backup-store.job-done backup-store.delete",
     "backup-store.record backup-store.delete-cluster-backup backup.absent backup.accept-loss",
     "host.confirm-dead host.remove",
+    "volume.soft-delete volume.undelete volume.soft-delete volume.purge",
     "conditional.if-absent conditional.if-unchanged",
 ];
 
@@ -194,6 +195,14 @@ impl Walk {
             ("vm", _) | (_, 2) if !is_created("vm") && !matches!(field.0, "ids" | "operation") => {
                 uuids(state.vms.keys())
             }
+            ("volume", _) if verb == "soft-delete" => {
+                let has_data =
+                    state.volumes.values().filter(|row| row.place.is_some() && !row.deleting);
+                uuids(has_data.filter(|row| row.attached.is_none()).map(|row| &row.id))
+            }
+            ("volume", _) if matches!(verb, "undelete" | "purge") => uuids(
+                state.volumes.values().filter(|row| row.can_be_undeleted()).map(|row| &row.id),
+            ),
             ("volume", _) if !is_created("volume") => uuids(state.volumes.keys()),
             ("backup" | "backups" | "Expire", _) if !is_created("backup") => {
                 uuids(state.backups.keys())

@@ -157,6 +157,7 @@ fn rotation_must_reseal_every_secret() {
         etag: None,
         budget_micros: Default::default(),
         options: None,
+        regions: None,
     };
     let late = world.apply_as_admin(Command::Provider(update));
     assert_eq!(late.unwrap_err().reason, Reason::EtagMismatch);
@@ -311,6 +312,7 @@ fn drivers_are_kept_after_a_rotation_but_not_after_new_credentials() {
                     etag: None,
                     budget_micros: Default::default(),
                     options: None,
+                    regions: None,
                 })),
             }
             .unwrap();

@@ -257,6 +257,7 @@ pub fn budget(holder: &str, amount: &str) -> Command {
             etag: None,
             budget_micros,
             options: None,
+            regions: None,
         }),
     }
 }

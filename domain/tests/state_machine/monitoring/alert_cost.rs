@@ -47,6 +47,7 @@ fn set_provider_budget(world: &mut World, budget_micros: Patch<u64>) {
         etag,
         budget_micros,
         options: None,
+        regions: None,
     };
     world.apply_as_admin(Command::Provider(update)).unwrap();
 }

@@ -61,6 +61,7 @@ impl RandomCluster {
                 etag,
                 budget_micros,
                 options: None,
+                regions: None,
             };
             return ("provider budget", Some(Command::Provider(update)));
         }

@@ -133,6 +133,7 @@ mod tests {
             holders: Default::default(),
             revision: Revision::ZERO,
             os: Default::default(),
+            retired: false,
         };
         LaunchSpec {
             vm: VmId::from_untyped_uuid(uuid::Uuid::from_u128(7)),

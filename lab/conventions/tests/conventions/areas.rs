@@ -48,6 +48,7 @@ const EXCEPTIONS: &str = "
     compute/host/overcommit         cost           the old shares are billed before a host's capacity changes
     compute/host/power/refusal      replica        a host with a replica must not sleep
     compute/image/decide            vm_group       a template keeps its image from being deleted
+    compute/image/retirement        vm_group       a template keeps its retired image
     compute/instance/placement      network        a host must be able to connect the NICs
     compute/node/decide             token          a node joins with a token
     compute/operation/cancel        restore        a restore has its own way back

@@ -92,6 +92,7 @@ impl<H> LibvirtFixture<H> {
             holders: Default::default(),
             revision: Revision::ZERO,
             os: Default::default(),
+            retired: false,
         };
         let driver = RemoteDriver::new(socket);
         eventually(async || driver.inventory().await).await;

@@ -22,10 +22,24 @@ impl CallerView {
         let volumes = &self.state().volumes;
         let found = find_by_id_or_name(
             text,
-            |id: VolumeId| volumes.get(&id).filter(|row| row.project == project),
+            |id: VolumeId| {
+                volumes.get(&id).filter(|row| row.project == project && row.retention.is_none())
+            },
             |name| self.state().volume_named(&project, &name),
         );
         found.map(|row| &**row).ok_or_else(|| self.not_found_in(&project, "volume", text))
+    }
+
+    /// Refuses a volume whose VM has deletion protection.
+    pub(in crate::api) fn ensure_unprotected(&self, volume: &Volume) -> Result<(), Refused> {
+        let vm = volume.attached.and_then(|attachment| self.vm_by_id(attachment.vm));
+        let Some(vm) = vm.filter(|vm| vm.spec.deletion_protection) else { return Ok(()) };
+
+        let message = format!(
+            "volume {} is attached to VM {}, which is protected; update that with `--deletion-protection false` first",
+            volume.name, vm.name
+        );
+        Err(Rejected::new(Reason::DeletionProtected, message).into())
     }
 
     /// A project's volumes, ordered by name and beginning at `first`.
@@ -41,6 +55,30 @@ impl CallerView {
 
     pub(in crate::api) fn show_volume(&self, row: &Volume) -> v1::Volume {
         convert::volume::volume(self.state(), row)
+    }
+
+    /// A project's volumes that can be brought back, by name and then oldest first.
+    pub(in crate::api) fn deleted_volumes(&self, project: &Name) -> Vec<&Volume> {
+        let rows = self.state().deleted_volumes_in(project).map(|row| &**row);
+        rows.filter(|row| self.sees_row(*row)).collect()
+    }
+
+    /// A deleted volume by its id, or the one with this name that was deleted last.
+    pub(in crate::api) fn deleted_volume(
+        &self,
+        project: &str,
+        text: &str,
+    ) -> Result<&Volume, Refused> {
+        let project = self.project(project)?;
+        let rows = self.deleted_volumes(&project);
+
+        let by_id = rows.iter().find(|row| text.parse().ok() == Some(row.id));
+        let found = by_id.or_else(|| rows.iter().rfind(|row| row.name.as_str() == text));
+        found.copied().ok_or_else(|| self.not_found_in(&project, "deleted volume", text))
+    }
+
+    pub(in crate::api) fn show_deleted_volume(&self, row: &Volume) -> v1::DeletedVolume {
+        convert::volume::deleted_volume(self.state(), row)
     }
 
     /// A VM's replica. `None` if it neither has nor needs one.

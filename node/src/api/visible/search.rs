@@ -117,7 +117,7 @@ impl CallerView {
         });
         let by_id = first_id(prefix).into_iter();
         let by_id = by_id.flat_map(|first: VolumeId| state.volumes.range(first..));
-        let by_id = by_id.map(|(_, row)| row);
+        let by_id = by_id.map(|(_, row)| row).filter(|row| row.retention.is_none());
         let by_id = by_id.take_while(|row| row.id.to_string().starts_with(prefix));
         let is_new =
             |row: &&Arc<Volume>| !row.name.as_str().starts_with(prefix) && self.sees_row(&***row);

@@ -1,7 +1,7 @@
 //! Project isolation. For every call and role, the names and ids of another project's objects get the same response as
 //! those of missing objects.
 //!
-//! Callers belong to the project `blue`. The project `xenon` has a VM, VM group, image, lock, credential, network,
+//! Callers belong to the project `blue`. The project `xenon` has a VM, VM group, volume, image, lock, credential, network,
 //! firewall and external address, all named `xenon`; nothing is named `argon`. A `Target` fills any request with such
 //! names. The cluster runs in this process, with simulated hosts.
 
@@ -190,8 +190,15 @@ async fn populate_project(lab: &Lab, name: &str) -> [String; 4] {
     project(&admin, name).await;
     let image = lab.create_image_in(name, name).await;
     vm(&admin, name).await;
-    // The project now has a deleted VM with the same name.
+    ok(&admin, "CreateVolume", json!({"project": name, "name": name, "sizeMib": 1})).await;
+    let attached =
+        ok(&admin, "AttachVolume", json!({"project": name, "volume": name, "vm": name})).await;
+    wait_done(&admin, &serde_json::from_value(attached).unwrap()).await;
+
+    // The project gets a deleted VM and a deleted volume with the same names.
     delete_vm(&admin, name).await;
+    ok(&admin, "DeleteVolume", json!({"project": name, "volume": name})).await;
+    ok(&admin, "CreateVolume", json!({"project": name, "name": name, "sizeMib": 1})).await;
     let created = vm(&admin, name).await;
     let lock = v1::AcquireLockRequest {
         mutation: admin.new_mutation().await.unwrap(),
@@ -314,6 +321,9 @@ async fn requests_reach_their_objects(
         "DeleteVm",
         "UndeleteVm",
         "PurgeVm",
+        "RenameVolume",
+        "UndeleteVolume",
+        "PurgeVolume",
         "CreateBackup",
         "MigrateVm",
         "GetConsoleLog",

@@ -212,6 +212,8 @@ fn rows() -> Vec<(&'static str, String)> {
         ("time that a deleted VM is kept", format_time(limit::DELETED_VM_RETENTION_MS)),
         ("deleted VMs that are kept", format_count(limit::DELETED_VMS_MAX)),
         ("deleted VMs of one project", format_count(limit::DELETED_VMS_PER_PROJECT_MAX)),
+        ("deleted volumes that are kept", format_count(limit::DELETED_VOLUMES_MAX)),
+        ("deleted volumes of one project", format_count(limit::DELETED_VOLUMES_PER_PROJECT_MAX)),
         (
             "free space below which deleted VMs are purged",
             format!("{} %", limit::DELETED_VMS_FREE_PERCENT_MIN),

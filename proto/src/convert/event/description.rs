@@ -145,6 +145,9 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
         Change::Vm(Row::Put(row)) if is_undeleted(event, row.id) => "created",
         Change::Vm(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
         Change::VmGroup(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
+        // For a watcher, a volume ends with its deletion, although its row stays.
+        Change::Volume(Row::Put(row)) if row.can_be_undeleted() => "deleted",
+        Change::Volume(Row::Put(row)) if row.retention.is_some() => "purged",
         Change::Volume(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
         Change::Snapshot(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
         Change::BackupStore(Row::Put(row)) => verb_if_now(row.created_wall_ms, "created"),
@@ -158,6 +161,11 @@ pub(super) fn verb(event: &Event, change: &Change) -> &'static str {
         Change::Token(Row::Put(row)) if row.used_by.is_some() => "used",
         Change::Project(Row::Put(row)) if !creates_project(event, row) => "changed",
         Change::Credential(_) | Change::Token(_) | Change::Project(_) => "created",
+        Change::Image(Row::Put(row))
+            if row.retired && matches!(event.principal, Principal::Credential(_)) =>
+        {
+            "retired"
+        }
         // Later changes come from nodes, and only update which of them hold a copy.
         Change::Image(_) if matches!(event.principal, Principal::Credential(_)) => "created",
         // A node's change only reports round trips.
@@ -193,13 +201,13 @@ fn is_undeleted(event: &Event, vm: VmId) -> bool {
     event.changes.iter().any(is_match)
 }
 
-/// Whether the event created the provider. Its zones, stored as hosts, are written in the same event and never together
-/// with it later.
+/// Whether the event created the provider: it wrote the credentials and the zones, which are stored as hosts.
 fn creates_provider(event: &Event, row: &Provider) -> bool {
-    event.changes.iter().any(|change| {
-        let Change::Host(Row::Put(host)) = change else { return false };
-        host.zone().is_some_and(|zone| zone.provider == row.id)
-    })
+    row.credentials_wall_ms == event.wall_ms
+        && event.changes.iter().any(|change| {
+            let Change::Host(Row::Put(host)) = change else { return false };
+            host.zone().is_some_and(|zone| zone.provider == row.id)
+        })
 }
 
 /// Whether the event created the project. Before protocol 5 rows did not record their creation, but projects could not

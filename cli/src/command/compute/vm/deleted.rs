@@ -6,8 +6,8 @@ use client::v1::{self, deleted_vms_client::DeletedVmsClient};
 
 use super::Project;
 use crate::{
-    Session, all_pages, call,
-    confirm::Confirm,
+    Session, all_pages, change,
+    confirm::{Confirm, Question},
     output::{Column, at, column, mib, number, wide},
     protocol,
 };
@@ -42,16 +42,21 @@ const COLUMNS: &[Column] = &[
     column("NAME", |row| at(row, "name")),
     wide("PROJECT", |row| at(row, "project")),
     column("DELETED", |row| at(row, "deletedAt")),
-    column("EXPIRES IN", |row| match number(row, "expiresInSeconds").parse::<u64>() {
-        _ if row["onHold"] == true => "on hold".to_owned(),
-        Ok(seconds @ 3_600..) => format!("{} h", seconds / 3_600),
-        Ok(seconds) => format!("{} min", seconds / 60),
-        Err(_) => "-".to_owned(),
-    }),
+    column("EXPIRES IN", expires_in),
     column("SIZE", |row| mib(row, "sizeMib")),
     column("SNAPSHOTS", |row| number(row, "snapshots")),
     column("ID", |row| at(row, "id")),
 ];
+
+/// Formats how long a deleted VM or volume is kept.
+pub(crate) fn expires_in(row: &serde_json::Value) -> String {
+    match number(row, "expiresInSeconds").parse::<u64>() {
+        _ if row["onHold"] == true => "on hold".to_owned(),
+        Ok(seconds @ 3_600..) => format!("{} h", seconds / 3_600),
+        Ok(seconds) => format!("{} min", seconds / 60),
+        Err(_) => "-".to_owned(),
+    }
+}
 
 pub(super) async fn show(session: &Session, project: String, page: v1::Page) -> Result<()> {
     session.ensure_protocol("--deleted", protocol::BACKUPS).await?;
@@ -67,25 +72,23 @@ pub(super) async fn undelete(session: &Session, options: Undelete) -> Result<()>
     session.ensure_protocol("`vm undelete`", protocol::BACKUPS).await?;
     let name = options.name.as_ref().unwrap_or(&options.vm).clone();
     let request = v1::UndeleteVmRequest {
-        mutation: session.client.new_mutation().await?,
+        mutation: None,
         project: options.project.resolve(session),
         deleted_vm: options.vm,
         name: options.name.unwrap_or_default(),
         stopped: options.stopped,
     };
-    let outcome = call!(session, DeletedVmsClient, undelete_vm, request).await?;
+    let outcome = change!(session, DeletedVmsClient, undelete_vm, request).await?;
     session.finish_vm(&name, "undeleted", &outcome).await
 }
 
-pub(super) async fn purge(session: &Session, Purge { vm, project, confirm }: Purge) -> Result<()> {
+pub(super) async fn purge(session: &Session, Purge { vm, project, .. }: Purge) -> Result<()> {
     session.ensure_protocol("`vm purge`", protocol::BACKUPS).await?;
     let project = project.resolve(session);
-    confirm
-        .ask(&format!("Remove the disks of deleted VM {vm} of project {project} for good?"))
-        .await?;
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::PurgeVmRequest { mutation, project, deleted_vm: vm.clone() };
-    let outcome = call!(session, DeletedVmsClient, purge_vm, request).await?;
+    let text = format!("Remove the disks of deleted VM {vm} of project {project} for good?");
+    let question = Question::Ask(&text);
+    let request = v1::PurgeVmRequest { mutation: None, project, deleted_vm: vm.clone() };
+    let outcome = change!(session, DeletedVmsClient, purge_vm, request, question).await?;
     session.finish_vm(&vm, "purged", &outcome).await
 }
 

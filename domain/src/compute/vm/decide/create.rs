@@ -130,6 +130,9 @@ impl NewVm<'_> {
         if self.undeleted().is_none() {
             state.check_encryption(project, "spec.encrypt", spec.encrypt)?;
         }
+        if matches!(self.origin, Origin::Image | Origin::Empty | Origin::Images(_)) {
+            state.check_not_retired(project, "spec", spec, &[])?;
+        }
         // Disks that exist keep their image, even if another image has that name by now.
         let admitted = if let Origin::Clone(source, _) | Origin::Undeleted(source) = self.origin {
             Admitted::Image(source.image)

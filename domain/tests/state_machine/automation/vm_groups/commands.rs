@@ -113,6 +113,20 @@ fn group_keeps_its_image_and_project() {
 }
 
 #[test]
+fn group_keeps_creating_members_from_its_retired_image() {
+    let retire = Command::Image(ImageCommand::Retire { image: id(1) });
+    check([
+        Do(create(spec(), rules(0, 2))),
+        Do(retire),
+        Do(set_rules(rules(2, 2))),
+        Wait(600),
+        Has("2 v1 healthy"),
+        Do(delete(true)),
+        Refused(create(spec(), rules(0, 1)), "template.image: image tiny is retired"),
+    ]);
+}
+
+#[test]
 fn member_cannot_differ_from_its_template_until_it_is_a_single_vm() {
     let resize = || cost_steps::update(1, VmSpec { memory_mib: 128, ..spec() });
     let (vm, operation) = (id(1), id(9));

@@ -5,6 +5,7 @@ mod uploads;
 pub(crate) use uploads::ChunkedUploads;
 
 use domain::{
+    Feature,
     envelope::Command,
     id::{Digest, ImageId, NodeId},
     image::{File, ImageCommand, content},
@@ -165,8 +166,12 @@ impl Images for Api {
 
     async fn delete_image(&self, request: Request<v1::DeleteImageRequest>) -> Reply {
         self.change(request, |message, view, _| {
-            let row = view.image(&message.project, &message.image)?;
-            Ok(Command::Image(ImageCommand::Delete { image: row.id }))
+            let image = view.image(&message.project, &message.image)?.id;
+            Ok(Command::Image(if message.retire && view.has(Feature::RetiredImages) {
+                ImageCommand::Retire { image }
+            } else {
+                ImageCommand::Delete { image }
+            }))
         })
         .await
     }

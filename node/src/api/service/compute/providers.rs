@@ -3,6 +3,7 @@
 mod access;
 mod account;
 mod deletion;
+mod regions;
 mod upload;
 mod zone_names;
 
@@ -132,18 +133,31 @@ impl Providers for Api {
         let message = request.get_mut();
         let sealer = Sealer::new(&self.files.authority);
         let access = AccessChange::take_from_update(&sealer, message);
-        let (mut account, mut based_on) = (None, None);
-        if !access.is_empty() {
+
+        let mut account = None;
+        let mut based_on = None;
+        let mut region_change = None;
+        if !access.is_empty() || !message.regions.is_empty() {
             if let Some(previous) = self.previous_response(message).await? {
                 return Ok(previous);
             }
             let view = self.view(None).await?;
             let row = find_provider(&view, &message.provider)?;
-            // Options are merged here, so a concurrent update would be undone.
-            based_on =
-                (!row.options.is_empty() || !message.options.is_empty()).then_some(row.revision);
-            account = Some(self.verify_change(view.full_state()?, row, &access).await?);
+            let state = view.full_state()?;
+            let wanted = regions::wanted(state, row, &message.regions).map_err(errors::rejected)?;
+
+            // Options are merged and regions are compared here, so a concurrent update would be undone.
+            let is_merged =
+                !row.options.is_empty() || !message.options.is_empty() || wanted.is_some();
+            based_on = is_merged.then_some(row.revision);
+
+            let verified = self.verify_change(state, row, &access, wanted.as_ref()).await?;
+            if let Some(wanted) = &wanted {
+                region_change = Some(self.region_change(state, row, wanted, &verified).await?);
+            }
+            account = Some(verified);
         }
+
         let (with_secrets, with_options) = (
             account.as_ref().filter(|_| access.changes_secrets()),
             account.as_ref().filter(|_| !message.options.is_empty()),
@@ -166,6 +180,7 @@ impl Providers for Api {
                 etag: etag(message.etag).or(based_on),
                 budget_micros: convert::cost::read_budget(message.budget),
                 options: with_options.map(|account| account.options.clone()),
+                regions: region_change.clone().map(Box::new),
             }))
         })
         .await

@@ -1,6 +1,6 @@
 //! Volumes.
 
-use domain::{envelope::Command, id::VolumeId, volume::VolumeCommand};
+use domain::{Feature, envelope::Command, id::VolumeId, volume::VolumeCommand};
 use newtype_uuid::GenericUuid;
 use proto::{convert, v1, v1::volumes_server::Volumes};
 use tonic::{Request, Response};
@@ -9,7 +9,7 @@ use crate::api::{
     Api, Reply,
     change::etag,
     errors,
-    list::{LazyRow, page_after, remaining},
+    list::{LazyRow, page, page_after, remaining},
     mask,
 };
 
@@ -77,7 +77,66 @@ impl Volumes for Api {
     async fn delete_volume(&self, request: Request<v1::DeleteVolumeRequest>) -> Reply {
         self.change(request, |message, view, _| {
             let volume = view.volume(&message.project, &message.volume)?.id;
-            Ok(Command::Volume(VolumeCommand::Delete { volume, etag: etag(message.etag) }))
+            let etag = etag(message.etag);
+            Ok(Command::Volume(if message.now || !view.has(Feature::VolumeUndelete) {
+                VolumeCommand::Delete { volume, etag }
+            } else {
+                VolumeCommand::SoftDelete { volume, etag }
+            }))
+        })
+        .await
+    }
+
+    async fn rename_volume(&self, request: Request<v1::RenameVolumeRequest>) -> Reply {
+        self.change(request, |message, view, _| {
+            let volume = view.volume(&message.project, &message.volume)?.id;
+            let name = convert::name("new_name", &message.new_name)?;
+            Ok(Command::Volume(VolumeCommand::Rename { volume, name }))
+        })
+        .await
+    }
+
+    async fn list_deleted_volumes(
+        &self,
+        request: Request<v1::ListDeletedVolumesRequest>,
+    ) -> Reply<v1::ListDeletedVolumesResponse> {
+        let message = request.into_inner();
+        let view = self.view(message.freshness.as_ref()).await?;
+        view.check_list(&message.project, message.page.as_ref())?;
+        let projects = view.projects_of(&message.project)?;
+
+        let rows =
+            projects.into_iter().flat_map(|project| view.deleted_volumes(project)).map(|row| {
+                let deleted = row.retention.map_or(0, |retention| retention.deleted.as_u64());
+                let key = format!("{}\0{}\0{deleted:020}\0{}", row.project, row.name, row.id);
+                LazyRow::new(key, || view.show_deleted_volume(row))
+            });
+        let (deleted_volumes, next_page_token) =
+            page(message.page, "novacron.v1.DeletedVolume", &message.project, rows)?;
+        let revision = view.revision();
+        Ok(Response::new(v1::ListDeletedVolumesResponse {
+            deleted_volumes,
+            next_page_token,
+            revision,
+        }))
+    }
+
+    async fn undelete_volume(&self, request: Request<v1::UndeleteVolumeRequest>) -> Reply {
+        // A name means the volume that was deleted last, which an older view may lack.
+        let newest = self.view(None).await?;
+        self.change(request, |message, _, _| {
+            let volume = newest.deleted_volume(&message.project, &message.volume)?.id;
+            let name = convert::optional_name("name", &message.name)?;
+            Ok(Command::Volume(VolumeCommand::Undelete { volume, name }))
+        })
+        .await
+    }
+
+    async fn purge_volume(&self, request: Request<v1::PurgeVolumeRequest>) -> Reply {
+        let newest = self.view(None).await?;
+        self.change(request, |message, _, _| {
+            let volume = newest.deleted_volume(&message.project, &message.volume)?.id;
+            Ok(Command::Volume(VolumeCommand::Purge { volume }))
         })
         .await
     }
@@ -93,8 +152,11 @@ impl Volumes for Api {
 
     async fn detach_volume(&self, request: Request<v1::DetachVolumeRequest>) -> Reply {
         self.change(request, |message, view, operation| {
-            let volume = view.volume(&message.project, &message.volume)?.id;
-            Ok(Command::Volume(VolumeCommand::Detach { volume, operation }))
+            let volume = view.volume(&message.project, &message.volume)?;
+            if message.for_deletion {
+                view.ensure_unprotected(volume)?;
+            }
+            Ok(Command::Volume(VolumeCommand::Detach { volume: volume.id, operation }))
         })
         .await
     }

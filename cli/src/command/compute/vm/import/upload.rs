@@ -49,6 +49,7 @@ pub(super) async fn create(
             mutation: None,
             image: image.clone(),
             project: project.clone(),
+            retire: false,
         };
         if change!(session, ImagesClient, delete_image, request).await.is_err() {
             eprintln!("image {image} is a copy of a disk; delete it once the VM is created");

@@ -1,6 +1,6 @@
 //! Reads a request's credentials and options, and combines them with those that a provider has.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cloud::{Credentials, Kind, Options, Secret};
 use domain::{Feature, State, provider::Provider, rejected::Rejected};
@@ -156,14 +156,19 @@ impl AccessChange {
 }
 
 impl Api {
-    /// Tries a provider's changed credentials and options at the cloud. They must lead to the same account.
+    /// Tries a provider's changed credentials, options and regions at the cloud. They must lead to the same account.
     pub(super) async fn verify_change(
         &self,
         state: &State,
         row: &Provider,
         change: &AccessChange,
+        new_regions: Option<&BTreeSet<String>>,
     ) -> Result<Account, Status> {
-        let (kind, sealer) = (read_kind(row.kind.as_str())?, Sealer::new(&self.files.authority));
+        let kind = read_kind(row.kind.as_str())?;
+        let sealer = Sealer::new(&self.files.authority);
+        let old_regions = proto::convert::provider::regions(state, row.id);
+        let regions = new_regions.unwrap_or(&old_regions).clone();
+
         let (credentials, options) =
             change.apply(kind, &sealer, state, Some(row)).map_err(errors::rejected)?;
         let params = AccountParams {
@@ -171,8 +176,8 @@ impl Api {
             cluster: self.files.node.cluster,
             credentials,
             endpoint: &row.endpoint,
-            regions: proto::convert::provider::regions(state, row.id),
-            has_new_options: options != row.options,
+            has_new_options: options != row.options || !regions.is_subset(&old_regions),
+            regions,
             options,
         };
         let account = params.verify().await?;

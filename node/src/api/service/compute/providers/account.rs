@@ -153,16 +153,16 @@ impl Api {
         newest.map(drop).map_err(|error| refused(error.message))
     }
 
-    /// Counts this cluster's remaining machines at a provider. `None` if the cloud fails or does not respond.
+    /// Counts this cluster's remaining machines in regions of a provider. `None` if the cloud fails or does not respond.
     pub(super) async fn count_machines(
         &self,
         state: &domain::State,
         row: &domain::provider::Provider,
+        regions: &BTreeSet<String>,
     ) -> Option<usize> {
         let sealer = Sealer::new(&self.files.authority);
         let open = |region: &String| clouds::open(&sealer, state, row, region).ok();
-        let regions: Vec<_> =
-            convert::provider::regions(state, row.id).iter().map(open).collect::<Option<_>>()?;
+        let regions: Vec<_> = regions.iter().map(open).collect::<Option<_>>()?;
         let listings = future::try_join_all(regions.iter().map(|cloud| cloud.machines()));
         let listings = with_timeout(listings).await.ok()?;
         let is_ours = |it: &&Machine| {

@@ -54,6 +54,6 @@ impl Api {
         if row.is_on_hold(state) {
             return None;
         }
-        self.count_machines(state, row).await
+        self.count_machines(state, row, &proto::convert::provider::regions(state, row.id)).await
     }
 }

@@ -9,7 +9,7 @@ use crate::api::change::new_id;
 /// Longest name.
 const BYTES_MAX: usize = 63;
 
-/// Returns a host for each zone of a new provider.
+/// Returns a host for each new zone of a provider.
 pub(super) fn new_zones(
     state: &State,
     provider: &Name,
