@@ -151,8 +151,14 @@ macro_rules! query {
 /// Fetches the cluster's status and resources through the API.
 async fn fetch_cluster_parts(client: &Client) -> Vec<Part> {
     let page = || Some(v1::Page { page_size: ROWS_MAX, ..Default::default() });
-    let events = v1::ListEventsRequest { limit: EVENTS_MAX, ..Default::default() };
-    let vms = v1::ListVmsRequest { project: "-".to_owned(), page: page(), ..Default::default() };
+    let events =
+        v1::ListEventsRequest { limit: EVENTS_MAX, omit_secrets: true, ..Default::default() };
+    let vms = v1::ListVmsRequest {
+        project: "-".to_owned(),
+        page: page(),
+        omit_secrets: true,
+        ..Default::default()
+    };
     let newest = page().map(|page| v1::Page { order_by: "created_at desc".to_owned(), ..page });
     let operations = v1::ListOperationsRequest { page: newest, ..Default::default() };
     let hosts = v1::ListHostsRequest { page: page(), ..Default::default() };

@@ -164,7 +164,12 @@ impl Run<'_> {
 
     async fn explain(&self, name: &str) -> Result<v1::VmGroupExplanation> {
         let (project, vm_group) = (name.to_owned(), name.to_owned());
-        let request = v1::GetVmGroupRequest { project, vm_group, freshness: local_read() };
+        let request = v1::GetVmGroupRequest {
+            project,
+            vm_group,
+            freshness: local_read(),
+            omit_secrets: false,
+        };
         Ok(call!(self.api.0, vm_groups_client::VmGroupsClient, explain_vm_group, request)?)
     }
 

@@ -160,7 +160,7 @@ impl RemoteCluster {
     /// A VM by id or name.
     async fn vm(&self, vm: &str) -> Result<v1::Vm, DriverError> {
         let (project, vm) = (self.project.clone(), vm.to_owned());
-        match vms!(self, get_vm, v1::GetVmRequest { project, vm, freshness: None }).await {
+        match vms!(self, get_vm, v1::GetVmRequest { project, vm, ..Default::default() }).await {
             Ok(vm) => Ok(vm),
             Err(error) => Err(self.classify(error, CallKind::Read).await),
         }

@@ -74,7 +74,7 @@ fn node_targets(state: &State, name: &str) -> Vec<Value> {
 /// Returns the target of a VM that has the [`ADDRESS_LABEL`] label.
 fn vm_target(view: &CallerView, vm: &Vm) -> Option<Value> {
     let address = vm.spec.labels.iter().find(|(name, _)| name.as_str() == ADDRESS_LABEL)?.1;
-    let shown = view.show_vm(vm);
+    let shown = view.show_vm_without_secrets(vm);
     let addresses: Vec<_> = shown.addresses.iter().filter_map(|it| it.parse().ok()).collect();
     let address = own_address(address, &addresses)?.to_string();
     let mut labels: Map<String, Value> = Map::new();

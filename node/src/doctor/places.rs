@@ -78,8 +78,12 @@ impl Places {
         }
         let mut page = Some(page_at(String::new()));
         while page.is_some() {
-            let request =
-                v1::ListVmsRequest { project: "-".to_owned(), page, ..Default::default() };
+            let request = v1::ListVmsRequest {
+                project: "-".to_owned(),
+                page,
+                omit_secrets: true,
+                ..Default::default()
+            };
             let call = client.call(request, async |channel, request| {
                 VmsClient::new(channel).list_vms(request).await
             });

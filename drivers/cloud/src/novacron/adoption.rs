@@ -74,7 +74,13 @@ impl RemoteCluster {
     async fn has_snapshots(&self, vm: &str) -> Result<bool, Error> {
         let page = v1::Page { page_size: 1, ..Default::default() };
         let (project, vm) = (self.project.clone(), vm.to_owned());
-        let request = v1::ListSnapshotsRequest { project, vm, page: Some(page), freshness: None };
+        let request = v1::ListSnapshotsRequest {
+            project,
+            vm,
+            page: Some(page),
+            omit_secrets: true,
+            freshness: None,
+        };
         let found = self
             .client()
             .call(request, async |channel, request| {

@@ -139,7 +139,9 @@ impl CallerView {
             term: there.term.as_u64(),
             phase: there.phase?.as_str().to_owned(),
             idle: there.is_idle,
-            message: troubled.map(|vm| self.show_vm(vm).message).unwrap_or_default(),
+            message: troubled
+                .map(|vm| self.show_vm_without_secrets(vm).message)
+                .unwrap_or_default(),
             snapshots: there.snapshots.iter().map(ToString::to_string).collect(),
             receiving: there.receiving.map(|(id, _)| id.to_string()).unwrap_or_default(),
             fence: there.receiving.map_or(0, |(_, fence)| fence.as_u64()),

@@ -66,6 +66,13 @@ impl CallerView {
         rows.filter(|vm| self.sees_row(*vm))
     }
 
+    /// The ids of the VMs whose guest this one continues.
+    pub(in crate::api) fn predecessors(&self, vm: &Vm) -> Vec<String> {
+        let migrations = self.state().cloud_migrations.values().filter(|row| row.target == vm.id);
+        let ids = vm.first_id().into_iter().chain(migrations.map(|row| row.source));
+        ids.map(|id| id.to_string()).collect()
+    }
+
     /// The VM's current instance, if it has a host.
     pub(in crate::api) fn instance(&self, vm: &Vm) -> Option<&Instance> {
         self.state().instance_of(vm.id).map(|instance| &**instance)
@@ -167,6 +174,11 @@ impl CallerView {
         vm
     }
 
+    /// A VM for a response that does not contain its spec.
+    pub(in crate::api) fn show_vm_without_secrets(&self, row: &Vm) -> v1::Vm {
+        self.clone().omitting_secrets(true).show_vm(row)
+    }
+
     /// Redacts the message and, for viewers, the cloud-init data and kernel arguments, which may hold secrets.
     pub(super) fn redact_vm(&self, vm: &mut v1::Vm) {
         self.redact_message(&mut vm.message);
@@ -174,13 +186,15 @@ impl CallerView {
         if self.role() < Role::Operator {
             convert::vm::omit_secrets(vm);
             vm.user_data_sha256.clear();
+        } else if self.omits_secrets {
+            convert::vm::omit_secrets(vm);
         }
         call::note_spec(&vm.project, vm.spec.as_ref());
     }
 
     /// Clears the secrets of the spec at `path` for viewers. Returns the paths of those that had a value.
     pub(super) fn redact_spec(&self, spec: Option<&mut v1::VmSpec>, path: &str) -> Vec<String> {
-        if self.role() >= Role::Operator {
+        if self.role() >= Role::Operator && !self.omits_secrets {
             call::note_spec("", spec.as_deref());
             return Vec::new();
         }

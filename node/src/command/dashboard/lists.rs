@@ -89,7 +89,13 @@ async fn read(list: List, options: &cli::GlobalOptions) -> Result<Value> {
         page_token = match list {
             List::Vms => {
                 let project = "-".to_owned();
-                let request = v1::ListVmsRequest { project, page, freshness, ..Default::default() };
+                let request = v1::ListVmsRequest {
+                    project,
+                    page,
+                    freshness,
+                    omit_secrets: true,
+                    ..Default::default()
+                };
                 read_page!(VmsClient, list_vms, request, vms)
             }
             List::Hosts => {

@@ -36,6 +36,7 @@ impl VmGroups for Api {
     async fn get_vm_group(&self, request: Request<v1::GetVmGroupRequest>) -> Reply<v1::VmGroup> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
+        let view = view.omitting_secrets(message.omit_secrets);
         let row = view.vm_group(&message.project, &message.vm_group)?;
         let activities = view.vm_group_activities(row);
         Ok(Response::new(v1::VmGroup { activities, ..view.show_vm_group(row, &self.group_loads) }))
@@ -47,6 +48,7 @@ impl VmGroups for Api {
     ) -> Reply<v1::ListVmGroupsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
+        let view = view.omitting_secrets(message.omit_secrets);
         view.check_list(&message.project, message.page.as_ref())?;
         let rows = view.vm_groups(view.project_or_all(&message.project)?).map(|row| {
             let key = format!("{}\0{}", row.project, row.name);

@@ -50,6 +50,7 @@ impl Snapshots for Api {
     async fn get_snapshot(&self, request: Request<v1::GetSnapshotRequest>) -> Reply<v1::Snapshot> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
+        let view = view.omitting_secrets(message.omit_secrets);
         let vm = view.vm(&message.project, &message.vm)?;
         Ok(Response::new(view.show_snapshot(view.snapshot(vm, &message.snapshot)?)))
     }
@@ -92,6 +93,7 @@ impl Snapshots for Api {
     ) -> Reply<v1::ListSnapshotsResponse> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
+        let view = view.omitting_secrets(message.omit_secrets);
         view.check_list(&message.project, message.page.as_ref())?;
         let project = view.project_or_all(&message.project)?;
         let (projects, one) = match message.vm.as_str() {

@@ -91,8 +91,10 @@ impl Vms for Api {
     async fn get_vm(&self, request: Request<v1::GetVmRequest>) -> Reply<v1::Vm> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
+        let view = view.omitting_secrets(message.omit_secrets);
         let vm = view.vm(&message.project, &message.vm)?;
-        Ok(Response::new(update::with_spec_etag(view.show_vm(vm), &vm.spec)))
+        let shown = v1::Vm { predecessors: view.predecessors(vm), ..view.show_vm(vm) };
+        Ok(Response::new(update::with_spec_etag(shown, &vm.spec)))
     }
 
     async fn list_vms(&self, request: Request<v1::ListVmsRequest>) -> Reply<v1::ListVmsResponse> {

@@ -38,6 +38,7 @@ impl VmBackups for Api {
     async fn get_backup(&self, request: Request<v1::GetBackupRequest>) -> Reply<v1::Backup> {
         let message = request.into_inner();
         let view = self.view(message.freshness.as_ref()).await?;
+        let view = view.omitting_secrets(message.omit_secrets);
         let row = view.backup_or_newest(&message.project, &message.backup)?;
         Ok(Response::new(view.show_backup_with_spec(row)))
     }

@@ -33,7 +33,7 @@ impl VmSelector {
         self.project.as_ref().is_none_or(|project| *project == vm.project)
             && view.matches_terms(vm, &self.terms)
             // Converting a VM is expensive.
-            && (self.filter.is_empty() || self.filter.matches(&view.show_vm(vm)))
+            && (self.filter.is_empty() || self.filter.matches(&view.show_vm_without_secrets(vm)))
     }
 
     pub(super) fn matches_use(&self, view: &CallerView, row: &v1::Use) -> bool {
