@@ -4,6 +4,7 @@ mod authority;
 mod known_nodes;
 
 use std::{
+    ffi::OsStr,
     io::Write as _,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
@@ -16,7 +17,7 @@ use client::{Client, Options};
 use serde::{Deserialize, Serialize};
 use tempfile::NamedTempFile;
 
-use crate::text::read_text;
+use crate::{exit::Exit, text::read_text};
 
 /// The contents of an access file. `novacron init` and `novacron dev` write one.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -108,9 +109,14 @@ pub struct AccessOptions {
     /// /etc/novacron/access.json.
     #[arg(long, global = true, env = "NOVACRON_ACCESS", value_name = "FILE")]
     access: Option<PathBuf>,
-    /// Use this context instead of the current one.
+    /// Use this context instead of the current one, or of NOVACRON_ACCESS.
     #[arg(long, global = true, env = "NOVACRON_CONTEXT", value_name = "NAME")]
     context: Option<String>,
+}
+
+/// Whether an option has a value other than that of its variable.
+fn is_typed(value: Option<&OsStr>, variable: &str) -> bool {
+    value.is_some() && value != std::env::var_os(variable).as_deref()
 }
 
 /// How long a call may take, retries included.
@@ -171,8 +177,44 @@ impl AccessOptions {
         self.read()?.client()
     }
 
+    /// Whether `--access` was typed, and does not come from its variable.
+    fn has_typed_file(&self) -> bool {
+        is_typed(self.access.as_deref().map(Path::as_os_str), "NOVACRON_ACCESS")
+    }
+
+    /// Whether `--context` was typed, and does not come from its variable.
+    fn has_typed_context(&self) -> bool {
+        is_typed(self.context.as_deref().map(OsStr::new), "NOVACRON_CONTEXT")
+    }
+
+    /// Refuses `--access` beside `--context`, unless both lead to the same cluster.
+    pub(crate) fn ensure_unambiguous(&self) -> Result<()> {
+        if !self.has_typed_file() || !self.has_typed_context() {
+            return Ok(());
+        }
+
+        let of_context = AccessOptions { access: None, context: self.context.clone() }.read()?;
+        let text = "--access and --context select different clusters; leave out one of them";
+        ensure!(of_context.server_name == self.read()?.server_name, Exit::Usage(text.to_owned()));
+        Ok(())
+    }
+
+    /// Returns the server name of the cluster that was chosen on the command line.
+    pub(crate) fn typed_cluster(&self) -> Result<Option<String>> {
+        if self.has_typed_file() {
+            // Emergency access is for those whose file is lost.
+            return Ok(self.read().ok().map(|access| access.server_name));
+        }
+        if self.has_typed_context() {
+            return Ok(Some(self.read()?.server_name));
+        }
+        Ok(None)
+    }
+
     pub(crate) fn path(&self) -> Result<PathBuf> {
-        Ok(match (&self.access, &self.context) {
+        // An option wins over a variable.
+        let is_overridden = self.has_typed_context() && !self.has_typed_file();
+        Ok(match (self.access.as_ref().filter(|_| !is_overridden), &self.context) {
             (Some(path), _) => path.clone(),
             (None, Some(name)) => contexts_dir()?.join(format!("{name}.json")),
             (None, None) => match current_context()? {

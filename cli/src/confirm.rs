@@ -6,12 +6,23 @@ use anyhow::{Result, ensure};
 use clap::Args;
 use tokio::sync::oneshot;
 
-/// The option of every command that asks.
+/// The option of every command that asks. It shows the global `--yes` in that command's help, and has the same value.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Confirm {
     /// Do not ask for confirmation. Without a terminal, nothing is asked anyway.
     #[arg(short, long)]
     pub(crate) yes: bool,
+}
+
+/// The question before a change, which follows the change's losses.
+#[derive(Clone, Copy)]
+pub(crate) enum Question<'a> {
+    /// Whether to continue, but only if the change has losses.
+    IfLosses,
+    /// Whether to continue. The command has printed a warning of its own.
+    Continue,
+    /// The command's own question.
+    Ask(&'a str),
 }
 
 impl Confirm {

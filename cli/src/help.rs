@@ -112,6 +112,20 @@ pub(crate) fn global_options(program: &Command) -> Command {
         .help_template("Options of all commands:\n{options}{after-help}")
 }
 
+/// Removes the sentences with one of these beginnings from the help of an option that several commands share.
+pub(crate) fn without_sentences(option: Arg, beginnings: &[&str]) -> Arg {
+    let Some(help) = option.get_help().map(ToString::to_string) else { return option };
+    let is_kept = |sentence: &&str| !beginnings.iter().any(|start| sentence.starts_with(start));
+    let kept: Vec<&str> = help.split(". ").filter(is_kept).collect();
+    option.help(kept.join(". "))
+}
+
+/// Adapts an option's help to a command in which absent options keep their values.
+pub(crate) fn without_default(option: Arg) -> Arg {
+    // The option that selects the project reads a variable, and has its default in every command.
+    if option.get_env().is_some() { option } else { without_sentences(option, &["Default:"]) }
+}
+
 fn help_flag() -> Arg {
     Arg::new("help").short('h').long("help").action(ArgAction::Help)
 }

@@ -6,10 +6,12 @@
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "this crate prints the CLI's output")]
 
 mod access;
+mod bare_size;
 mod budget;
 mod command;
 mod complete;
 mod confirm;
+mod differences;
 mod everywhere;
 mod exit;
 mod finding;
@@ -97,6 +99,22 @@ impl GlobalOptions {
         self.access.client()
     }
 
+    /// Returns the access file of the selected cluster.
+    ///
+    /// # Errors
+    /// If no cluster is selected.
+    pub fn access_file(&self) -> Result<std::path::PathBuf> {
+        self.access.path()
+    }
+
+    /// Returns the server name of the cluster that `--access` or `--context` selects. Variables do not count.
+    ///
+    /// # Errors
+    /// If the context cannot be read.
+    pub fn typed_cluster(&self) -> Result<Option<String>> {
+        self.access.typed_cluster()
+    }
+
     /// Returns these options with another access file.
     #[must_use]
     pub fn with_access(&self, file: &std::path::Path) -> GlobalOptions {
@@ -165,8 +183,10 @@ struct Session {
     no_wait: bool,
     stale: bool,
     confirm: Confirm,
-    /// The project and the message of each loss that has had a warning.
+    /// The project and the message of each loss and warning that has been printed.
     known_losses: Mutex<BTreeSet<(String, String)>>,
+    /// The object whose differences the command prints.
+    tracked: Mutex<Option<differences::Tracked>>,
     /// The operations that would continue if the command ended now.
     pending: PendingOperations,
     /// The JSON that the command prints when it ends.
@@ -182,7 +202,7 @@ impl Session {
         // With JSON, programs parse standard error too.
         let on_wait: fn() = match common.output.is_structured() {
             true => || (),
-            false => || eprintln!("waiting for an automatic snapshot or backup of the VM"),
+            false => || eprintln!("waiting for an automatic snapshot, backup or check"),
         };
 
         Ok(Session {
@@ -197,6 +217,7 @@ impl Session {
             no_wait: common.no_wait,
             confirm: Confirm { yes: common.yes },
             known_losses: Mutex::default(),
+            tracked: Mutex::default(),
             pending: PendingOperations::default(),
             results: Mutex::default(),
         })
@@ -278,6 +299,7 @@ async fn execute(command: Command, common: GlobalOptions) -> Result<()> {
     if common.everywhere.0 {
         return everywhere::run(&command, &common).await;
     }
+    common.access.ensure_unambiguous()?;
     let session = Session::connect(common, timeout).await?;
     let (changes_many, owns_terminal) = (command.changes_many(), command.owns_terminal());
     let work = command::dispatch(&session, command);

@@ -1,33 +1,63 @@
-//! Warns of the losses of a change. The cluster finds the losses; on a terminal they are asked about first.
+//! Prints the losses and warnings of a change, each once. The cluster finds them; on a terminal, losses are asked about
+//! first.
 
 use std::sync::PoisonError;
 
 use anyhow::Result;
 use client::v1;
 
-use crate::{Session, output::plain};
+use crate::{Session, confirm::Question, output::plain};
 
-/// The most losses that are printed for one change.
+/// The most losses, and the most warnings, that are printed for one change.
 const LINES_MAX: usize = 10;
 
 impl Session {
+    /// Prints the losses and warnings of an outcome. Structured output has them in its result instead.
+    pub(crate) fn warn_of(&self, outcome: &v1::Outcome) {
+        if !self.output.is_structured() {
+            self.warn_of_losses(&outcome.losses, outcome.more_losses);
+            self.print_warnings(&outcome.warnings);
+        }
+    }
+
     /// Prints a warning for each loss that has not had one. Returns whether there was any.
     pub(crate) fn warn_of_losses(&self, losses: &[v1::Loss], more: u32) -> bool {
+        let lines = losses.iter().map(|loss| (&loss.project, &loss.message));
+        self.warn_once(lines.collect(), more, "losses")
+    }
+
+    /// Prints the warnings that have not been printed yet.
+    pub(crate) fn print_warnings(&self, warnings: &[v1::Warning]) {
+        // Commands for objects of the whole cluster ignore the variable, which surprises only those who have set it.
+        let project =
+            self.chosen_project.get().cloned().or_else(|| std::env::var("NOVACRON_PROJECT").ok());
+        let is_in_project =
+            project.is_some_and(|project| !["", "default"].contains(&project.as_str()));
+
+        let shown =
+            warnings.iter().filter(|warning| is_in_project || warning.what != "cluster_wide");
+        let lines = shown.map(|warning| (&warning.project, &warning.message));
+        self.warn_once(lines.collect(), 0, "warnings");
+    }
+
+    /// Prints the new ones of `lines`, which are projects with messages. Returns whether there was any.
+    fn warn_once(&self, mut lines: Vec<(&String, &String)>, more: u32, noun: &str) -> bool {
         let mut known = self.known_losses.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_new = |loss: &&v1::Loss| known.insert((loss.project.clone(), loss.message.clone()));
-        let new: Vec<_> = losses.iter().filter(is_new).collect();
-        let project = self.chosen_project.get().map_or(self.project(), String::as_str);
-        for loss in new.iter().take(LINES_MAX) {
-            let place = match loss.project == project {
-                true => String::new(),
-                false => format!("in project {}, ", plain(&loss.project)),
-            };
-            eprintln!("warning: {place}{}", plain(&loss.message));
+        lines.retain(|&(project, message)| known.insert((project.clone(), message.clone())));
+
+        let own_project = self.chosen_project.get().map_or(self.project(), String::as_str);
+        for &(project, message) in lines.iter().take(LINES_MAX) {
+            if project.is_empty() || project == own_project {
+                eprintln!("warning: {}", plain(message));
+            } else {
+                eprintln!("warning: in project {}, {}", plain(project), plain(message));
+            }
         }
-        if new.len() > LINES_MAX {
-            eprintln!("warning: there are {} more losses", new.len() - LINES_MAX + more as usize);
+        if lines.len() > LINES_MAX {
+            eprintln!("warning: there are {} more {noun}", lines.len() - LINES_MAX + more as usize);
         }
-        !new.is_empty()
+
+        !lines.is_empty()
     }
 
     /// Warns of the losses of a dry run. Fails if the user is asked and does not agree.
@@ -36,5 +66,27 @@ impl Session {
             self.confirm.ask_to_continue().await?;
         }
         Ok(())
+    }
+
+    /// Shows what a dry run has found, and asks once. Fails if the user does not agree.
+    pub(crate) async fn confirm_change(
+        &self,
+        dry_run: &v1::Outcome,
+        question: Question<'_>,
+    ) -> Result<()> {
+        let has_losses = self.warn_of_losses(&dry_run.losses, dry_run.more_losses);
+        if !has_losses && matches!(question, Question::IfLosses) {
+            return Ok(());
+        }
+
+        // A command's own question names the disks.
+        let mut warnings = dry_run.warnings.clone();
+        warnings.retain(|warning| warning.what != "disks" || !matches!(question, Question::Ask(_)));
+        self.print_warnings(&warnings);
+
+        match question {
+            Question::IfLosses | Question::Continue => self.confirm.ask_to_continue().await,
+            Question::Ask(text) => self.confirm.ask(text).await,
+        }
     }
 }

@@ -141,16 +141,29 @@ impl Session {
         self.finish_with(&format!("VM {name} {done}"), outcome, result).await
     }
 
-    async fn finish_with(
+    async fn finish_with(&self, what: &str, outcome: &v1::Outcome, result: Value) -> Result<()> {
+        self.client.record_revision(outcome.revision);
+        self.warn_of(outcome);
+
+        let Some(differences) = Box::pin(self.differences()).await else {
+            return self.await_outcome(what, outcome, result).await;
+        };
+        if differences.lines.is_empty() && outcome.operation.is_empty() {
+            return self.report(&format!("{} unchanged", differences.object), result);
+        }
+
+        // The object has changed even if its operation fails.
+        let ended = self.await_outcome(what, outcome, result).await;
+        differences.print();
+        ended
+    }
+
+    async fn await_outcome(
         &self,
         what: &str,
         outcome: &v1::Outcome,
         mut result: Value,
     ) -> Result<()> {
-        self.client.record_revision(outcome.revision);
-        if !self.output.is_structured() {
-            self.warn_of_losses(&outcome.losses, outcome.more_losses);
-        }
         if self.no_wait && !outcome.operation.is_empty() {
             return self.print_accepted(&outcome.operation, result);
         }

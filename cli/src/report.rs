@@ -19,6 +19,11 @@ impl Output {
         }
     }
 
+    /// Whether the format shows whole specs, with their secrets. The audit trail records each read of those.
+    pub(crate) fn shows_secrets(&self) -> bool {
+        self.is_structured() || self.format == Format::Manifest
+    }
+
     /// Whether the format is meant for programs.
     pub(crate) fn is_structured(&self) -> bool {
         matches!(self.format, Format::Json | Format::Ndjson | Format::Yaml)

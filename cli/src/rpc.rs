@@ -40,18 +40,26 @@ macro_rules! call {
 }
 pub(crate) use call;
 
-/// Sends a change that can take something away, with a new mutation. On a terminal, a dry run finds the losses first.
+/// Sends a change with a new mutation, and prints its losses and warnings. On a terminal a dry run finds them first, and
+/// the user is asked at most once: the [`Question`](crate::confirm::Question), or else only if there are losses.
 macro_rules! change {
     ($session:expr, $client:path, $method:ident, $request:expr) => {
+        $crate::change!($session, $client, $method, $request, $crate::confirm::Question::IfLosses)
+    };
+    ($session:expr, $client:path, $method:ident, $request:expr, $question:expr) => {
         async {
-            let (mut request, mut is_dry_run) = ($request, $session.confirm.is_interactive());
+            let mut request = $request;
+            let mut is_dry_run = $session.confirm.is_interactive();
             loop {
                 request.mutation = $session.mutation(is_dry_run).await?;
                 let outcome = $crate::call!($session, $client, $method, request.clone()).await?;
-                if !std::mem::take(&mut is_dry_run) {
+                if !is_dry_run {
+                    $session.warn_of(&outcome);
                     break anyhow::Ok(outcome);
                 }
-                $session.confirm_losses(&outcome.losses, outcome.more_losses).await?;
+
+                $session.confirm_change(&outcome, $question).await?;
+                is_dry_run = false;
             }
         }
     };

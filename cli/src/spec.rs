@@ -1,6 +1,7 @@
 //! A VM's spec from flags.
 
 pub(crate) mod hardware;
+pub(crate) mod help;
 mod labels;
 pub(crate) mod network_config;
 pub(crate) mod nic;
@@ -33,7 +34,7 @@ pub struct SpecFlags {
     /// The size of the first disk, which is made from the image: MiB, or with a unit as in 20G.
     #[arg(long, value_name = "MIB", value_parser = parse_mib, help_heading = "Disks")]
     root_disk: Option<u32>,
-    /// Add an empty disk of this size; repeat for more.
+    /// Add an empty disk of this size: MiB, or with a unit as in 20G; repeat for more.
     #[arg(long = "disk", value_name = "MIB", value_parser = parse_mib, help_heading = "Disks")]
     disks: Vec<u32>,
     /// The shared storage pool for the disks. `host list -o wide` shows pools.
@@ -96,7 +97,7 @@ pub struct SpecFlags {
     /// kept. Budgets count a rented machine only until then.
     #[arg(long, value_name = "TIME", value_parser = when::until, help_heading = "Lifetime and failover")]
     until: Option<String>,
-    /// Run the VM only on this host.
+    /// Run the VM only on this host. Empty for any host.
     #[arg(long, value_name = "NAME", help_heading = "Placement")]
     host: Option<String>,
     /// Free text, which `vm get` shows. Empty for none.

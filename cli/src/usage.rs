@@ -8,7 +8,7 @@ use clap::{
     error::{ContextKind, ContextValue, ErrorKind},
 };
 
-use crate::help;
+use crate::{bare_size, help};
 
 /// Verbs that other tools have for VMs, and the commands to use instead.
 const VM_VERBS: &[(&[&str], &str)] = &[
@@ -30,8 +30,15 @@ pub fn parse<P: Parser>() -> P {
         let page = help::global_options(&P::command());
         _ = page.try_get_matches_from(["novacron", "--help"]).map_err(|help| help.exit());
     }
-    P::try_parse_from(&arguments)
-        .unwrap_or_else(|error| improve(error, P::command(), &arguments).exit())
+
+    let exit = |error: Error| -> ! { improve(error, P::command(), &arguments).exit() };
+    let mut program = P::command();
+    let matches = program.try_get_matches_from_mut(&arguments).unwrap_or_else(|error| exit(error));
+    let parsed =
+        P::from_arg_matches(&matches).unwrap_or_else(|error| exit(error.format(&mut program)));
+
+    bare_size::print_back(&program, &matches);
+    parsed
 }
 
 fn improve(error: Error, command: Command, arguments: &[OsString]) -> Error {

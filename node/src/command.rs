@@ -130,20 +130,4 @@ pub(crate) async fn dispatch(cli: Cli) -> Result<()> {
 }
 
 #[cfg(test)]
-mod tests {
-    use clap::CommandFactory;
-
-    use super::*;
-
-    #[test]
-    fn help_lists_each_command_once() {
-        let rows = cli::TOPICS.iter().flat_map(|(_, rows)| *rows);
-        let mut listed: Vec<_> = rows.flat_map(|(commands, _)| commands.split(", ")).collect();
-        let program = Cli::command();
-        let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
-        let mut commands: Vec<_> = visible.map(clap::Command::get_name).collect();
-        listed.sort_unstable();
-        commands.sort_unstable();
-        assert_eq!(listed, commands);
-    }
-}
+mod tests;

@@ -19,7 +19,7 @@ use serde_json::json;
 
 use super::protection::store::run_job;
 use crate::{
-    Session, call, metrics,
+    Session, call, change, metrics,
     output::{Column, Format, at, column, number, plain, wide},
     protocol,
 };
@@ -111,9 +111,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Capacity(what_if) => metrics::show_capacity(session, what_if).await,
         Verb::Remove { node } => {
             let what = format!("node {node} removed");
-            let request =
-                v1::RemoveNodeRequest { mutation: session.client.new_mutation().await?, node };
-            let outcome = call!(session, ClustersClient, remove_node, request).await?;
+            let request = v1::RemoveNodeRequest { mutation: None, node };
+            let outcome = change!(session, ClustersClient, remove_node, request).await?;
             session.finish(&what, Some(outcome)).await?;
             session.hint("Its disk has the key of the cluster's CA. Unless you wipe it, run `novacron cluster rotate-ca`.");
             Ok(())

@@ -101,8 +101,10 @@ const COLUMNS: &[Column] = &[
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     let Verb::List(List { since, limit, follow, about }) = verb;
+    let omit_secrets = !session.output.shows_secrets();
     let mut request = v1::ListEventsRequest {
         limit,
+        omit_secrets,
         kinds: about.kinds(),
         name: about.selector.as_ref().map(|(_, name)| name.clone()).unwrap_or_default(),
         by: about.by.clone().unwrap_or_default(),
@@ -126,7 +128,12 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         output = session.output.streaming(false);
     }
     let by = about.by.clone().unwrap_or_default();
-    let request = v1::WatchRequest { since_revision: response.revision, by, ..Default::default() };
+    let request = v1::WatchRequest {
+        since_revision: response.revision,
+        by,
+        omit_secrets,
+        ..Default::default()
+    };
     let mut watch = session.client.watch(request);
     loop {
         let mut event = watch.next().await?;

@@ -58,14 +58,14 @@ enum Verb {
 struct Target {
     /// The host.
     host: String,
-    /// The directory of the running `novacron dev`. Default: the one with the file that NOVACRON_ACCESS names.
+    /// The directory of the running `novacron dev`. Default: the one with the access file.
     #[arg(long, value_name = "DIRECTORY")]
     directory: Option<PathBuf>,
 }
 
 impl Target {
-    fn switch(&self, is_on: bool) -> Result<()> {
-        let access = std::env::var_os("NOVACRON_ACCESS").map(PathBuf::from);
+    fn switch(&self, is_on: bool, common: &cli::GlobalOptions) -> Result<()> {
+        let access = common.access_file().ok();
         let directory = (self.directory.as_deref().or_else(|| access.as_deref()?.parent()))
             .context("set NOVACRON_ACCESS as `novacron dev` has printed it, or give --directory")?;
         PowerSwitches::of(directory).set(&Name::new(&self.host)?, is_on)
@@ -76,11 +76,11 @@ pub(super) async fn run(options: Dev, common: &cli::GlobalOptions) -> Result<()>
     match &options.verb {
         None => serve(&options, common).await?,
         Some(Verb::Kill(target)) => {
-            target.switch(false)?;
+            target.switch(false, common)?;
             println!("host {} killed; VMs fail over when its lease has expired", target.host);
         }
         Some(Verb::Revive(target)) => {
-            target.switch(true)?;
+            target.switch(true, common)?;
             println!("host {} revived", target.host);
         }
     }

@@ -38,7 +38,7 @@ pub(super) struct Init {
     restore: Option<PathBuf>,
     /// The epoch of the restored cluster, higher than any it has had. Needed if you restore a backup for the second
     /// time, or one from before a recovery.
-    #[arg(long, value_name = "N", requires = "restore")]
+    #[arg(long, value_name = "N", requires = "restore", conflicts_with = "name")]
     epoch: Option<u16>,
     /// The name of the cluster. Default: novacron.
     #[arg(long, value_name = "NAME", value_parser = Name::new, conflicts_with = "restore", help_heading = NEW_MACHINE_HEADING)]

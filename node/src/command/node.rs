@@ -12,7 +12,9 @@ use drivers::pool::{Location, ceph, lvm};
 use novacron::{
     adoption::HostInventory,
     config::{Config, NETWORK_SOCKET, location},
-    emergency, managed_tls, node_setup,
+    emergency,
+    files::IdentityFiles,
+    managed_tls, node_setup,
 };
 
 use super::{
@@ -111,7 +113,43 @@ pub(super) enum Node {
     FetchBackup(Box<FetchBackup>),
 }
 
+impl Node {
+    /// The configuration of the node that the command changes.
+    const fn config(&self) -> Option<&ConfigFile> {
+        match self {
+            Node::Reset { config, .. }
+            | Node::AdoptHost { config, .. }
+            | Node::EmptyHost { config, .. }
+            | Node::EmergencyAccess { config, .. }
+            | Node::Recover { config, .. } => Some(config),
+            Node::List
+            | Node::CloseMigrationPort
+            | Node::ClearNetworks
+            | Node::MakePool { .. }
+            | Node::FetchBackup(_) => None,
+        }
+    }
+}
+
+/// Refuses to change this machine's node if `--access` or `--context` asks for another cluster.
+fn ensure_own_cluster(file: &ConfigFile, common: &cli::GlobalOptions) -> Result<()> {
+    let Some(selected) = common.typed_cluster()? else { return Ok(()) };
+    let config = Config::read(&file.find()?)?;
+    let Ok(files) = IdentityFiles::load(&config.node.data_directory) else { return Ok(()) };
+
+    if selected != raft_store::identity::cluster_name(files.node.cluster) {
+        let text = "this command changes the node of this machine, but --access or --context selects another cluster; \
+                    run it on a machine of that cluster, or leave out the option";
+        return Err(cli::Exit::Usage(text.to_owned()).into());
+    }
+    Ok(())
+}
+
 pub(super) async fn run(verb: Node, common: cli::GlobalOptions) -> Result<()> {
+    if let Some(file) = verb.config() {
+        ensure_own_cluster(file, &common)?;
+    }
+
     match verb {
         Node::List => cli::run(cli::Command::Status, common).await,
         Node::Reset { config, yes } => reset(&config, yes).await,

@@ -25,8 +25,7 @@ async fn deleting_data_asks_on_a_terminal() {
     ] {
         shell.ok(line);
     }
-    let web = "VMs: web (running)\nSnapshots deleted too: web/golden\nVolumes deleted too: scratch\n\
-               Volumes kept: data\nDelete VM web of project default and its disks? [y/N]";
+    let web = "VMs: web (running)\nSnapshots deleted too: web/golden\nDelete VM web of project default and its disks? [y/N]";
     // A command, its question, and a command that finds the object.
     let cases = [
         ("snapshot delete db monday", "snapshot monday of VM db? [y/N]", "snapshot get db monday"),

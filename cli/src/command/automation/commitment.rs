@@ -5,7 +5,7 @@ use clap::{Args, Subcommand};
 use client::v1::{self, commitments_client::CommitmentsClient};
 
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, change,
     output::{Column, at, column, number},
     when,
 };
@@ -68,16 +68,22 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 Some(old) => format!("commitment {joined} of {} vCPUs replaced", old.vcpus),
                 None => format!("commitment {joined} added"),
             };
-            let ([provider, region, family], mutation) = (name, session.mutation(false).await?);
+            let [provider, region, family] = name;
+            session
+                .track(
+                    "commitment",
+                    &[("provider", &provider), ("region", &region), ("family", &family)],
+                )
+                .await;
             let request =
-                v1::SetCommitmentRequest { mutation, provider, region, family, vcpus, until };
-            (what, call!(session, CommitmentsClient, set_commitment, request).await?)
+                v1::SetCommitmentRequest { mutation: None, provider, region, family, vcpus, until };
+            (what, change!(session, CommitmentsClient, set_commitment, request).await?)
         }
         Verb::Remove(Target { name }) => {
             let what = format!("commitment {} removed", name.join("/"));
-            let ([provider, region, family], mutation) = (name, session.mutation(false).await?);
-            let request = v1::DeleteCommitmentRequest { mutation, provider, region, family };
-            (what, call!(session, CommitmentsClient, delete_commitment, request).await?)
+            let [provider, region, family] = name;
+            let request = v1::DeleteCommitmentRequest { mutation: None, provider, region, family };
+            (what, change!(session, CommitmentsClient, delete_commitment, request).await?)
         }
     };
     session.finish(&what, Some(outcome)).await

@@ -18,7 +18,7 @@ use crate::{
         apply::Change,
         compute::{self, vm::create::new_spec},
     },
-    confirm::Confirm,
+    confirm::Question,
     exit::Exit,
     output::{count, plain, time_text},
     spec::SpecFlags,
@@ -28,7 +28,7 @@ use verb::{Count, Create, Member, Target, Update};
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Create(options) => create(session, *options).await,
-        Verb::Get(target) => show::group(session, &target.get(session).await?).await,
+        Verb::Get(target) => show::group(session, &target.get_for_output(session).await?).await,
         Verb::List(options) => show::groups(session, &options).await,
         Verb::Update(options) => update(session, *options).await,
         Verb::Replace(target) => replace(session, &target.get(session).await?).await,
@@ -52,35 +52,62 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Pause(Target { name, project }) => {
             let what =
                 format!("VM group {name} paused; it keeps its number of VMs until you resume it");
-            let (mutation, project) = (session.mutation(false).await?, project.resolve(session));
-            let request = v1::PauseVmGroupRequest { mutation, project, vm_group: name };
-            let outcome = call!(session, VmGroupsClient, pause_vm_group, request).await?;
+            let project = project.resolve(session);
+            let request = v1::PauseVmGroupRequest { mutation: None, project, vm_group: name };
+            let outcome = change!(session, VmGroupsClient, pause_vm_group, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Resume(Target { name, project }) => {
             let what = format!("VM group {name} resumed");
-            let (mutation, project) = (session.mutation(false).await?, project.resolve(session));
-            let request = v1::ResumeVmGroupRequest { mutation, project, vm_group: name };
-            let outcome = call!(session, VmGroupsClient, resume_vm_group, request).await?;
+            let project = project.resolve(session);
+            let request = v1::ResumeVmGroupRequest { mutation: None, project, vm_group: name };
+            let outcome = change!(session, VmGroupsClient, resume_vm_group, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Protect(member) => protect(session, member, true).await,
         Verb::Unprotect(member) => protect(session, member, false).await,
-        Verb::Delete { target, keep_vms, confirm } => {
-            delete(session, &target, keep_vms, confirm).await
-        }
+        Verb::Delete { target, keep_vms, .. } => delete(session, &target, keep_vms).await,
     }
 }
 
+/// Returns a group with its whole template. Use [`look_up`] unless the secrets are shown, compared or sent back.
 pub(crate) async fn get(session: &Session, project: &str, name: &str) -> Result<v1::VmGroup> {
-    let (project, vm_group) = (project.to_owned(), name.to_owned());
-    let request = v1::GetVmGroupRequest { project, vm_group, freshness: None };
+    read(session, project, name, false).await
+}
+
+/// Returns a group without the secrets of its template.
+pub(crate) async fn look_up(session: &Session, project: &str, name: &str) -> Result<v1::VmGroup> {
+    read(session, project, name, true).await
+}
+
+async fn read(
+    session: &Session,
+    project: &str,
+    name: &str,
+    omit_secrets: bool,
+) -> Result<v1::VmGroup> {
+    let request = v1::GetVmGroupRequest {
+        project: project.to_owned(),
+        vm_group: name.to_owned(),
+        freshness: None,
+        omit_secrets,
+    };
     Ok(call!(session, VmGroupsClient, get_vm_group, request).await?)
 }
 
 impl Target {
     async fn get(&self, session: &Session) -> Result<v1::VmGroup> {
         get(session, &self.project.resolve(session), &self.name).await
+    }
+
+    async fn look_up(&self, session: &Session) -> Result<v1::VmGroup> {
+        look_up(session, &self.project.resolve(session), &self.name).await
+    }
+
+    /// Returns the group with the secrets that the output shows.
+    async fn get_for_output(&self, session: &Session) -> Result<v1::VmGroup> {
+        let omit_secrets = !session.output.shows_secrets();
+        read(session, &self.project.resolve(session), &self.name, omit_secrets).await
     }
 }
 
@@ -104,7 +131,7 @@ async fn create(session: &Session, options: Create) -> Result<()> {
     if let Some(hint) = missing_keys {
         session.hint(hint);
     }
-    let wait = command_line(session, "wait", &target.get(session).await?);
+    let wait = command_line(session, "wait", &target.look_up(session).await?);
     session.hint(&format!("{wait} waits for its VMs"));
     Ok(())
 }
@@ -121,6 +148,11 @@ async fn update(session: &Session, options: Update) -> Result<()> {
     }
     let failed = group.rollback.as_ref().and_then(|rollback| rollback.template.as_ref());
     let ends_rollback = failed.is_some_and(|failed| contradicts(options.template, failed));
+
+    session.track("vm-group", &[("project", &group.project), ("name", &group.name)]).await;
+    if ends_rollback {
+        session.note_difference("rollback: dismissed");
+    }
     replace_spec(session, &group, spec, ends_rollback).await
 }
 
@@ -199,8 +231,6 @@ async fn change_spec(
     } else if new.template_version != old.template_version {
         let wait = command_line(session, "wait", &new);
         session.hint(&format!("its VMs are replaced a fifth at a time; {wait} waits for that"));
-    } else if new.spec == old.spec {
-        session.hint("it had these values already");
     } else if new.spec.as_ref().map(|it| &it.template) != old.spec.as_ref().map(|it| &it.template) {
         let replace = command_line(session, "replace", &new);
         session.hint(&format!("it keeps its VMs; {replace} replaces them"));
@@ -214,7 +244,7 @@ async fn wait(session: &Session, target: &Target) -> Result<()> {
     let started = Instant::now();
     let bar = ProgressBar::new_spinner().with_finish(indicatif::ProgressFinish::AndClear);
     loop {
-        let group = target.get(session).await?;
+        let group = target.get_for_output(session).await?;
         let (name, problem) = (&group.name, show::problem(session, &group));
         let status =
             format!("VM group {name}: {}", plain(problem.as_ref().unwrap_or(&group.summary)));
@@ -252,13 +282,18 @@ async fn scale(session: &Session, target: Target, vms: Count, until: String) -> 
 
 async fn protect(session: &Session, Member { vm, project }: Member, protected: bool) -> Result<()> {
     let what = format!("VM {vm} {}", if protected { "protected" } else { "no longer protected" });
-    let (mutation, project) = (session.mutation(false).await?, project.resolve(session));
-    let request =
-        v1::ProtectVmRequest { mutation, project: project.clone(), vm: vm.clone(), protected };
-    let outcome = call!(session, VmGroupsClient, protect_vm, request).await?;
+    let project = project.resolve(session);
+    let request = v1::ProtectVmRequest {
+        mutation: None,
+        project: project.clone(),
+        vm: vm.clone(),
+        protected,
+    };
+    let outcome = change!(session, VmGroupsClient, protect_vm, request).await?;
     session.finish(&what, Some(outcome)).await?;
     // This only adds a warning, so errors are ignored.
-    let row = if protected { compute::vm::get(session, &project, &vm).await.ok() } else { None };
+    let row =
+        if protected { compute::vm::look_up(session, &project, &vm).await.ok() } else { None };
     if row.and_then(|row| row.spec?.rent).is_some() {
         eprintln!(
             "warning: backup policies cannot read the disks of a rented machine; use a backup tool in the guest"
@@ -267,22 +302,17 @@ async fn protect(session: &Session, Member { vm, project }: Member, protected: b
     Ok(())
 }
 
-async fn delete(
-    session: &Session,
-    target: &Target,
-    keep_vms: bool,
-    confirm: Confirm,
-) -> Result<()> {
+async fn delete(session: &Session, target: &Target, keep_vms: bool) -> Result<()> {
     let v1::VmGroup { project, name, etag, counts, spec, failover, .. } =
-        target.get(session).await?;
+        target.look_up(session).await?;
     let vms = count(counts.unwrap_or_default().vms as usize, "VM");
     let verb = if keep_vms { "keep" } else { "delete" };
-    confirm
-        .ask(&format!("Delete VM group {name} of project {project}, and {verb} its {vms}?"))
-        .await?;
-    let (what, mutation) = (format!("VM group {name} deleted"), session.mutation(false).await?);
-    let request = v1::DeleteVmGroupRequest { mutation, project, vm_group: name, keep_vms, etag };
-    let outcome = call!(session, VmGroupsClient, delete_vm_group, request).await?;
+    let text = format!("Delete VM group {name} of project {project}, and {verb} its {vms}?");
+    let question = Question::Ask(&text);
+    let what = format!("VM group {name} deleted");
+    let request =
+        v1::DeleteVmGroupRequest { mutation: None, project, vm_group: name, keep_vms, etag };
+    let outcome = change!(session, VmGroupsClient, delete_vm_group, request, question).await?;
     session.finish(&what, Some(outcome)).await?;
     // Older nodes have it only in the template.
     let in_template = spec.and_then(|it| it.template).unwrap_or_default().failover;

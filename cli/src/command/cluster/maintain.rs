@@ -7,7 +7,8 @@ use clap::Args;
 use client::v1::{self, upkeep_client::UpkeepClient};
 
 use crate::{
-    Exit, Session, call,
+    Exit, Session, call, change,
+    confirm::Question,
     output::{Column, at, column, count, list, mib, plain},
     protocol,
     spec::read_selector,
@@ -27,7 +28,7 @@ pub struct Options {
     #[arg(long)]
     dry_run: bool,
     /// Follow the maintenance in progress, instead of starting one.
-    #[arg(long, conflicts_with_all = ["hosts", "label", "dry_run", "manual", "stop_pinned", "hours"])]
+    #[arg(long, conflicts_with_all = ["hosts", "label", "dry_run", "manual", "stop_pinned", "at_once", "failure_domain", "hours", "time_zone", "step_timeout"])]
     follow: bool,
     /// Do not run the machines' programs; wait until you have rebooted each one.
     #[arg(long)]
@@ -101,12 +102,10 @@ pub(super) async fn run(session: &Session, options: Options) -> Result<()> {
     if is_dry_run {
         return Ok(());
     }
-    session
-        .confirm
-        .ask(&format!("Maintain {} in this order?", count(plan.turns.len(), "machine")))
-        .await?;
-    let request = v1::StartMaintenanceRequest { mutation: session.mutation(false).await?, options };
-    let outcome = call!(session, UpkeepClient, start_maintenance, request).await?;
+    let text = format!("Maintain {} in this order?", count(plan.turns.len(), "machine"));
+    let question = Question::Ask(&text);
+    let request = v1::StartMaintenanceRequest { mutation: None, options };
+    let outcome = change!(session, UpkeepClient, start_maintenance, request, question).await?;
     match session.no_wait {
         true => session.finish("", Some(outcome)).await,
         false => follow(session, &outcome.operation).await,

@@ -3,18 +3,15 @@
 use anyhow::{Result, ensure};
 use client::v1::{self, operations_client::OperationsClient, upkeep_client::UpkeepClient};
 
-use crate::{Exit, Session, call, protocol};
+use crate::{Exit, Session, call, change, confirm::Question, protocol};
 
 pub(super) async fn shut_down(session: &Session, within_seconds: u32) -> Result<()> {
     ensure!(within_seconds > 0, Exit::Usage("--within must be at least 1s".to_owned()));
     session.ensure_protocol("cluster shutdown", protocol::UPKEEP).await?;
-    session
-        .confirm
-        .ask("Stop all guests on the cluster's machines, and power the machines off?")
-        .await?;
-    let request =
-        v1::ShutDownClusterRequest { mutation: session.mutation(false).await?, within_seconds };
-    let outcome = call!(session, UpkeepClient, shut_down_cluster, request).await?;
+    let question =
+        Question::Ask("Stop all guests on the cluster's machines, and power the machines off?");
+    let request = v1::ShutDownClusterRequest { mutation: None, within_seconds };
+    let outcome = change!(session, UpkeepClient, shut_down_cluster, request, question).await?;
     if session.no_wait {
         return session.finish("", Some(outcome)).await;
     }
@@ -33,7 +30,7 @@ pub(super) async fn shut_down(session: &Session, within_seconds: u32) -> Result<
 
 pub(super) async fn start(session: &Session) -> Result<()> {
     session.ensure_protocol("cluster start", protocol::UPKEEP).await?;
-    let request = v1::StartClusterRequest { mutation: session.mutation(false).await? };
-    let outcome = call!(session, UpkeepClient, start_cluster, request).await?;
+    let request = v1::StartClusterRequest { mutation: None };
+    let outcome = change!(session, UpkeepClient, start_cluster, request).await?;
     session.finish("the cluster started", Some(outcome)).await
 }

@@ -15,7 +15,7 @@ use client::v1::{self, hosts_client::HostsClient, operations_client::OperationsC
 use domain::Feature;
 
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     command::cluster,
     confirm::Confirm,
     metrics,
@@ -237,21 +237,18 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
             session.finish(&format!("orphaned disk {orphan} deleted"), None).await
         }
         HostVerb::Cordon { name } => {
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
-            let outcome = call!(session, HostsClient, cordon_host, request).await?;
+            let request = v1::ScheduleHostRequest { mutation: None, host: name.clone() };
+            let outcome = change!(session, HostsClient, cordon_host, request).await?;
             session.finish(&format!("host {name} cordoned"), Some(outcome)).await
         }
         HostVerb::Uncordon { name } => {
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
-            let outcome = call!(session, HostsClient, uncordon_host, request).await?;
+            let request = v1::ScheduleHostRequest { mutation: None, host: name.clone() };
+            let outcome = change!(session, HostsClient, uncordon_host, request).await?;
             session.finish(&format!("host {name} uncordoned"), Some(outcome)).await
         }
         HostVerb::Restore { name } => {
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::ScheduleHostRequest { mutation, host: name.clone() };
-            let outcome = call!(session, HostsClient, restore_host, request).await?;
+            let request = v1::ScheduleHostRequest { mutation: None, host: name.clone() };
+            let outcome = change!(session, HostsClient, restore_host, request).await?;
             session.finish(&format!("host {name} restored"), Some(outcome)).await
         }
         HostVerb::Drain { name, dry_run: true, .. } => drain::dry_run(session, &name).await,
@@ -265,31 +262,27 @@ pub(crate) async fn run(session: &Session, verb: HostVerb) -> Result<()> {
         HostVerb::Update { name, description } => {
             session.ensure_protocol("--description", Feature::Descriptions.protocol()).await?;
             let what = format!("host {name} updated");
-            let mutation = session.client.new_mutation().await?;
+            session.track("host", &[("name", &name)]).await;
             let request = v1::UpdateHostRequest {
-                mutation,
+                mutation: None,
                 host: name,
                 description: Some(description),
                 ..Default::default()
             };
-            let outcome = call!(session, HostsClient, update_host, request).await?;
+            let outcome = change!(session, HostsClient, update_host, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         HostVerb::Probe { names, class } => probe(session, names, class).await,
         HostVerb::ConfirmDead { name } => {
             let what = format!("host {name} confirmed dead");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::ConfirmHostDeadRequest { mutation, host: name };
-            let outcome = call!(session, HostsClient, confirm_host_dead, request).await?;
+            let request = v1::ConfirmHostDeadRequest { mutation: None, host: name };
+            let outcome = change!(session, HostsClient, confirm_host_dead, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         HostVerb::Remove { name } => {
             let what = format!("host {name} removed");
-            let request = v1::RemoveHostRequest {
-                mutation: session.client.new_mutation().await?,
-                host: name,
-            };
-            let outcome = call!(session, HostsClient, remove_host, request).await?;
+            let request = v1::RemoveHostRequest { mutation: None, host: name };
+            let outcome = change!(session, HostsClient, remove_host, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

@@ -352,9 +352,8 @@ pub(crate) async fn upload_and_create(
         sha256: file.upload.sha256.clone(),
         size_bytes: file.upload.size_bytes,
     });
-    let (mutation, files) = (session.client.new_mutation().await?, files.collect());
-    let request = v1::CreateImageRequest { mutation, files, holder, ..request };
-    Ok(call!(session, ImagesClient, create_image, request).await?)
+    let request = v1::CreateImageRequest { files: files.collect(), holder, ..request };
+    change!(session, ImagesClient, create_image, request).await
 }
 
 pub(crate) async fn run(session: &Session, verb: ImageVerb) -> Result<()> {

@@ -5,7 +5,7 @@ use clap::{Args, Subcommand};
 use client::v1::{self, places_client::PlacesClient};
 
 use crate::{
-    Exit, Session, call,
+    Exit, Session, call, change,
     output::{Column, at, column, number},
     spec::place::RoundTrip,
 };
@@ -95,15 +95,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Get { name } => return show(session, &name).await,
         Verb::Set(flags) => {
             let what = format!("location {} set", flags.name);
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::SetLocationRequest { mutation, ..flags.into_request() };
-            (what, call!(session, PlacesClient, set_location, request).await?)
+            session.track("location", &[("name", &flags.name)]).await;
+            let request = flags.into_request();
+            (what, change!(session, PlacesClient, set_location, request).await?)
         }
         Verb::Delete { name } => {
             let what = format!("location {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteLocationRequest { mutation, location: name };
-            (what, call!(session, PlacesClient, delete_location, request).await?)
+            let request = v1::DeleteLocationRequest { mutation: None, location: name };
+            (what, change!(session, PlacesClient, delete_location, request).await?)
         }
     };
     session.finish(&what, Some(outcome)).await

@@ -5,7 +5,7 @@ use clap::{Args, Subcommand, value_parser};
 use client::v1::{self, migration_policies_client::MigrationPoliciesClient};
 
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     output::{Column, at, column, labels, number, wide},
     spec::read_selector,
     unit::parse_bandwidth,
@@ -119,10 +119,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     match verb {
         Verb::Set(policy) => {
             let what = format!("migration policy {} set", policy.name);
-            let mutation = session.client.new_mutation().await?;
-            let request = policy.request(mutation)?;
+            session.track("migration-policy", &[("name", &policy.name)]).await;
+            let request = policy.request()?;
             let outcome =
-                call!(session, MigrationPoliciesClient, set_migration_policy, request).await?;
+                change!(session, MigrationPoliciesClient, set_migration_policy, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Get { name } => {
@@ -144,17 +144,17 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Delete { name } => {
             let what = format!("migration policy {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteMigrationPolicyRequest { mutation, migration_policy: name };
+            let request =
+                v1::DeleteMigrationPolicyRequest { mutation: None, migration_policy: name };
             let outcome =
-                call!(session, MigrationPoliciesClient, delete_migration_policy, request).await?;
+                change!(session, MigrationPoliciesClient, delete_migration_policy, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }
 }
 
 impl Policy {
-    fn request(self, mutation: Option<v1::Mutation>) -> Result<v1::SetMigrationPolicyRequest> {
+    fn request(self) -> Result<v1::SetMigrationPolicyRequest> {
         let mut policy = v1::MigrationPolicy {
             project: self.project,
             bandwidth_mib_per_second: self.bandwidth,
@@ -170,11 +170,6 @@ impl Policy {
         };
         read_selector(&self.labels, &mut policy.labels)?;
         let (migration_policy, policy) = (self.name, Some(policy));
-        Ok(v1::SetMigrationPolicyRequest {
-            mutation,
-            migration_policy,
-            policy,
-            ..Default::default()
-        })
+        Ok(v1::SetMigrationPolicyRequest { migration_policy, policy, ..Default::default() })
     }
 }

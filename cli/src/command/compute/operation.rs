@@ -8,7 +8,7 @@ use client::v1::{self, operations_client::OperationsClient};
 use jiff::Timestamp;
 
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     output::{Column, at, column, number, showing, wide},
 };
 
@@ -118,28 +118,24 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             session.await_operation(&format!("operation {id} completed"), &id).await
         }
         Verb::Cancel { id } => {
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::CancelOperationRequest { mutation, operation: id.clone() };
-            let outcome = call!(session, OperationsClient, cancel_operation, request).await?;
+            let request = v1::CancelOperationRequest { mutation: None, operation: id.clone() };
+            let outcome = change!(session, OperationsClient, cancel_operation, request).await?;
             session
                 .report(&format!("operation {id} cancelled; its changes are being undone"), outcome)
         }
         Verb::Retry { id } => {
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::RetryOperationRequest { mutation, operation: id.clone() };
-            let outcome = call!(session, OperationsClient, retry_operation, request).await?;
+            let request = v1::RetryOperationRequest { mutation: None, operation: id.clone() };
+            let outcome = change!(session, OperationsClient, retry_operation, request).await?;
             session.finish(&format!("operation {id} completed"), Some(outcome)).await
         }
         Verb::Resume { id } => {
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::ResumeOperationRequest { mutation, operation: id.clone() };
-            let outcome = call!(session, OperationsClient, resume_operation, request).await?;
+            let request = v1::ResumeOperationRequest { mutation: None, operation: id.clone() };
+            let outcome = change!(session, OperationsClient, resume_operation, request).await?;
             session.finish(&format!("operation {id} completed"), Some(outcome)).await
         }
         Verb::Abandon { id } => {
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::AbandonOperationRequest { mutation, operation: id.clone() };
-            let outcome = call!(session, OperationsClient, abandon_operation, request).await?;
+            let request = v1::AbandonOperationRequest { mutation: None, operation: id.clone() };
+            let outcome = change!(session, OperationsClient, abandon_operation, request).await?;
             session.report(&format!("operation {id} abandoned"), outcome)
         }
         Verb::Queues => {

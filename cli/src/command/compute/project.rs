@@ -9,7 +9,7 @@ use domain::Feature;
 use tonic::Code;
 
 use crate::{
-    Session, all_pages, budget, call,
+    Session, all_pages, budget, call, change,
     command::automation::advice::policy::{self, PolicyFlags},
     price, protocol,
     spec::{hardware, parse_mib, place::replace_names},
@@ -258,9 +258,8 @@ pub(crate) async fn explain_not_found(session: &Session, error: Error) -> Error 
 }
 
 async fn create(session: &Session, name: String, change: UpdateFlags) -> Result<()> {
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::CreateProjectRequest { mutation, name: name.clone() };
-    let outcome = call!(session, ProjectsClient, create_project, request).await?;
+    let request = v1::CreateProjectRequest { mutation: None, name: name.clone() };
+    let outcome = change!(session, ProjectsClient, create_project, request).await?;
     if change == UpdateFlags::default() {
         return session.finish(&format!("project {name} created"), Some(outcome)).await;
     }
@@ -293,11 +292,10 @@ async fn update(session: &Session, name: String, change: UpdateFlags, done: &str
     if regions.any(|it| !it.names.is_empty()) {
         session.ensure_protocol("--rent with regions", Feature::PeerRights.protocol()).await?;
     }
-    let mutation = session.client.new_mutation().await?;
     let request = change.into_request(get(session, name.clone()).await?);
-    let request = v1::UpdateProjectRequest { mutation, ..request };
+
     let advice = request.advice.as_ref().map(policy::describe);
-    let outcome = call!(session, ProjectsClient, update_project, request).await?;
+    let outcome = change!(session, ProjectsClient, update_project, request).await?;
     session.finish(&format!("project {name} {done}"), Some(outcome)).await?;
     if let Some(text) = advice {
         session.hint(&text);
@@ -326,12 +324,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let (rows, _) = all_pages!(session, ProjectsClient, list_projects, request, projects);
             session.output.rows(&rows, &columns(false))
         }
-        Verb::Update { name, change } => update(session, name, *change, "updated").await,
+        Verb::Update { name, change } => {
+            session.track("project", &[("name", &name)]).await;
+            update(session, name, *change, "updated").await
+        }
         Verb::Delete { name } => {
             let what = format!("project {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteProjectRequest { mutation, project: name };
-            let outcome = call!(session, ProjectsClient, delete_project, request).await?;
+            let request = v1::DeleteProjectRequest { mutation: None, project: name };
+            let outcome = change!(session, ProjectsClient, delete_project, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

@@ -6,7 +6,7 @@ use client::v1::{self, settings_client::SettingsClient};
 use serde_json::Value;
 
 use crate::{
-    Session, call,
+    Session, call, change,
     exit::Exit,
     output::{Column, at, column, number, wide},
     unit::{format_mib, format_ms, parse_mib, time_ms, whole},
@@ -89,7 +89,7 @@ fn parse_value(name: &str, text: &str) -> Result<u64, Exit> {
 pub(crate) async fn run(session: &Session, verb: SettingVerb) -> Result<()> {
     let (setting, value) = match verb {
         SettingVerb::List => {
-            let request = v1::ListSettingsRequest::default();
+            let request = v1::ListSettingsRequest { freshness: session.freshness() };
             let response = call!(session, SettingsClient, list_settings, request).await?;
             let columns = if session.output.is_terminal_table() { TABLE_COLUMNS } else { COLUMNS };
             return session.output.rows(&response.settings, columns);
@@ -102,8 +102,8 @@ pub(crate) async fn run(session: &Session, verb: SettingVerb) -> Result<()> {
     };
     let done = if value.is_some() { "changed" } else { "reset" };
     let what = format!("setting {setting} {done}");
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::SetSettingRequest { mutation, setting, value };
-    let outcome = call!(session, SettingsClient, set_setting, request).await?;
+    session.track("setting", &[("name", &setting)]).await;
+    let request = v1::SetSettingRequest { mutation: None, setting, value };
+    let outcome = change!(session, SettingsClient, set_setting, request).await?;
     session.finish(&what, Some(outcome)).await
 }

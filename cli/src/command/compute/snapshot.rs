@@ -12,9 +12,9 @@ use serde_json::Value;
 
 use super::vm::Project;
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     command::protection::backup::short_id,
-    confirm::Confirm,
+    confirm::{Confirm, Question},
     output::{Column, at, column, wide, yes_no},
 };
 
@@ -30,13 +30,13 @@ pub struct SnapshotRef {
 }
 
 impl SnapshotRef {
-    async fn request(self, session: &Session) -> Result<v1::SnapshotRequest> {
-        Ok(v1::SnapshotRequest {
-            mutation: session.client.new_mutation().await?,
+    fn request(self, session: &Session) -> v1::SnapshotRequest {
+        v1::SnapshotRequest {
+            mutation: None,
             project: self.project.resolve(session),
             vm: self.vm,
             snapshot: self.snapshot,
-        })
+        }
     }
 }
 
@@ -121,31 +121,35 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let name = name.unwrap_or_else(now);
             let done = format!("snapshot {name} of VM {vm} taken");
             let request = v1::CreateSnapshotRequest {
-                mutation: session.client.new_mutation().await?,
+                mutation: None,
                 project: project.resolve(session),
                 vm,
                 name,
                 must_freeze,
             };
-            let outcome = call!(session, SnapshotsClient, create_snapshot, request).await?;
+            let outcome = change!(session, SnapshotsClient, create_snapshot, request).await?;
             session.finish(&done, Some(outcome)).await
         }
         Verb::Get(which) => {
             let project = which.project.resolve(session);
-            let snapshot = get(session, project, which.vm, which.snapshot).await?;
+            let omit_secrets = !session.output.shows_secrets();
+            let snapshot = get(session, project, which.vm, which.snapshot, omit_secrets).await?;
             session.output.row(&snapshot, COLUMNS)
         }
         Verb::List { vm, project } => {
-            let mut snapshots = list(session, project.resolve(session), vm).await?;
+            let omit_secrets = !session.output.shows_secrets();
+            let mut snapshots = list(session, project.resolve(session), vm, omit_secrets).await?;
             snapshots
                 .sort_by_cached_key(|it| (it.vm.clone(), it.created_at.parse::<Timestamp>().ok()));
             session.output.rows(&snapshots, COLUMNS)
         }
-        Verb::Delete { which, confirm } => {
-            confirm.ask(&format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm)).await?;
+        Verb::Delete { which, .. } => {
+            let text = format!("Delete snapshot {} of VM {}?", which.snapshot, which.vm);
+            let question = Question::Ask(&text);
             let done = format!("snapshot {} of VM {} deleted", which.snapshot, which.vm);
-            let request = which.request(session).await?;
-            let outcome = call!(session, SnapshotsClient, delete_snapshot, request).await?;
+            let request = which.request(session);
+            let outcome =
+                change!(session, SnapshotsClient, delete_snapshot, request, question).await?;
             session.finish(&done, Some(outcome)).await
         }
     }
@@ -156,9 +160,10 @@ pub(crate) async fn list(
     session: &Session,
     project: String,
     vm: String,
+    omit_secrets: bool,
 ) -> Result<Vec<v1::Snapshot>> {
     let page = Some(v1::Page { page_size: 1000, ..Default::default() });
-    let request = v1::ListSnapshotsRequest { project, vm, page, freshness: None };
+    let request = v1::ListSnapshotsRequest { project, vm, page, freshness: None, omit_secrets };
     Ok(all_pages!(session, SnapshotsClient, list_snapshots, request, snapshots).0)
 }
 
@@ -167,8 +172,9 @@ pub(crate) async fn get(
     project: String,
     vm: String,
     snapshot: String,
+    omit_secrets: bool,
 ) -> Result<v1::Snapshot> {
-    let request = v1::GetSnapshotRequest { project, vm, snapshot, freshness: None };
+    let request = v1::GetSnapshotRequest { project, vm, snapshot, freshness: None, omit_secrets };
     Ok(call!(session, SnapshotsClient, get_snapshot, request).await?)
 }
 
@@ -176,11 +182,11 @@ pub(crate) async fn get(
 pub(crate) async fn roll_back(session: &Session, which: SnapshotRef) -> Result<()> {
     let done = format!("VM {} rolled back", which.vm);
     let list = format!("novacron snapshot list {}", which.vm);
-    let request = which.request(session).await?;
+    let request = which.request(session);
     let (project, vm, name) =
         (request.project.clone(), request.vm.clone(), request.snapshot.clone());
-    let snapshot = get(session, project, vm, name).await?;
-    let outcome = call!(session, SnapshotsClient, roll_back_vm, request).await?;
+    let snapshot = get(session, project, vm, name, true).await?;
+    let outcome = change!(session, SnapshotsClient, roll_back_vm, request).await?;
     for volume in snapshot.skipped_volumes {
         eprintln!("warning: volume {} is not rolled back: {}", volume.name, volume.message);
     }

@@ -5,7 +5,7 @@ use clap::Subcommand;
 use client::v1::{self, places_client::PlacesClient};
 
 use crate::{
-    Exit, Session, call,
+    Exit, Session, call, change,
     output::{Column, at, column, list},
 };
 
@@ -59,15 +59,14 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Set { name, add, remove } => {
             let what = format!("territory {name} set");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::SetTerritoryRequest { mutation, territory: name, add, remove };
-            (what, call!(session, PlacesClient, set_territory, request).await?)
+            session.track("territory", &[("name", &name)]).await;
+            let request = v1::SetTerritoryRequest { mutation: None, territory: name, add, remove };
+            (what, change!(session, PlacesClient, set_territory, request).await?)
         }
         Verb::Delete { name } => {
             let what = format!("territory {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteTerritoryRequest { mutation, territory: name };
-            (what, call!(session, PlacesClient, delete_territory, request).await?)
+            let request = v1::DeleteTerritoryRequest { mutation: None, territory: name };
+            (what, change!(session, PlacesClient, delete_territory, request).await?)
         }
     };
     session.finish(&what, Some(outcome)).await

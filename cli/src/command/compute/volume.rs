@@ -172,7 +172,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Create(NewVolume { name, project, size, pool, delete_with_vm, encrypt }) => {
             session.ensure_encrypt_option(encrypt).await?;
             let request = v1::CreateVolumeRequest {
-                mutation: session.client.new_mutation().await?,
+                mutation: None,
                 project: project.resolve(session),
                 name: name.clone(),
                 size_mib: size,
@@ -180,7 +180,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 delete_with_vm,
                 encrypt,
             };
-            let outcome = call!(session, VolumesClient, create_volume, request).await?;
+            let outcome = change!(session, VolumesClient, create_volume, request).await?;
             session.finish(&format!("volume {name} created"), Some(outcome)).await
         }
         Verb::Get { name, project } => {
@@ -304,12 +304,12 @@ async fn move_volume(
         current = call!(session, VolumesClient, get_volume, request).await?.pool;
     }
     let request = v1::MoveVolumeRequest {
-        mutation: session.client.new_mutation().await?,
+        mutation: None,
         project,
         volume: name.clone(),
         pool: to.pool(&current),
         encrypt: to.encrypt,
     };
-    let outcome = call!(session, VolumesClient, move_volume, request).await?;
+    let outcome = change!(session, VolumesClient, move_volume, request).await?;
     session.finish(&format!("volume {name} {}", to.result()), Some(outcome)).await
 }

@@ -4,7 +4,7 @@ mod can;
 
 use std::{collections::BTreeMap, path::PathBuf};
 
-use anyhow::{Error, Result};
+use anyhow::{Error, Result, ensure};
 use clap::{Args, Subcommand, builder::NonEmptyStringValueParser};
 use client::v1::{self, credentials_client::CredentialsClient};
 use domain::Feature;
@@ -14,8 +14,9 @@ use tonic::Code;
 use crate::{
     Session,
     access::NewAccessFile,
-    all_pages, call,
+    all_pages, call, change,
     command::compute::project::Owner,
+    exit::Exit,
     output::{Column, at, column, labels, wide},
     spec::read_selector,
     when,
@@ -85,7 +86,7 @@ pub struct Limit {
     #[arg(long, value_name = "ACTION,…", conflicts_with = "role", value_parser = NonEmptyStringValueParser::new())]
     pub(super) only: Option<String>,
     /// With --only: show only the VMs with this label. Repeat it for VMs with all of them.
-    #[arg(short = 'l', long, value_name = "KEY=VALUE", requires = "only")]
+    #[arg(short = 'l', long, value_name = "KEY=VALUE")]
     label: Vec<String>,
 }
 
@@ -102,7 +103,14 @@ impl Limit {
     ) -> Result<(String, String, BTreeMap<String, String>)> {
         let feature = if self.is_load() { Feature::VmGroups } else { Feature::Grants };
         let mut labels = BTreeMap::new();
-        let Some(only) = self.only else { return Ok((role, String::new(), labels)) };
+        let Some(only) = self.only else {
+            // clap would waive `requires = "only"` beside --role, which conflicts with it.
+            let text = "a role applies to all VMs, so --label cannot narrow it; use --only instead of --role, as in `--only \
+                        power,console -l team=shop`, or limit the role to a project with --project";
+            ensure!(self.label.is_empty(), Exit::Usage(text.to_owned()));
+            return Ok((role, String::new(), labels));
+        };
+
         session.ensure_protocol("--only", feature.protocol()).await?;
         read_selector(&self.label, &mut labels)?;
         Ok((String::new(), only, labels))
@@ -162,7 +170,6 @@ async fn explain(session: &Session, error: client::Error, name: &str, project: &
 }
 
 pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
-    let mutation = session.client.new_mutation().await?;
     match verb {
         CredentialVerb::Create {
             name,
@@ -182,7 +189,7 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             let scope = Some(project.clone()).filter(|project| !project.is_empty());
             let scope = scope.or_else(|| session.own_project.clone());
             let request = v1::CreateCredentialRequest {
-                mutation,
+                mutation: session.mutation(false).await?,
                 name: name.clone(),
                 role,
                 only,
@@ -196,6 +203,10 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
                 Err(error) => return Err(explain(session, error, &name, &project).await),
             };
             ensure_secret("credential", &response.bearer)?;
+            if let Some(outcome) = &response.outcome {
+                session.warn_of(outcome);
+            }
+
             if let Some(file) = file {
                 let path =
                     file.write(&session.access.read()?.with_bearer(&response.bearer, scope))?;
@@ -222,11 +233,14 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
             session.ensure_project_option(&project).await?;
             let what = format!("credential {name} revoked");
             let credential = name.clone();
-            let request =
-                v1::RevokeCredentialRequest { mutation, credential, project: project.clone() };
-            match call!(session, CredentialsClient, revoke_credential, request).await {
+            let request = v1::RevokeCredentialRequest {
+                mutation: None,
+                credential,
+                project: project.clone(),
+            };
+            match change!(session, CredentialsClient, revoke_credential, request).await {
                 Ok(outcome) => session.finish(&what, Some(outcome)).await,
-                Err(error) => Err(explain(session, error, &name, &project).await),
+                Err(error) => Err(explain(session, error.downcast()?, &name, &project).await),
             }
         }
     }
@@ -235,6 +249,6 @@ pub(crate) async fn run(session: &Session, verb: CredentialVerb) -> Result<()> {
 /// Fails if the secret is missing. The response to a retried request has the object, but not its secret.
 pub(crate) fn ensure_secret(noun: &str, secret: &str) -> Result<()> {
     let remedy = format!("find it with `novacron {noun} list`, revoke it and create another");
-    anyhow::ensure!(!secret.is_empty(), "the {noun} was created, but its secret is lost: {remedy}");
+    ensure!(!secret.is_empty(), "the {noun} was created, but its secret is lost: {remedy}");
     Ok(())
 }

@@ -9,7 +9,7 @@ use client::v1::{self, issuers_client::IssuersClient};
 use crate::{
     Session,
     access::NewAccessFile,
-    all_pages, call,
+    all_pages, call, change,
     output::{Column, at, column, wide},
     text::read_text,
 };
@@ -96,12 +96,12 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let what =
                 format!("issuer {name} created; `novacron member add` gives its people roles");
             let client_secret = read_secret(client_secret_file.as_deref())?.unwrap_or_default();
-            let (mutation, scopes) = (session.client.new_mutation().await?, Some(scopes));
+            let scopes = Some(scopes);
             #[rustfmt::skip]
             let request = v1::CreateIssuerRequest {
-                mutation, name, url, client_id, client_secret, groups_claim, scopes,
+                mutation: None, name, url, client_id, client_secret, groups_claim, scopes,
             };
-            let outcome = call!(session, IssuersClient, create_issuer, request).await?;
+            let outcome = change!(session, IssuersClient, create_issuer, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Get { name } => {
@@ -116,8 +116,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Update { name, client_id, client_secret_file, groups_claim, scopes } => {
             let what = format!("issuer {name} updated");
+            session.track("issuer", &[("name", &name)]).await;
+            if client_secret_file.is_some() {
+                session.note_difference("client secret: replaced");
+            }
+
             let request = v1::UpdateIssuerRequest {
-                mutation: session.client.new_mutation().await?,
+                mutation: None,
                 issuer: name,
                 client_id,
                 client_secret: read_secret(client_secret_file.as_deref())?,
@@ -126,14 +131,13 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 etag: 0,
                 ..Default::default()
             };
-            let outcome = call!(session, IssuersClient, update_issuer, request).await?;
+            let outcome = change!(session, IssuersClient, update_issuer, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Delete { name } => {
             let what = format!("issuer {name} deleted, with its members");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteIssuerRequest { mutation, issuer: name };
-            let outcome = call!(session, IssuersClient, delete_issuer, request).await?;
+            let request = v1::DeleteIssuerRequest { mutation: None, issuer: name };
+            let outcome = change!(session, IssuersClient, delete_issuer, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Access { file } => {

@@ -6,7 +6,7 @@ use client::v1::{self, members_client::MembersClient};
 
 use super::credential::Limit;
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, change,
     command::compute::project::Owner,
     output::{Column, at, column, labels, wide},
 };
@@ -86,12 +86,30 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 .map_or(format!("the role {role}"), |only| format!("the actions {only}"));
             let what = format!("{} has {rights}", who.name());
             let (role, only, labels) = limit.read(session, role).await?;
-            let mutation = session.client.new_mutation().await?;
             let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
-            let request =
-                v1::AddMemberRequest { mutation, issuer, user, group, role, project, only, labels };
-            let outcome = call!(session, MembersClient, add_member, request).await?;
+            session
+                .track(
+                    "member",
+                    &[
+                        ("project", &project),
+                        ("issuer", &issuer),
+                        ("user", &user),
+                        ("group", &group),
+                    ],
+                )
+                .await;
+            let request = v1::AddMemberRequest {
+                mutation: None,
+                issuer,
+                user,
+                group,
+                role,
+                project,
+                only,
+                labels,
+            };
+            let outcome = change!(session, MembersClient, add_member, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::List => {
@@ -101,11 +119,10 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Remove { who } => {
             let what = format!("{} removed", who.name());
-            let mutation = session.client.new_mutation().await?;
             let Principal { issuer, user, group, owner: Owner { project } } = who;
             let (user, group) = (user.unwrap_or_default(), group.unwrap_or_default());
-            let request = v1::RemoveMemberRequest { mutation, issuer, user, group, project };
-            let outcome = call!(session, MembersClient, remove_member, request).await?;
+            let request = v1::RemoveMemberRequest { mutation: None, issuer, user, group, project };
+            let outcome = change!(session, MembersClient, remove_member, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

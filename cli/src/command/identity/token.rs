@@ -6,7 +6,7 @@ use client::v1::{self, tokens_client::TokensClient};
 
 use super::credential::ensure_secret;
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     output::{Column, at, column},
     when,
 };
@@ -42,9 +42,9 @@ const COLUMNS: &[Column] = &[
 ];
 
 pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
-    let mutation = session.client.new_mutation().await?;
     match verb {
         TokenVerb::Create { node, ttl } => {
+            let mutation = session.mutation(false).await?;
             let request = v1::CreateTokenRequest { mutation, node, ttl_seconds: ttl };
             let response = call!(session, TokensClient, create_token, request).await?;
             ensure_secret("token", &response.token)?;
@@ -65,8 +65,8 @@ pub(crate) async fn run(session: &Session, verb: TokenVerb) -> Result<()> {
         }
         TokenVerb::Revoke { id } => {
             let what = format!("token {id} revoked");
-            let request = v1::RevokeTokenRequest { mutation, token: id };
-            let outcome = call!(session, TokensClient, revoke_token, request).await?;
+            let request = v1::RevokeTokenRequest { mutation: None, token: id };
+            let outcome = change!(session, TokensClient, revoke_token, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }

@@ -9,8 +9,8 @@ use client::v1::{self, providers_client::ProvidersClient};
 use domain::rental::{format_micros, format_per_hour};
 
 use crate::{
-    Session, call,
-    confirm::Confirm,
+    Session, call, change,
+    confirm::{Confirm, Question},
     output::{Column, at, column, number},
     price::{parse_or_none, parse_per, parse_per_hour, parse_rate},
 };
@@ -190,8 +190,8 @@ fn is_unlikely(present: u64, new: u64) -> bool {
     low > 0 && high > low.saturating_mul(FACTOR)
 }
 
-/// Warns of an unlikely price, and asks on a terminal.
-async fn check_price(session: &Session, of: &Machine, new: u64, confirm: Confirm) -> Result<()> {
+/// Warns of an unlikely price. Returns the question that the change needs.
+async fn check_price(session: &Session, of: &Machine, new: u64) -> Question<'static> {
     let (provider, region) = (of.provider.clone(), of.region.clone());
     let request = v1::ListOffersRequest { provider, region, ..Default::default() };
     // If a name is wrong, setting the price gives the better error.
@@ -199,14 +199,14 @@ async fn check_price(session: &Session, of: &Machine, new: u64, confirm: Confirm
     let offer = offers.offers.into_iter().find(|offer| offer.machine == of.machine);
     let present = offer.map_or(0, |offer| offer.price_micros_per_hour);
     if !is_unlikely(present, new) {
-        return Ok(());
+        return Question::IfLosses;
     }
     let factor = if new > present { "more than 20 times" } else { "less than a twentieth of" };
     let [new, present] = [new, present].map(format_per_hour);
-    let warning = format!(
-        "{new} is {factor} the present price, {present}; it applies to new machines, and to running ones unless it changes a price of at least 0.001/h more than a hundredfold"
+    eprintln!(
+        "warning: {new} is {factor} the present price, {present}; it applies to new machines, and to running ones unless it changes a price of at least 0.001/h more than a hundredfold"
     );
-    confirm.warn(&warning).await
+    Question::Continue
 }
 
 pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
@@ -222,31 +222,35 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let price = price.unwrap_or_else(|| "its list price".to_owned());
             let what = format!("{extra} at provider {provider} costs {price}");
             let extra = extra.to_owned();
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::SetExtraPriceRequest { mutation, provider, extra, micros };
-            (what, call!(session, ProvidersClient, set_extra_price, request).await?)
+            let request = v1::SetExtraPriceRequest { mutation: None, provider, extra, micros };
+            (what, change!(session, ProvidersClient, set_extra_price, request).await?)
         }
         Verb::Adjust { provider, percent } => {
             let what = match percent {
                 0 => format!("prices of provider {provider} are its list prices"),
                 _ => format!("prices of provider {provider} are its list prices {percent:+} %"),
             };
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::AdjustPricesRequest { mutation, provider, percent };
-            (what, call!(session, ProvidersClient, adjust_prices, request).await?)
+            session.track("provider", &[("name", &provider)]).await;
+            let request = v1::AdjustPricesRequest { mutation: None, provider, percent };
+            (what, change!(session, ProvidersClient, adjust_prices, request).await?)
         }
-        Verb::Set { machine, price, confirm } => {
-            check_price(session, &machine, price, confirm).await?;
+        Verb::Set { machine, price, .. } => {
+            let question = check_price(session, &machine, price).await;
             let Machine { provider, region, machine } = machine;
             let what = match price {
                 0 => format!("{machine} in {region} costs its list price"),
                 _ => format!("{machine} in {region} costs {}", format_per_hour(price)),
             };
             let price_micros_per_hour = price;
-            let mutation = session.client.new_mutation().await?;
-            let request =
-                v1::SetPriceRequest { mutation, provider, region, machine, price_micros_per_hour };
-            (what, call!(session, ProvidersClient, set_price, request).await?)
+            session.track("provider", &[("name", &provider)]).await;
+            let request = v1::SetPriceRequest {
+                mutation: None,
+                provider,
+                region,
+                machine,
+                price_micros_per_hour,
+            };
+            (what, change!(session, ProvidersClient, set_price, request, question).await?)
         }
         Verb::Currency { code, dollar } => {
             let Some((code, dollar_micros)) = code.zip(dollar) else {
@@ -255,9 +259,8 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 return session.output.row(&currency, COLUMNS);
             };
             let what = format!("a US dollar costs {} {code}", format_micros(dollar_micros));
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::SetCurrencyRequest { mutation, code, dollar_micros };
-            (what, call!(session, ProvidersClient, set_currency, request).await?)
+            let request = v1::SetCurrencyRequest { mutation: None, code, dollar_micros };
+            (what, change!(session, ProvidersClient, set_currency, request).await?)
         }
     };
     session.finish(&what, Some(outcome)).await

@@ -9,8 +9,9 @@ use domain::alert::Signal;
 use serde_json::Value;
 
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     command::compute::vm::Project,
+    exit::Exit,
     output::{Column, Format, at, column, labels, number, wide},
     spec::read_selector,
     when,
@@ -104,9 +105,9 @@ pub struct Rule {
     signal: String,
     #[command(flatten)]
     test: Condition,
-    /// The period for --rises: seconds, or with a unit as in 10m.
-    #[arg(long = "within", value_name = "TIME", default_value = "1h", value_parser = when::seconds_as_ms)]
-    within_ms: u64,
+    /// The period for --rises: seconds, or with a unit as in 10m. Default: 1h.
+    #[arg(long = "within", value_name = "TIME", value_parser = when::seconds_as_ms)]
+    within_ms: Option<u64>,
     /// How long the condition must hold before the alert fires: seconds, or with a unit as in 5m.
     #[arg(long = "for", value_name = "TIME", default_value = "0", value_parser = when::seconds_as_ms)]
     for_ms: u64,
@@ -237,10 +238,9 @@ pub(crate) async fn run(session: &Session, alerts: Alerts) -> Result<()> {
         AlertVerb::Test { receiver } => receivers::test(session, receiver).await,
         AlertVerb::Ack { rule, name, project } => {
             let what = format!("alert {rule} of {name} acknowledged");
-            let mutation = session.client.new_mutation().await?;
             let project = project.resolve(session);
-            let request = v1::AcknowledgeAlertRequest { mutation, rule, name, project };
-            let outcome = call!(session, AlertsClient, acknowledge_alert, request).await?;
+            let request = v1::AcknowledgeAlertRequest { mutation: None, rule, name, project };
+            let outcome = change!(session, AlertsClient, acknowledge_alert, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }
@@ -250,8 +250,9 @@ pub(crate) async fn run_rule(session: &Session, verb: RuleVerb) -> Result<()> {
     match verb {
         RuleVerb::Set(rule) => {
             let what = format!("alert rule {} set", rule.name);
-            let request = rule.request(session.client.new_mutation().await?)?;
-            let outcome = call!(session, AlertsClient, set_alert_rule, request).await?;
+            session.track("alert-rule", &[("name", &rule.name)]).await;
+            let request = rule.request()?;
+            let outcome = change!(session, AlertsClient, set_alert_rule, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         RuleVerb::Get { name } => {
@@ -267,9 +268,8 @@ pub(crate) async fn run_rule(session: &Session, verb: RuleVerb) -> Result<()> {
         }
         RuleVerb::Delete { name } => {
             let what = format!("alert rule {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteAlertRuleRequest { mutation, alert_rule: name };
-            let outcome = call!(session, AlertsClient, delete_alert_rule, request).await?;
+            let request = v1::DeleteAlertRuleRequest { mutation: None, alert_rule: name };
+            let outcome = change!(session, AlertsClient, delete_alert_rule, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }
@@ -279,8 +279,9 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
     match verb {
         SilenceVerb::Set(silence) => {
             let what = format!("silence {} set", silence.name);
-            let request = silence.request(session.client.new_mutation().await?)?;
-            let outcome = call!(session, AlertsClient, set_silence, request).await?;
+            session.track("silence", &[("name", &silence.name)]).await;
+            let request = silence.request()?;
+            let outcome = change!(session, AlertsClient, set_silence, request).await?;
             session.finish(&what, Some(outcome)).await
         }
         SilenceVerb::List => {
@@ -290,17 +291,21 @@ pub(crate) async fn run_silence(session: &Session, verb: SilenceVerb) -> Result<
         }
         SilenceVerb::Delete { name } => {
             let what = format!("silence {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteSilenceRequest { mutation, silence: name };
-            let outcome = call!(session, AlertsClient, delete_silence, request).await?;
+            let request = v1::DeleteSilenceRequest { mutation: None, silence: name };
+            let outcome = change!(session, AlertsClient, delete_silence, request).await?;
             session.finish(&what, Some(outcome)).await
         }
     }
 }
 
 impl Rule {
-    fn request(self, mutation: Option<v1::Mutation>) -> Result<v1::SetAlertRuleRequest> {
+    fn request(self) -> Result<v1::SetAlertRuleRequest> {
         let Condition { above, below, absent: _, rises } = self.test;
+        if self.within_ms.is_some() && rises.is_none() {
+            let text = "--within is the period of --rises; for the time that a condition must hold, use --for";
+            return Err(Exit::Usage(text.to_owned()).into());
+        }
+
         let (test, value) = match (above, below, rises) {
             (Some(value), ..) => ("above", value),
             (_, Some(value), _) => ("below", value),
@@ -311,7 +316,7 @@ impl Rule {
             signal: self.signal,
             test: test.to_owned(),
             value,
-            within_ms: if test == "rises" { self.within_ms } else { 0 },
+            within_ms: if test == "rises" { self.within_ms.unwrap_or(3_600_000) } else { 0 },
             for_ms: self.for_ms,
             project: self.project,
             severity: self.severity,
@@ -320,7 +325,6 @@ impl Rule {
         };
         read_selector(&self.labels, &mut rule.labels)?;
         Ok(v1::SetAlertRuleRequest {
-            mutation,
             alert_rule: self.name,
             rule: Some(rule),
             ..Default::default()
@@ -329,7 +333,7 @@ impl Rule {
 }
 
 impl Silence {
-    fn request(self, mutation: Option<v1::Mutation>) -> Result<v1::SetSilenceRequest> {
+    fn request(self) -> Result<v1::SetSilenceRequest> {
         let seconds = self.seconds.map_or(i64::from(self.hours) * 3_600, i64::from);
         let until = jiff::Timestamp::now().checked_add(jiff::SignedDuration::from_secs(seconds));
         let until = until.context("--hours is too large")?;
@@ -341,11 +345,6 @@ impl Silence {
             reason: self.reason,
             ..Default::default()
         };
-        Ok(v1::SetSilenceRequest {
-            mutation,
-            silence: self.name,
-            what: Some(what),
-            ..Default::default()
-        })
+        Ok(v1::SetSilenceRequest { silence: self.name, what: Some(what), ..Default::default() })
     }
 }

@@ -72,6 +72,7 @@ async fn sample(session: &Session) -> Result<ClusterSample> {
         project: "-".to_owned(),
         page: Some(page),
         freshness,
+        omit_secrets: true,
         ..Default::default()
     };
     let operations = v1::ListOperationsRequest { page: Some(newest), freshness };

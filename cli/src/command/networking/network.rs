@@ -6,25 +6,24 @@ pub(crate) mod firewall;
 mod pool;
 mod why;
 
-use std::slice;
+use std::{collections::BTreeSet, slice};
 
 use anyhow::Result;
 use clap::{ArgGroup, Args, Subcommand};
 use client::v1::{self, networks_client::NetworksClient};
 use domain::network::Prefix;
 use futures_util::future::join_all;
-use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     command::{
         apply::Change,
         compute::vm::{self, Project},
     },
-    confirm::Confirm,
+    confirm::{Confirm, Question},
     exit::{Exit, exit_code},
-    manifest::{self, object::Object},
+    manifest::dialect::{self, Exported},
     output::{Column, Format, at, column, list, number, showing, showing_used, wide},
 };
 
@@ -162,10 +161,7 @@ impl List {
         (project, Some(v1::Page { filter, page_size: 1000, ..Default::default() }))
     }
 
-    fn show<T: Serialize>(&self, session: &Session, rows: &[T], columns: &[Column]) -> Result<()>
-    where
-        Object: for<'a> From<&'a T>,
-    {
+    fn show<T: Exported>(&self, session: &Session, rows: &[T], columns: &[Column]) -> Result<()> {
         if session.output.format == Format::Manifest {
             return print_manifest(rows);
         }
@@ -173,21 +169,15 @@ impl List {
     }
 }
 
-fn show<T: Serialize>(session: &Session, row: &T, columns: &[Column]) -> Result<()>
-where
-    Object: for<'a> From<&'a T>,
-{
+fn show<T: Exported>(session: &Session, row: &T, columns: &[Column]) -> Result<()> {
     if session.output.format == Format::Manifest {
         return print_manifest(slice::from_ref(row));
     }
     session.output.row(row, columns)
 }
 
-fn print_manifest<T>(rows: &[T]) -> Result<()>
-where
-    Object: for<'a> From<&'a T>,
-{
-    print!("{}", manifest::documents(rows.iter().map(Object::from))?);
+fn print_manifest<T: Exported>(rows: &[T]) -> Result<()> {
+    print!("{}", dialect::export(rows)?);
     Ok(())
 }
 
@@ -221,7 +211,11 @@ const MEMBER_COLUMNS: &[Column] = &[
 
 fn joined(row: &Value) -> String {
     let network = serde_json::from_value::<v1::Network>(row.clone()).unwrap_or_default();
-    list(&json!({ "joined": manifest::object::joined_names(&network) }), "joined")
+    let shorten = |v1::NetworkName { project, name }: &v1::NetworkName| {
+        if *project == network.project { name.clone() } else { format!("{project}/{name}") }
+    };
+    let names: BTreeSet<_> = network.joined.iter().map(shorten).collect();
+    list(&json!({ "joined": names }), "joined")
 }
 
 /// Splits `PROJECT/NAME`. A bare name is in `project`.
@@ -259,17 +253,15 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             options.show(session, &networks, &showing_used(COLUMNS, OPTIONAL, &networks))
         }
         Verb::Update(options) => update(session, options).await,
-        Verb::Delete(Delete { target: Target { name, project }, confirm }) => {
-            let v1::Network { project, etag, vms, .. } =
+        Verb::Delete(Delete { target: Target { name, project }, .. }) => {
+            let v1::Network { project, etag, .. } =
                 get(session, &project.resolve(session), &name).await?;
-            // The cluster refuses a network with VMs, so there is nothing to ask.
-            if vms.unwrap_or_default().count == 0 {
-                confirm.ask(&format!("Delete network {name} of project {project}?")).await?;
-            }
+            let text = format!("Delete network {name} of project {project}?");
+            let question = Question::Ask(&text);
             let what = format!("network {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteNetworkRequest { mutation, project, network: name, etag };
-            let outcome = call!(session, NetworksClient, delete_network, request).await?;
+            let request = v1::DeleteNetworkRequest { mutation: None, project, network: name, etag };
+            let outcome =
+                change!(session, NetworksClient, delete_network, request, question).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Join(pair) => Change::Join(pair.request(session)).make(session).await,
@@ -329,6 +321,7 @@ async fn update(session: &Session, options: Update) -> Result<()> {
         routed.retain(|kept| *kept != prefix);
     }
     routed.extend(texts(added));
+    session.track("network", &[("project", &project), ("name", &name)]).await;
     let request =
         v1::UpdateNetworkRequest { project, network: name, routed, etag, ..Default::default() };
     Change::UpdateNetwork(request).make(session).await
@@ -367,7 +360,9 @@ async fn leave(session: &Session, pair: Pair) -> Result<()> {
 async fn show_members(session: &Session, network: v1::Network) -> Result<()> {
     let v1::VmSelection { count, names } = network.vms.unwrap_or_default();
     let mut rows = Vec::new();
-    for found in join_all(names.iter().map(|name| vm::get(session, &network.project, name))).await {
+    for found in
+        join_all(names.iter().map(|name| vm::look_up(session, &network.project, name))).await
+    {
         let Some(vm) = if_exists(found)? else { continue };
         let nics = vm.spec.iter().flat_map(|spec| &spec.nics).zip(&vm.macs);
         for (_, mac) in nics.filter(|(nic, _)| nic.network == network.name) {

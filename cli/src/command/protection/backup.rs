@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     command::compute::vm::Project,
     exit::Exit,
     output::{Column, at, bytes, column, mib, plain, wide, yes_no},
@@ -243,9 +243,23 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
     }
 }
 
+/// Returns a backup with the secrets that the output shows.
 async fn get(session: &Session, project: &str, backup: &str) -> Result<v1::Backup> {
-    let (project, backup) = (project.to_owned(), backup.to_owned());
-    let request = v1::GetBackupRequest { project, backup, freshness: None };
+    read(session, project, backup, !session.output.shows_secrets()).await
+}
+
+async fn read(
+    session: &Session,
+    project: &str,
+    backup: &str,
+    omit_secrets: bool,
+) -> Result<v1::Backup> {
+    let request = v1::GetBackupRequest {
+        project: project.to_owned(),
+        backup: backup.to_owned(),
+        freshness: None,
+        omit_secrets,
+    };
     Ok(call!(session, VmBackupsClient, get_backup, request).await?)
 }
 
@@ -266,7 +280,7 @@ async fn list(
 }
 
 impl Source {
-    /// Returns the backup that the options select, with its spec.
+    /// Returns the backup that the options select.
     async fn find(&self, session: &Session) -> Result<v1::Backup> {
         let project = self.project.resolve(session);
         let found = get(session, &project, &self.backup).await?;
@@ -312,12 +326,12 @@ async fn protect(session: &Session, which: BackupRef, protected: bool) -> Result
     let verb = if protected { "protected" } else { "unprotected" };
     let done = format!("backup {} {verb}", which.id);
     let request = v1::ProtectBackupRequest {
-        mutation: session.client.new_mutation().await?,
+        mutation: None,
         project: which.project.resolve(session),
         backup: which.id,
         protected,
     };
-    let outcome = call!(session, VmBackupsClient, protect_backup, request).await?;
+    let outcome = change!(session, VmBackupsClient, protect_backup, request).await?;
     session.finish(&done, Some(outcome)).await
 }
 

@@ -3,7 +3,7 @@
 mod options;
 
 use anyhow::Result;
-use clap::{Subcommand, builder::Resettable};
+use clap::Subcommand;
 use client::v1::{self, backup_policies_client::BackupPoliciesClient};
 use domain::{Feature, backup_policy::Retention};
 use serde_json::Value;
@@ -12,7 +12,8 @@ use tonic::Code;
 use self::options::Policy;
 use crate::{
     Session, all_pages, call, change,
-    output::{Column, at, column, labels, list, number, plain, wide, yes_no},
+    confirm::Question,
+    output::{Column, at, column, labels, list, number, wide, yes_no},
     protocol, when,
 };
 
@@ -30,7 +31,7 @@ pub enum Verb {
   novacron backup-policy set mirror -l tier=gold --replica --every 1m --max-age 5m")]
     Set(Box<Policy>),
     /// Change some options of a policy, and keep the others. `--label KEY-` removes a label.
-    #[command(mut_arg("store", |store| store.required_unless_present(Resettable::Reset)))]
+    #[command(mut_args(options::for_update))]
     Update(Box<Policy>),
     /// Let a policy make, test and expire nothing for now, as while its store is serviced.
     Pause {
@@ -153,13 +154,13 @@ async fn set_paused(session: &Session, name: String, paused: bool) -> Result<()>
     let old = get(session, name.clone()).await?;
     let done = format!("backup policy {name} {}", if paused { "paused" } else { "resumed" });
     let request = v1::SetBackupPolicyRequest {
-        mutation: session.mutation(false).await?,
+        mutation: None,
         backup_policy: name,
         etag: old.etag,
         policy: Some(v1::BackupPolicy { paused, ..old }),
         create_only: false,
     };
-    let outcome = call!(session, BackupPoliciesClient, set_backup_policy, request).await?;
+    let outcome = change!(session, BackupPoliciesClient, set_backup_policy, request).await?;
     session.finish(&done, Some(outcome)).await
 }
 
@@ -181,34 +182,37 @@ async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()
     if policy.keep_deleted_seconds > 0 {
         is_new_enough?;
     }
-    let warning = old.as_ref().and_then(|old| loss_warning(old, &policy));
-    warning.iter().for_each(|warning| eprintln!("warning: {warning}"));
-    let send = async |dry_run| {
-        let (mutation, policy) = (session.mutation(dry_run).await?, Some(policy.clone()));
-        let request = v1::SetBackupPolicyRequest {
-            mutation,
-            backup_policy: name.clone(),
-            policy,
-            etag,
-            create_only: false,
-        };
-        anyhow::Ok(call!(session, BackupPoliciesClient, set_backup_policy, request).await?)
+
+    let mut question = Question::IfLosses;
+    if let Some(warning) = old.as_ref().and_then(|old| loss_warning(old, &policy)) {
+        eprintln!("warning: {warning}");
+        question = Question::Continue;
+    }
+
+    let mut request = v1::SetBackupPolicyRequest {
+        mutation: None,
+        backup_policy: name.clone(),
+        policy: Some(policy),
+        etag,
+        create_only: false,
     };
-    if dry_run || session.confirm.is_interactive() {
-        let outcome = send(true).await?;
-        let has_losses = session.warn_of_losses(&outcome.losses, outcome.more_losses);
-        if dry_run {
-            return session.report(&format!("backup policy {name} would be accepted"), outcome);
-        } else if has_losses || warning.is_some() {
-            session.confirm.ask_to_continue().await?;
-        }
+    session.track("backup-policy", &[("name", &name)]).await;
+    if dry_run {
+        request.mutation = session.mutation(true).await?;
+        let outcome =
+            call!(session, BackupPoliciesClient, set_backup_policy, request.clone()).await?;
+        session.warn_of(&outcome);
+        session.report(&format!("backup policy {name} would be accepted"), outcome)?;
+        session.print_planned_differences(&request).await;
+        return Ok(());
     }
+
+    let outcome =
+        change!(session, BackupPoliciesClient, set_backup_policy, request, question).await?;
     let done = if is_update { "updated" } else { "set" };
-    session.finish(&format!("backup policy {name} {done}"), Some(send(false).await?)).await?;
-    let new = get(session, name.clone()).await?;
-    if let Some(old) = &old {
-        changed_fields(old, &new)?.iter().for_each(|line| session.hint(line));
-    }
+    session.finish(&format!("backup policy {name} {done}"), Some(outcome)).await?;
+
+    let new = get(session, name).await?;
     // A mistyped label would otherwise go unnoticed until a backup is needed.
     session.hint(&match new.vms {
         0 => "it applies to no VM yet".to_owned(),
@@ -216,16 +220,6 @@ async fn write(session: &Session, options: Policy, is_update: bool) -> Result<()
         vms => format!("it applies to {vms} VMs"),
     });
     Ok(())
-}
-
-/// Describes each column that differs, as in `hours: 22:00-06:00 → -`.
-fn changed_fields(old: &v1::BackupPolicy, new: &v1::BackupPolicy) -> Result<Vec<String>> {
-    let rows = [serde_json::to_value(old)?, serde_json::to_value(new)?];
-    let changed = COLUMNS.iter().filter_map(|column| {
-        let [old, new] = rows.each_ref().map(|row| plain(&(column.cell)(row)));
-        (old != new).then(|| format!("{}: {old} → {new}", column.header.to_lowercase()))
-    });
-    Ok(changed.collect())
 }
 
 /// Returns a policy's counts in the order of [`PERIODS`].

@@ -8,9 +8,9 @@ use client::v1::{self, replicas_client::ReplicasClient};
 use serde_json::Value;
 
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
     command::compute::vm::Project,
-    confirm::Confirm,
+    confirm::{Confirm, Question},
     exit::Exit,
     output::{Column, Format, at, bytes, column, number, plain, showing, wide},
     when,
@@ -93,15 +93,17 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Get(target) => session.output.row(&get(session, target).await?, COLUMNS),
         Verb::Update(target) => update(session, target).await,
-        Verb::Accept { target, confirm } => {
+        Verb::Accept { target, .. } => {
             let v1::Replica { project, vm, state, age_seconds, .. } = get(session, target).await?;
+            let mut question = Question::IfLosses;
             if let Some(lost_s) = age_seconds.filter(|_| state == "waiting") {
-                confirm.warn(&format!("VM {vm} loses up to {lost_s} s of writes")).await?;
+                eprintln!("warning: VM {vm} loses up to {lost_s} s of writes");
+                question = Question::Continue;
             }
-            let (done, mutation) =
-                (format!("replica of VM {vm} accepted"), session.client.new_mutation().await?);
-            let request = v1::AcceptReplicaRequest { mutation, project, vm };
-            let outcome = call!(session, ReplicasClient, accept_replica, request).await?;
+            let done = format!("replica of VM {vm} accepted");
+            let request = v1::AcceptReplicaRequest { mutation: None, project, vm };
+            let outcome =
+                change!(session, ReplicasClient, accept_replica, request, question).await?;
             session.finish(&done, Some(outcome)).await
         }
     }
@@ -115,9 +117,9 @@ async fn get(session: &Session, Target { vm, project }: Target) -> Result<v1::Re
 async fn update(session: &Session, target: Target) -> Result<()> {
     const POLL_INTERVAL: Duration = Duration::from_millis(250);
     let (Target { vm, project }, begun) = (target.clone(), Instant::now());
-    let (mutation, project) = (session.client.new_mutation().await?, project.resolve(session));
-    let request = v1::UpdateReplicaRequest { mutation, project, vm: vm.clone() };
-    let outcome = call!(session, ReplicasClient, update_replica, request).await?;
+    let project = project.resolve(session);
+    let request = v1::UpdateReplicaRequest { mutation: None, project, vm: vm.clone() };
+    let outcome = change!(session, ReplicasClient, update_replica, request).await?;
     if session.no_wait {
         return session.report(&format!("update of the replica of VM {vm} requested"), outcome);
     }

@@ -13,8 +13,8 @@ use client::{
 use serde_json::Value;
 
 use crate::{
-    Session, all_pages, call,
-    confirm::Confirm,
+    Session, all_pages, call, change,
+    confirm::{Confirm, Question},
     output::{Column, at, bytes, column, labels, number, plain, wide, yes_no},
     protocol,
     spec::read_labels,
@@ -136,6 +136,7 @@ pub struct NewStore {
 
 /// The options of `store update`.
 #[derive(Args, Clone, Debug)]
+#[command(mut_args(crate::help::without_default))]
 pub struct StoreChange {
     /// The name of the store.
     name: String,
@@ -223,30 +224,28 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Confirm(RiskyChange { name, confirm }) => {
             if confirm.is_interactive() {
-                let warning = format!(
-                    "this cluster will delete backups in store {name} and prune it. That destroys data if another \
+                eprintln!(
+                    "warning: this cluster will delete backups in store {name} and prune it. That destroys data if another \
                      cluster or restic still writes there."
                 );
-                confirm.warn(&warning).await?;
             }
             records::await_idle(session, &name).await?;
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::ConfirmStoreRequest { mutation, store: name.clone() };
-            let outcome = call!(session, StoresClient, confirm_store, request).await?;
+            let request = v1::ConfirmStoreRequest { mutation: None, store: name.clone() };
+            let outcome =
+                change!(session, StoresClient, confirm_store, request, Question::Continue).await?;
             session.finish(&format!("store {name} confirmed"), Some(outcome)).await
         }
         Verb::AcceptLoss(RiskyChange { name, confirm }) => {
             records::accept_loss(session, &name, confirm).await
         }
         Verb::Assign { name, to_project } => records::assign(session, &name, &to_project).await,
-        Verb::Delete(RiskyChange { name, confirm }) => {
+        Verb::Delete(RiskyChange { name, .. }) => {
             let question = format!(
                 "Remove store {name}? Its backups stay in the repository, but you need its password to add it again."
             );
-            confirm.ask(&question).await?;
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteStoreRequest { mutation, store: name.clone() };
-            let outcome = call!(session, StoresClient, delete_store, request).await?;
+            let question = Question::Ask(&question);
+            let request = v1::DeleteStoreRequest { mutation: None, store: name.clone() };
+            let outcome = change!(session, StoresClient, delete_store, request, question).await?;
             session.finish(&format!("store {name} removed"), Some(outcome)).await
         }
     }
@@ -335,6 +334,12 @@ async fn update(session: &Session, change: StoreChange) -> Result<()> {
             request.remove_labels.push(key.to_owned());
         }
     }
+
+    session.track("store", &[("name", &change.name)]).await;
+    if request.secret.is_some() {
+        session.note_difference("password or credentials: replaced");
+    }
+
     request.mutation = session.client.new_mutation().await?;
     let client = slow_client(session);
     let response = client.call(request, async |channel, request| {
@@ -352,10 +357,9 @@ pub(crate) async fn run_job(
     done: &str,
 ) -> Result<()> {
     records::await_idle(session, store).await?;
-    let mutation = session.client.new_mutation().await?;
     let (store, job) = (store.to_owned(), job.to_owned());
-    let request = v1::RunStoreJobRequest { mutation, store, job, read_percent };
-    let outcome = call!(session, StoresClient, run_store_job, request).await?;
+    let request = v1::RunStoreJobRequest { mutation: None, store, job, read_percent };
+    let outcome = change!(session, StoresClient, run_store_job, request).await?;
     session.finish(done, Some(outcome)).await
 }
 

@@ -8,11 +8,11 @@ use client::v1::{self, standbys_client::StandbysClient};
 use serde_json::Value;
 
 use crate::{
-    Session, all_pages, call,
-    command::{compute::vm::remote::RemoteFlags, networking::network::if_exists},
-    confirm::Confirm,
+    Session, all_pages, call, change,
+    command::compute::vm::remote::RemoteFlags,
+    confirm::{Confirm, Question},
     exit::Exit,
-    manifest::{self, object::Object},
+    manifest::{self, dialect::Export},
     output::{Column, Format, at, column, list, plain, wide, yes_no},
     unit::parse_bandwidth,
     when,
@@ -93,6 +93,7 @@ pub struct Asking {
 
 /// The options of `standby set`.
 #[derive(Args, Clone, Debug)]
+#[command(mut_arg("keep", |keep| crate::help::without_sentences(keep, &["It applies to clouds"])))]
 pub struct Spec {
     /// The name of the project.
     project: String,
@@ -112,8 +113,8 @@ pub struct Spec {
     /// The recovery time objective: the time from a failover until the last VM is up.
     #[arg(long, value_name = "TIME", default_value = "30m", value_parser = when::seconds)]
     rto: u32,
-    /// The check that all VMs or one must pass to be up: tcp:PORT, http:PORT/PATH or agent. Can be repeated. Without one,
-    /// a guest only has to run.
+    /// The check that all VMs or one must pass to be up: tcp:PORT, http:PORT/PATH or agent. Repeat it for other
+    /// VMs. Without one, a guest only has to run.
     #[arg(long = "check", value_name = "[VM=]CHECK")]
     checks: Vec<String>,
     /// The timeout for each VM to come up.
@@ -207,28 +208,34 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Switchover(asking) => run::switch_over(session, asking).await,
         Verb::Failover { asking, force, .. } => run::fail_over(session, asking, force).await,
         Verb::Cancel(Target { project }) => {
-            let (done, mutation) =
-                (format!("run of project {project} cancelled"), session.mutation(false).await?);
-            let request = v1::CancelStandbyRequest { mutation, project };
-            let outcome = call!(session, StandbysClient, cancel_standby, request).await?;
+            let done = format!("run of project {project} cancelled");
+            let request = v1::CancelStandbyRequest { mutation: None, project };
+            let outcome = change!(session, StandbysClient, cancel_standby, request).await?;
             session.finish(&done, Some(outcome)).await
         }
-        Verb::Confirm(Asking { project, confirm }) => {
-            confirm.warn("if the standby site has taken over, or does so before it hears from this one, the VMs will run twice").await?;
-            let (done, mutation) =
-                (format!("project {project} confirmed"), session.mutation(false).await?);
-            let request = v1::ConfirmStandbyRequest { mutation, project };
-            let outcome = call!(session, StandbysClient, confirm_standby, request).await?;
+        Verb::Confirm(Asking { project, .. }) => {
+            eprintln!(
+                "warning: if the standby site has taken over, or does so before it hears from this one, the VMs will run twice"
+            );
+            let done = format!("project {project} confirmed");
+            let request = v1::ConfirmStandbyRequest { mutation: None, project };
+            let outcome =
+                change!(session, StandbysClient, confirm_standby, request, Question::Continue)
+                    .await?;
             session.finish(&done, Some(outcome)).await
         }
-        Verb::Delete(Asking { project, confirm }) => {
+        Verb::Delete(Asking { project, .. }) => {
+            let mut question = Question::IfLosses;
             if get(session, &project).await?.outbound.is_some() {
-                confirm.warn("guests will start here without asking whether the standby site has taken over").await?;
+                eprintln!(
+                    "warning: guests will start here without asking whether the standby site has taken over"
+                );
+                question = Question::Continue;
             }
-            let (done, mutation) =
-                (format!("standby of project {project} deleted"), session.mutation(false).await?);
-            let request = v1::DeleteStandbyRequest { mutation, project };
-            let outcome = call!(session, StandbysClient, delete_standby, request).await?;
+            let done = format!("standby of project {project} deleted");
+            let request = v1::DeleteStandbyRequest { mutation: None, project };
+            let outcome =
+                change!(session, StandbysClient, delete_standby, request, question).await?;
             session.finish(&done, Some(outcome)).await
         }
     }
@@ -239,26 +246,13 @@ async fn get(session: &Session, project: &str) -> Result<v1::Standby> {
     Ok(call!(session, StandbysClient, get_standby, request).await?)
 }
 
-/// Returns a project's standby for comparison with a manifest, whose `to` and `witness` may omit the project there.
-pub(crate) async fn current(
-    session: &Session,
-    project: &str,
-    wanted: &v1::StandbySpec,
-) -> Result<Option<Object>> {
-    session.ensure_protocol("`standby`", domain::Feature::Remote.protocol()).await?;
-    let mut standby = if_exists(get(session, project).await)?.unwrap_or_default();
-    if let Some(v1::StandbySide { spec: Some(spec), .. }) = &mut standby.outbound {
-        for (site, wanted) in [(&mut spec.to, &wanted.to), (&mut spec.witness, &wanted.witness)] {
-            if site.split('/').next() == Some(wanted) {
-                wanted.clone_into(site);
-            }
-        }
-    }
-    Ok(manifest::standby::object(&standby))
-}
-
+/// Leaves out the standbys for which this cluster only receives copies.
 fn print_manifest(standbys: &[v1::Standby]) -> Result<()> {
-    print!("{}", manifest::documents(standbys.iter().filter_map(manifest::standby::object))?);
+    let exports = standbys.iter().filter_map(|standby| {
+        let spec = standby.outbound.as_ref()?.spec.as_ref()?;
+        Some(Export { kind: "standby", name: &standby.project, project: &standby.project, spec })
+    });
+    print!("{}", manifest::documents(exports)?);
     Ok(())
 }
 
@@ -298,20 +292,46 @@ async fn set(session: &Session, options: Spec) -> Result<()> {
             Exit::Usage("--rpo, --rto and --check-timeout must be above 0".to_owned()).into()
         );
     }
+
+    let twice = |vms: &str| {
+        anyhow::Error::from(Exit::Usage(format!(
+            "--check: a VM has only one check; give one for {vms}"
+        )))
+    };
     for text in options.checks {
         // The path of an HTTP check may have a `=` too.
         match text.split_once('=').filter(|(vm, _)| !vm.contains(':')) {
-            Some((vm, check)) => _ = spec.checks.insert(vm.to_owned(), check.to_owned()),
-            None => spec.check = text,
+            Some((vm, check)) => {
+                if spec
+                    .checks
+                    .insert(vm.to_owned(), check.to_owned())
+                    .is_some_and(|other| other != check)
+                {
+                    return Err(twice(&format!("VM {vm}")));
+                }
+            }
+            None if spec.check.is_empty() || spec.check == text => spec.check = text,
+            None => return Err(twice("all VMs")),
         }
     }
-    let (project, mutation) = (options.project, session.mutation(options.dry_run).await?);
-    let request =
-        v1::SetStandbyRequest { mutation, project: project.clone(), spec: Some(spec.clone()) };
-    let outcome = call!(session, StandbysClient, set_standby, request).await?;
+
+    let project = options.project;
+    let mut request = v1::SetStandbyRequest {
+        mutation: None,
+        project: project.clone(),
+        spec: Some(spec.clone()),
+    };
+    session.track("standby", &[("project", &project)]).await;
     if options.dry_run {
-        return session.report(&format!("standby of project {project} would be accepted"), outcome);
+        request.mutation = session.mutation(true).await?;
+        let outcome = call!(session, StandbysClient, set_standby, request.clone()).await?;
+        session.warn_of(&outcome);
+        session.report(&format!("standby of project {project} would be accepted"), outcome)?;
+        session.print_planned_differences(&request).await;
+        return Ok(());
     }
+
+    let outcome = change!(session, StandbysClient, set_standby, request).await?;
     session.finish(&format!("standby of project {project} set"), Some(outcome)).await?;
     let copies = get(session, &project).await?.outbound.unwrap_or_default().copies;
     for vm in spec.checks.keys().filter(|vm| copies.iter().all(|copy| copy.vm != **vm)) {

@@ -55,7 +55,12 @@ async fn joined_machine_manages_the_cluster_until_its_node_is_removed() {
     admin.ok("cluster remove m2");
     tokio::time::timeout(LIMIT, node.wait()).await.unwrap().unwrap();
     check(run("--access own.json credential list").await, "revoked");
-    check(run("node reset --yes -c m2.toml").await, "novacron init");
+
+    let mut other: serde_json::Value = serde_json::from_str(&first).unwrap();
+    other["server_name"] = "other".into();
+    std::fs::write(path("other.json"), other.to_string()).unwrap();
+    check(run("--access other.json node reset --yes -c m2.toml").await, "selects another cluster");
+    check(run("--access own.json node reset --yes -c m2.toml").await, "novacron init");
 
     assert_ne!(join().await, first);
     assert_eq!(std::fs::read_to_string(path("own.json.old1")).unwrap(), first);

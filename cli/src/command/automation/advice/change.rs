@@ -34,7 +34,7 @@ impl Action<'_> {
     async fn send(self, session: &Session, row: &v1::Advice, dry_run: bool) -> Result<()> {
         let mutation = session.mutation(dry_run).await?;
         let (advice, lose_disks) = (row.id, loses_disks(row));
-        match self {
+        let outcome = match self {
             Action::Apply(when) => {
                 let when = when.to_owned();
                 let request = v1::ApplyAdviceRequest { mutation, advice, when, lose_disks };
@@ -49,6 +49,7 @@ impl Action<'_> {
                 call!(session, AdvisorClient, dismiss_advice, request).await?
             }
         };
+        session.warn_of(&outcome);
         Ok(())
     }
 }

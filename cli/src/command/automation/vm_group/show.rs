@@ -92,7 +92,8 @@ fn decimal(row: &Value, field: &str) -> String {
 pub(super) async fn groups(session: &Session, options: &network::List) -> Result<()> {
     let (project, page) = options.scope(session);
     let columns = showing(COLUMNS, "PROJECT", project == "-");
-    let request = v1::ListVmGroupsRequest { project, page, freshness: None };
+    let omit_secrets = !session.output.shows_secrets();
+    let request = v1::ListVmGroupsRequest { project, page, freshness: None, omit_secrets };
     let (groups, _) = all_pages!(session, VmGroupsClient, list_vm_groups, request, vm_groups);
     show_manifest(session, &groups).unwrap_or_else(|| session.output.rows(&groups, &columns))
 }
@@ -114,7 +115,9 @@ pub(super) async fn group(session: &Session, group: &v1::VmGroup) -> Result<()> 
     session.output.note(&problem(session, group).unwrap_or_default());
     let filter = format!("group={}", group.name);
     let page = v1::Page { filter, page_size: 1000, ..Default::default() };
-    session.output.details(&vm::list(session, &group.project, page).await?.0, MEMBER_COLUMNS)?;
+    session
+        .output
+        .details(&vm::list(session, &group.project, page, true).await?, MEMBER_COLUMNS)?;
     session.output.details(&group.activities, ACTIVITY_COLUMNS)
 }
 
@@ -142,7 +145,7 @@ pub(super) fn problem(session: &Session, group: &v1::VmGroup) -> Option<String> 
 
 pub(super) async fn why(session: &Session, Target { name, project }: Target) -> Result<()> {
     let (project, freshness) = (project.resolve(session), session.freshness());
-    let request = v1::GetVmGroupRequest { project, vm_group: name, freshness };
+    let request = v1::GetVmGroupRequest { project, vm_group: name, freshness, omit_secrets: true };
     let explanation = call!(session, VmGroupsClient, explain_vm_group, request).await?;
     if session.output.is_structured() {
         return session.output.row(&explanation, &[]);

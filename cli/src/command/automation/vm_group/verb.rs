@@ -1,6 +1,6 @@
 //! The commands for VM groups, and their options.
 
-use clap::{Arg, Args, Subcommand};
+use clap::{Args, Subcommand};
 use client::v1;
 
 use crate::{
@@ -10,7 +10,7 @@ use crate::{
     },
     confirm::Confirm,
     exit::Exit,
-    spec::SpecFlags,
+    spec::{SpecFlags, help},
     when,
 };
 
@@ -127,7 +127,7 @@ pub struct Member {
 
 /// The options of `vm-group create`.
 #[derive(Args, Clone, Debug)]
-#[command(mut_args(adapt_help))]
+#[command(mut_args(help::for_template))]
 pub struct Create {
     #[command(flatten)]
     pub(super) target: Target,
@@ -141,7 +141,7 @@ pub struct Create {
 
 /// The options of `vm-group update`.
 #[derive(Args, Clone, Debug)]
-#[command(mut_args(adapt_help))]
+#[command(mut_args(help::for_template_update))]
 pub struct Update {
     #[command(flatten)]
     pub(super) target: Target,
@@ -149,16 +149,6 @@ pub struct Update {
     pub(super) rules: Rules,
     #[command(flatten, next_help_heading = TEMPLATE_HEADING)]
     pub(super) template: SpecFlags,
-}
-
-/// Adapts the help for the options of `vm create` to a template.
-fn adapt_help(option: Arg) -> Arg {
-    match option.get_id().as_str() {
-        "until" | "deletion_protection" => option.hide(true),
-        "publish" => option.help("Spread the connections to a port of every host over the healthy VMs: `443`, `53/udp`, or `8443:443` with the \
-             hosts' port first; repeat for more. `none` for no port. It replaces all published ports"),
-        _ => option,
-    }
 }
 
 /// The options for everything in a group's spec but the template.

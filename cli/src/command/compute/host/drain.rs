@@ -49,9 +49,8 @@ pub(super) async fn run(session: &Session, name: &str, restart_unmovable: bool) 
     for row in unmovable.iter().filter(|_| !session.output.is_structured()) {
         eprintln!("VM {}/{} cannot leave: {}", row.project, row.vm, plain(&row.reason));
     }
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::ScheduleHostRequest { mutation, host: name.to_owned() };
-    let outcome = call!(session, HostsClient, drain_host, request).await?;
+    let request = v1::ScheduleHostRequest { mutation: None, host: name.to_owned() };
+    let outcome = change!(session, HostsClient, drain_host, request).await?;
     session.client.record_revision(outcome.revision);
     if session.no_wait {
         return session.print_accepted(&outcome.operation, &outcome);
@@ -65,7 +64,7 @@ pub(super) async fn run(session: &Session, name: &str, restart_unmovable: bool) 
 /// Stops a VM with devices, so that the drain can move it, and starts it again. It keeps running if no host has room.
 async fn restart_elsewhere(session: &Session, host: &str, row: &v1::DrainRow) -> Result<()> {
     let (project, vm) = (row.project.clone(), row.vm.clone());
-    let found = vm::get(session, &project, &vm).await?;
+    let found = vm::look_up(session, &project, &vm).await?;
     let request =
         v1::ExplainVmRequest { project: project.clone(), vm: vm.clone(), ..Default::default() };
     let hosts = call!(session, VmsClient, explain_vm, request).await?.hosts;
@@ -85,7 +84,7 @@ async fn restart_elsewhere(session: &Session, host: &str, row: &v1::DrainRow) ->
         |it: &v1::DrainRow| (&it.project, &it.vm) == (&project, &vm) && it.fate != "stays";
     while started.elapsed() < session.timeout
         && (preview(session, host).await?.iter().any(is_leaving)
-            || !vm::get(session, &project, &vm).await?.operation.is_empty())
+            || !vm::look_up(session, &project, &vm).await?.operation.is_empty())
     {
         tokio::time::sleep(POLL_INTERVAL).await;
     }

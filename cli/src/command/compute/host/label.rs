@@ -7,7 +7,7 @@ use domain::{host::COUNTRY_LABEL, territory::country_code, vm::agreement_last_da
 use jiff::{Timestamp, civil::Date, tz::Offset};
 
 use super::selection;
-use crate::{Session, call, spec::read_labels};
+use crate::{Session, change, spec::read_labels};
 
 /// The options of `host label`.
 #[derive(Args, Clone, Debug)]
@@ -43,9 +43,9 @@ pub(super) async fn run(session: &Session, flags: LabelFlags) -> Result<()> {
     };
     for host in hosts {
         let what = format!("labels of host {host} changed");
-        let mutation = session.client.new_mutation().await?;
-        let request = v1::LabelHostRequest { mutation, host, ..change.clone() };
-        let outcome = call!(session, HostsClient, label_host, request).await?;
+        session.track("host", &[("name", &host)]).await;
+        let request = v1::LabelHostRequest { mutation: None, host, ..change.clone() };
+        let outcome = change!(session, HostsClient, label_host, request).await?;
         session.finish(&what, Some(outcome)).await?;
     }
     let today = Offset::UTC.to_datetime(Timestamp::now()).date();

@@ -7,7 +7,7 @@ use client::v1::{self, hosts_client::HostsClient};
 use domain::Feature;
 use indicatif::ProgressBar;
 
-use crate::{Session, call, exit::Exit, output::plain};
+use crate::{Session, call, change, exit::Exit, output::plain};
 
 /// The default of `--timeout`. Servers boot slowly, and the cluster has its own deadlines.
 const TIMEOUT: Duration = Duration::from_secs(3_600);
@@ -34,17 +34,15 @@ const TEST: Change = Change {
 
 pub(super) async fn sleep(session: &Session, name: &str) -> Result<()> {
     session.ensure_protocol("host sleep", Feature::SleepingHosts.protocol()).await?;
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::SleepHostRequest { mutation, host: name.to_owned() };
-    let outcome = call!(session, HostsClient, sleep_host, request).await?;
+    let request = v1::SleepHostRequest { mutation: None, host: name.to_owned() };
+    let outcome = change!(session, HostsClient, sleep_host, request).await?;
     follow(session, name, &outcome, &SLEEP).await
 }
 
 pub(super) async fn wake(session: &Session, name: &str, test: bool) -> Result<()> {
     session.ensure_protocol("host wake", Feature::SleepingHosts.protocol()).await?;
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::WakeHostRequest { mutation, host: name.to_owned(), test };
-    let outcome = call!(session, HostsClient, wake_host, request).await?;
+    let request = v1::WakeHostRequest { mutation: None, host: name.to_owned(), test };
+    let outcome = change!(session, HostsClient, wake_host, request).await?;
     follow(session, name, &outcome, if test { &TEST } else { &WAKE }).await
 }
 

@@ -23,7 +23,7 @@ pub(super) async fn create(
     name: String,
     vm: &str,
 ) -> Result<v1::Outcome> {
-    let vm = vm::get(
+    let vm = vm::look_up(
         session,
         if project.is_empty() { Connection::project(session) } else { project },
         vm,

@@ -6,7 +6,7 @@ use client::v1::{self, vms_client::VmsClient};
 
 use super::{Project, import};
 use crate::{
-    Session, call,
+    Session, call, change,
     exit::Exit,
     output::{Column, at, column, list, number, plain},
     price,
@@ -69,13 +69,13 @@ pub(super) async fn run(session: &Session, adopt: Adopt) -> Result<()> {
     }
     let name = name.unwrap_or_else(|| import::sanitize_name(&found.name));
     let request = v1::AdoptVmRequest {
-        mutation: session.client.new_mutation().await?,
+        mutation: None,
         host,
         domain: found.uuid,
         project: project.resolve(session),
         name: name.clone(),
         accept_losses: yes,
     };
-    let outcome = call!(session, VmsClient, adopt_vm, request).await?;
+    let outcome = change!(session, VmsClient, adopt_vm, request).await?;
     session.finish_vm(&name, "adopted", &outcome).await
 }

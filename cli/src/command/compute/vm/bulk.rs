@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Result, bail};
 use client::v1::{self, vms_client::VmsClient};
 
-use super::{MigrateFlags, Selection, filter::from_selector, get, list};
-use crate::{Session, call, exit::Exit, progress::still_running_text, report};
+use super::{MigrateFlags, Selection, filter::from_selector, list, read};
+use crate::{Session, call, confirm::Question, exit::Exit, progress::still_running_text, report};
 
 /// The action to apply to each VM.
 #[derive(Clone, Copy)]
@@ -43,12 +43,16 @@ fn unique(names: &[String]) -> impl Iterator<Item = &String> {
 }
 
 /// Fetches the selected VMs.
-pub(super) async fn selected_vms(session: &Session, selection: &Selection) -> Result<Vec<v1::Vm>> {
+pub(super) async fn selected_vms(
+    session: &Session,
+    selection: &Selection,
+    omit_secrets: bool,
+) -> Result<Vec<v1::Vm>> {
     let project = &selection.project.resolve(session);
     let Some(filter) = &selection.selector else {
         let mut vms = Vec::new();
         for name in unique(&selection.names) {
-            vms.push(get(session, project, name).await?);
+            vms.push(read(session, project, name, omit_secrets).await?);
         }
         return Ok(vms);
     };
@@ -58,7 +62,7 @@ pub(super) async fn selected_vms(session: &Session, selection: &Selection) -> Re
         return Err(Exit::Usage(message.to_owned()).into());
     }
     let page = v1::Page { filter: from_selector(filter), page_size: 1000, ..Default::default() };
-    let (vms, _) = list(session, project, page).await?;
+    let vms = list(session, project, page, omit_secrets).await?;
     if vms.is_empty() {
         return Err(Exit::NotFound("no VM matches the filter".to_owned()).into());
     }
@@ -81,8 +85,19 @@ pub(super) async fn apply_to_each(
     ensure_not_empty(&selection)?;
     let names: Vec<String> = match &selection.selector {
         None => unique(&selection.names).cloned().collect(),
-        Some(_) => selected_vms(session, &selection).await?.into_iter().map(|vm| vm.name).collect(),
+        Some(_) => {
+            selected_vms(session, &selection, true).await?.into_iter().map(|vm| vm.name).collect()
+        }
     };
+    let project = selection.project.resolve(session);
+
+    // `vm delete` has asked already.
+    let is_dry_run = matches!(action, Action::Migrate(flags) if flags.dry_run);
+    if session.confirm.is_interactive() && !is_dry_run && !matches!(action, Action::Delete { .. }) {
+        let checked = check_each(session, &project, &names, action).await;
+        session.confirm_change(&checked.outcome, Question::IfLosses).await?;
+    }
+
     let print_error = |error: &anyhow::Error| {
         if session.output.is_structured() {
             eprintln!("{}", report::error_json(error));
@@ -94,13 +109,13 @@ pub(super) async fn apply_to_each(
     let mut accepted = BTreeMap::new();
     let mut last_error = None;
     for name in names {
-        match send_action(session, &selection.project.resolve(session), &name, action).await {
-            Ok(_)
+        match send_action(session, &project, &name, action, is_dry_run).await {
+            Ok(outcome)
                 if let Action::Migrate(flags) = action
-                    && flags.dry_run =>
+                    && is_dry_run =>
             {
-                super::cloud::explain(session, &selection.project.resolve(session), &name, flags)
-                    .await?;
+                session.warn_of(&outcome);
+                super::cloud::explain(session, &project, &name, flags).await?;
                 session.finish(&format!("VM {name} can be migrated"), None).await?;
             }
             Ok(outcome) => {
@@ -129,33 +144,64 @@ pub(super) async fn apply_to_each(
     last_error.map_or(Ok(()), Err)
 }
 
+/// The result of a dry run for each VM.
+#[derive(Default)]
+pub(super) struct Checked {
+    /// All losses and warnings.
+    pub(super) outcome: v1::Outcome,
+    /// The names of the VMs for which the action would be refused, each with the reason.
+    pub(super) refusals: Vec<(String, client::Error)>,
+}
+
+pub(super) async fn check_each(
+    session: &Session,
+    project: &str,
+    names: &[String],
+    action: Action<'_>,
+) -> Checked {
+    let mut checked = Checked::default();
+    for name in names {
+        match send_action(session, project, name, action, true).await {
+            Ok(outcome) => {
+                checked.outcome.losses.extend(outcome.losses);
+                checked.outcome.more_losses += outcome.more_losses;
+                checked.outcome.warnings.extend(outcome.warnings);
+            }
+            Err(error) => checked.refusals.push((name.clone(), error)),
+        }
+    }
+    checked
+}
+
 async fn send_action(
     session: &Session,
     project: &str,
     name: &str,
     action: Action<'_>,
+    is_dry_run: bool,
 ) -> Result<v1::Outcome, client::Error> {
     let (project, vm) = (project.to_owned(), name.to_owned());
     let mutation = session.client.new_mutation().await?;
-    let request = v1::VmActionRequest { mutation, project: project.clone(), vm: vm.clone() };
+    let mutation = mutation.map(|mutation| v1::Mutation { validate_only: is_dry_run, ..mutation });
+    let request = v1::VmActionRequest {
+        mutation: mutation.clone(),
+        project: project.clone(),
+        vm: vm.clone(),
+    };
     match action {
         Action::Start => call!(session, VmsClient, start_vm, request).await,
         Action::Rescue => call!(session, VmsClient, rescue_vm, request).await,
         Action::Pause => call!(session, VmsClient, pause_vm, request).await,
         Action::Resume => call!(session, VmsClient, resume_vm, request).await,
         Action::Stop { force } => {
-            let mutation = session.client.new_mutation().await?;
             let stop = v1::StopVmRequest { mutation, project, vm, force };
             call!(session, VmsClient, stop_vm, stop).await
         }
         Action::Reboot { force } => {
-            let mutation = session.client.new_mutation().await?;
             let reboot = v1::RebootVmRequest { mutation, project, vm, force };
             call!(session, VmsClient, reboot_vm, reboot).await
         }
         Action::Migrate(flags) => {
-            let mutation = session.client.new_mutation().await?;
-            let mutation = mutation.map(|it| v1::Mutation { validate_only: flags.dry_run, ..it });
             let migrate = v1::MigrateVmRequest {
                 mutation,
                 project,
@@ -172,7 +218,6 @@ async fn send_action(
             call!(session, VmsClient, migrate_vm, migrate).await
         }
         Action::Delete { now } => {
-            let mutation = session.client.new_mutation().await?;
             let delete = v1::DeleteVmRequest { mutation, project, vm, etag: 0, now };
             call!(session, VmsClient, delete_vm, delete).await
         }

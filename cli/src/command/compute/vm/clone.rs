@@ -1,12 +1,12 @@
 //! Clones: `vm clone`, and the spec for `vm create --from`.
 
-use super::{Project, create, ensure_name_free, get, identity, placement};
+use super::{Project, create, ensure_name_free, identity, look_up, placement};
 use crate::{
     Session,
     command::compute::snapshot,
     exit::Exit,
     output::plain,
-    spec::{SpecFlags, place},
+    spec::{SpecFlags, help, place},
 };
 use anyhow::Result;
 use clap::Args;
@@ -14,7 +14,7 @@ use client::v1;
 
 /// The options of `vm clone`.
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("image", |image| image.hide(true)))]
+#[command(mut_args(help::for_clone))]
 pub struct CloneVm {
     /// The name or id of the VM.
     name: String,
@@ -37,7 +37,7 @@ pub(super) async fn run(session: &Session, options: CloneVm) -> Result<()> {
     }
     let CloneVm { name, new_name, project, stopped, spec: flags } = options;
     let project = project.resolve(session);
-    let v1::Vm { name: vm, spec: source, .. } = get(session, &project, &name).await?;
+    let v1::Vm { name: vm, spec: source, .. } = look_up(session, &project, &name).await?;
     ensure_name_free(session, &project, &new_name, "").await?;
     let temporary = snapshot::Temporary::new(&project, &vm, "clone");
     let snapshot::Temporary { project, vm, name: snapshot } = &temporary;
@@ -95,7 +95,8 @@ pub(super) async fn spec(
     flags: SpecFlags,
 ) -> Result<v1::VmSpec> {
     let found =
-        snapshot::get(session, project.to_owned(), vm.to_owned(), snapshot.to_owned()).await?;
+        snapshot::get(session, project.to_owned(), vm.to_owned(), snapshot.to_owned(), false)
+            .await?;
     let skipped = found.skipped_volumes.iter().filter(|volume| volume.reason != "attached_later");
     for volume in found.volumes.iter().chain(skipped.map(|volume| &volume.name)) {
         eprintln!("warning: volume {volume} of VM {vm} is not cloned; a clone gets no volumes");
@@ -103,7 +104,7 @@ pub(super) async fn spec(
     let origin = found.spec.unwrap_or_default();
     let mut spec = v1::VmSpec { deletion_protection: false, ..identity::for_clone(&origin) };
     spec.until.clear();
-    let current = get(session, project, vm).await?.spec.unwrap_or_default();
+    let current = look_up(session, project, vm).await?.spec.unwrap_or_default();
     place::inherit(&mut spec, &current);
     flags.apply_to(&mut spec)?;
     place::ensure_inherited(&spec, &current)?;

@@ -12,7 +12,7 @@ use super::{Project, clone, identity, placement};
 use crate::{
     Session, call,
     exit::Exit,
-    spec::{SpecFlags, nic, ssh_keys},
+    spec::{SpecFlags, help, nic, ssh_keys},
 };
 
 /// The image without files that VMs name if they bring their disks along.
@@ -20,6 +20,7 @@ const IMPORTED: &str = "adopted";
 
 /// The options of `vm create`.
 #[derive(Args, Clone, Debug)]
+#[command(mut_args(help::for_create))]
 pub struct Create {
     /// The name of the VM.
     name: String,
@@ -30,7 +31,8 @@ pub struct Create {
     #[command(flatten)]
     keys: SshKeyFlags,
     /// Start with the disks of a snapshot instead of an image. Unset options come from the snapshot, except
-    /// for fixed addresses: without --network-config, the clone of such a VM uses DHCP.
+    /// for fixed addresses: without --network-config, the clone of such a VM uses DHCP. --root-disk and
+    /// --disk then grow its disks.
     #[arg(long, value_name = "VM/SNAPSHOT", value_parser = snapshot_of, conflicts_with_all = ["image", "ssh_keys"])]
     from: Option<(String, String)>,
     /// Start with a clone of this RBD image in --pool, which a stopped VM of OpenStack or another system has. The first
@@ -57,7 +59,7 @@ pub(crate) struct SshKeyFlags {
         help_heading = "Guest"
     )]
     ssh_keys: Vec<PathBuf>,
-    /// Give the guest no SSH keys.
+    /// Do not give the guest your SSH keys.
     #[arg(long, conflicts_with = "ssh_keys", help_heading = "Guest")]
     no_ssh_keys: bool,
 }

@@ -6,13 +6,14 @@ use client::v1;
 
 use super::{
     COLUMNS, Selection,
-    bulk::{Action, apply_to_each, ensure_not_empty, selected_vms},
+    bulk::{Action, apply_to_each, check_each, ensure_not_empty, selected_vms},
     deleted,
 };
 use crate::{
     Session,
     command::compute::{snapshot, volume},
-    confirm::Confirm,
+    confirm::{Confirm, Question},
+    output::plain,
 };
 
 /// The options of `vm delete`.
@@ -34,9 +35,9 @@ pub(super) async fn run(session: &Session, options: Delete) -> Result<()> {
     let Delete { mut selection, confirm, dry_run, now } = options;
     ensure_not_empty(&selection)?;
     if dry_run {
-        return session.output.rows(&selected_vms(session, &selection).await?, COLUMNS);
+        return show_dry_run(session, &selection, now).await;
     }
-    let vms = match selected_vms(session, &selection).await {
+    let vms = match selected_vms(session, &selection, true).await {
         Ok(vms) => vms,
         Err(error) if confirm.is_interactive() => return Err(error),
         // `each` reports a missing VM, and deletes the others.
@@ -47,14 +48,37 @@ pub(super) async fn run(session: &Session, options: Delete) -> Result<()> {
     }
     let project = selection.project.resolve(session);
     if confirm.is_interactive() {
-        confirm.ask(&confirmation_prompt(session, &project, &vms, now).await?).await?;
         // Delete only the confirmed VMs, not others that match the filter by now.
         selection.names = vms.iter().map(|vm| vm.name.clone()).collect();
         selection.selector = None;
+
+        let checked =
+            check_each(session, &project, &selection.names, Action::Delete { now }).await.outcome;
+        let question = confirmation_prompt(session, &project, &vms, now, &checked.losses).await?;
+        session.confirm_change(&checked, Question::Ask(&question)).await?;
     }
     apply_to_each(session, selection, Action::Delete { now }).await?;
     if !now && !session.no_wait && session.output.is_table() {
         deleted::hint_at_undelete(session, project, &vms).await;
+    }
+    Ok(())
+}
+
+/// Lists the selected VMs, with what their deletion takes along and what the cluster would refuse.
+async fn show_dry_run(session: &Session, selection: &Selection, now: bool) -> Result<()> {
+    let vms = selected_vms(session, selection, !session.output.shows_secrets()).await?;
+    session.output.rows(&vms, COLUMNS)?;
+    if !session.output.is_table() {
+        return Ok(());
+    }
+
+    let names: Vec<String> = vms.into_iter().map(|vm| vm.name).collect();
+    let checked =
+        check_each(session, &selection.project.resolve(session), &names, Action::Delete { now })
+            .await;
+    session.warn_of(&checked.outcome);
+    for (name, refusal) in checked.refusals {
+        eprintln!("warning: VM {name} would not be deleted: {}", plain(&refusal.to_string()));
     }
     Ok(())
 }
@@ -64,10 +88,14 @@ async fn confirmation_prompt(
     project: &str,
     vms: &[v1::Vm],
     now: bool,
+    losses: &[v1::Loss],
 ) -> Result<String> {
     let is_selected = |name: &str| vms.iter().any(|vm| vm.name == name);
-    let snapshots = snapshot::list(session, project.to_owned(), "-".to_owned()).await?;
-    let volumes = volume::list_all(session, project).await?;
+    let snapshots = snapshot::list(session, project.to_owned(), "-".to_owned(), true).await?;
+
+    // An older node does not report volumes as losses.
+    let volumes =
+        if losses.is_empty() { volume::list_all(session, project).await? } else { Vec::new() };
 
     let snapshots = snapshots.iter().filter(|it| is_selected(&it.vm));
     let volumes = |deleted: bool| -> Vec<String> {

@@ -69,7 +69,7 @@ impl<'a> Guest<'a> {
         name: &str,
         route: &Route,
     ) -> Result<Guest<'a>> {
-        let vm = vm::get(session, &project.resolve(session), name).await?;
+        let vm = vm::look_up(session, &project.resolve(session), name).await?;
         ssh::ensure_started(&vm)?;
         Ok(Guest { session, vm, login: route.login.clone(), agent_problem: None })
     }

@@ -90,7 +90,8 @@ type AddressClaim = (String, String);
 async fn owners(session: &Session, project: &str) -> Result<BTreeMap<AddressClaim, String>> {
     let page = v1::Page { page_size: 1000, ..Default::default() };
     let mut owners = BTreeMap::new();
-    for vm in super::list(session, project, page).await?.0 {
+    // The addresses are in the network configurations, which count as secrets.
+    for vm in super::list(session, project, page, false).await? {
         let claims = vm.spec.iter().flat_map(claims);
         owners.extend(claims.map(|claim| (claim, vm.name.clone())));
     }

@@ -26,7 +26,7 @@ use crate::{
     exit::Exit,
     output::{Column, Output, at, column, plain},
     source::{Source, foreign},
-    spec::SpecFlags,
+    spec::{SpecFlags, help},
     text,
 };
 
@@ -35,6 +35,7 @@ const CONFIGURATION_BYTES_MAX: u64 = 4 << 20;
 
 /// A VM of another system.
 #[derive(Args, Clone, Debug)]
+#[command(mut_args(help::for_import))]
 pub struct Import {
     /// The VM's configuration: ID.conf of Proxmox VE, an .ovf or an .ova file.
     #[arg(value_name = "FILE")]

@@ -39,7 +39,7 @@ pub struct List {
     /// List the deleted VMs that `vm undelete` can bring back.
     #[arg(long, conflicts_with = "watch")]
     deleted: bool,
-    /// Leave out user data, network configurations and kernel command lines.
+    /// Leave out user data, network configurations and kernel command lines. Tables never have them.
     #[arg(long)]
     omit_secrets: bool,
 }
@@ -52,7 +52,8 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
     if let Some(group) = group {
         if !all_projects && !session.stale {
             // A mistyped name is an error, not an empty list.
-            crate::command::automation::vm_group::get(session, &project, group.as_str()).await?;
+            crate::command::automation::vm_group::look_up(session, &project, group.as_str())
+                .await?;
         }
         terms.push(format!("group={group}"));
     }
@@ -68,6 +69,7 @@ pub(super) async fn run(session: &Session, options: List) -> Result<()> {
     if order.is_some() {
         page.order_by.clear();
     }
+    let omit_secrets = omit_secrets || !session.output.shows_secrets();
     let request = v1::ListVmsRequest {
         project: project.clone(),
         page: Some(page.clone()),
@@ -119,6 +121,7 @@ async fn follow(
         since_revision: revision,
         kinds,
         project: project_filter,
+        omit_secrets: true,
         ..Default::default()
     };
     let mut watch = session.client.watch(request);
@@ -126,7 +129,7 @@ async fn follow(
         let mut changes = watch.next().await?.changes;
         if !page.filter.is_empty() && !changes.is_empty() {
             // A watch has no filter. VMs that no longer match stay in the set, or their deletion would be missed.
-            listed.extend(ids(&list(session, project, page.clone()).await?.0));
+            listed.extend(ids(&list(session, project, page.clone(), true).await?));
             changes.retain(|it| listed.contains(&it.object));
         }
         for change in changes {

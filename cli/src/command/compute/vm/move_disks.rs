@@ -3,8 +3,8 @@
 use anyhow::Result;
 use client::v1::{self, vms_client::VmsClient};
 
-use super::get;
-use crate::{Session, call, command::compute::volume};
+use super::look_up;
+use crate::{Session, change, command::compute::volume};
 
 /// Moves the disks that a VM was created with, and names its volumes that stay elsewhere.
 pub(super) async fn run(
@@ -13,16 +13,20 @@ pub(super) async fn run(
     name: String,
     to: volume::Destination,
 ) -> Result<()> {
-    let vm = get(session, &project, &name).await?;
+    let vm = look_up(session, &project, &name).await?;
     let volumes = volume::list_all(session, &project).await?;
     session.ensure_encrypt_option(to.encrypt).await?;
     let pool = to.pool(vm.spec.as_ref().map_or("", |spec| &spec.pool));
     let is_left = |it: &v1::Volume| !to.stays() && it.pool != pool || to.encrypt && !it.encrypt;
     let staying: Vec<_> = volumes.iter().filter(|it| it.vm == vm.name && is_left(it)).collect();
-    let mutation = session.client.new_mutation().await?;
-    let request =
-        v1::MoveVmDisksRequest { mutation, project, vm: name.clone(), pool, encrypt: to.encrypt };
-    let outcome = call!(session, VmsClient, move_vm_disks, request).await?;
+    let request = v1::MoveVmDisksRequest {
+        mutation: None,
+        project,
+        vm: name.clone(),
+        pool,
+        encrypt: to.encrypt,
+    };
+    let outcome = change!(session, VmsClient, move_vm_disks, request).await?;
     for volume in staying {
         let done = if to.encrypt && !volume.encrypt { "encrypted" } else { "moved" };
         eprintln!("warning: volume {} is not {done}; use `novacron volume move`", volume.name);

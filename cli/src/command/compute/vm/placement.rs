@@ -85,7 +85,7 @@ pub(super) async fn explain(
         eprintln!("budget of {}: {}", budget::owner(used), budget::describe(used));
     }
     let is_restricted = response.hosts.iter().any(|host| !host.country.is_empty())
-        && super::get(session, &project, &vm).await?.spec.as_ref().is_some_and(has_rules);
+        && super::look_up(session, &project, &vm).await?.spec.as_ref().is_some_and(has_rules);
     show(session, &response.hosts, is_restricted)
 }
 

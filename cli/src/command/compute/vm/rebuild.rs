@@ -7,8 +7,13 @@ use clap::Args;
 use client::v1::{self, vms_client::VmsClient};
 use domain::Feature;
 
-use super::{Project, create::user_data_with_keys, get};
-use crate::{Session, call, confirm::Confirm, output::plain, spec::user_data};
+use super::{Project, create::user_data_with_keys, look_up};
+use crate::{
+    Session, change,
+    confirm::{Confirm, Question},
+    output::plain,
+    spec::user_data,
+};
 
 /// The options of `vm rebuild`.
 #[derive(Args, Clone, Debug)]
@@ -31,7 +36,7 @@ pub struct Rebuild {
 }
 
 pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
-    let Rebuild { name, project, image, user_data, ssh_keys, confirm } = options;
+    let Rebuild { name, project, image, user_data, ssh_keys, .. } = options;
     session.ensure_protocol("vm rebuild", Feature::Rebuilds.protocol()).await?;
     let (user_data, user_data_bytes) = match user_data {
         Some(path) => {
@@ -41,7 +46,7 @@ pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
         None if ssh_keys.is_empty() => (None, Vec::new()),
         None => (Some(user_data_with_keys(session, &ssh_keys).await?), Vec::new()),
     };
-    let vm = get(session, &project.resolve(session), &name).await?;
+    let vm = look_up(session, &project.resolve(session), &name).await?;
     let image = image.unwrap_or(vm.spec.unwrap_or_default().image);
     let question = format!(
         "Power off VM {} of project {}, and replace its root disk with image {}?",
@@ -49,9 +54,9 @@ pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
         vm.project,
         plain(&image)
     );
-    confirm.ask(&question).await?;
+    let question = Question::Ask(&question);
     let request = v1::RebuildVmRequest {
-        mutation: session.client.new_mutation().await?,
+        mutation: None,
         project: vm.project,
         // The id, since another VM may have got the name while the question was open.
         name: vm.id,
@@ -60,7 +65,7 @@ pub(super) async fn run(session: &Session, options: Rebuild) -> Result<()> {
         user_data_bytes,
         etag: 0,
     };
-    let outcome = call!(session, VmsClient, rebuild_vm, request).await?;
+    let outcome = change!(session, VmsClient, rebuild_vm, request, question).await?;
     session.finish_vm(&vm.name, "rebuilt", &outcome).await?;
     session.hint(&format!(
         "the disks' previous contents are kept for a day: `novacron snapshot list {}` shows them as replaced-N",

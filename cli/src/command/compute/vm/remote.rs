@@ -4,8 +4,13 @@ use anyhow::Result;
 use clap::Args;
 use client::v1::{self, remote_migrations_client::RemoteMigrationsClient};
 
-use super::{Project, get};
-use crate::{Session, call, confirm::Confirm, output::plain, when};
+use super::{Project, look_up};
+use crate::{
+    Session, change,
+    confirm::{Confirm, Question},
+    output::plain,
+    when,
+};
 
 /// The options for another cluster.
 #[derive(Args, Clone, Debug)]
@@ -51,18 +56,18 @@ pub struct Activate {
 }
 
 pub(super) async fn activate(session: &Session, options: Activate) -> Result<()> {
-    let vm = get(session, &options.project.resolve(session), &options.name).await?;
+    let vm = look_up(session, &options.project.resolve(session), &options.name).await?;
     let v1::Vm { project, name, phase, message, .. } = vm;
+    let mut question = Question::IfLosses;
     if phase == "passive" {
-        let warning = format!(
-            "VM {name} must run in no other cluster, and must not start there: {}",
+        eprintln!(
+            "warning: VM {name} must run in no other cluster, and must not start there: {}",
             plain(&message)
         );
-        options.confirm.warn(&warning).await?;
+        question = Question::Continue;
     }
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::ActivateVmRequest { mutation, project, vm: name.clone() };
-    let outcome = call!(session, RemoteMigrationsClient, activate_vm, request).await?;
+    let request = v1::ActivateVmRequest { mutation: None, project, vm: name.clone() };
+    let outcome = change!(session, RemoteMigrationsClient, activate_vm, request, question).await?;
     session.finish(&format!("VM {name} activated"), Some(outcome)).await?;
     session.hint(&format!("start it with `novacron vm start {name}`"));
     Ok(())

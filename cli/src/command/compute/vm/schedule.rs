@@ -6,7 +6,7 @@ use client::v1;
 use domain::schedule::Schedule as Times;
 use jiff::Timestamp;
 
-use super::{Project, get};
+use super::{Project, look_up};
 use crate::{Session, command::apply::Change, output::plain};
 
 /// The options of `vm schedule`.
@@ -30,7 +30,7 @@ pub struct Schedule {
 pub(super) async fn run(session: &Session, options: Schedule) -> Result<()> {
     let Schedule { name, times, time_zone, project } = options;
     let v1::Vm { project, name, schedule: old, .. } =
-        get(session, &project.resolve(session), &name).await?;
+        look_up(session, &project.resolve(session), &name).await?;
     let time_zone = time_zone.or(old.map(|old| old.time_zone)).unwrap_or_default();
     let schedule =
         (times != ["none"]).then(|| v1::VmSchedule { times: times.join(" "), time_zone });

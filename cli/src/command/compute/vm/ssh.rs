@@ -48,7 +48,7 @@ pub struct Ssh {
 /// Replaces this process with ssh, unless it is ssh's proxy.
 pub(crate) async fn run(session: &Session, mut ssh: Ssh) -> Result<()> {
     let name = super::guest::take_login(&ssh.name, &mut ssh.login);
-    let vm = vm::get(session, &ssh.project.resolve(session), name).await?;
+    let vm = vm::look_up(session, &ssh.project.resolve(session), name).await?;
     if ssh.stdio {
         let proxied = proxy(session, &vm).await;
         if let Err(error) = &proxied {

@@ -18,7 +18,6 @@ use crate::{
     Session,
     command::compute::{snapshot, volume::Destination},
     metrics,
-    spec::SpecFlags,
 };
 
 /// The `--project` option.
@@ -209,17 +208,12 @@ pub enum Verb {
         project: Project,
     },
     /// Change a VM. Options that are not given keep their values.
+    ///
+    /// `vm rebuild` changes its image or user data, and `vm move-disks` its pool or encryption.
     #[command(
-        after_help = "Examples:\n  novacron vm update web --vcpus 4 --memory 8G\n  novacron vm update job --until none --where DE,FR"
+        after_help = "Examples:\n  novacron vm update web --vcpus 4 --memory 8G\n  novacron vm update db --add-disk 100G\n  novacron vm update job --until none --where DE,FR"
     )]
-    Update {
-        /// The name or id of the VM.
-        name: String,
-        #[command(flatten)]
-        project: Project,
-        #[command(flatten)]
-        spec: Box<SpecFlags>,
-    },
+    Update(super::update::Update),
     /// Run a VM only at certain times of the week.
     ///
     /// It is started when a period begins, and shut down when it ends. A manual start or stop holds until then.

@@ -9,7 +9,7 @@ use domain::rental::{format_micros, format_per_hour};
 use serde_json::json;
 
 use crate::{
-    Exit, Session, call,
+    Exit, Session, call, change,
     command::compute::host::selection,
     output::{Column, at, column, number, wide},
     price::{self, cents_at},
@@ -94,9 +94,8 @@ pub(super) async fn power(session: &Session, price: Option<u64>) -> Result<()> {
         let row = json!({ "microsPerKwh": micros, "currency": prices.currency });
         return session.output.row(&row, POWER_COLUMNS);
     };
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::SetPowerPriceRequest { mutation, micros_per_kwh };
-    let outcome = call!(session, CostsClient, set_power_price, request).await?;
+    let request = v1::SetPowerPriceRequest { mutation: None, micros_per_kwh };
+    let outcome = change!(session, CostsClient, set_power_price, request).await?;
     let what = match micros_per_kwh {
         0 => "power has no price".to_owned(),
         micros => format!("a kWh costs {}", format_micros(micros)),
@@ -119,9 +118,8 @@ pub(super) async fn run(session: &Session, flags: HostFlags) -> Result<()> {
         return Err(Exit::Usage(text.to_owned()).into());
     }
     let hosts: Vec<String> = rows.into_iter().map(|row| row.host).collect();
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::SetHostPricesRequest { mutation, hosts: hosts.clone(), ..request };
-    let outcome = call!(session, CostsClient, set_host_prices, request).await?;
+    let request = v1::SetHostPricesRequest { mutation: None, hosts: hosts.clone(), ..request };
+    let outcome = change!(session, CostsClient, set_host_prices, request).await?;
     let mut prices = list(session, None).await?;
     prices.hosts.retain(|row| hosts.contains(&row.host));
     if prices.power_micros_per_kwh == 0 && prices.hosts.iter().any(|row| row.watts > 0) {

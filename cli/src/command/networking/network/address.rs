@@ -8,7 +8,8 @@ use client::v1::{self, addresses_client::AddressesClient};
 
 use super::{Change, Delete, List, Project, Target, pool, show, texts};
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
+    confirm::Question,
     output::{Column, at, column, wide},
 };
 
@@ -98,6 +99,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Update { target: Target { name, project }, vm, .. } => {
             let project = project.resolve(session);
+            session.track("address", &[("project", &project), ("name", &name)]).await;
             let request = v1::UpdateAddressRequest {
                 project: project.clone(),
                 address: name.clone(),
@@ -107,14 +109,15 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             Change::UpdateAddress(request).make(session).await?;
             report(session, &project, &name).await
         }
-        Verb::Delete(Delete { target: Target { name, project }, confirm }) => {
+        Verb::Delete(Delete { target: Target { name, project }, .. }) => {
             let address = get(session, &project.resolve(session), &name).await?;
             let (state, v1::Address { project, etag, .. }) = (describe(&address), address);
-            confirm.ask(&format!("{state}.\nDelete address {name} of project {project}?")).await?;
+            let text = format!("{state}.\nDelete address {name} of project {project}?");
+            let question = Question::Ask(&text);
             let what = format!("address {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteAddressRequest { mutation, project, address: name, etag };
-            let outcome = call!(session, AddressesClient, delete_address, request).await?;
+            let request = v1::DeleteAddressRequest { mutation: None, project, address: name, etag };
+            let outcome =
+                change!(session, AddressesClient, delete_address, request, question).await?;
             session.finish(&what, Some(outcome)).await
         }
         Verb::Pool(verb) => pool::run(session, verb).await,

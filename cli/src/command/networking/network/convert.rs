@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use super::Project;
 use crate::{
-    Session, call,
-    confirm::Confirm,
+    Session, call, change,
+    confirm::{Confirm, Question},
     output::{Column, at, column, count, list},
 };
 
@@ -62,11 +62,11 @@ pub(super) async fn run(session: &Session, options: Convert) -> Result<()> {
         if dry_run {
             return Ok(());
         }
-        confirm.warn(&format!("the conversion of {subject} cannot be undone")).await?;
+        eprintln!("warning: the conversion of {subject} cannot be undone");
     }
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::ConvertNatRequest { mutation, project: project.clone() };
-    let outcome = call!(session, NetworksClient, convert_nat, request).await?;
+    let request = v1::ConvertNatRequest { mutation: None, project: project.clone() };
+    let outcome =
+        change!(session, NetworksClient, convert_nat, request, Question::Continue).await?;
     session.finish(&format!("{subject} converted"), Some(outcome)).await?;
     session.add_to_result("vms", serde_json::to_value(&preview.vms)?);
     let running = names(&preview, |vm| vm.effect == "at_restart");

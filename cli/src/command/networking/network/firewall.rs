@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 
 use super::{Change, Delete, List, Project, Target, show, vm_names};
 use crate::{
-    Session, all_pages, call,
+    Session, all_pages, call, change,
+    confirm::Question,
     exit::Exit,
     output::{Column, at, column, labels, list, number, wide},
 };
@@ -186,6 +187,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 get(session, &project.resolve(session), &name).await?;
             let mut spec = spec.unwrap_or_default();
             rule.apply_to(&mut spec).map_err(Exit::Usage)?;
+            session.track("firewall", &[("project", &project), ("name", &name)]).await;
             let request = v1::UpdateFirewallRequest {
                 project: project.clone(),
                 firewall: name.clone(),
@@ -224,7 +226,7 @@ fn describe(firewall: &v1::Firewall) -> String {
 }
 
 async fn delete(session: &Session, options: Delete) -> Result<()> {
-    let Delete { target: Target { name, project }, confirm } = options;
+    let Delete { target: Target { name, project }, .. } = options;
     let v1::Firewall { project, etag, protected_vms, .. } =
         get(session, &project.resolve(session), &name).await?;
     let mut question = format!("Delete firewall {name} of project {project}?");
@@ -234,10 +236,9 @@ async fn delete(session: &Session, options: Delete) -> Result<()> {
             vm_names(&vms)
         );
     }
-    confirm.ask(&question).await?;
+    let question = Question::Ask(&question);
     let what = format!("firewall {name} deleted");
-    let mutation = session.client.new_mutation().await?;
-    let request = v1::DeleteFirewallRequest { mutation, project, firewall: name, etag };
-    let outcome = call!(session, FirewallsClient, delete_firewall, request).await?;
+    let request = v1::DeleteFirewallRequest { mutation: None, project, firewall: name, etag };
+    let outcome = change!(session, FirewallsClient, delete_firewall, request, question).await?;
     session.finish(&what, Some(outcome)).await
 }

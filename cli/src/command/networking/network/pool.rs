@@ -8,8 +8,8 @@ use client::v1::{self, addresses_client::AddressesClient};
 use serde_json::{Value, json};
 
 use crate::{
-    Session, all_pages, call,
-    confirm::Confirm,
+    Session, all_pages, change,
+    confirm::{Confirm, Question},
     exit::Exit,
     output::{Column, at, column, list, number},
 };
@@ -99,16 +99,16 @@ pub(super) async fn run(session: &Session, verb: Verb) -> Result<()> {
                 quotas.extend(count.map(|count| (project, count)));
             }
             let what = format!("address pool {name} set");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::SetAddressPoolRequest { mutation, name, first, last, quotas };
-            (what, call!(session, AddressesClient, set_address_pool, request).await?)
+            session.track("address-pool", &[("name", &name)]).await;
+            let request = v1::SetAddressPoolRequest { mutation: None, name, first, last, quotas };
+            (what, change!(session, AddressesClient, set_address_pool, request).await?)
         }
-        Verb::Delete { name, confirm } => {
-            confirm.ask(&format!("Delete address pool {name}?")).await?;
+        Verb::Delete { name, .. } => {
+            let text = format!("Delete address pool {name}?");
+            let question = Question::Ask(&text);
             let what = format!("address pool {name} deleted");
-            let mutation = session.client.new_mutation().await?;
-            let request = v1::DeleteAddressPoolRequest { mutation, name };
-            (what, call!(session, AddressesClient, delete_address_pool, request).await?)
+            let request = v1::DeleteAddressPoolRequest { mutation: None, name };
+            (what, change!(session, AddressesClient, delete_address_pool, request, question).await?)
         }
     };
     session.finish(&what, Some(outcome)).await

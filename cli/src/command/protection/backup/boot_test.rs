@@ -8,7 +8,7 @@ use client::v1::{self, vm_backups_client::VmBackupsClient};
 use indicatif::ProgressBar;
 
 use super::{Source, describe, get, short_id};
-use crate::{Session, call, exit::Exit, output::plain, when};
+use crate::{Session, change, exit::Exit, output::plain, when};
 
 /// The options of `backup test`.
 #[derive(Args, Clone, Debug)]
@@ -27,14 +27,14 @@ pub(super) async fn run(session: &Session, test: Test) -> Result<()> {
     let started = Instant::now();
     let backup = test.source.find(session).await?;
     let request = v1::TestBackupRequest {
-        mutation: session.client.new_mutation().await?,
+        mutation: None,
         project: backup.project.clone(),
         backup: backup.id.clone(),
         store: test.source.from.unwrap_or_default(),
         console_text: test.console_text.unwrap_or_default(),
         timeout_seconds: test.test_timeout.unwrap_or_default(),
     };
-    let outcome = call!(session, VmBackupsClient, test_backup, request).await?;
+    let outcome = change!(session, VmBackupsClient, test_backup, request).await?;
     if session.no_wait {
         return session.print_accepted(&outcome.operation, &outcome);
     }

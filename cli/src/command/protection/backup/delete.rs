@@ -90,8 +90,9 @@ async fn delete(session: &Session, project: &str, backup: &v1::Backup) -> Result
 }
 
 async fn send(session: &Session, project: &str, id: &str, what: &str) -> Result<()> {
-    let (mutation, project) = (session.client.new_mutation().await?, project.to_owned());
-    let request = v1::DeleteBackupRequest { mutation, project, backup: id.to_owned() };
+    let mutation = session.mutation(false).await?;
+    let request =
+        v1::DeleteBackupRequest { mutation, project: project.to_owned(), backup: id.to_owned() };
     let outcome = call!(session, VmBackupsClient, delete_backup, request).await?;
     session.finish(&format!("{what} deleted"), Some(outcome)).await
 }

@@ -4,11 +4,11 @@ use anyhow::Result;
 use clap::Args;
 use client::v1::{self, vm_backups_client::VmBackupsClient};
 
-use super::{Source, describe, is_not_found};
+use super::{Source, describe, is_not_found, read};
 use crate::{
-    Session, call,
+    Session, call, change,
     command::compute::{snapshot, vm, volume},
-    confirm::Confirm,
+    confirm::{Confirm, Question},
     exit::Exit,
     spec::{nic, restore::RestoreFlags},
 };
@@ -94,21 +94,25 @@ impl Job<'_> {
         &self,
         target: v1::RestoreBackupRequest,
         destination: &str,
+        question: Question<'_>,
     ) -> Result<Option<v1::Outcome>> {
         let session = self.session;
-        let request = v1::RestoreBackupRequest {
-            mutation: session.mutation(self.dry_run).await?,
+        let mut request = v1::RestoreBackupRequest {
             project: self.backup.project.clone(),
             backup: self.backup.id.clone(),
             store: self.store.clone(),
             ..target
         };
-        let outcome = call!(session, VmBackupsClient, restore_backup, request).await?;
         let what = describe(&self.backup);
+
         if self.dry_run {
+            request.mutation = session.mutation(true).await?;
+            session.warn_of(&call!(session, VmBackupsClient, restore_backup, request).await?);
             session.report(&format!("{what} would be restored {destination}"), &self.backup)?;
             return Ok(None);
         }
+
+        let outcome = change!(session, VmBackupsClient, restore_backup, request, question).await?;
         session.hint(&format!("restoring {what} {destination}"));
         Ok(Some(outcome))
     }
@@ -120,7 +124,9 @@ impl Job<'_> {
             Some(name) => name,
             None => default_name(session, &project, &self.backup.vm).await?,
         };
-        let original = self.backup.spec.clone().unwrap_or_default();
+        // The new VM gets the secrets of the original.
+        let whole = read(session, &self.backup.project, &self.backup.id, false).await?;
+        let original = whole.spec.unwrap_or_default();
         let (mut base, keeps_network) = (original.clone(), spec.network);
         if self.backup.vm_exists {
             nic::remove_unique(&mut base);
@@ -142,23 +148,26 @@ impl Job<'_> {
             ..Default::default()
         };
         let target = v1::RestoreBackupRequest { new_vm: Some(new_vm), ..Default::default() };
-        let Some(outcome) = self.send(target, &destination).await? else { return Ok(()) };
+        let Some(outcome) = self.send(target, &destination, Question::IfLosses).await? else {
+            return Ok(());
+        };
         session.finish_vm(&name, "restored", &outcome).await
     }
 
     async fn overwrite(&self, confirm: Confirm) -> Result<()> {
         let (session, v1::Backup { project, vm, vm_id, .. }) = (self.session, &self.backup);
+        let mut question = Question::IfLosses;
         if confirm.is_interactive() && self.backup.vm_exists && !self.dry_run {
-            let warning = format!(
-                "VM {vm} is powered off, and its disks are overwritten with {}. A snapshot keeps the present disks.",
+            eprintln!(
+                "warning: VM {vm} is powered off, and its disks are overwritten with {}. A snapshot keeps the present disks.",
                 describe(&self.backup)
             );
-            confirm.warn(&warning).await?;
+            question = Question::Continue;
         }
         let target = v1::RestoreBackupRequest { in_place: true, ..Default::default() };
-        let Some(outcome) = self.send(target, "in place").await? else { return Ok(()) };
+        let Some(outcome) = self.send(target, "in place", question).await? else { return Ok(()) };
         session.finish_vm(vm, "restored", &outcome).await?;
-        let snapshots = snapshot::list(session, project.clone(), vm_id.clone()).await?;
+        let snapshots = snapshot::list(session, project.clone(), vm_id.clone(), true).await?;
         let kept = snapshots.iter().filter(|it| it.name.starts_with("before-restore-"));
         if let Some(v1::Snapshot { name, vm, .. }) =
             kept.max_by_key(|it| (&it.created_at, &it.name))
@@ -174,12 +183,14 @@ impl Job<'_> {
 
     async fn attach(&self, vm: String, disks: Vec<String>) -> Result<()> {
         let (session, project) = (self.session, &self.backup.project);
-        let vm = vm::get(session, project, &vm).await?;
+        let vm = vm::look_up(session, project, &vm).await?;
         let before = volume::list_all(session, project).await?;
         let attach = Some(v1::RestoreAsVolumes { vm: vm.id, disks });
         let target = v1::RestoreBackupRequest { attach, ..Default::default() };
         let destination = format!("to read-only volumes of VM {}", vm.name);
-        let Some(outcome) = self.send(target, &destination).await? else { return Ok(()) };
+        let Some(outcome) = self.send(target, &destination, Question::IfLosses).await? else {
+            return Ok(());
+        };
         // The VM takes no other volume while it is busy with the restore.
         let mut volumes = volume::list_all(session, project).await?;
         volumes.retain(|it| it.vm == vm.name && before.iter().all(|old| old.id != it.id));
@@ -192,7 +203,7 @@ impl Job<'_> {
 }
 
 async fn default_name(session: &Session, project: &str, original: &str) -> Result<String> {
-    match vm::get(session, project, original).await {
+    match vm::look_up(session, project, original).await {
         Err(error) if is_not_found(&error) => Ok(original.to_owned()),
         found => found.map(|_| restored_name(original)),
     }

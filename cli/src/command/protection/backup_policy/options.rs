@@ -1,12 +1,16 @@
 //! The options of `backup-policy set` and `update`.
 
 use anyhow::Result;
-use clap::{Args, builder::NonEmptyStringValueParser};
+use clap::{
+    Arg, Args,
+    builder::{NonEmptyStringValueParser, Resettable},
+};
 use client::v1;
 use domain::backup_policy::Rules;
 
 use crate::{
     exit::Exit,
+    help::without_default,
     spec::{change_selector, place::replace_names, read_selector, set},
     unit::parse_bandwidth,
     when,
@@ -74,6 +78,17 @@ pub struct Policy {
     /// Only check that the cluster would accept the policy.
     #[arg(long)]
     pub(super) dry_run: bool,
+}
+
+/// Adapts the options to `backup-policy update`, which needs none of them and cannot change a policy's kind.
+pub(super) fn for_update(option: Arg) -> Arg {
+    match option.get_id().as_str() {
+        "store" => option.required_unless_present(Resettable::Reset),
+        "snapshots" | "replica" => option.hide(true),
+        "project" => option.help("Apply the policy to the VMs of this project. Empty for all projects"),
+        "labels" => option.help("Add a label that its VMs must have with `KEY=VALUE`, or remove one with `KEY-`; repeat for more"),
+        _ => without_default(option),
+    }
 }
 
 fn keep_deleted(text: &str) -> Result<u32, String> {

@@ -7,7 +7,7 @@ use client::v1::{self, stores_client::StoresClient};
 
 use super::get;
 use crate::{
-    Session, call,
+    Session, call, change,
     command::protection::backup::short_id,
     confirm::Confirm,
     exit::Exit,
@@ -58,8 +58,10 @@ pub(super) async fn accept_loss(session: &Session, name: &str, confirm: Confirm)
     confirm.ask(&format!("Give up the missing backups of store {name} ({count})?")).await?;
     let mut outcome = None;
     for _ in 0..batches(count) {
-        let mutation = session.client.new_mutation().await?;
-        let request = v1::AcceptStoreLossRequest { mutation, store: name.to_owned() };
+        let request = v1::AcceptStoreLossRequest {
+            mutation: session.mutation(false).await?,
+            store: name.to_owned(),
+        };
         outcome = Some(call!(session, StoresClient, accept_store_loss, request).await?);
     }
     session.finish(&format!("missing backups of store {name} ({count}) forgotten"), outcome).await
@@ -70,10 +72,10 @@ pub(super) async fn assign(session: &Session, name: &str, project: &str) -> Resu
     let count = get(session, name).await?.foreign_backups.get(project).copied().unwrap_or(0);
     let mut outcome = None;
     for _ in 0..batches(count) {
-        let (mutation, to_project) = (session.client.new_mutation().await?, project.to_owned());
+        let to_project = project.to_owned();
         let request =
-            v1::AssignStoreBackupsRequest { mutation, store: name.to_owned(), to_project };
-        outcome = Some(call!(session, StoresClient, assign_store_backups, request).await?);
+            v1::AssignStoreBackupsRequest { mutation: None, store: name.to_owned(), to_project };
+        outcome = Some(change!(session, StoresClient, assign_store_backups, request).await?);
     }
     session
         .finish(&format!("foreign backups of project {project} ({count}) assigned"), outcome)

@@ -130,7 +130,7 @@ pub(super) async fn fail_over(
         force,
     };
     let check = request(session.mutation(true).await?);
-    call!(session, StandbysClient, fail_over_standby, check).await?;
+    session.warn_of(&call!(session, StandbysClient, fail_over_standby, check).await?);
     let inbound = get(session, &project).await?.inbound.unwrap_or_default();
     let oldest = inbound.copies.iter().filter_map(|copy| copy.age_seconds).max().unwrap_or(0);
     let (cluster, age) = (plain(&inbound.cluster), duration(oldest.try_into().unwrap_or(u32::MAX)));
@@ -154,7 +154,7 @@ pub(super) async fn switch_over(
 ) -> Result<()> {
     let request = |mutation| v1::SwitchOverStandbyRequest { mutation, project: project.clone() };
     let check = request(session.mutation(true).await?);
-    call!(session, StandbysClient, switch_over_standby, check).await?;
+    session.warn_of(&call!(session, StandbysClient, switch_over_standby, check).await?);
     let outbound = get(session, &project).await?.outbound.unwrap_or_default();
     let (cluster, vms) = (plain(&outbound.cluster), count(outbound.copies.len(), "VM"));
     confirm
