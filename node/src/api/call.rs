@@ -58,6 +58,14 @@ impl Call {
     }
 }
 
+/// Runs one call of a plan. The audit trail learns nothing of it, and it does not wait, since the plan's copy of the
+/// state would never change.
+pub(super) fn within_plan<F: Future>(future: F) -> impl Future<Output = F::Output> {
+    let call = Call::new("", IpAddr::from([0, 0, 0, 0]));
+    call.facts().timeout = Some(Duration::ZERO);
+    call.scope(future)
+}
+
 /// Returns the current call. A returned stream is polled outside of it.
 pub(super) fn current() -> Option<Arc<Call>> {
     CALL.try_with(Arc::clone).ok()

@@ -2,6 +2,7 @@
 //! caller.
 
 mod audit;
+mod copy;
 mod join;
 mod session;
 mod sign_in;
@@ -9,7 +10,7 @@ mod sign_in;
 pub(super) use session::CallerIdentity;
 pub(super) use sign_in::credential_name;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use domain::{
     envelope::{Command, Outcome, Request},
@@ -29,28 +30,39 @@ use super::{
 
 /// The store, restricted to the current caller's rights.
 #[derive(Clone)]
-pub(crate) struct CallerStore(Store);
+pub(crate) struct CallerStore {
+    store: Store,
+    /// In a plan, reads get this instead of the cluster's state.
+    copy: Option<Arc<Mutex<copy::StateCopy>>>,
+}
 
 impl CallerStore {
     pub(crate) const fn new(store: Store) -> CallerStore {
-        CallerStore(store)
+        CallerStore { store, copy: None }
     }
 
     /// Reads the state that the caller may see, with this consistency.
     pub(super) async fn read(&self, consistency: Consistency) -> Result<CallerView, Status> {
+        if let Some(copy) = self.copy() {
+            return Ok(copy.view.clone());
+        }
+
         let caller = auth::caller()?;
-        let view = self.0.read(consistency).await.map_err(errors::read_failed)?;
+        let view = self.store.read(consistency).await.map_err(errors::read_failed)?;
         Ok(CallerView::new(view, caller))
     }
 
     /// Returns the local state that the caller may see, which may be stale.
     pub(super) fn latest(&self) -> Result<CallerView, Status> {
-        Ok(CallerView::new(self.0.view(), auth::caller()?))
+        match self.copy() {
+            Some(copy) => Ok(copy.view.clone()),
+            None => Ok(CallerView::new(self.store.view(), auth::caller()?)),
+        }
     }
 
     /// Subscribes to the state that the caller may see.
     pub(super) fn views(&self) -> Result<CallerViews, Status> {
-        Ok(CallerViews { views: self.0.views(), caller: auth::caller()? })
+        Ok(CallerViews { views: self.store.views(), caller: auth::caller()? })
     }
 
     /// Proposes a command as the caller and waits for the outcome.
@@ -70,7 +82,9 @@ impl CallerStore {
         request: Option<Request>,
         command: Command,
     ) -> Result<Outcome, ProposeError> {
-        let result = self.0.propose_from(call::origin(), principal, request, command).await;
+        assert!(self.copy.is_none(), "a plan makes only dry runs");
+
+        let result = self.store.propose_from(call::origin(), principal, request, command).await;
         call::note(|facts| {
             facts.is_in_log = matches!(result, Ok(_) | Err(ProposeError::Rejected(_)))
         });
@@ -82,7 +96,7 @@ impl CallerStore {
     /// # Errors
     /// If the credential is no longer valid, or the session has ended.
     pub(super) fn refresh_caller(&self, caller: &Caller) -> Result<Caller, Status> {
-        let (view, now) = (self.0.view(), crate::clock::wall_ms());
+        let (view, now) = (self.store.view(), crate::clock::wall_ms());
         if caller.session.is_some_and(|key| view.state.session(&key, false, now).is_none()) {
             return Err(errors::unauthenticated("the session has ended"));
         }
@@ -98,22 +112,22 @@ impl CallerStore {
 
     /// Whether a caller may go on using a connection to a VM. A grant ends with the VM's label.
     pub(super) fn may_use(&self, caller: &Caller, vm: VmId) -> bool {
-        let selects = |grant: &Arc<Grant>| self.0.view().state.grant_selects(grant, vm);
+        let selects = |grant: &Arc<Grant>| self.store.view().state.grant_selects(grant, vm);
         self.ensure_valid(caller).is_ok() && caller.rights.grant.as_ref().is_none_or(selects)
     }
 
     pub(super) fn node(&self) -> NodeId {
-        self.0.node()
+        self.store.node()
     }
 
     /// The Raft group's status, as this node sees it.
     pub(super) fn raft_status(&self) -> Group {
-        self.0.status()
+        self.store.status()
     }
 
     /// See [`Store::transfer_leader`].
     pub(super) async fn transfer_leader(&self, to: NodeId) -> Result<(), Status> {
-        let transferred = self.0.transfer_leader(to).await;
+        let transferred = self.store.transfer_leader(to).await;
         transferred.map_err(|error| Status::failed_precondition(error.to_string()))
     }
 
@@ -123,7 +137,7 @@ impl CallerStore {
         from: NodeId,
         file: Digest,
     ) -> Result<Option<Download>, String> {
-        self.0.fetch(from, file).await
+        self.store.fetch(from, file).await
     }
 }
 

@@ -18,10 +18,10 @@ use tonic::{Response, Status};
 
 use super::{
     Api,
-    background::BackgroundWait,
+    background::{self, BackgroundWait},
     call, errors,
     mask::{Keys, Mask},
-    visible::CallerView,
+    visible::{CallerView, Run},
 };
 
 /// Makes a command from the caller's view and the id of its operation.
@@ -112,17 +112,17 @@ impl Api {
                     }
                 };
 
-                // A batch is accepted even if its VMs refuse, so it must wait beforehand.
-                if let Command::Vm(VmCommand::Batch { action, vms, .. }) = &command {
-                    while self.view(None).await?.batch_must_wait(*action, vms) && wait.pause().await
-                    {
-                    }
+                // Some commands are not refused while a VM is busy, but do less. They must wait beforehand.
+                if let Command::Vm(command) = &command {
+                    while self.store.latest()?.should_delay(command) && wait.pause().await {}
                 }
 
                 let done = match mutation.validate_only {
                     true => {
                         let mut view = self.view(None).await?;
-                        view.preview(request.clone(), command).map_err(errors::rejected)
+                        let outcome = view.preview(request.clone(), command);
+                        self.store.keep_dry_run(view);
+                        outcome.map_err(errors::rejected)
                     }
                     false => self.commit(request.clone(), command).await,
                 };
@@ -135,7 +135,7 @@ impl Api {
                         tokio::time::sleep(Duration::from_millis(fastrand::u64(..20 * failures)))
                             .await;
                     }
-                    Err(error) if errors::has_reason(&error, Reason::VmBusy) => {
+                    Err(error) if background::may_have_caused(&error) => {
                         Box::pin(self.await_background(
                             &mut wait,
                             request.as_ref(),
@@ -168,7 +168,8 @@ impl Api {
         loop {
             let result =
                 build(&view, new_id()).and_then(|command| view.dry_run(request.cloned(), command));
-            let Some(busy) = result.err().filter(|error| error.reason == Reason::VmBusy) else {
+            let busy = result.err().filter(|error| background::REASONS.contains(&error.reason));
+            let Some(busy) = busy else {
                 // Each attempt pauses at least once, which limits their number.
                 return if has_paused || wait.pause().await { Ok(()) } else { Err(refusal) };
             };
@@ -197,7 +198,7 @@ impl Api {
         if let Some(before) = before {
             let after = self.store.read(Consistency::AtLeast(Revision::from_u64(outcome.revision)));
             if let Ok(Ok(after)) = tokio::time::timeout(APPLY_TIMEOUT, after).await {
-                after.add_losses(&before, &mut outcome);
+                after.add_consequences(&before, &mut outcome, Run::Real);
             }
         }
         Ok(outcome)

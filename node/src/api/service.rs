@@ -9,6 +9,7 @@ pub(crate) mod identity;
 pub(crate) mod money;
 pub(crate) mod monitoring;
 pub(crate) mod networking;
+mod plans;
 pub(crate) mod protection;
 mod searches;
 pub(crate) mod sites;

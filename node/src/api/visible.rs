@@ -19,12 +19,15 @@ mod nodes;
 mod operations;
 mod places;
 mod remote;
+mod reports;
 mod search;
 mod vm_groups;
 mod vms;
+mod warnings;
 
 pub(super) use backups::redact_store_failure;
 pub(super) use events::EventCache;
+pub(super) use losses::Run;
 
 use std::sync::Arc;
 
@@ -32,16 +35,16 @@ use domain::{
     Feature, Registered, Revision, State,
     envelope::{Command, Envelope, Outcome, Request},
     event::Change,
-    id::{OperationId, VmId},
+    id::VmId,
     lock::{Lock, LockKey},
     name::Name,
-    principal::Role,
+    principal::{Principal, Role},
     project::Project,
     rejected::{Reason, Rejected},
     scope::Scope,
     setting::Key,
     table::Row,
-    vm::{BatchAction, redact_hosts},
+    vm::{VmCommand, redact_hosts},
 };
 use proto::{convert, v1};
 use raft_store::View;
@@ -57,11 +60,18 @@ use super::{
 pub(super) struct CallerView {
     view: Arc<View>,
     caller: Caller,
+    /// Whether the caller has asked for specs without their secrets.
+    omits_secrets: bool,
 }
 
 impl CallerView {
     pub(super) fn new(view: Arc<View>, caller: Caller) -> CallerView {
-        CallerView { view, caller }
+        CallerView { view, caller, omits_secrets: false }
+    }
+
+    /// Applies a request's `omit_secrets`. A response without secrets is no access for the audit trail.
+    pub(super) fn omitting_secrets(self, omits_secrets: bool) -> CallerView {
+        CallerView { omits_secrets, ..self }
     }
 
     /// The revision of the view.
@@ -228,11 +238,16 @@ impl CallerView {
         Ok(self.state().earlier_response(&self.caller.principal, request)?)
     }
 
-    /// Whether one of a batch's VMs would refuse the action until background work has ended.
-    pub(super) fn batch_must_wait(&self, action: BatchAction, vms: &[(VmId, OperationId)]) -> bool {
-        let state = self.state();
-        let mut rows = vms.iter().filter_map(|(id, _)| state.vms.get(id));
-        rows.any(|vm| action.waits_for_background(state, vm))
+    /// See [`State::should_delay`].
+    pub(super) fn should_delay(&self, command: &VmCommand) -> bool {
+        self.state().should_delay(command)
+    }
+
+    /// Ends the VM's automatic snapshot in this copy of the state only, so that a plan need not wait for it.
+    pub(super) fn skip_automatic_snapshot(&mut self, vm: VmId) {
+        if let Some(state) = self.state().after_automatic_snapshot(vm) {
+            Arc::make_mut(&mut self.view).state = state;
+        }
     }
 
     /// Applies a command as the caller to this copy of the state only. Nothing is proposed.
@@ -241,12 +256,21 @@ impl CallerView {
         request: Option<Request>,
         command: Command,
     ) -> Result<Outcome, Rejected> {
+        self.apply(self.caller.principal.clone(), request, command)
+    }
+
+    fn apply(
+        &mut self,
+        principal: Principal,
+        request: Option<Request>,
+        command: Command,
+    ) -> Result<Outcome, Rejected> {
         let state = self.state();
         state.ensure_protocol(command.protocol())?;
         let envelope = Envelope {
             at_ms: state.now_ms,
             wall_ms: crate::clock::wall_ms(),
-            principal: self.caller.principal.clone(),
+            principal,
             request,
             origin: None,
             trace: telemetry::trace::current(),
@@ -265,7 +289,7 @@ impl CallerView {
     ) -> Result<v1::Outcome, Rejected> {
         let before = self.clone();
         let mut outcome: v1::Outcome = self.dry_run(request, command)?.into();
-        self.add_losses(&before, &mut outcome);
+        self.add_consequences(&before, &mut outcome, Run::Dry);
         let events = self.state().events.after(before.state().revision());
         let mut changes = events.into_iter().flatten().flat_map(|event| &event.changes);
         let unchanged = changes.all(|change| is_known(before.state(), change));

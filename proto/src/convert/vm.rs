@@ -11,8 +11,6 @@ pub use read::{read_network, read_rebuild, read_spec};
 pub use remote::read_destination;
 pub(super) use remote::read_remote_options;
 
-use std::mem::take;
-
 use domain::{
     State,
     disk::CloneSource,
@@ -90,6 +88,7 @@ pub fn vm(state: &State, vm: &Vm) -> v1::Vm {
         power: power(vm.desired).to_owned(),
         cloned_from: vm.origin.map(|origin| cloned_from(state, origin)),
         hidden: Vec::new(),
+        predecessors: Vec::new(),
         user_data_sha256: match vm.spec.user_data.as_bytes() {
             [] => String::new(),
             data => Digest::sha256(data).to_string(),
@@ -113,19 +112,11 @@ fn cloned_from(state: &State, origin: CloneSource) -> v1::SnapshotOfVm {
     }
 }
 
-/// The fields of a spec that may hold secrets.
-pub const SECRET_FIELDS: [&str; 5] =
-    ["cmdline", "network_config", "unattend", "user_data", "user_data_bytes"];
+include!(concat!(env!("OUT_DIR"), "/secrets.rs"));
 
 /// Clears the fields that may hold secrets. Returns the paths of those that had a value, below `path`.
 pub fn hide_secrets(spec: &mut v1::VmSpec, path: &str) -> Vec<String> {
-    let were_empty = [
-        take(&mut spec.cmdline).is_empty(),
-        take(&mut spec.network_config).is_empty(),
-        take(&mut spec.unattend).is_empty(),
-        take(&mut spec.user_data).is_empty(),
-        take(&mut spec.user_data_bytes).is_empty(),
-    ];
+    let were_empty = take_secrets(spec);
     let hidden = SECRET_FIELDS.iter().zip(were_empty).filter(|(_, was_empty)| !was_empty);
     hidden.map(|(field, _)| format!("{path}.{field}")).collect()
 }
@@ -133,6 +124,16 @@ pub fn hide_secrets(spec: &mut v1::VmSpec, path: &str) -> Vec<String> {
 /// Clears the secrets of a VM, and lists them in `hidden`.
 pub fn omit_secrets(vm: &mut v1::Vm) {
     vm.hidden.extend(vm.spec.iter_mut().flat_map(|spec| hide_secrets(spec, "spec")));
+}
+
+/// Clears the old and new values of the secrets in the plan of a VM or of a VM group.
+pub fn omit_planned_secrets(row: &mut v1::PlannedVm) {
+    for change in &mut row.changes {
+        if SECRET_FIELDS.contains(&change.field.trim_start_matches("template.")) {
+            change.old.clear();
+            change.new.clear();
+        }
+    }
 }
 
 /// Explains that a restore keeps the guest from running.

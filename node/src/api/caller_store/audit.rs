@@ -22,7 +22,7 @@ impl CallerStore {
         let nodes = view.nodes().map(|node| (Chain::Access(node.id), node.name.to_string()));
         let chains: Vec<_> = nodes.chain([(Chain::Changes, String::new())]).collect();
         let searches = stream::iter(chains).map(|(chain, node)| {
-            let (store, filter) = (self.0.clone(), filter.clone());
+            let (store, filter) = (self.store.clone(), filter.clone());
             async move { (chain, node, store.search_audit(chain, filter).await) }
         });
         let (mut records, mut silent) = (Vec::new(), Vec::new());
@@ -45,6 +45,6 @@ impl CallerStore {
         after: u64,
     ) -> Result<Vec<String>, Status> {
         view.full_state()?;
-        self.0.read_audit(chain, after).await.map_err(Status::failed_precondition)
+        self.store.read_audit(chain, after).await.map_err(Status::failed_precondition)
     }
 }

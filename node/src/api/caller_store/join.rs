@@ -28,7 +28,7 @@ impl CallerStore {
     ) -> Result<Outcome, Status> {
         call::note_subject(["", join.name.as_str()]);
         self.check_token(&join).await?;
-        let view = self.0.view();
+        let view = self.store.view();
         let checked = hosts.iter().try_for_each(|host| check_host_name(&view.state, host));
         checked.map_err(errors::rejected)?;
         let command = Command::Node(NodeCommand::Join(Box::new(join)));
@@ -42,11 +42,11 @@ impl CallerStore {
                 token::verify(&view.state, join.secret_sha256, &join.name, clock::wall_ms());
             verification.err().filter(|refusal| refusal.reason == Reason::TokenUnknown)
         };
-        if refusal(&self.0.view()).is_none() {
+        if refusal(&self.store.view()).is_none() {
             return Ok(());
         }
         // The token may be newer than this node's state.
-        let view = self.0.read(Consistency::Linearizable).await.map_err(errors::read_failed)?;
+        let view = self.store.read(Consistency::Linearizable).await.map_err(errors::read_failed)?;
         refusal(&view).map_or(Ok(()), |refusal| Err(errors::rejected(refusal)))
     }
 }

@@ -34,10 +34,10 @@ impl CallerStore {
         secret: &str,
     ) -> Result<(CallerIdentity, String), Status> {
         let identify = |view: &View| auth::identify_secret(view, secret, true);
-        let caller = match identify(&self.0.view()) {
+        let caller = match identify(&self.store.view()) {
             // The secret may be newer than this node's state.
             Err(AuthError::Unknown(_)) => {
-                let newest = self.0.read(Consistency::Linearizable).await;
+                let newest = self.store.read(Consistency::Linearizable).await;
                 let newest = newest.map_err(errors::read_failed)?;
                 identify(&newest)
             }
@@ -66,7 +66,7 @@ impl CallerStore {
         let outcome =
             self.propose_as(principal, None, command).await.map_err(errors::propose_failed)?;
         let view = self
-            .0
+            .store
             .read(Consistency::AtLeast(outcome.revision))
             .await
             .map_err(errors::read_failed)?;
@@ -80,7 +80,7 @@ impl CallerStore {
 
     /// Returns a caller's credential and session.
     pub(in crate::api) fn identity_of(&self, caller: &Caller) -> Result<CallerIdentity, Status> {
-        identity(&self.0.view(), credential(caller)?, caller.session)
+        identity(&self.store.view(), credential(caller)?, caller.session)
     }
 }
 
@@ -110,11 +110,11 @@ impl CallerStore {
         /// One renewal at a time. A skipped session is renewed on its next request.
         static RENEWAL: Semaphore = Semaphore::const_new(1);
         let Some(session) = caller.session else { return };
-        let view = self.0.view();
+        let view = self.store.view();
         let is_due =
             view.state.sessions.get(&session).is_some_and(|row| row.needs_renewal(wall_ms()));
         let Some(permit) = is_due.then(|| RENEWAL.try_acquire().ok()).flatten() else { return };
-        let (store, principal) = (self.0.clone(), caller.principal.clone());
+        let (store, principal) = (self.store.clone(), caller.principal.clone());
         tokio::spawn(async move {
             let command = Command::Session(SessionCommand::Renew { session });
             if let Err(error) = store.propose(principal, None, command).await {

@@ -32,7 +32,7 @@ use crate::{
 impl CallerStore {
     /// Returns the names of all issuers.
     pub(in crate::api) fn issuers(&self) -> Vec<String> {
-        self.0.view().state.issuers.keys().map(ToString::to_string).collect()
+        self.store.view().state.issuers.keys().map(ToString::to_string).collect()
     }
 
     /// Returns an issuer, and a view that contains its client secret.
@@ -44,12 +44,12 @@ impl CallerStore {
             let issuer = Name::new(name).ok().and_then(|name| view.state.issuers.get(&name));
             issuer.cloned()
         };
-        let view = self.0.view();
+        let view = self.store.view();
         if let Some(issuer) = found(&view) {
             return Ok((view, issuer));
         }
         // The issuer may be newer than this node's state.
-        let view = self.0.read(Consistency::Linearizable).await.map_err(errors::read_failed)?;
+        let view = self.store.read(Consistency::Linearizable).await.map_err(errors::read_failed)?;
         let issuer = found(&view).ok_or_else(|| errors::rejected(not_found("issuer", name)))?;
         Ok((view, issuer))
     }
@@ -88,7 +88,7 @@ impl CallerStore {
             },
         )?;
         let view = self
-            .0
+            .store
             .read(Consistency::AtLeast(outcome.revision))
             .await
             .map_err(errors::read_failed)?;
@@ -117,7 +117,7 @@ impl CallerStore {
 
     /// Keeps only the groups that have a role. A user may be in hundreds of groups, which do not belong in the log.
     fn groups_with_roles(&self, groups: &[String], issuer: &Name) -> Vec<String> {
-        let view = self.0.view();
+        let view = self.store.view();
         let is_member = |group: &&String| {
             view.state.members.keys().any(|(_, member_issuer, identity)| {
                 member_issuer == issuer

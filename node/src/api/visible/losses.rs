@@ -1,6 +1,8 @@
 //! The losses of a change. They are found by comparing two states, so no command has to know its consequences.
 
+mod deletion;
 mod new_vm;
+mod scope;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,7 +22,7 @@ use domain::{
 };
 use proto::v1;
 
-use super::CallerView;
+use super::{CallerView, warnings::WARNINGS_MAX};
 
 const LOSSES_MAX: usize = 100;
 
@@ -52,18 +54,52 @@ struct Affected {
 const PROTECTION: Affected = Affected { protection: true, network: false };
 const NETWORK: Affected = Affected { protection: false, network: true };
 
+/// Whether a change was made, or only tried.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::api) enum Run {
+    Real,
+    Dry,
+}
+
 impl CallerView {
-    /// Adds the losses of the entry that has led from `before` to this view.
-    pub(in crate::api) fn add_losses(&self, before: &CallerView, outcome: &mut v1::Outcome) {
-        let (before, after) = (before.state(), self.state());
+    /// Adds the losses and warnings of the entry that has led from `before` to this view.
+    pub(in crate::api) fn add_consequences(
+        &self,
+        before: &CallerView,
+        outcome: &mut v1::Outcome,
+        run: Run,
+    ) {
+        let before = before.state();
         let revision = Revision::from_u64(outcome.revision);
         let previous = Revision::from_u64(outcome.revision.saturating_sub(1));
-        let event = after.events.after(previous).ok().and_then(|mut events| events.next());
+        let event = self.state().events.after(previous).ok().and_then(|mut events| events.next());
         let is_new = revision > before.revision();
         let Some(event) = event.filter(|event| is_new && event.revision == revision) else {
             return;
         };
-        let vms = affected_vms(before, &event.changes).into_iter().filter_map(|(id, affected)| {
+
+        let mut losses = self.losses_of_survivors(before, &event.changes);
+        for change in &event.changes {
+            losses.extend(self.taken_along(before, change, &outcome.kind));
+            losses.extend(self.scope_loss(before, change));
+            outcome.warnings.extend(self.warnings(before, change));
+            if run == Run::Dry {
+                outcome.warnings.extend(self.announcements(before, change));
+            }
+        }
+
+        losses.sort_by(|a, b| (&a.project, &a.name).cmp(&(&b.project, &b.name)));
+        let more = losses.len().saturating_sub(LOSSES_MAX);
+        losses.truncate(LOSSES_MAX);
+        outcome.losses = losses;
+        outcome.more_losses = u32::try_from(more).unwrap_or(u32::MAX);
+        outcome.warnings.truncate(WARNINGS_MAX);
+    }
+
+    /// Returns the losses of the VMs and VM groups that remain.
+    fn losses_of_survivors(&self, before: &State, changes: &[Change]) -> Vec<v1::Loss> {
+        let after = self.state();
+        let vms = affected_vms(before, changes).into_iter().filter_map(|(id, affected)| {
             let new = after.vms.get(&id)?;
             let remains = self.sees_row(&**new) && !new.deleting && new.passive().is_none();
             remains.then(|| match before.vms.get(&id) {
@@ -71,16 +107,22 @@ impl CallerView {
                 None => new_vm::losses(before, after, new),
             })
         });
-        let groups = event.changes.iter().filter_map(|change| {
+        let groups = changes.iter().filter_map(|change| {
             let Change::VmGroup(Row::Put(new)) = change else { return None };
             let old = before.vm_groups.get(&new.id).filter(|_| self.sees_row(&**new))?;
             Some(group_losses((before, old), (after, new)))
         });
-        let mut losses: Vec<_> = groups.chain(vms).flatten().collect();
-        losses.sort_by(|a, b| (&a.project, &a.name).cmp(&(&b.project, &b.name)));
-        let more = losses.len().saturating_sub(LOSSES_MAX);
-        losses.truncate(LOSSES_MAX);
-        (outcome.losses, outcome.more_losses) = (losses, u32::try_from(more).unwrap_or(u32::MAX));
+        groups.chain(vms).flatten().collect()
+    }
+}
+
+fn loss_of<R: Resource>(row: &R, what: &str, message: String) -> v1::Loss {
+    v1::Loss {
+        kind: R::KIND.to_owned(),
+        project: row.project().map(ToString::to_string).unwrap_or_default(),
+        name: row.name().to_owned(),
+        what: what.to_owned(),
+        message,
     }
 }
 

@@ -21,7 +21,7 @@ fn options_of_a_vm_agree_with_the_state_machine() {
         let input = &vm.inputs().find(|it| it.name == name).expect(field).input;
         let expected: &[Change] = match takes_effect {
             // It changes by a call of its own.
-            TakesEffect::Never if !input.by.is_empty() => &[Change::Live],
+            TakesEffect::Never if !input.by.is_empty() => &[Change::Live, Change::Grows],
             TakesEffect::Never => &[Change::Never],
             TakesEffect::NextStart => &[Change::NextStart],
             TakesEffect::Live => &[Change::Live],

@@ -1,0 +1,88 @@
+//! The objects that a deletion takes along.
+
+use domain::{
+    State,
+    deleted_vm::DeletedVm,
+    event::Change,
+    network::Address,
+    provider::Provider,
+    table::{Resource, Row},
+    vm::Vm,
+    volume::Volume,
+};
+use proto::v1;
+
+use super::loss_of;
+use crate::api::visible::CallerView;
+
+impl CallerView {
+    /// Returns the losses of the objects that go with a changed row. `kind` is that of the object which the call names.
+    pub(super) fn taken_along(&self, before: &State, change: &Change, kind: &str) -> Vec<v1::Loss> {
+        if let Change::Vm(row) = change {
+            let is_deleted = match row {
+                Row::Put(new) => new.deleting,
+                Row::Delete(_) => true,
+            };
+            let old = before.vms.get(&super::key(row));
+            let old = old.filter(|old| is_deleted && !old.deleting && self.sees_row(&***old));
+            return old.map(|old| with_vm(before, old)).unwrap_or_default();
+        }
+
+        // Users who purge or undelete a VM know that it leaves the list.
+        if let Change::DeletedVm(Row::Put(new)) = change
+            && !new.can_be_undeleted()
+            && ![DeletedVm::KIND, Vm::KIND].contains(&kind)
+            && let Some(old) = before.deleted_vms.get(&new.vm.id)
+            && old.can_be_undeleted()
+            && self.sees_row(&**old)
+        {
+            let message = format!("deleted VM {} can no longer be undeleted", old.vm.name);
+            return vec![loss_of(&**old, "undelete", message)];
+        }
+
+        if let Change::Provider(Row::Delete(id)) = change {
+            return before
+                .providers
+                .get(id)
+                .and_then(|old| with_provider(old))
+                .into_iter()
+                .collect();
+        }
+        Vec::new()
+    }
+}
+
+fn with_vm(state: &State, vm: &Vm) -> Vec<v1::Loss> {
+    let is_staying = |volume: &Volume| {
+        volume.attached.is_some_and(|attachment| attachment.detach_change.is_none())
+    };
+    let volumes = state.volumes_of(vm.id).filter(|volume| is_staying(volume));
+    let mut losses: Vec<_> = volumes.map(|volume| of_volume(state, volume, vm)).collect();
+
+    losses.extend(state.external_address_of(vm.id).map(|address| of_address(address, vm)));
+    losses
+}
+
+fn of_volume(state: &State, volume: &Volume, vm: &Vm) -> v1::Loss {
+    if volume.delete_with_vm {
+        let message = format!("volume {} is deleted with VM {}", volume.name, vm.name);
+        return loss_of(volume, "data", message);
+    }
+
+    let mut message = format!("volume {} is detached from VM {}", volume.name, vm.name);
+    if let Some(host) = state.host_of(vm).filter(|_| volume.pool.is_none()) {
+        message += &format!(", and stays on host {}", host.name);
+    }
+    loss_of(volume, "vm", message)
+}
+
+fn of_address(address: &Address, vm: &Vm) -> v1::Loss {
+    let message = format!("address {} no longer leads to VM {}", address.name, vm.name);
+    loss_of(address, "vm", message)
+}
+
+fn with_provider(provider: &Provider) -> Option<v1::Loss> {
+    let count: usize = provider.images.values().map(|images| images.len()).sum();
+    let message = format!("provider {} loses its mapped images ({count})", provider.name);
+    (count > 0).then(|| loss_of(provider, "mapped_images", message))
+}

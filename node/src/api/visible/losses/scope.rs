@@ -1,0 +1,122 @@
+//! Changes after which an object applies to more than before, and an alert rule to less.
+
+use domain::{
+    Registered, State, event::Change, label::Labels, member::Member, name::Name,
+    network::FirewallSpec, table::Row,
+};
+use proto::v1;
+
+use super::loss_of;
+use crate::api::visible::CallerView;
+
+/// The VMs of a project, or of all, that have certain labels.
+#[derive(Clone, Copy)]
+struct Selection<'a>(Option<&'a Name>, &'a Labels);
+
+impl CallerView {
+    /// Returns the loss of a changed row whose scope has changed for the worse.
+    pub(super) fn scope_loss(&self, before: &State, change: &Change) -> Option<v1::Loss> {
+        if let Change::BackupPolicy(Row::Put(new)) = change {
+            self.compare(before, &**new, |old, new| {
+                let old = Selection(old.project.as_ref(), &old.labels);
+                old.widening(Selection(new.project.as_ref(), &new.labels))
+            })
+        } else if let Change::MigrationPolicy(Row::Put(new)) = change {
+            self.compare(before, &**new, |old, new| {
+                let old = Selection(old.project.as_ref(), &old.labels);
+                old.widening(Selection(new.project.as_ref(), &new.labels))
+            })
+        } else if let Change::AlertRule(Row::Put(new)) = change {
+            self.compare(before, &**new, |old, new| {
+                let old = Selection(old.project.as_ref(), &old.labels);
+                let new = Selection(new.project.as_ref(), &new.labels);
+                old.widening(new).or_else(|| old.narrowing(new))
+            })
+        } else if let Change::Silence(Row::Put(new)) = change {
+            self.compare(before, &**new, |old, new| {
+                let filters = [
+                    ("rule", &old.rule, &new.rule),
+                    ("project", &old.project, &new.project),
+                    ("object", &old.subject, &new.subject),
+                ];
+                filters.into_iter().find_map(|(filter, old, new)| {
+                    let old = old.as_ref().filter(|_| new.is_none())?;
+                    Some(format!("silences the alerts of every {filter}, and not only of {old}"))
+                })
+            })
+        } else if let Change::Firewall(Row::Put(new)) = change {
+            self.compare(before, &**new, |old, new| firewall_widening(&old.spec, &new.spec))
+        } else if let Change::Member(Row::Put(new)) = change {
+            self.compare(before, &**new, member_widening)
+        } else {
+            None
+        }
+    }
+
+    /// Compares a row with its earlier self. `predicate` returns the loss as a sentence without its subject.
+    fn compare<R: Registered>(
+        &self,
+        before: &State,
+        new: &R,
+        predicate: fn(&R, &R) -> Option<String>,
+    ) -> Option<v1::Loss> {
+        let old = R::table(before).get(&new.key()).filter(|_| self.sees_row(new))?;
+        let message = format!("{} {} {}", R::KIND, new.name(), predicate(old, new)?);
+        Some(loss_of(new, "scope", message))
+    }
+}
+
+impl Selection<'_> {
+    /// Whether `other` lacks one of its conditions. Another value for a condition is not wider.
+    fn is_widened_by(self, other: Selection) -> bool {
+        let Selection(project, labels) = self;
+        (project.is_some() && other.0.is_none())
+            || labels.keys().any(|key| !other.1.contains_key(key))
+    }
+
+    fn widening(self, new: Selection) -> Option<String> {
+        self.is_widened_by(new).then(|| format!("applies to {new}, and not only to {self}"))
+    }
+
+    fn narrowing(self, new: Selection) -> Option<String> {
+        new.is_widened_by(self).then(|| format!("applies only to {new}, and no longer to {self}"))
+    }
+}
+
+impl std::fmt::Display for Selection<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let Selection(project, labels) = self;
+        let labels: Vec<_> = labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
+
+        if labels.is_empty() {
+            f.write_str("all VMs")?;
+        } else {
+            write!(f, "VMs with {}", labels.join(","))?;
+        }
+        project.map_or(Ok(()), |project| write!(f, " in project {project}"))
+    }
+}
+
+fn firewall_widening(old: &FirewallSpec, new: &FirewallSpec) -> Option<String> {
+    let accepts_all = |spec: &FirewallSpec| spec.from.is_none() && spec.from_prefixes.is_empty();
+    if accepts_all(new) && !accepts_all(old) {
+        return Some("accepts every source".to_owned());
+    }
+    if new.ports.is_empty() && !old.ports.is_empty() {
+        return Some("opens all ports".to_owned());
+    }
+    if let Some((old, new)) = old.from.as_ref().zip(new.from.as_ref())
+        && Selection(None, old).is_widened_by(Selection(None, new))
+    {
+        return Some(format!("lets in {}", Selection(None, new)));
+    }
+    Selection(None, &old.to).widening(Selection(None, &new.to))
+}
+
+fn member_widening(old: &Member, new: &Member) -> Option<String> {
+    let limit = old.grant.as_ref()?;
+    match &new.grant {
+        Some(grant) => Selection(None, &limit.labels).widening(Selection(None, &grant.labels)),
+        None => Some(format!("has the role {} without a limit", new.role)),
+    }
+}

@@ -1,0 +1,189 @@
+//! The effects of a change that take nothing away, or that its call has asked for. Like losses, they are found by
+//! comparing two states.
+
+use domain::{
+    Registered, State,
+    event::Change,
+    operation::{Kind, Operation},
+    table::Row,
+    vm::{Vm, needs_restart},
+    vm_group::VmGroup,
+    volume::Volume,
+};
+use proto::{convert, v1};
+
+use super::CallerView;
+
+pub(super) const WARNINGS_MAX: usize = 100;
+
+/// The label of the VMs that the provider for Terraform manages.
+const MANAGED_BY: (&str, &str) = ("managed-by", "terraform");
+
+impl CallerView {
+    /// Returns the warnings about a changed row. This view has the state after the change.
+    pub(super) fn warnings(&self, before: &State, change: &Change) -> Vec<v1::Warning> {
+        if let Change::Vm(Row::Put(new)) = change
+            && let Some(old) = before.vms.get(&new.id).filter(|_| self.sees_row(&**new))
+        {
+            let restart = restart_needed((before, old), (self.state(), new));
+            return restart.into_iter().chain(managed(old, new)).collect();
+        }
+
+        let warning = if let Change::VmGroup(Row::Put(new)) = change {
+            self.rollout(before, new)
+        } else if let Change::Credential(Row::Put(new)) = change {
+            self.cluster_wide(before, &**new, "has its role in")
+        } else if let Change::Member(Row::Put(new)) = change {
+            self.cluster_wide(before, &**new, "has its role in")
+        } else if let Change::BackupPolicy(Row::Put(new)) = change {
+            self.cluster_wide(before, &**new, "applies to")
+        } else if let Change::MigrationPolicy(Row::Put(new)) = change {
+            self.cluster_wide(before, &**new, "applies to")
+        } else if let Change::AlertRule(Row::Put(new)) = change {
+            self.cluster_wide(before, &**new, "applies to")
+        } else if let Change::Silence(Row::Put(new)) = change {
+            self.cluster_wide(before, &**new, "applies to")
+        } else {
+            None
+        };
+        warning.into_iter().collect()
+    }
+
+    /// Returns what the change does to disks and guests. Only a dry run has these, since the call itself says it.
+    pub(super) fn announcements(&self, before: &State, change: &Change) -> Vec<v1::Warning> {
+        if let Change::Volume(Row::Put(new)) = change {
+            return self.fate_of_volume(before, new).into_iter().collect();
+        }
+
+        let Change::Operation(Row::Put(operation)) = change else { return Vec::new() };
+        let vm = operation.vm().filter(|_| !before.operations.contains_key(&operation.id));
+        let Some(vm) = vm.and_then(|id| before.vms.get(&id)).filter(|vm| self.sees_row(&***vm))
+        else {
+            return Vec::new();
+        };
+
+        let disks = self.fate_of_disks(vm, operation).map(|(what, fate)| about(&**vm, what, fate));
+        let reboots =
+            [Kind::Rebuild, Kind::Rollback].contains(&operation.kind) && has_guest(before, vm);
+        let reboot = format!("the guest of VM {} is powered off", vm.name);
+        disks.into_iter().chain(reboots.then(|| about(&**vm, "reboot", reboot))).collect()
+    }
+
+    /// Returns the API's word for what happens to the disks, and the sentence.
+    fn fate_of_disks(&self, vm: &Vm, operation: &Operation) -> Option<(&'static str, String)> {
+        let name = &vm.name;
+        if operation.kind == Kind::Rebuild {
+            return Some((
+                "disks",
+                format!("a snapshot keeps the root disk of VM {name} for a day"),
+            ));
+        }
+        if operation.kind != Kind::Delete {
+            return None;
+        }
+
+        let state = self.state();
+        let is_kept = state.vms.get(&vm.id).is_some_and(|vm| vm.retention.is_some())
+            || state.deleted_vms.get(&vm.id).is_some_and(|row| row.can_be_undeleted());
+        Some(if is_kept {
+            (
+                "disks",
+                format!(
+                    "`novacron vm undelete {name}` brings its disks and snapshots back for a day"
+                ),
+            )
+        } else {
+            ("purge", format!("VM {name} loses its disks for good, and cannot be undeleted"))
+        })
+    }
+
+    fn fate_of_volume(&self, before: &State, new: &Volume) -> Option<v1::Warning> {
+        // One that goes with its VM is a loss.
+        let old = before.volumes.get(&new.id).filter(|old| old.attached.is_none())?;
+        if old.deleting || !new.deleting || !self.sees_row(new) {
+            return None;
+        }
+
+        let name = &new.name;
+        Some(if new.can_be_undeleted() {
+            about(
+                new,
+                "disks",
+                format!("`novacron volume undelete {name}` brings its data back for a day"),
+            )
+        } else {
+            about(
+                new,
+                "purge",
+                format!("volume {name} loses its data for good, and cannot be undeleted"),
+            )
+        })
+    }
+
+    fn rollout(&self, before: &State, new: &VmGroup) -> Option<v1::Warning> {
+        let old = before.vm_groups.get(&new.id).filter(|_| self.sees_row(new))?;
+        if old.template.version == new.template.version {
+            return None;
+        }
+
+        let count = self.state().group_status(new).outdated;
+        let message = format!("VM group {} replaces its VMs ({count}), with their disks", new.name);
+        (count > 0).then(|| about(new, "rollout", message))
+    }
+
+    /// Warns of a new row that could have a project, and has none.
+    fn cluster_wide<R: Registered>(
+        &self,
+        before: &State,
+        new: &R,
+        verb: &str,
+    ) -> Option<v1::Warning> {
+        let is_new = !R::table(before).contains_key(&new.key());
+        if !is_new || new.project().is_some() || !self.sees_row(new) {
+            return None;
+        }
+
+        let subject = format!("{} {}", R::KIND, new.name());
+        let message = format!("{subject} names no project, so it {verb} the whole cluster");
+        Some(about(new, "cluster_wide", message))
+    }
+}
+
+fn about<R: Registered>(row: &R, what: &str, message: String) -> v1::Warning {
+    v1::Warning {
+        kind: R::KIND.to_owned(),
+        project: row.project().map(ToString::to_string).unwrap_or_default(),
+        name: row.name().to_owned(),
+        what: what.to_owned(),
+        message,
+    }
+}
+
+fn has_guest(state: &State, vm: &Vm) -> bool {
+    state.instance_of(vm.id).is_some_and(|instance| instance.phase.is_in_memory())
+}
+
+fn restart_needed(
+    (before, old): (&State, &Vm),
+    (after, new): (&State, &Vm),
+) -> Option<v1::Warning> {
+    if old.spec == new.spec || !has_guest(after, new) {
+        return None;
+    }
+
+    let is_needed = |state, vm| convert::vm::vm(state, vm).restart_needed;
+    let is_cause = needs_restart(&old.spec, &new.spec) || !is_needed(before, old);
+    let message = format!("VM {} needs a restart for this change", new.name);
+    (is_cause && is_needed(after, new)).then(|| about(new, "restart_needed", message))
+}
+
+fn managed(old: &Vm, new: &Vm) -> Option<v1::Warning> {
+    old.spec.labels.iter().find(|(key, value)| (key.as_str(), value.as_str()) == MANAGED_BY)?;
+    let is_changed = old.spec != new.spec
+        || old.name != new.name
+        || old.deleting != new.deleting
+        || old.schedule != new.schedule;
+
+    let message = format!("VM {} is managed by Terraform, whose next run may undo this", old.name);
+    is_changed.then(|| about(old, "managed", message))
+}
