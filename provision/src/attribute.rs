@@ -9,7 +9,7 @@ use prost_reflect::{
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-use crate::Values;
+use crate::{Invalid, Values};
 
 /// The type of a value. An object has fields of the type `F`.
 #[derive(Clone, Debug)]
@@ -81,6 +81,8 @@ pub struct Input {
     pub by: String,
     pub removed_by: String,
     pub if_empty: String,
+    pub restricts: bool,
+    pub grants: bool,
 }
 
 #[derive(Deserialize)]
@@ -315,6 +317,40 @@ impl Attribute {
         }
     }
 
+    /// Refuses a null entry that would lift a limit, as an unset variable gives. `path` leads to the value.
+    pub(crate) fn check_nulls(&self, path: &str, value: &Value) -> Result<(), Invalid> {
+        let refuse = |path: String, effect: &str| {
+            Err(Invalid(format!(
+                "`{path}` is null, which would {effect}; give it a value or, if you mean that, remove it"
+            )))
+        };
+
+        match (value, &self.shape) {
+            (Value::Array(items), _) => {
+                let first_null = items.iter().position(Value::is_null);
+                if let Some(index) = first_null.filter(|_| self.input.restricts) {
+                    return refuse(format!("{path}[{index}]"), "lift a limit");
+                }
+                if first_null.is_some()
+                    && items.iter().all(Value::is_null)
+                    && !self.input.if_empty.is_empty()
+                {
+                    return refuse(format!("{path}[0]"), &self.input.if_empty);
+                }
+                Ok(())
+            }
+            (Value::Object(entries), Shape::Map(_)) => {
+                let null =
+                    entries.iter().find(|(_, value)| value.is_null() && self.input.restricts);
+                null.map_or(Ok(()), |(key, _)| refuse(format!("{path}.{key}"), "lift a limit"))
+            }
+            (Value::Object(_), _) => self.inputs().try_for_each(|field| {
+                field.check_nulls(&format!("{path}.{}", field.name), &value[&field.name])
+            }),
+            (Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_), _) => Ok(()),
+        }
+    }
+
     /// Returns the paths of the secrets in it, each with its attribute. No list has secrets.
     pub(crate) fn secrets(&self) -> Vec<(Vec<&str>, &Attribute)> {
         if self.input.secret {
@@ -347,7 +383,7 @@ impl Attribute {
         }
     }
 
-    /// Whether a number in `new` is below its counterpart in `old`, or has none.
+    /// Whether a number in `new` is below its counterpart in `old`, or has none. Normalized, false is none.
     #[must_use]
     pub fn shrinks(old: &Value, new: &Value) -> bool {
         match (old, new) {

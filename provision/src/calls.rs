@@ -92,6 +92,7 @@ fn missing(list: &Value, other: &Value) -> Vec<Value> {
 struct Update<'a> {
     kind: &'a Kind,
     current: &'a Values,
+    wanted: &'a Values,
     main: Option<Call>,
     /// The calls that add something, which `main` may need.
     before: Vec<Call>,
@@ -106,6 +107,12 @@ impl Update<'_> {
         if let Some(main) = self.main.as_mut().filter(|it| it.method == method) {
             return main.put(self.kind, attribute, field, value);
         }
+
+        let siblings = self.kind.changed_by(&method);
+        if siblings.len() > 1 {
+            return self.send_together(method, &siblings);
+        }
+
         let is_removal = value.is_null() && !field.is_empty();
         let calls = if is_removal { &mut self.after } else { &mut self.before };
         let items = value.as_array().cloned().unwrap_or_else(|| vec![value]);
@@ -114,6 +121,24 @@ impl Update<'_> {
             call.put(self.kind, attribute, field, item);
             calls.push(call);
         }
+    }
+
+    /// Makes one call for the attributes that share a method. A move without its `pool` would go to the host.
+    fn send_together(&mut self, method: MethodDescriptor, siblings: &[(&Attribute, &str)]) {
+        if self.before.iter().chain(&self.after).any(|call| call.method == method) {
+            return;
+        }
+
+        let mut call = self.kind.call(method, self.current);
+        for (attribute, field) in siblings {
+            call.put(self.kind, attribute, field, value_of(attribute, self.wanted));
+        }
+
+        let old = self.kind.complete(self.current);
+        let is_removal = siblings.iter().any(|(Attribute { name, .. }, _)| {
+            get(self.wanted, name).is_null() && get(&old, name).is_string()
+        });
+        if is_removal { self.after.push(call) } else { self.before.push(call) }
     }
 
     fn replace(&mut self, attribute: &Attribute, old: &Value, new: &Value) {
@@ -182,6 +207,15 @@ impl Kind {
         Some(self.call(method(name)?, object))
     }
 
+    /// Returns the attributes that a method other than the update changes, each with its field in the request.
+    fn changed_by(&self, method: &MethodDescriptor) -> Vec<(&Attribute, &str)> {
+        let fields = self.inputs().filter_map(|attribute| {
+            let (name, field) = attribute.input.by.split_once('.')?;
+            (name == method.name()).then_some((attribute, field))
+        });
+        fields.collect()
+    }
+
     fn other_inputs(&self) -> impl Iterator<Item = &Attribute> {
         self.inputs().filter(|it| !self.key.contains(&it.name))
     }
@@ -210,7 +244,7 @@ impl Kind {
     pub fn changes(&self, current: &Values, wanted: &Values, changed: &[&Attribute]) -> Vec<Call> {
         let main = self.update.clone().map(|method| self.call(method, current));
         let mut update =
-            Update { kind: self, current, main, before: Vec::new(), after: Vec::new() };
+            Update { kind: self, current, wanted, main, before: Vec::new(), after: Vec::new() };
         let old = self.complete(current);
         let (own, others): (Vec<&Attribute>, Vec<&Attribute>) =
             changed.iter().partition(|it| it.input.by.is_empty());
@@ -251,11 +285,15 @@ impl Kind {
         }
     }
 
-    /// Returns the calls that delete an object. It is detached first.
+    /// Returns the calls that delete an object. It is detached first, unless its VM is protected.
     #[must_use]
     pub fn deletion(&self, current: &Values) -> Vec<Call> {
         let attached = self.inputs().filter(|it| !text(current, &it.name).is_empty());
         let detachments = attached.filter_map(|it| self.verb(&it.input.removed_by, current));
+        let detachments = detachments.map(|call| match call.field("for_deletion") {
+            Some(_) => call.with("for_deletion", true),
+            None => call,
+        });
         detachments.chain(self.delete.clone().map(|method| self.call(method, current))).collect()
     }
 }

@@ -92,6 +92,15 @@ impl<'a> Cluster<'a> {
     /// # Errors
     /// If the cluster refuses, or is unreachable.
     pub async fn read(&self, kind: &Kind, key: &Values) -> Result<Option<Values>> {
+        let object = self.read_even_if_ended(kind, key).await?;
+        Ok(object.filter(|object| !kind.has_ended(object)))
+    }
+
+    pub(crate) async fn read_even_if_ended(
+        &self,
+        kind: &Kind,
+        key: &Values,
+    ) -> Result<Option<Values>> {
         match self.ask(&kind.call(kind.get.clone(), key)).await {
             Ok(object) => Ok(kind.flatten(object)),
             Err(error) if error.downcast_ref().and_then(Error::code) == Some(Code::NotFound) => {
@@ -134,7 +143,7 @@ impl<'a> Cluster<'a> {
         pending
     }
 
-    async fn send(&self, call: &Call, is_dry_run: bool) -> Result<Sent> {
+    pub(crate) async fn send(&self, call: &Call, is_dry_run: bool) -> Result<Sent> {
         let mutation = self.client().new_mutation().await?;
         let mutation = mutation.map(|it| v1::Mutation { validate_only: is_dry_run, ..it });
         let mut fields = call.message();
@@ -149,31 +158,8 @@ impl<'a> Cluster<'a> {
         Ok(Sent { outcome, response: serde_json::from_value(response)? })
     }
 
-    /// Returns the losses of the calls, and whether they would change nothing.
-    ///
-    /// # Errors
-    /// If the first call would be refused. The others may need its effect.
-    pub async fn check(&self, calls: &[Call]) -> Result<v1::Outcome> {
-        let mut all = v1::Outcome { unchanged: true, ..Default::default() };
-        for (index, call) in calls.iter().enumerate() {
-            match self.send(call, true).await {
-                Ok(Sent { outcome, .. }) => {
-                    all.unchanged &= outcome.unchanged;
-                    all.losses.extend(outcome.losses);
-                }
-                Err(error)
-                    if index == 0
-                        && error.downcast_ref().and_then(Error::blocking_operation).is_none() =>
-                {
-                    return Err(error);
-                }
-                Err(_) => all.unchanged = false,
-            }
-        }
-        Ok(all)
-    }
-
-    /// Makes the calls one after the other, each to the end of its operation. Returns the last outcome, with all losses.
+    /// Makes the calls one after the other, each to the end of its operation. Returns the last outcome, with all losses and
+    /// warnings.
     ///
     /// # Errors
     /// If a call is refused, or its operation fails. Earlier calls stay in effect.
@@ -182,8 +168,11 @@ impl<'a> Cluster<'a> {
         for call in calls {
             let outcome = self.send(call, false).await?.outcome;
             self.wait(&outcome.operation).await?;
-            last =
-                v1::Outcome { losses: [last.losses, outcome.losses.clone()].concat(), ..outcome };
+            last = v1::Outcome {
+                losses: [last.losses, outcome.losses].concat(),
+                warnings: [last.warnings, outcome.warnings].concat(),
+                ..outcome
+            };
         }
         Ok(last)
     }

@@ -189,12 +189,17 @@ impl Kind {
         names.map(|it| text(values, it)).filter(|it| !it.is_empty()).collect::<Vec<_>>().join("/")
     }
 
-    /// Turns a response into attributes. `None` if the object does not count as existing.
+    /// Turns a response into attributes. `None` if the object lacks its spec.
     pub(crate) fn flatten(&self, object: Value) -> Option<Values> {
         let spec = self.spec.iter().fold(&object, |value, name| &value[name]).as_object()?.clone();
         let Value::Object(mut values) = object else { return None };
         values.extend(spec);
-        (*get(&values, &self.ended) != true).then_some(values)
+        Some(values)
+    }
+
+    /// Whether an object no longer counts as existing, although it can be read.
+    pub(crate) fn has_ended(&self, object: &Values) -> bool {
+        *get(object, &self.ended) == true
     }
 
     /// Returns all inputs, normalized and with their defaults. Equal descriptions give equal results.
@@ -224,7 +229,7 @@ impl Kind {
     /// Checks the values that need no cluster.
     ///
     /// # Errors
-    /// If a number or Base64 does not fit its field, or an empty list would widen a rule.
+    /// If a number or Base64 does not fit its field, or an empty list or a null would widen a rule.
     pub fn check(&self, values: &Values) -> Result<(), Invalid> {
         for Attribute { name, input, .. } in self.inputs() {
             let value = get(values, name);
@@ -235,6 +240,8 @@ impl Kind {
             }
         }
         for attribute in self.inputs() {
+            attribute.check_nulls(&attribute.name, get(values, &attribute.name))?;
+
             let (name, value) =
                 (&attribute.name, attribute.normalize(get(values, &attribute.name)));
             let Some(field) = attribute.field.as_ref().filter(|_| !value.is_null()) else {

@@ -6,6 +6,7 @@
 mod attribute;
 mod calls;
 mod cluster;
+mod dry_run;
 mod kind;
 pub mod terraform;
 

@@ -2,10 +2,15 @@
 //! is also a resource.
 
 mod apply;
+mod check;
+mod config;
+mod difference;
 mod docs;
+mod identity;
 mod plan;
 mod private;
 mod refresh;
+mod run;
 mod schema;
 mod server;
 mod service;
@@ -18,6 +23,9 @@ pub use service::{Connect, Selection};
 
 /// The provider's address in `required_providers`. No registry can have the host `localhost`.
 pub const SOURCE: &str = "localhost/novacron/novacron";
+
+/// A warning's summary and detail.
+type Warning = (String, String);
 
 #[allow(missing_docs, clippy::all, reason = "generated; plugin.proto has the documentation")]
 mod plugin {

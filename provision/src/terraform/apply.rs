@@ -6,9 +6,13 @@ use serde_json::Value;
 use tokio::sync::watch;
 
 use super::{
-    plan::{Difference, Warning, losses, timeout, wanted},
+    Warning, check,
+    config::{timeout, wanted},
+    difference::Difference,
+    identity,
     private::Private,
     refresh::as_state,
+    run::Run,
     value::resolve,
     vm,
 };
@@ -22,6 +26,7 @@ struct Interrupted;
 /// The change of one resource. Its fields are the result, also after an error.
 pub(super) struct Apply<'a> {
     pub(super) connection: &'a dyn Connection,
+    pub(super) run: &'a Run,
     pub(super) kind: &'static Kind,
     pub(super) stopped: watch::Receiver<bool>,
     /// At first the prior state. `None` while the object does not exist.
@@ -41,7 +46,11 @@ async fn until_stopped<T>(
 }
 
 impl Apply<'_> {
-    pub(super) async fn run(&mut self, planned: Option<Values>, config: &Values) -> Result<()> {
+    pub(super) async fn carry_out(
+        &mut self,
+        planned: Option<Values>,
+        config: &Values,
+    ) -> Result<()> {
         let stopped = self.stopped.clone();
         match (self.state.clone(), planned) {
             (None, Some(planned)) => self.create(planned, config).await,
@@ -64,7 +73,10 @@ impl Apply<'_> {
         let created =
             created.map_err(|error| match error.downcast_ref().and_then(Error::code) {
                 Some(Code::AlreadyExists) => {
-                    anyhow!("{error}. To manage the existing object, import it")
+                    anyhow!(
+                        "{error}. To manage the existing object, import it. With `create_before_destroy`, give the new one \
+                         another name"
+                    )
                 }
                 _ => error,
             })?;
@@ -79,10 +91,14 @@ impl Apply<'_> {
         let taken = kind.creation(&wanted).map(|call| call.attributes).unwrap_or_default();
         let written: Vec<_> =
             kind.inputs().filter(|it| finished.is_ok() || taken.contains(&it.name)).collect();
-        kind.inputs().for_each(|it| self.private.record_secrets(it, &wanted, true));
+        for (path, _) in kind.inputs().flat_map(Attribute::secrets) {
+            self.private.record_secret(&path, &wanted);
+        }
+        self.private.record_configuration(kind, config);
+        identity::record(&cluster, kind, (&wanted, &object), &mut self.private).await;
         self.store(planned, &object, &written);
         match finished {
-            Ok(outcome) => self.warnings.extend(losses(&outcome)),
+            Ok(outcome) => self.warnings.extend(check::warnings(&cluster, &outcome)),
             // An error would make the next run replace the object.
             Err(error) if error.is::<Interrupted>() => {
                 self.warnings.push((
@@ -102,31 +118,53 @@ impl Apply<'_> {
     }
 
     async fn update(&mut self, prior: &Values, planned: Values, config: &Values) -> Result<()> {
-        let (kind, wanted) = (self.kind, wanted(self.kind, &planned, config));
+        let kind = self.kind;
+        let wanted = wanted(kind, &planned, config);
         let cluster = Cluster::new(self.connection, timeout(&planned, "update")?);
+        let key = identity::key(kind, prior, &self.private);
         let read = async || {
-            let object = cluster.read(kind, prior).await?;
+            let object = cluster.read(kind, &key).await?;
             object.with_context(|| format!("{} was deleted; plan again", kind.describe(prior)))
         };
+
+        let private = self.private.clone();
         let difference =
-            Difference { kind, prior, state: &planned, wanted: &wanted, private: &self.private };
-        let (changed, current) = (difference.attributes(&cluster).await, read().await?);
-        let calls = difference.calls(&cluster, &current, &changed).await;
-        self.warnings.extend(losses(&cluster.run(&calls).await?));
-        if !changed.is_empty() {
+            Difference { kind, prior, config, state: &planned, wanted: &wanted, private: &private };
+        let changed = difference.attributes(&cluster, self.run).await;
+        let current = read().await?;
+        let pending = difference.pending(&cluster, &current, &changed).await;
+        let mut outcome =
+            cluster.run(&difference.calls(&cluster, &current, &pending).await).await?;
+
+        if vm::may_restart(&planned) {
+            outcome.warnings.retain(|warning| warning.what != "restart_needed");
+        }
+        self.warnings.extend(check::warnings(&cluster, &outcome));
+
+        // Record the secrets before any wait, or an interrupted run would rebuild the VM again.
+        for path in changed.iter().flat_map(|attribute| difference.configured_secrets(attribute)) {
+            self.private.record_secret(&path, &wanted);
+        }
+
+        if !changed.is_empty() || vm::allows_restart_now(prior, &planned) {
             vm::restart(&cluster, kind, &read().await?, &planned).await?;
             vm::await_ready(&cluster, kind, &current, &planned).await?;
         }
+
         let object = read().await?;
-        changed.iter().for_each(|it| self.private.record_secrets(it, &wanted, false));
         self.private.is_imported = false;
+        self.private.record_configuration(kind, config);
+        self.private
+            .drift
+            .retain(|name, _| changed.iter().all(|attribute| attribute.name != *name));
         self.store(planned, &object, &changed);
         Ok(())
     }
 
     async fn delete(&mut self, prior: &Values) -> Result<()> {
         let cluster = Cluster::new(self.connection, timeout(prior, "delete")?);
-        if let Some(current) = cluster.read(self.kind, prior).await? {
+        let key = identity::key(self.kind, prior, &self.private);
+        if let Some(current) = cluster.read(self.kind, &key).await? {
             cluster.delete(self.kind, &current).await?;
         }
         self.state = None;

@@ -1,24 +1,23 @@
-//! Validates a configuration, and plans the change of one resource.
-
-use std::time::Duration;
+//! Plans the change of one resource. The provider decides which calls to make, and the cluster says what they do.
 
 use anyhow::Result;
-use client::{Code, Error, v1};
 use serde_json::Value;
 
 use super::{
+    Warning,
+    config::{wanted, with_defaults},
+    difference::Difference,
+    identity,
     private::Private,
-    refresh::without_secrets,
-    schema::{SECRETS_VERSION, is_defaulted, shown},
-    value::{at, has_unknown, set_at, unknown},
+    run::{Fate, Run},
+    schema::SECRETS_VERSION,
+    value::{at, has_unknown, unknown},
     vm,
 };
-use crate::{
-    Attribute, Call, Change, Cluster, Invalid, Kind, Role, Source, Values, get, mentions, text,
-};
+use crate::{Attribute, Change, Cluster, Invalid, Kind, Source, Values, get, text};
 
-/// A warning's summary and detail.
-pub(super) type Warning = (String, String);
+/// The attribute with the time at which a credential ends.
+const EXPIRES_AT: &str = "expires_at";
 
 /// The planned change of a resource.
 #[derive(Default)]
@@ -30,256 +29,222 @@ pub(super) struct Plan {
     pub(super) warnings: Vec<Warning>,
 }
 
-/// Returns the write-only form of the secret at `path`.
-fn write_only<'a>(config: &'a Values, path: &[&str]) -> &'a Value {
-    let Some((name, parents)) = path.split_last() else { return &Value::Null };
-    at(config, &[parents, &[&format!("{name}_wo")]].concat())
-}
-
-/// Returns the timeout for `create`, `update` or `delete`, if the user has set one.
-pub(super) fn timeout(state: &Values, action: &str) -> Result<Option<Duration>, Invalid> {
-    let value = &get(state, "timeouts")[action];
-    let Some(text) = value.as_str().filter(|_| !has_unknown(value)) else { return Ok(None) };
-    let parsed = text.parse::<jiff::SignedDuration>().ok().and_then(|it| it.try_into().ok());
-    parsed
-        .map(Some)
-        .ok_or_else(|| Invalid(format!("`timeouts.{action}`: use a time such as 90s or 1h")))
-}
-
-/// Checks a configuration without a cluster.
-pub(super) fn validate(kind: &Kind, config: &Values) -> Result<(), Invalid> {
-    for (path, _) in kind.inputs().flat_map(Attribute::secrets) {
-        if [at(config, &path), write_only(config, &path)]
-            .iter()
-            .all(|it| !it.is_null() && !has_unknown(it))
-        {
-            let name = path.join(".");
-            return Err(Invalid(format!("`{name}` conflicts with `{name}_wo`; use one of them")));
-        }
-    }
-    ["create", "update", "delete"]
-        .into_iter()
-        .try_for_each(|action| timeout(config, action).map(drop))?;
-    vm::validate(kind, config)?;
-    let mut known = with_secrets(kind, config, config);
-    known.retain(|_, value| !has_unknown(value));
-    kind.check(&known)
-}
-
-fn with_secrets(kind: &Kind, state: &Values, config: &Values) -> Values {
-    let mut values = state.clone();
-    for (path, _) in kind.inputs().flat_map(Attribute::secrets) {
-        let secret = write_only(config, &path);
-        if !secret.is_null() {
-            set_at(&mut values, &path, secret.clone());
-        }
-    }
-    values
-}
-
-/// Returns the [complete](Kind::complete) values that a plan stands for, with the configuration's write-only secrets.
-pub(super) fn wanted(kind: &Kind, state: &Values, config: &Values) -> Values {
-    let mut values = with_secrets(kind, state, config);
-    // The cluster chooses these.
-    values.retain(|name, value| !(has_unknown(value) && get(config, name).is_null()));
-    kind.complete(&vm::wanted(kind, values))
-}
-
-/// The difference between a resource's state and its plan.
-pub(super) struct Difference<'a> {
+/// Plans the change of one resource.
+pub(super) struct Planner<'a> {
+    pub(super) cluster: &'a Cluster<'a>,
+    pub(super) run: &'a Run,
     pub(super) kind: &'static Kind,
-    pub(super) prior: &'a Values,
-    pub(super) state: &'a Values,
-    pub(super) wanted: &'a Values,
     pub(super) private: &'a Private,
 }
 
-impl Difference<'_> {
-    /// Returns the inputs that the cluster must get.
-    pub(super) async fn attributes(&self, cluster: &Cluster<'_>) -> Vec<&'static Attribute> {
-        let Difference { kind, prior, state, wanted, private } = *self;
-        let (compared, mut changed) =
-            ([prior, state].map(|it| without_secrets(kind, it)), Vec::new());
-        for attribute in kind.inputs().filter(|it| !vm::is_ignored(state, it)) {
-            let values = compared.each_ref().map(|it| get(it, &attribute.name));
-            // An import cannot tell with which options the object was created.
-            let is_adopted = private.is_imported
-                && attribute.source == Source::Request
-                && attribute.input.change == Change::Never;
-            if private.has_new_secret(attribute, wanted)
-                || !(is_adopted || cluster.is_same(attribute, text(prior, "project"), values).await)
-            {
-                changed.push(attribute);
-            }
-        }
-        changed
-    }
-
-    /// Returns the calls that change these attributes of the object.
-    pub(super) async fn calls(
+impl Planner<'_> {
+    pub(super) async fn plan(
         &self,
-        cluster: &Cluster<'_>,
-        current: &Values,
-        changed: &[&'static Attribute],
-    ) -> Vec<Call> {
-        let Difference { kind, state, private, .. } = *self;
-        let mut wanted = self.wanted.clone();
-        for (path, _) in kind.inputs().flat_map(Attribute::secrets) {
-            if private.is_foreign(&path) && at(&wanted, &path).is_null() {
-                set_at(&mut wanted, &path, at(current, &path).clone());
-            }
+        prior: Option<&Values>,
+        config: Option<&Values>,
+    ) -> Result<Plan> {
+        match (prior, config) {
+            (None, Some(config)) => self.creation(config).await,
+            (Some(prior), Some(config)) => self.update(prior, config).await,
+            (Some(prior), None) => self.deletion(prior).await,
+            (None, None) => Ok(Plan::default()),
         }
-        let wanted = kind.complete(&wanted);
-        let (fixed, mut others): (Vec<&Attribute>, Vec<&Attribute>) =
-            changed.iter().partition(|it| it.input.change == Change::Never);
-        others.extend(
-            vm::missing_label(kind, current)
-                .filter(|it| others.iter().all(|other| other.name != it.name)),
-        );
-        let pending = cluster.pending(kind, (current, &wanted), others).await;
-        let rebuild = vm::rebuild(kind, current, &wanted)
-            .filter(|_| fixed.iter().any(|it| vm::rebuilds(state, it)));
-        kind.changes(current, &wanted, &pending).into_iter().chain(rebuild).collect()
     }
-}
 
-/// Returns the configuration with the values that the provider sets.
-fn with_defaults(kind: &Kind, prior: Option<&Values>, config: &Values, project: &str) -> Values {
-    let (mut state, complete) = (config.clone(), kind.complete(config));
-    let kept = |name: &str, new: Value| prior.map_or(new, |prior| get(prior, name).clone());
-    for attribute in kind.attributes.iter().filter(|it| get(config, &it.name).is_null()) {
-        let name = &attribute.name;
-        let value = match attribute.role {
-            Role::Input if name == "project" && kind.in_project => kept(name, project.into()),
-            Role::Input if attribute.input.chosen => kept(name, unknown()),
-            Role::Input
-                if attribute.conditional_defaults().any(|(it, _)| has_unknown(get(config, it))) =>
-            {
-                unknown()
-            }
-            Role::Input if is_defaulted(attribute) => shown(attribute, get(&complete, name)),
-            Role::Stable => kept(name, unknown()),
-            Role::Input | Role::Output => continue,
+    async fn read(&self, state: &Values) -> Result<Option<Values>> {
+        self.cluster.read(self.kind, &identity::key(self.kind, state, self.private)).await
+    }
+
+    /// Terraform plans a replacement twice: as an update, whose warnings it shows, and then as a creation, whose errors it
+    /// shows. Only the creation has the values that `ignore_changes` hides, and only it is planned for `-replace`.
+    async fn creation(&self, config: &Values) -> Result<Plan> {
+        let state = with_defaults(self.kind, None, config, self.cluster.project());
+        let wanted = wanted(self.kind, &state, config);
+
+        let replaced = match &self.private.replaced {
+            Some(key) => self.read(key).await?,
+            None => None,
         };
-        state.insert(name.clone(), value);
+        let mut warnings = match replaced {
+            Some(current) => self.check_replacement(&current, &wanted).await?.into_warnings()?,
+            None => self.check_creation(&wanted).await?,
+        };
+        warnings.extend(vm::surprising_defaults(self.kind, config));
+
+        self.run.record(self.kind, &state, Fate::Created);
+        Ok(Plan { state: Some(state), replaces: Vec::new(), warnings })
     }
-    state.insert(SECRETS_VERSION.to_owned(), kept(SECRETS_VERSION, 1.into()));
-    state
+
+    async fn deletion(&self, prior: &Values) -> Result<Plan> {
+        let warnings = match self.read(prior).await? {
+            Some(current) => self.check_deletion(&current).await?,
+            None => Vec::new(),
+        };
+
+        self.run.record(self.kind, prior, Fate::Deleted);
+        Ok(Plan { warnings, ..Plan::default() })
+    }
+
+    async fn update(&self, prior: &Values, config: &Values) -> Result<Plan> {
+        let Planner { cluster, run, kind, private } = *self;
+        let state = with_defaults(kind, Some((prior, private)), config, cluster.project());
+        let wanted = wanted(kind, &state, config);
+        let difference =
+            Difference { kind, prior, config, state: &state, wanted: &wanted, private };
+
+        let changed = difference.attributes(cluster, run).await;
+        let mut planned = planned_state(difference, &changed);
+        let mut warnings = drift_warnings(difference, &changed);
+        warnings.extend(difference.kept_secrets());
+
+        let has_work =
+            !changed.is_empty() || vm::allows_restart_now(prior, &state) || has_expired(prior);
+        let current = if has_work { self.read(prior).await? } else { None };
+        let Some(current) = current else {
+            return Ok(Plan { state: Some(planned), replaces: Vec::new(), warnings });
+        };
+
+        let pending = difference.pending(cluster, &current, &changed).await;
+        let mut causes = causes_of_replacement(difference, &current, &pending);
+        if has_expired(prior) {
+            planned.insert(EXPIRES_AT.to_owned(), unknown());
+            causes.push(EXPIRES_AT);
+        }
+
+        if causes.is_empty() {
+            ensure_growth(difference, &current, &pending)?;
+            vm::forget_addresses(kind, prior, &mut planned);
+            warnings.extend(self.check_update(difference, &current, &pending).await?);
+            run.record(kind, &state, Fate::Changed(text(prior, "id").to_owned()));
+        } else {
+            warnings = vec![replacement_warning(kind, prior, &causes)];
+            warnings.extend(self.check_replacement(&current, &wanted).await?.warnings);
+        }
+
+        // A plan cannot show the change of a write-only value.
+        let is_secret = |name: &str| kind.inputs().any(|row| row.name == name && row.input.secret);
+        let replaces =
+            causes.into_iter().map(|name| if is_secret(name) { SECRETS_VERSION } else { name });
+        Ok(Plan { state: Some(planned), replaces: replaces.map(str::to_owned).collect(), warnings })
+    }
 }
 
-/// Plans the creation, change or deletion of a resource.
-pub(super) async fn plan(
-    cluster: &Cluster<'_>,
-    kind: &'static Kind,
-    (prior, config): (Option<&Values>, Option<&Values>),
-    private: &Private,
-) -> Result<Plan> {
-    let Some(config) = config else { return Ok(deletion(cluster, kind, prior).await) };
-    let state = with_defaults(kind, prior, config, cluster.project());
-    if let Some(prior) = prior {
-        return update(cluster, kind, [prior, config], state, private).await;
-    }
-    let wanted = wanted(kind, &state, config);
-    let call = kind.creation(&wanted).filter(|_| !kind.needs_files(&wanted));
-    let warnings = dry_run(cluster, kind, &wanted, call.as_slice()).await;
-    Ok(Plan { state: Some(state), replaces: Vec::new(), warnings })
-}
+/// Returns the state after the update. Another spelling of the same value is no change.
+fn planned_state(difference: Difference, changed: &[&Attribute]) -> Values {
+    let Difference { kind, prior, config, state, wanted, private } = difference;
+    let mut planned = state.clone();
+    let old = kind.complete(prior);
+    let new = kind.complete(state);
 
-async fn deletion(cluster: &Cluster<'_>, kind: &Kind, prior: Option<&Values>) -> Plan {
-    let Some(prior) = prior else { return Plan::default() };
-    // The objects that keep it from being deleted may go first.
-    let checked = cluster.check(&kind.deletion(prior)).await;
-    let mut warnings = checked.map(|it| losses(&it)).unwrap_or_default();
-    if kind.name == "image" {
-        let summary = format!("Deleted VMs from {} cannot be brought back", kind.describe(prior));
-        warnings.push((summary, "`novacron vm undelete` needs their image.".to_owned()));
-    }
-    Plan { warnings, ..Plan::default() }
-}
-
-async fn update(
-    cluster: &Cluster<'_>,
-    kind: &'static Kind,
-    [prior, config]: [&Values; 2],
-    mut state: Values,
-    private: &Private,
-) -> Result<Plan> {
-    let wanted = wanted(kind, &state, config);
-    let changed = Difference { kind, prior, state: &state, wanted: &wanted, private }
-        .attributes(cluster)
-        .await;
-    let (old, new) = (kind.complete(prior), kind.complete(&state));
-    let is_changed = |attribute: &Attribute| changed.iter().any(|it| it.name == attribute.name);
-    // Another spelling of the same value is no change. Terraform allows that unless one of them is null.
-    for attribute in kind.inputs().filter(|it| !is_changed(it)) {
+    for attribute in kind.inputs().filter(|row| changed.iter().all(|other| other.name != row.name))
+    {
+        let name = &attribute.name;
         let has_same_secrets =
             attribute.secrets().iter().all(|(path, _)| at(&old, path) == at(&new, path));
-        let has_both = [prior, config].iter().all(|it| !get(it, &attribute.name).is_null());
         let is_adopted = private.is_imported && attribute.source == Source::Request;
-        if has_both && ((has_same_secrets && !is_adopted) || vm::is_ignored(&state, attribute)) {
-            state.insert(attribute.name.clone(), get(prior, &attribute.name).clone());
+        let is_equal = has_same_secrets && !is_adopted;
+
+        // Terraform accepts the prior value unless one of them is null.
+        let has_both = !get(prior, name).is_null() && !get(config, name).is_null();
+        if has_both && (is_equal || vm::is_ignored(state, attribute)) {
+            planned.insert(name.clone(), get(prior, name).clone());
         }
     }
-    if changed.iter().any(|it| private.has_new_secret(it, &wanted)) {
+    vm::keep_order_of_keys(prior, &mut planned);
+
+    let with_new_secret: Vec<_> =
+        changed.iter().filter(|row| difference.has_new_secret(row)).collect();
+    if with_new_secret.iter().any(|attribute| has_unknown(get(wanted, &attribute.name))) {
+        // The secret may turn out unchanged.
+        planned.insert(SECRETS_VERSION.to_owned(), unknown());
+    } else if !with_new_secret.is_empty() {
         let version = get(prior, SECRETS_VERSION).as_u64().unwrap_or(0);
-        state.insert(SECRETS_VERSION.to_owned(), (version + 1).into());
+        planned.insert(SECRETS_VERSION.to_owned(), (version + 1).into());
     }
-    let fixed =
-        changed.iter().filter(|it| it.input.change == Change::Never && !vm::rebuilds(&state, it));
-    let replaces: Vec<_> = fixed
-        .map(|it| if it.input.secret { SECRETS_VERSION } else { &it.name }.to_owned())
-        .collect();
-    let mut warnings = vm::warnings(kind, &state, &changed, !replaces.is_empty());
-    if replaces.is_empty() && !changed.is_empty() {
-        for Attribute { name, .. } in changed.iter().filter(|it| it.input.change == Change::Grows) {
-            if Attribute::shrinks(get(&old, name), get(&new, name)) {
-                let remedy = "to replace the object with its data, taint it";
-                return Err(Invalid(format!(
-                    "`{name}` can only grow, and keeps its number of items; {remedy}"
-                ))
-                .into());
-            }
-        }
-        vm::forget_addresses(kind, prior, &mut state);
-        if let Some(current) = cluster.read(kind, prior).await? {
-            let difference = Difference { kind, prior, state: &state, wanted: &wanted, private };
-            let calls = difference.calls(cluster, &current, &changed).await;
-            warnings.extend(dry_run(cluster, kind, &wanted, &calls).await);
-        }
-    }
-    Ok(Plan { state: Some(state), replaces, warnings })
+    planned
 }
 
-/// Returns a warning for each loss.
-pub(super) fn losses(outcome: &v1::Outcome) -> Vec<Warning> {
-    outcome
-        .losses
-        .iter()
-        .map(|it| (it.message.clone(), format!("It is in project {}.", it.project)))
-        .collect()
-}
-
-/// Returns the losses of the calls, or their refusal. That is only a warning, since other changes may come first.
-async fn dry_run(
-    cluster: &Cluster<'_>,
-    kind: &Kind,
-    wanted: &Values,
-    calls: &[Call],
-) -> Vec<Warning> {
-    if wanted.values().any(has_unknown) {
-        return Vec::new();
-    }
-    let error = match cluster.check(calls).await {
-        Ok(outcome) => return losses(&outcome),
-        Err(error) => error,
+/// Warns of the changes by others that the plan leaves, because only a new object could undo them.
+fn drift_warnings(difference: Difference, changed: &[&Attribute]) -> Vec<Warning> {
+    let Difference { kind, prior, config, state, private, .. } = difference;
+    let is_managed = |attribute: &&Attribute| {
+        let is_open = attribute.input.chosen && get(config, &attribute.name).is_null();
+        let is_edited = changed.iter().any(|other| other.name == attribute.name);
+        !is_open && !is_edited && !vm::is_ignored(state, attribute)
     };
-    let (code, message) = (error.downcast_ref().and_then(Error::code), error.to_string());
-    // A viewer may plan, a replacement has its predecessor's name, and this run may create the objects that it names.
-    let is_expected = matches!(code, Some(Code::PermissionDenied | Code::AlreadyExists))
-        || kind
-            .references(wanted)
-            .keys()
-            .any(|name| *name != "default" && mentions(&message, name));
-    let warning = (format!("The cluster would refuse {} now", kind.describe(wanted)), message);
-    (!is_expected).then_some(warning).into_iter().collect()
+
+    let warnings = kind.inputs().filter(is_managed).filter_map(|Attribute { name, .. }| {
+        let summary = format!("`{name}` of {} was changed by others, and stays", kind.describe(prior));
+        let remedy = "Put that into the file. To get the file's value in a new, empty object, use `-replace`.";
+        Some((summary, format!("It is {}. {remedy}", private.drift.get(name)?)))
+    });
+    warnings.collect()
+}
+
+/// Returns the names of the pending attributes that only a new object can have.
+fn causes_of_replacement(
+    difference: Difference,
+    current: &Values,
+    pending: &[&'static Attribute],
+) -> Vec<&'static str> {
+    let is_cause = |attribute: &&&Attribute| match attribute.input.change {
+        Change::Never => !vm::rebuilds(difference.state, attribute),
+        Change::Grows => {
+            *get(current, &attribute.name) == true
+                && get(difference.wanted, &attribute.name).is_null()
+        }
+        Change::Undeclared | Change::Live | Change::NextStart => false,
+    };
+    pending.iter().filter(is_cause).map(|attribute| attribute.name.as_str()).collect()
+}
+
+fn ensure_growth(
+    difference: Difference,
+    current: &Values,
+    pending: &[&Attribute],
+) -> Result<(), Invalid> {
+    let old = difference.kind.complete(current);
+    for Attribute { name, .. } in pending.iter().filter(|row| row.input.change == Change::Grows) {
+        let old = get(&old, name);
+        let new = get(difference.wanted, name);
+
+        if !has_unknown(new) && Attribute::shrinks(old, new) {
+            let remedy = match old {
+                Value::Number(_) => format!("set it to {old} or more"),
+                Value::Null
+                | Value::Bool(_)
+                | Value::String(_)
+                | Value::Array(_)
+                | Value::Object(_) => {
+                    format!("it is {old}, and keeps its number of items; add a volume instead")
+                }
+            };
+            return Err(Invalid(format!("`{name}` can only grow; {remedy}")));
+        }
+    }
+    Ok(())
+}
+
+/// Whether the object is a credential that no longer works. Its replacement renews it.
+fn has_expired(state: &Values) -> bool {
+    let end = text(state, EXPIRES_AT).parse::<jiff::Timestamp>();
+    end.is_ok_and(|end| end <= jiff::Timestamp::now())
+}
+
+fn replacement_warning(kind: &Kind, prior: &Values, causes: &[&str]) -> Warning {
+    let subject = kind.describe(prior);
+    if causes == [EXPIRES_AT] {
+        return (
+            format!("{subject} has expired, and is replaced"),
+            "Its `bearer` changes.".to_owned(),
+        );
+    }
+
+    let loss = match kind.name.as_str() {
+        "vm" => ", and loses its disks",
+        "vm-group" => ", and its VMs lose their disks",
+        "volume" | "snapshot" => ", and loses its data",
+        _ => "",
+    };
+    (format!("{subject} is replaced{loss}"), format!("Changed: {}.", causes.join(", ")))
 }

@@ -1,7 +1,9 @@
-//! The private state of a resource. It has digests of values, and never the values.
+//! The private state of a resource: its identity, and what the state cannot show. It has digests of secrets, and never
+//! the secrets.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use anyhow::{Result, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -9,24 +11,57 @@ use sha2::{Digest, Sha256};
 use super::value::{at, has_unknown};
 use crate::{Attribute, Change, Kind, Source, Values, get};
 
-/// Its keys are paths, such as `labels` or `template.user_data`.
+/// The version of the schemas and of the private state. 0.1.0 wrote none, which reads as 0.
+pub(super) const VERSION: u32 = 1;
+
+/// Identifies a cluster.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct ClusterName {
+    pub(super) id: String,
+    pub(super) name: String,
+}
+
+/// The keys of its maps are paths, such as `labels` or `template.user_data`.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Private {
+    version: u32,
+    /// The cluster that has the object. A state of version 0 learns it at its next refresh.
+    pub(super) cluster: Option<ClusterName>,
+    /// The id of the VM from which the object was made.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) origin: Option<String>,
+    /// The ids of the VMs whose guest this one continues.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) predecessors: BTreeSet<String>,
     /// Random, so that equal secrets have different digests.
     salt: String,
     /// The values as the cluster has last returned them. While one holds, the state keeps the user's spelling.
     returned: BTreeMap<String, String>,
     /// The secrets as the user has last configured them. One that came with an import is missing.
     secrets: BTreeMap<String, String>,
+    /// The attributes that the last apply has set, although the cluster could choose them. `None` before the first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    configured: Option<BTreeSet<String>>,
+    /// The changes by others that the state leaves out, each as its value in words.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) drift: BTreeMap<String, String>,
     /// Whether no apply has followed the import, so that unreadable attributes are not known.
     pub(super) is_imported: bool,
+    /// Only in a plan: the key of the present object, for the second half of a replacement.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) replaced: Option<Values>,
 }
 
 impl Private {
-    pub(super) fn decode(bytes: &[u8]) -> Private {
-        let new = || Private { salt: uuid::Uuid::new_v4().to_string(), ..Private::default() };
-        serde_json::from_slice(bytes).unwrap_or_else(|_| new())
+    pub(super) fn new() -> Private {
+        Private { version: VERSION, salt: uuid::Uuid::new_v4().to_string(), ..Private::default() }
+    }
+
+    pub(super) fn decode(bytes: &[u8]) -> Result<Private> {
+        let private = serde_json::from_slice(bytes).unwrap_or_else(|_| Private::new());
+        ensure_known(private.version.into())?;
+        Ok(Private { version: VERSION, ..private })
     }
 
     pub(super) fn encode(&self) -> Vec<u8> {
@@ -37,60 +72,101 @@ impl Private {
         format!("{:.32x}", Sha256::digest(format!("{}{value}", self.salt)))
     }
 
-    /// Records a value that the cluster has returned. Returns whether it has returned the same before.
-    pub(super) fn record_returned(&mut self, path: &str, value: &Value) -> bool {
-        let digest = self.digest(value);
-        self.returned.insert(path.to_owned(), digest.clone()) == Some(digest)
+    /// Whether the cluster has last returned this value.
+    pub(super) fn was_returned(&self, path: &str, value: &Value) -> bool {
+        self.returned.get(path) == Some(&self.digest(value))
     }
 
-    /// Records the secrets of an object that was read. One that has changed no longer counts as the user's.
-    pub(super) fn observe_secrets(&mut self, kind: &Kind, object: &Values) {
-        let (complete, hidden) = (kind.complete(object), get(object, "hidden"));
-        for (path, _) in
-            kind.inputs().filter(|it| it.source == Source::Object).flat_map(Attribute::secrets)
-        {
-            let (name, value) = (path.join("."), at(&complete, &path));
-            let is_hidden =
-                hidden.as_array().is_some_and(|all| all.contains(&format!("spec.{name}").into()));
-            let was_read = self.returned.contains_key(&name);
-            if !is_hidden
-                && !self.record_returned(&name, value)
-                && was_read
-                && self.secrets.contains_key(&name)
-            {
-                self.secrets.insert(name, self.digest(value));
+    pub(super) fn record_returned(&mut self, path: &str, value: &Value) {
+        self.returned.insert(path.to_owned(), self.digest(value));
+    }
+
+    /// Whether the configuration of the last apply has set an attribute that the cluster could choose.
+    pub(super) fn sets(&self, name: &str) -> Option<bool> {
+        self.configured.as_ref().map(|names| names.contains(name))
+    }
+
+    pub(super) fn record_configuration(&mut self, kind: &Kind, config: &Values) {
+        let is_set = |row: &&Attribute| row.input.chosen && !get(config, &row.name).is_null();
+        self.configured = Some(kind.inputs().filter(is_set).map(|row| row.name.clone()).collect());
+    }
+
+    /// Records the secrets of an object that was read. Returns the paths of those that others have changed, and that an
+    /// update can change back. The others are [`Private::drift`].
+    pub(super) fn observe_secrets<'a>(
+        &mut self,
+        kind: &'a Kind,
+        object: &Values,
+    ) -> Vec<Vec<&'a str>> {
+        let complete = kind.complete(object);
+        let hidden = get(object, "hidden").as_array().into_iter().flatten();
+        let hidden: Vec<_> =
+            hidden.filter_map(|path| path.as_str()?.strip_prefix("spec.")).collect();
+
+        let mut changed = Vec::new();
+        for attribute in kind.inputs().filter(|row| row.source == Source::Object) {
+            for (path, _) in attribute.secrets() {
+                let name = path.join(".");
+                let value = at(&complete, &path);
+                if hidden.contains(&name.as_str()) || self.was_returned(&name, value) {
+                    continue;
+                }
+
+                let has_drifted =
+                    self.returned.contains_key(&name) && self.secrets.contains_key(&name);
+                if has_drifted && attribute.input.change == Change::Never {
+                    self.drift.insert(name, "what `novacron vm get -o yaml` shows".to_owned());
+                    continue;
+                }
+
+                self.record_returned(&name, value);
+                if has_drifted {
+                    self.secrets.insert(name, self.digest(value));
+                    changed.push(path);
+                }
             }
         }
+        changed
     }
 
-    /// Records the secrets in an attribute that was written.
-    pub(super) fn record_secrets(&mut self, attribute: &Attribute, wanted: &Values, is_new: bool) {
-        for (path, _) in attribute.secrets() {
-            let (name, value) = (path.join("."), at(wanted, &path));
-            if is_new || !value.is_null() || self.secrets.contains_key(&name) {
-                self.returned.remove(&name);
-                self.secrets.insert(name, self.digest(value));
-            }
+    /// Whether the user has last configured a value for the secret at `path`.
+    pub(super) fn has_secret(&self, path: &[&str]) -> bool {
+        self.secrets.get(&path.join(".")).is_some_and(|digest| *digest != self.digest(&Value::Null))
+    }
+
+    /// Records a secret that was written.
+    pub(super) fn record_secret(&mut self, path: &[&str], wanted: &Values) {
+        let name = path.join(".");
+        self.returned.remove(&name);
+        self.secrets.insert(name, self.digest(at(wanted, path)));
+    }
+
+    /// Whether the secret at `path` in the attribute must be written.
+    pub(super) fn is_new_secret(
+        &self,
+        attribute: &Attribute,
+        path: &[&str],
+        wanted: &Values,
+    ) -> bool {
+        let name = path.join(".");
+        let value = at(wanted, path);
+
+        match (self.secrets.get(&name), self.returned.get(&name)) {
+            _ if has_unknown(value) => true,
+            (Some(digest), _) => *digest != self.digest(value),
+            (None, _) if value.is_null() => false,
+            (None, Some(digest)) => *digest != self.digest(value),
+            // Never replace an object for a secret that may be equal.
+            (None, None) => attribute.input.change != Change::Never,
         }
     }
+}
 
-    /// Whether the secret at `path` came with an import, and the user has never configured it.
-    pub(super) fn is_foreign(&self, path: &[&str]) -> bool {
-        !self.secrets.contains_key(&path.join("."))
-    }
-
-    /// Whether a secret in the attribute must be written.
-    pub(super) fn has_new_secret(&self, attribute: &Attribute, wanted: &Values) -> bool {
-        attribute.secrets().into_iter().any(|(path, _)| {
-            let (name, value) = (path.join("."), at(wanted, &path));
-            match (self.secrets.get(&name), self.returned.get(&name)) {
-                _ if has_unknown(value) => true,
-                (Some(digest), _) => *digest != self.digest(value),
-                (None, _) if value.is_null() => false,
-                (None, Some(digest)) => *digest != self.digest(value),
-                // Never replace an object for a secret that may be equal.
-                (None, None) => attribute.input.change != Change::Never,
-            }
-        })
-    }
+/// Refuses a state that a newer release has written. This one would drop what it does not know.
+pub(super) fn ensure_known(version: i64) -> Result<()> {
+    ensure!(
+        version <= i64::from(VERSION),
+        "the state has version {version}, and this `novacron` knows only {VERSION}; upgrade it"
+    );
+    Ok(())
 }

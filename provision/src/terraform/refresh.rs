@@ -4,12 +4,16 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 
 use super::{
+    Warning, identity,
     private::Private,
     schema::{SECRETS_VERSION, is_defaulted, shown, type_name},
     value::{at, set_at},
     vm,
 };
-use crate::{Attribute, Cluster, Invalid, Kind, Role, Source, Values, get, text};
+use crate::{Attribute, Change, Cluster, Invalid, Kind, Role, Source, Values, get, text};
+
+/// Stands in the state for a secret that others have changed. `ignore_changes` then puts it into the configuration.
+pub(super) const CHANGED_SECRET: &str = "(changed by others)";
 
 /// Returns the [complete](Kind::complete) inputs without their secrets.
 pub(super) fn without_secrets(kind: &Kind, values: &Values) -> Values {
@@ -34,36 +38,75 @@ pub(super) fn as_state(kind: &Kind, object: &Values) -> Values {
 }
 
 /// Returns the state with the object's present values. `None` if the object is missing.
+///
+/// A change that only a new object could undo stays out of the state. A plan therefore replaces an object only if its
+/// configuration has changed.
 pub(super) async fn refresh(
     cluster: &Cluster<'_>,
     kind: &Kind,
     old: &Values,
     private: &mut Private,
+    warnings: &mut Vec<Warning>,
 ) -> Result<Option<Values>> {
-    let Some(object) = cluster.read(kind, old).await? else { return Ok(None) };
-    let (mut state, actual) = (old.clone(), as_state(kind, &object));
-    let compared = [old, &actual].map(|it| without_secrets(kind, it));
+    let Some(object) = identity::find(cluster, kind, old, private, warnings).await? else {
+        return Ok(None);
+    };
+    identity::record(cluster, kind, (old, &object), private).await;
+    warnings.extend(vm::label_warning(kind, &object));
+
+    let actual = as_state(kind, &object);
+    let compared = [old, &actual].map(|values| without_secrets(kind, values));
+    let mut state = old.clone();
+    private.drift.clear();
+
     for attribute in &kind.attributes {
         let name = &attribute.name;
         let Some(value) = actual.get(name) else { continue };
+
         if attribute.role == Role::Input {
-            let is_unchanged = private.record_returned(name, value);
-            let values = compared.each_ref().map(|it| get(it, name));
+            // The key has found the object through the id of that VM.
+            if private.was_returned(name, value) || identity::is_origin(kind, attribute) {
+                continue;
+            }
+
+            let values = compared.each_ref().map(|values| get(values, name));
             let has_value =
                 !get(old, name).is_null() || !(is_defaulted(attribute) || attribute.input.required);
-            if is_unchanged
-                || (has_value && cluster.is_same(attribute, text(&actual, "project"), values).await)
-            {
+            let is_same =
+                has_value && cluster.is_same(attribute, text(&actual, "project"), values).await;
+            let is_open = attribute.input.chosen && private.sets(name) == Some(false);
+            if has_value && !is_same && !is_open && is_irreversible(attribute, values) {
+                private.drift.insert(name.clone(), value.to_string());
+                continue;
+            }
+
+            private.record_returned(name, value);
+            if is_same {
                 continue;
             }
         }
+
         state.insert(name.clone(), value.clone());
         for (path, _) in attribute.secrets() {
             set_at(&mut state, &path, at(old, &path).clone());
         }
     }
-    private.observe_secrets(kind, &object);
+
+    for path in private.observe_secrets(kind, &object) {
+        if at(old, &path).is_string() {
+            set_at(&mut state, &path, CHANGED_SECRET.into());
+        }
+    }
     Ok(Some(state))
+}
+
+/// Whether no update leads from the attribute's new value back to the old one.
+fn is_irreversible(attribute: &Attribute, [old, new]: [&Value; 2]) -> bool {
+    match attribute.input.change {
+        Change::Never => true,
+        Change::Grows => Attribute::shrinks(new, old),
+        Change::Undeclared | Change::Live | Change::NextStart => false,
+    }
 }
 
 /// Returns the state of the object with this id: the parts of its key, joined by `/`. The project may be left out.

@@ -5,12 +5,15 @@ use serde_json::{Value, json};
 
 use super::{
     plugin::{self, nested::Nesting},
+    private::VERSION,
     value, vm,
 };
 use crate::{Attribute, Change, Kind, Role, Shape, Source, Values};
 
 /// The attribute that counts the changes of secrets. A plan cannot show write-only values.
 pub(super) const SECRETS_VERSION: &str = "secrets_version";
+/// The provider's setting that lets a state move to another cluster.
+pub(super) const FORMER_CLUSTERS: &str = "former_clusters";
 /// Terraform reserves the first name, so the attribute has the second.
 const RENAMED: (&str, &str) = ("provider", "provider_name");
 
@@ -136,12 +139,23 @@ fn input(attribute: &Attribute, is_nested: bool) -> Vec<Field> {
     let timing = match attribute.input.change {
         Change::NextStart if !is_nested => " A change needs a restart.",
         Change::Never if !is_nested => " A change replaces the object.",
+        Change::Grows if !is_nested && matches!(attribute.shape, Shape::Bool) => {
+            " It is turned on in place; `false` then replaces the object."
+        }
         Change::Grows if !is_nested => " It never shrinks.",
         Change::Undeclared | Change::Live | Change::NextStart | Change::Never | Change::Grows => "",
     };
     let known = field.description.contains("next start") || field.description.contains("only grow");
     field.description =
         format!("{}{}", field.description, if known { "" } else { timing }).trim().to_owned();
+    if attribute.input.chosen
+        && !attribute.input.grants
+        && !is_nested
+        && attribute.name != "project"
+    {
+        field.description += " If it is left out, it stays as it is.";
+    }
+
     let name = &attribute.name;
     let secret = attribute.input.secret.then(|| Field {
         name: format!("{name}_wo"),
@@ -173,7 +187,13 @@ impl Schema {
                 "The project of objects that name none. Default: that of the command line.",
             ),
         ];
-        let fields = fields.map(|(name, text)| Field::local(name, Shape::Text, text)).into();
+        let mut fields =
+            Vec::from(fields.map(|(name, text)| Field::local(name, Shape::Text, text)));
+        fields.push(Field::local(
+            FORMER_CLUSTERS,
+            Shape::List(Shape::Text.into()),
+            "The ids of clusters whose objects are now in this one, as after the failover of a site.",
+        ));
         Schema { description: String::new(), fields }
     }
 
@@ -215,6 +235,7 @@ impl Schema {
     pub(super) fn to_plugin(&self) -> plugin::Schema {
         let attributes = self.fields.iter().map(Field::to_plugin).collect();
         plugin::Schema {
+            version: VERSION.into(),
             block: Some(plugin::Block { attributes, description: self.description.clone() }),
         }
     }

@@ -6,20 +6,24 @@ use std::{
 };
 
 use anyhow::{Context, Result, ensure};
+use client::v1::{self, clusters_client::ClustersClient};
 use futures_util::future::LocalBoxFuture;
 use prost::Message;
 use tokio::sync::watch;
 
 use super::{
+    Warning,
     apply::Apply,
-    plan::{self, Warning},
+    config,
+    plan::{Plan, Planner},
     plugin::{self, Diagnostic, diagnostic::Severity},
-    private::Private,
+    private::{ClusterName, Private, ensure_known},
     refresh,
-    schema::{Schema, decode, field_name, type_name},
+    run::Run,
+    schema::{FORMER_CLUSTERS, Schema, decode, field_name, type_name},
     value::has_unknown,
 };
-use crate::{Cluster, Connection, Kind, Values, text};
+use crate::{Cluster, Connection, Kind, Values, get, text};
 
 /// The settings of the provider's block. Without them, it finds the cluster as the command line does.
 #[derive(Debug)]
@@ -39,8 +43,17 @@ pub type Connect =
 /// The provider during one run of Terraform.
 pub(super) struct Provider {
     connect: Connect,
-    connection: OnceLock<Arc<dyn Connection>>,
+    selected: OnceLock<Selected>,
+    run: Run,
     stopped: watch::Sender<bool>,
+}
+
+/// The cluster that the provider's block has selected.
+struct Selected {
+    connection: Arc<dyn Connection>,
+    name: ClusterName,
+    /// The ids of the clusters whose objects it has taken over.
+    former: Vec<String>,
 }
 
 fn diagnostics<T>(result: &Result<T>, warnings: Vec<Warning>) -> Vec<Diagnostic> {
@@ -82,11 +95,13 @@ fn schemas() -> plugin::SchemaResponse {
 
 fn validate(request: &plugin::ConfigRequest) -> Result<()> {
     let config = decode(request.config.as_ref())?.unwrap_or_default();
-    Ok(plan::validate(find(&request.type_name)?, &config)?)
+    Ok(config::validate(find(&request.type_name)?, &config)?)
 }
 
 /// A later release may have more attributes, and refreshes them next.
 fn upgrade(request: plugin::UpgradeRequest) -> Result<plugin::StateResponse> {
+    ensure_known(request.version)?;
+
     let stored = serde_json::from_slice(&request.state.unwrap_or_default().json)?;
     Ok(plugin::StateResponse {
         state: Schema::of_resource(find(&request.type_name)?).encode(stored),
@@ -96,12 +111,17 @@ fn upgrade(request: plugin::UpgradeRequest) -> Result<plugin::StateResponse> {
 
 fn state_response(result: Result<plugin::StateResponse>) -> Vec<u8> {
     let diagnostics = diagnostics(&result, Vec::new());
-    plugin::StateResponse { diagnostics, ..result.unwrap_or_default() }.encode_to_vec()
+    result.unwrap_or(plugin::StateResponse { diagnostics, ..Default::default() }).encode_to_vec()
 }
 
 impl Provider {
     pub(super) fn new(connect: Connect) -> Provider {
-        Provider { connect, connection: OnceLock::new(), stopped: watch::Sender::new(false) }
+        Provider {
+            connect,
+            selected: OnceLock::new(),
+            run: Run::default(),
+            stopped: watch::Sender::new(false),
+        }
     }
 
     /// Returns the encoded response to a request. `None` if the provider lacks the method.
@@ -127,7 +147,13 @@ impl Provider {
                 plugin::ImportResponse { resources: imported.into_iter().collect(), diagnostics }
                     .encode_to_vec()
             }
-            "PlanResourceChange" => self.plan(Message::decode(request)?).await?.encode_to_vec(),
+            "PlanResourceChange" => {
+                let planned = self.plan(Message::decode(request)?).await;
+                let diagnostics = diagnostics(&planned, Vec::new());
+                planned
+                    .unwrap_or(plugin::PlanResponse { diagnostics, ..Default::default() })
+                    .encode_to_vec()
+            }
             "ApplyResourceChange" => self.apply(Message::decode(request)?).await?.encode_to_vec(),
             "StopProvider" => {
                 self.stopped.send_replace(true);
@@ -137,8 +163,29 @@ impl Provider {
         }))
     }
 
+    fn selected(&self) -> Result<&Selected> {
+        self.selected.get().context("the provider is not configured")
+    }
+
     fn connection(&self) -> Result<&dyn Connection> {
-        self.connection.get().map(|it| &**it).context("the provider is not configured")
+        Ok(&*self.selected()?.connection)
+    }
+
+    /// Decodes a private state, unless it is that of another cluster. An object with its name here would be a stranger.
+    fn private(&self, bytes: &[u8]) -> Result<Private> {
+        let Selected { name: selected, former, .. } = self.selected()?;
+        let mut private = Private::decode(bytes)?;
+
+        if let Some(ClusterName { id, name }) = private.cluster.replace(selected.clone()) {
+            ensure!(
+                id == selected.id || former.contains(&id),
+                "the state belongs to cluster {name} ({id}), but cluster {} ({}) is selected. Select the first one or, \
+                 if the objects have moved, add `{FORMER_CLUSTERS} = [\"{id}\"]` to the provider",
+                selected.name,
+                selected.id
+            );
+        }
+        Ok(private)
     }
 
     async fn configure(&self, request: plugin::ConfigureRequest) -> Result<()> {
@@ -152,19 +199,39 @@ impl Provider {
         let connection =
             (self.connect)(Selection { access: access.map(PathBuf::from), context, project })
                 .await?;
-        self.connection.get_or_init(|| connection);
+
+        let request = v1::GetClusterRequest {
+            freshness: Some(v1::Freshness { stale: true, ..Default::default() }),
+        };
+        let cluster = connection.client().call(request, async |channel, request| {
+            ClustersClient::new(channel).get_cluster(request).await
+        });
+        let v1::Cluster { id, name, .. } = cluster.await?;
+
+        let former = get(&config, FORMER_CLUSTERS).as_array().into_iter().flatten();
+        let former = former.filter_map(|id| id.as_str()).map(str::to_lowercase).collect();
+        self.selected.get_or_init(|| Selected {
+            connection,
+            name: ClusterName { id, name },
+            former,
+        });
         Ok(())
     }
 
     async fn read(&self, request: plugin::ReadRequest) -> Result<plugin::StateResponse> {
-        let (kind, cluster) = (find(&request.type_name)?, Cluster::new(self.connection()?, None));
-        let (old, mut private) = (
-            decode(request.state.as_ref())?.unwrap_or_default(),
-            Private::decode(&request.private),
-        );
-        let state = Schema::of_resource(kind)
-            .encode(refresh::refresh(&cluster, kind, &old, &mut private).await?);
-        Ok(plugin::StateResponse { state, private: private.encode(), diagnostics: Vec::new() })
+        let kind = find(&request.type_name)?;
+        let cluster = Cluster::new(self.connection()?, None);
+        let old = decode(request.state.as_ref())?.unwrap_or_default();
+        let mut private = self.private(&request.private)?;
+        private.replaced = None;
+
+        let mut warnings = Vec::new();
+        let state = refresh::refresh(&cluster, kind, &old, &mut private, &mut warnings).await?;
+        Ok(plugin::StateResponse {
+            state: Schema::of_resource(kind).encode(state),
+            private: private.encode(),
+            diagnostics: diagnostics(&Ok(()), warnings),
+        })
     }
 
     async fn look_up(&self, request: plugin::ConfigRequest) -> Result<plugin::StateResponse> {
@@ -183,7 +250,7 @@ impl Provider {
         request: plugin::ImportRequest,
     ) -> Result<plugin::import_response::Imported> {
         let (kind, cluster) = (find(&request.type_name)?, Cluster::new(self.connection()?, None));
-        let mut private = Private::decode(&[]);
+        let mut private = self.private(&[])?;
         let state = Schema::of_resource(kind)
             .encode(Some(refresh::import(&cluster, kind, &request.id, &mut private).await?));
         Ok(plugin::import_response::Imported {
@@ -194,32 +261,53 @@ impl Provider {
     }
 
     async fn plan(&self, request: plugin::ChangeRequest) -> Result<plugin::PlanResponse> {
-        let (kind, cluster) = (find(&request.type_name)?, Cluster::new(self.connection()?, None));
-        let (prior, config) = (decode(request.prior.as_ref())?, decode(request.config.as_ref())?);
-        let private = Private::decode(&request.private);
-        let mut planned =
-            plan::plan(&cluster, kind, (prior.as_ref(), config.as_ref()), &private).await;
-        let plan::Plan { state, replaces, warnings } =
-            planned.as_mut().map(std::mem::take).unwrap_or_default();
+        let kind = find(&request.type_name)?;
+        let cluster = Cluster::new(self.connection()?, None);
+        let prior = decode(request.prior.as_ref())?;
+        let config = decode(request.config.as_ref())?;
+        let mut private = self.private(&request.private)?;
+
+        let planner = Planner { cluster: &cluster, run: &self.run, kind, private: &private };
+        let Plan { state, replaces, warnings } =
+            planner.plan(prior.as_ref(), config.as_ref()).await?;
+
+        // If Terraform replaces the object, it plans the successor with this private state.
+        private.replaced = prior.map(|mut key| {
+            key.retain(|name, _| name == "id" || kind.key.contains(name));
+            key
+        });
+
         let path = |name: &String| plugin::Path {
             steps: vec![plugin::path::Step { attribute: field_name(name).to_owned() }],
         };
         Ok(plugin::PlanResponse {
             planned: Schema::of_resource(kind).encode(state),
             replaces: replaces.iter().map(path).collect(),
-            private: request.private,
-            diagnostics: diagnostics(&planned, warnings),
+            private: private.encode(),
+            diagnostics: diagnostics(&Ok(()), warnings),
         })
     }
 
     async fn apply(&self, request: plugin::ChangeRequest) -> Result<plugin::ApplyResponse> {
-        let (kind, state) = (find(&request.type_name)?, decode(request.prior.as_ref())?);
-        // A replacement is given the private state of its predecessor.
-        let private = Private::decode(if state.is_some() { &request.private } else { &[] });
-        let (connection, stopped) = (self.connection()?, self.stopped.subscribe());
-        let mut apply = Apply { connection, kind, stopped, state, private, warnings: Vec::new() };
+        let kind = find(&request.type_name)?;
+        let state = decode(request.prior.as_ref())?;
         let config: Values = decode(request.config.as_ref())?.unwrap_or_default();
-        let result = apply.run(decode(request.planned.as_ref())?, &config).await;
+
+        // A replacement is given the private state of its predecessor.
+        let mut private = self.private(if state.is_some() { &request.private } else { &[] })?;
+        private.replaced = None;
+
+        let mut apply = Apply {
+            connection: self.connection()?,
+            run: &self.run,
+            kind,
+            stopped: self.stopped.subscribe(),
+            state,
+            private,
+            warnings: Vec::new(),
+        };
+
+        let result = apply.carry_out(decode(request.planned.as_ref())?, &config).await;
         Ok(plugin::ApplyResponse {
             state: Schema::of_resource(kind).encode(apply.state),
             private: apply.private.encode(),

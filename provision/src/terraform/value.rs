@@ -29,6 +29,11 @@ pub(super) fn has_unknown(value: &Value) -> bool {
     }
 }
 
+/// Whether the value is null, or an object whose fields all are, as in a generated configuration.
+pub(super) fn is_absent(value: &Value) -> bool {
+    value.is_null() || value.as_object().is_some_and(|fields| fields.values().all(is_absent))
+}
+
 /// Replaces the unknown parts of a value with those of `actual`.
 pub(super) fn resolve(value: &mut Value, actual: &Value) {
     match value {

@@ -1,6 +1,6 @@
 //! The provider's own attributes of VMs and VM groups. For other kinds, these functions change nothing.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use anyhow::{Context, Result};
 use client::v1::{self, consoles_client::ConsolesClient};
@@ -8,7 +8,7 @@ use futures_util::{StreamExt, stream};
 use serde_json::{Value, json};
 
 use super::{
-    plan::Warning,
+    Warning,
     schema::Field,
     value::{has_unknown, unknown},
 };
@@ -51,17 +51,24 @@ pub(super) fn fields(kind: &Kind) -> Vec<Field> {
 }
 
 pub(super) fn validate(kind: &Kind, config: &Values) -> Result<(), Invalid> {
-    let choices = [
-        ("wait_for", if is_vm(kind) { "agent or ssh" } else { "healthy" }),
-        ("on_image_change", "replace, rebuild or ignore"),
-        ("power", "running, paused or stopped"),
+    let conditions: &[&str] = if is_vm(kind) { &["agent", "ssh"] } else { &["healthy"] };
+    let choices: [(&str, &[&str]); 3] = [
+        ("wait_for", conditions),
+        ("on_image_change", &["replace", "rebuild", "ignore"]),
+        ("power", &["running", "paused", "stopped"]),
     ];
     let is_set = |name: &str| !get(config, name).is_null() && !has_unknown(get(config, name));
-    for (name, words) in choices.into_iter().filter(|(name, _)| is_set(name)) {
-        if !words.replace(" or ", ", ").split(", ").any(|word| word == text(config, name)) {
-            return Err(Invalid(format!("`{name}`: use {words}")));
+    for (name, words) in choices {
+        if is_set(name) && !words.contains(&text(config, name)) {
+            return Err(Invalid(format!("`{name}`: use {}", either(words))));
         }
     }
+
+    if text(config, "wait_for") == "agent" && text(config, "os") == "windows" {
+        let problem = "`wait_for = \"agent\"` runs /bin/sh in the guest, which Windows lacks; use ssh, or leave it out";
+        return Err(Invalid(problem.to_owned()));
+    }
+
     let data = ["user_data", "user_data_wo", "user_data_bytes", "user_data_bytes_wo"];
     if is_set("ssh_keys") && data.into_iter().any(is_set) {
         return Err(Invalid(
@@ -70,6 +77,49 @@ pub(super) fn validate(kind: &Kind, config: &Values) -> Result<(), Invalid> {
         ));
     }
     Ok(())
+}
+
+/// Joins words as in `a, b or c`.
+fn either(words: &[&str]) -> String {
+    match words {
+        [first @ .., last] if !first.is_empty() => format!("{} or {last}", first.join(", ")),
+        _ => words.concat(),
+    }
+}
+
+/// Warns of the defaults for a new object that differ from those of the command line.
+pub(super) fn surprising_defaults(kind: &Kind, config: &Values) -> Option<Warning> {
+    let subject = kind.describe(config);
+    let lacks = |names: &[&str]| names.iter().all(|name| get(config, name).is_null());
+
+    if is_vm(kind) && text(config, "os") == "windows" && lacks(&["firmware", "tpm"]) {
+        let remedy = "Windows 11 needs `firmware = \"uefi-secure\"`, `tpm = true` and `hardware_version = 2`.";
+        return Some((format!("{subject} gets a BIOS and no TPM"), remedy.to_owned()));
+    }
+    if kind.name == "vm-group" && lacks(&["min", "schedule"]) {
+        return Some((
+            format!("{subject} may have no VM"),
+            "`min` is 0 unless you set it.".to_owned(),
+        ));
+    }
+    None
+}
+
+/// Whether two states have the same SSH keys, in any order. If so, the user data that were made from them stay.
+pub(super) fn has_same_keys(old: &Values, new: &Values) -> bool {
+    fn keys(state: &Values) -> BTreeSet<&str> {
+        let keys = get(state, "ssh_keys").as_array().into_iter().flatten();
+        keys.filter_map(Value::as_str).map(str::trim).collect()
+    }
+    !has_unknown(get(new, "ssh_keys")) && keys(old) == keys(new)
+}
+
+/// Plans no change for the same SSH keys in another order.
+pub(super) fn keep_order_of_keys(prior: &Values, state: &mut Values) {
+    let has_both = [prior, &*state].iter().all(|values| !get(values, "ssh_keys").is_null());
+    if has_both && has_same_keys(prior, state) {
+        state.insert("ssh_keys".to_owned(), get(prior, "ssh_keys").clone());
+    }
 }
 
 /// Adds the label and the user data that a plan stands for.
@@ -121,6 +171,16 @@ pub(super) fn missing_label<'a>(kind: &'a Kind, current: &Values) -> Option<&'a 
     kind.inputs().find(|it| is_missing && it.name == "labels")
 }
 
+pub(super) fn label_warning(kind: &Kind, current: &Values) -> Option<Warning> {
+    missing_label(kind, current)?;
+
+    let (key, value) = MANAGED_BY;
+    let summary = format!("{} lacks the label {key}={value}", kind.describe(current));
+    let detail =
+        "Advice may change it automatically until it has that label. Its next update adds it.";
+    Some((summary, detail.to_owned()))
+}
+
 pub(super) fn is_ignored(state: &Values, attribute: &Attribute) -> bool {
     text(state, "on_image_change") == "ignore" && REBUILT.contains(&attribute.name.as_str())
 }
@@ -130,64 +190,123 @@ pub(super) fn rebuilds(state: &Values, attribute: &Attribute) -> bool {
     text(state, "on_image_change") == "rebuild" && REBUILT.contains(&attribute.name.as_str())
 }
 
-pub(super) fn rebuild(kind: &Kind, current: &Values, wanted: &Values) -> Option<Call> {
-    let call = kind.verb("RebuildVm", current)?.with("image", text(wanted, "image"));
-    let data =
-        if text(wanted, "user_data_bytes").is_empty() { "user_data" } else { "user_data_bytes" };
-    Some(call.with(data, text(wanted, data)))
+/// Returns the rebuild that gives a VM the `rebuilt` attributes. User data that are not among them stay.
+pub(super) fn rebuild(
+    kind: &Kind,
+    current: &Values,
+    wanted: &Values,
+    rebuilt: &[&Attribute],
+) -> Option<Call> {
+    let call = kind.verb("RebuildVm", current).filter(|_| !rebuilt.is_empty())?;
+    let call = call.with("image", text(wanted, "image"));
+    let is_rebuilt = |name: &str| rebuilt.iter().any(|attribute| attribute.name == name);
+
+    let bytes = text(wanted, "user_data_bytes");
+    Some(if is_rebuilt("user_data_bytes") && !bytes.is_empty() {
+        call.with("user_data_bytes", bytes)
+    } else if is_rebuilt("user_data") || is_rebuilt("user_data_bytes") {
+        call.with("user_data", text(wanted, "user_data"))
+    } else {
+        call
+    })
 }
 
-/// Warns of the changes that end a guest, or wait for that.
+/// Whether the user lets the provider reboot the guest.
+pub(super) fn may_restart(state: &Values) -> bool {
+    *get(state, "restart") == true
+}
+
+/// Whether the plan allows a reboot that was not allowed before. An earlier change may still wait for it.
+pub(super) fn allows_restart_now(prior: &Values, state: &Values) -> bool {
+    may_restart(state) && !may_restart(prior)
+}
+
+/// Announces the provider's own rebuild and reboot. `after` is the object as the cluster has planned it. If the cluster
+/// could not, the warnings say what the `pending` attributes may do.
 pub(super) fn warnings(
     kind: &Kind,
     state: &Values,
-    changed: &[&Attribute],
-    is_replaced: bool,
+    pending: &[&Attribute],
+    (current, after): (&Values, Option<&Values>),
 ) -> Vec<Warning> {
-    let restarts = *get(state, "restart") == true;
-    let warn = |effect: &str, is_cause: &dyn Fn(&Attribute) -> bool| {
-        let names: Vec<_> =
-            changed.iter().filter(|it| is_cause(it)).map(|it| it.name.as_str()).collect();
-        let summary = format!("VM {} {effect}", text(state, "name"));
-        (is_vm(kind) && !names.is_empty())
-            .then(|| (summary, format!("Changed: {}.", names.join(", "))))
-    };
-    if is_replaced {
-        return Vec::from_iter(warn("is replaced, and loses its disks", &|it| {
-            it.input.change == Change::Never
-        }));
+    let names: Vec<_> = pending.iter().map(|attribute| attribute.name.as_str()).collect();
+    let mut effects = Vec::new();
+
+    if pending.iter().any(|attribute| rebuilds(state, attribute)) {
+        effects.push("is rebuilt, and loses its root disk");
     }
-    let restart = warn(if restarts { "is restarted" } else { "needs a restart" }, &|it| {
-        it.input.change == Change::NextStart && text(state, "power") != "stopped"
-    });
-    warn("is rebuilt, and loses its root disk", &|it| rebuilds(state, it))
-        .into_iter()
-        .chain(restart)
-        .collect()
+
+    let stays_running = text(current, "power") == "running" && text(state, "power") == "running";
+    let needs_restart = |vm: &Values| *get(vm, "restart_needed") == true;
+    match after {
+        _ if !is_vm(kind) || !stays_running => {}
+        Some(vm) if may_restart(state) && needs_restart(vm) => effects.push("is restarted"),
+        Some(_) => {}
+        None if may_restart(state) => effects.push("is restarted if it needs that"),
+        None if pending.iter().any(|row| row.input.change == Change::NextStart) => {
+            effects.push("may need a restart");
+        }
+        None => {}
+    }
+
+    if after.is_none() && names.contains(&"template") {
+        effects.push("may replace its VMs, with their disks");
+    }
+
+    let detail = if names.is_empty() {
+        "An earlier change waits for that.".to_owned()
+    } else {
+        format!("Changed: {}.", names.join(", "))
+    };
+    let subject = kind.describe(state);
+    effects.into_iter().map(|effect| (format!("{subject} {effect}"), detail.clone())).collect()
 }
 
 /// Makes the outputs unknown that the change can affect. Other resources may be replaced for each.
+///
+/// A dry run cannot decide this: Terraform fails if a value is known in the plan and unknown in the apply, when the VM
+/// may be busy.
 pub(super) fn forget_addresses(kind: &Kind, prior: &Values, state: &mut Values) {
     if !is_vm(kind) {
         return;
     }
+
     let [old, new] =
-        [prior, &*state].map(|it| kind.complete(it).remove("nics").unwrap_or_default());
-    let is_kept = |index: usize| {
-        ["network", "address", "mac"].iter().all(|it| old[index][it] == new[index][it])
-    };
+        [prior, &*state].map(|values| kind.complete(values).remove("nics").unwrap_or_default());
     let count = |nics: &Value| nics.as_array().map_or(0, Vec::len);
+    let is_kept = |index| keeps_addresses(prior, [&old, &new], index);
+
     for name in ["macs", "nic_addresses"] {
         let item = |index| if is_kept(index) { get(prior, name)[index].clone() } else { unknown() };
         let value = if new.is_string() { unknown() } else { (0..count(&new)).map(item).collect() };
         state.insert(name.to_owned(), value);
     }
-    if get(prior, "name") != get(state, "name")
-        || new.is_string()
-        || !(0..count(&old).max(count(&new))).all(is_kept)
-    {
+
+    let keeps_all = !new.is_string() && (0..count(&old).max(count(&new))).all(is_kept);
+    if get(prior, "name") != get(state, "name") || !keeps_all {
         state.insert("dns_name".to_owned(), unknown());
     }
+}
+
+/// Whether the NIC at `index` certainly keeps its addresses. The cluster hands those of a network to its NICs in order,
+/// unless one asks for them.
+fn keeps_addresses(prior: &Values, [old, new]: [&Value; 2], index: usize) -> bool {
+    let is_same =
+        |at: usize| ["network", "address", "mac"].iter().all(|name| old[at][name] == new[at][name]);
+    let network = &new[index]["network"];
+    let owned = ["mac", "ipv4"].map(|name| get(prior, "nic_addresses")[index][name].as_str());
+
+    let may_take_them = |at: usize| {
+        let nic = &new[at];
+        let was_or_is_there = [&old[at], nic].iter().any(|nic| nic["network"] == *network);
+        let asks_for_them = ["mac", "address"].iter().any(|name| {
+            let asked = nic[name].as_str().map(str::to_lowercase);
+            has_unknown(&nic[name]) || (asked.is_some() && owned.contains(&asked.as_deref()))
+        });
+        asks_for_them || (at < index && (was_or_is_there || has_unknown(nic)))
+    };
+    let others = 0..new.as_array().map_or(0, Vec::len);
+    is_same(index) && !others.filter(|at| !is_same(*at)).any(may_take_them)
 }
 
 /// Reboots a guest that lacks a change, if the user allows that.
@@ -197,9 +316,8 @@ pub(super) async fn restart(
     vm: &Values,
     state: &Values,
 ) -> Result<()> {
-    let is_due = *get(state, "restart") == true
-        && *get(vm, "restart_needed") == true
-        && text(vm, "power") == "running";
+    let is_due =
+        may_restart(state) && *get(vm, "restart_needed") == true && text(vm, "power") == "running";
     cluster.run(kind.verb("RebootVm", vm).filter(|_| is_due).as_slice()).await.map(drop)
 }
 

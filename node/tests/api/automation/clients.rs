@@ -45,6 +45,12 @@ async fn terraform_plans_only_what_changes() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: runs Terraform, Ansible or Python"]
+async fn terraform_destroys_data_only_on_request() {
+    run_pytest("tests/test_data.py", None).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: runs Terraform, Ansible or Python"]
 async fn terraform_state_of_a_release_has_an_empty_plan() {
     run_pytest("tests/test_released.py", None).await;
 }

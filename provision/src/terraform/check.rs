@@ -1,0 +1,209 @@
+//! Turns the cluster's dry run of a plan into warnings and errors.
+//!
+//! A refusal is a warning, since other changes of the run may come first. It is an error where the apply would delete
+//! something before it meets the refusal.
+
+use std::path::Path;
+
+use anyhow::{Error, Result, anyhow};
+use client::{Code, v1};
+
+use super::{Warning, difference::Difference, plan::Planner, value::has_unknown, vm};
+use crate::{Attribute, Cluster, Values, dry_run::Refusal, get, text};
+
+/// The result of checking both halves of a replacement.
+pub(super) struct Replacement {
+    pub(super) warnings: Vec<Warning>,
+    error: Option<Error>,
+}
+
+impl Replacement {
+    pub(super) fn into_warnings(self) -> Result<Vec<Warning>> {
+        self.error.map_or(Ok(self.warnings), Err)
+    }
+}
+
+/// Returns a warning for each loss, and for those of the cluster's warnings that concern a run of Terraform.
+pub(super) fn warnings(cluster: &Cluster<'_>, outcome: &v1::Outcome) -> Vec<Warning> {
+    let place = |project: &str| match project {
+        "" => String::new(),
+        project => format!("It is in project {project}."),
+    };
+    let mut all: Vec<_> =
+        outcome.losses.iter().map(|loss| (loss.message.clone(), place(&loss.project))).collect();
+
+    for warning in &outcome.warnings {
+        let detail = match (warning.what.as_str(), cluster.project()) {
+            // Terraform is the tool that manages it. Without a chosen project, nobody expects one.
+            ("managed", _) | ("cluster_wide", "default") => continue,
+            ("cluster_wide", project) => {
+                format!(
+                    "The provider's project does not apply to it. To limit it, set `project = \"{project}\"`."
+                )
+            }
+            _ => place(&warning.project),
+        };
+        all.push((warning.message.clone(), detail));
+    }
+    all
+}
+
+/// Returns the values without those that are known only after the apply.
+fn known(values: &Values) -> Values {
+    values.clone().into_iter().filter(|(_, value)| !has_unknown(value)).collect()
+}
+
+impl Planner<'_> {
+    /// Whether the cluster can check the creation as the apply will send it. No secret decides whether it is accepted.
+    fn is_complete(&self, wanted: &Values) -> bool {
+        let is_known = |row: &Attribute| row.input.secret || !has_unknown(get(wanted, &row.name));
+        !self.kind.needs_files(wanted) && self.kind.inputs().all(is_known)
+    }
+
+    fn is_expected(&self, object: &Values, refusal: &Refusal) -> bool {
+        refusal.is_denial() || self.run.may_cure(self.kind, object, &refusal.error)
+    }
+
+    fn would_refuse(&self, object: &Values, refusal: &Refusal) -> Warning {
+        let summary = format!("The cluster would refuse {} now", self.kind.describe(object));
+        (summary, refusal.error.to_string())
+    }
+
+    /// Warns of an image's file that does not exist. Another resource may still make it.
+    fn missing_files(&self, wanted: &Values) -> Vec<Warning> {
+        let files = ["disk", "iso"].map(|name| get(wanted, name)).into_iter();
+        let paths = files.filter(|file| !has_unknown(file)).filter_map(|file| file.as_str());
+        let missing = paths.filter(|path| !path.contains("://") && !Path::new(path).exists());
+
+        let summary = format!("The file of {} is missing", self.kind.describe(wanted));
+        missing
+            .map(|path| (summary.clone(), format!("The apply fails unless {path} exists by then.")))
+            .collect()
+    }
+
+    pub(super) async fn check_creation(&self, wanted: &Values) -> Result<Vec<Warning>> {
+        if self.kind.needs_files(wanted) {
+            return Ok(self.missing_files(wanted));
+        }
+
+        let run = self.cluster.dry_run(self.kind.creation(&known(wanted)).as_slice(), None).await?;
+        let mut warnings = warnings(self.cluster, &run.outcome);
+
+        // A tainted object still has the name.
+        let refusal = run.refusals.first().filter(|refusal| {
+            self.is_complete(wanted)
+                && refusal.is_certain
+                && refusal.error.code() != Some(Code::AlreadyExists)
+                && !self.is_expected(wanted, refusal)
+        });
+        warnings.extend(refusal.map(|refusal| self.would_refuse(wanted, refusal)));
+        Ok(warnings)
+    }
+
+    pub(super) async fn check_update(
+        &self,
+        difference: Difference<'_>,
+        current: &Values,
+        pending: &[&'static Attribute],
+    ) -> Result<Vec<Warning>> {
+        let Difference { kind, state, wanted, .. } = difference;
+        let is_known = |attribute: &&Attribute| !has_unknown(get(wanted, &attribute.name));
+        let checked: Vec<_> = pending.iter().copied().filter(is_known).collect();
+
+        // Some calls send the whole object.
+        let mut calls = difference.calls(self.cluster, current, &checked).await;
+        calls.retain(|call| !call.fields.values().any(has_unknown));
+        let mut run = self.cluster.dry_run(&calls, Some((kind, current))).await?;
+
+        let is_whole = checked.len() == pending.len() && run.refusals.is_empty();
+        let after = run.object.as_ref().filter(|_| is_whole);
+        let mut warnings = vm::warnings(kind, state, pending, (current, after));
+        if vm::may_restart(state) {
+            run.outcome.warnings.retain(|warning| warning.what != "restart_needed");
+        }
+        warnings.extend(self::warnings(self.cluster, &run.outcome));
+
+        if let Some((_, migration)) = difference.migration(self.cluster, current).await {
+            warnings.push((migration, String::new()));
+        }
+
+        let refusal = run.refusals.first().filter(|refusal| {
+            refusal.is_certain
+                && checked.len() == pending.len()
+                && !self.is_expected(wanted, refusal)
+        });
+        warnings.extend(refusal.map(|refusal| self.would_refuse(wanted, refusal)));
+        Ok(warnings)
+    }
+
+    /// Other refusals than a protection are left out: the objects that need this one may go first.
+    pub(super) async fn check_deletion(&self, current: &Values) -> Result<Vec<Warning>> {
+        let mut run = self.cluster.dry_run(&self.kind.deletion(current), None).await?;
+        if let Some(refusal) = run.refusals.iter().find(|refusal| refusal.is_protection()) {
+            return Err(self.protected(current, refusal));
+        }
+
+        // The plan says that it is destroyed. Only disks that cannot come back need a word.
+        run.outcome.warnings.retain(|warning| warning.what != "disks");
+        Ok(warnings(self.cluster, &run.outcome))
+    }
+
+    fn protected(&self, current: &Values, refusal: &Refusal) -> Error {
+        let vm = if self.kind.name == "vm" { text(current, "name") } else { text(current, "vm") };
+        let subject = self.kind.describe(current);
+        if vm.is_empty() {
+            return anyhow!("{subject} cannot be deleted: {}", refusal.error);
+        }
+        anyhow!(
+            "{subject} cannot be deleted or replaced, since VM {vm} is protected; first apply \
+             `deletion_protection = false` alone"
+        )
+    }
+
+    pub(super) async fn check_replacement(
+        &self,
+        current: &Values,
+        wanted: &Values,
+    ) -> Result<Replacement> {
+        let mut calls = self.kind.deletion(current);
+        let creation = calls.len();
+        calls.extend(self.kind.creation(&known(wanted)));
+
+        let run = self.cluster.dry_run(&calls, None).await?;
+        let mut checked =
+            Replacement { warnings: warnings(self.cluster, &run.outcome), error: None };
+        checked.warnings.extend(self.missing_files(wanted));
+
+        if let Some(refusal) = run.refusals.iter().find(|refusal| refusal.is_protection()) {
+            checked.error = Some(self.protected(current, refusal));
+            return Ok(checked);
+        }
+
+        let subject = self.kind.describe(current);
+        for refusal in run.refusals.iter().filter(|refusal| !refusal.is_denial()) {
+            let problem = refusal.error.to_string();
+            let has_own_name =
+                !refusal.is_certain && refusal.error.code() == Some(Code::AlreadyExists);
+
+            if refusal.call < creation {
+                let summary = format!("The cluster would refuse to delete {subject} now");
+                checked.warnings.extend(refusal.is_certain.then_some((summary, problem)));
+            } else if refusal.is_certain
+                && self.is_complete(wanted)
+                && !self.is_expected(wanted, refusal)
+            {
+                checked.error = Some(anyhow!(
+                    "{subject} would be deleted, and its successor refused: {problem}. If this run creates what is \
+                     missing, refer to that resource or add `depends_on`"
+                ));
+            } else if !has_own_name {
+                let summary =
+                    format!("The successor of {subject} can be checked only in the apply");
+                checked
+                    .warnings
+                    .push((summary, format!("The cluster would refuse it now: {problem}")));
+            }
+        }
+        Ok(checked)
+    }
+}
