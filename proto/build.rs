@@ -11,6 +11,8 @@ mod fields;
 mod kinds;
 #[path = "build/openapi.rs"]
 mod openapi;
+#[path = "build/secrets.rs"]
+mod secrets;
 #[path = "build/services.rs"]
 mod services;
 
@@ -100,6 +102,7 @@ fn api(root: &Path, out: &Path) -> Result<(), Box<dyn Error>> {
     fs::write(out.join("methods.rs"), access::methods(&all.descriptor_pool())?)?;
     fs::write(out.join("routes.rs"), access::routes(&compiler.descriptor_pool())?)?;
     fs::write(out.join("changes.rs"), changes::impls(&all.descriptor_pool()))?;
+    fs::write(out.join("secrets.rs"), secrets::of_vm_spec(&all.descriptor_pool())?)?;
     fs::write(out.join("traits.rs"), services::traits(&all.descriptor_pool())?)?;
     fs::write(out.join("clients.rs"), services::clients(&all.descriptor_pool())?)?;
     fs::write(out.join("grpc_routes.rs"), services::grpc_routes(&all.descriptor_pool())?)?;

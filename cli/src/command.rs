@@ -87,7 +87,7 @@ pub enum Command {
     /// command waits for it only with --timeout.
     Apply(apply::Apply),
     /// Show what `apply` would change, and on which hosts the VMs would run.
-    Plan(apply::Apply),
+    Plan(apply::ManifestFile),
     /// Delete the objects of a manifest.
     Delete(apply::delete::Delete),
     /// Install and describe the provider for Terraform and OpenTofu.

@@ -1,11 +1,10 @@
 //! Manifests: files that describe VMs and other objects, and how they are merged with existing specs.
 
+pub(crate) mod dialect;
 mod field;
 mod file;
-pub(crate) mod object;
 mod other;
 mod space;
-pub(crate) mod standby;
 mod tree;
 pub(crate) mod vm_group;
 
@@ -24,7 +23,6 @@ use serde_json::{Map, Value, json};
 
 use crate::spec::{network_config, user_data};
 use field::{Field, Problems};
-use object::Object;
 use tree::Node;
 use vm_group::GroupManifest;
 
@@ -33,7 +31,8 @@ use vm_group::GroupManifest;
 pub(crate) struct Manifest {
     pub(crate) vms: Vec<VmManifest>,
     pub(crate) groups: Vec<GroupManifest>,
-    pub(crate) objects: Vec<Object>,
+    /// Networks, firewalls, addresses and standbys.
+    pub(crate) objects: Vec<Described>,
     /// The objects of all further kinds.
     pub(crate) others: Vec<Described>,
 }
@@ -52,12 +51,12 @@ pub(crate) struct VmManifest {
 fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Manifest {
     let (mut all, mut lines, mut counts) = (Manifest::default(), BTreeMap::new(), BTreeMap::new());
     file::for_each_object(documents, problems, |node, problems| {
-        let kind = object::KINDS.iter().find(|kind| has_kind(node, kind.name));
-        let other = other::kind_of(node).filter(|kind| !other::has_own_reader(kind));
+        let kind = other::kind_of(node).filter(|kind| !other::has_own_reader(kind));
+        let dialect = kind.and_then(dialect::document);
         let is_group = has_kind(node, vm_group::KIND);
-        let (noun, plural, fields) = match (kind, other) {
-            (Some(kind), _) => (kind.name, kind.plural, kind.fields),
-            (_, Some(other)) => (other.name.as_str(), other.name.as_str(), &[][..]),
+        let (noun, plural, fields) = match (kind, dialect) {
+            (Some(kind), Some((fields, plural))) => (kind.name.as_str(), plural, fields),
+            (Some(kind), None) => (kind.name.as_str(), kind.name.as_str(), &[][..]),
             _ if is_group => ("VM group", "vm-groups", field::derived::document(vm_group::KIND)),
             // Also a kind that is missing or unknown.
             _ => ("VM", "vms", field::derived::document("vm")),
@@ -78,7 +77,7 @@ fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Manifes
                 problems.add(node.line, &path, problem);
             }
         };
-        if let Some(kind) = other {
+        if let (Some(kind), None) = (kind, dialect) {
             let Some(read) = Described::parse(node, &path, project, problems) else { return };
             let is_key = kind.key.iter().any(|it| it == "project");
             claim(if is_key { read.project() } else { "" }, &read.name(), problems);
@@ -92,9 +91,8 @@ fn wanted(documents: &[Node], project: &str, problems: &mut Problems) -> Manifes
         let Some(kind) = kind else {
             return all.vms.extend(VmManifest::check(read, node, &path, problems));
         };
-        let Document { project, name, spec, .. } = read;
-        match (kind.read)(spec.unwrap_or_default(), &project) {
-            Ok(spec) => all.objects.push(Object { kind: kind.name, name, project, spec }),
+        match Described::from_dialect(kind, read) {
+            Ok(object) => all.objects.push(object),
             Err(problem) => problems.add(node.line, &format!("{path}.spec"), problem),
         }
     });

@@ -2,6 +2,7 @@
 
 mod change;
 pub(crate) mod delete;
+mod joins;
 mod objects;
 mod others;
 mod show;
@@ -24,22 +25,39 @@ use self::{
 use super::compute::vm;
 use crate::{
     Session,
+    confirm::Question,
     exit::Exit,
     manifest::{self, Manifest},
     output::{at, column, plain},
 };
 
-/// The options of `apply` and `plan`.
+/// The options that `apply` and `plan` share.
 #[derive(Clone, Debug, Args)]
 #[command(
     after_help = "A manifest is a YAML or JSON file with one or more documents:\n  kind: vm\n  name: web\n  spec:\n    image: tiny\n    vcpus: 2\n    memory: 1G\n    labels: {tier: gold}\nFields that it does not set keep their values; null or an empty value removes the old one.\nA VM without `project:` is in the project of --project. `novacron terraform docs` lists the other kinds, such as network or backup-policy.\n`novacron vm get web -o manifest` prints the manifest of a VM; docs/vms/manifests.md lists all fields."
 )]
-pub struct Apply {
+pub struct ManifestFile {
     /// The manifest; `-` for standard input.
     #[arg(short, long, value_name = "FILE")]
     file: PathBuf,
     #[command(flatten)]
     project: vm::Project,
+}
+
+impl ManifestFile {
+    fn read(&self, session: &Session) -> Result<Manifest> {
+        manifest::read(&self.file, &self.project.resolve(session))
+    }
+}
+
+/// The options of `apply`.
+#[derive(Clone, Debug, Args)]
+pub struct Apply {
+    #[command(flatten)]
+    manifest: ManifestFile,
+    /// Create new VMs without starting them. Existing VMs stay as they are.
+    #[arg(long)]
+    stopped: bool,
 }
 
 /// The effects of applying a manifest.
@@ -58,13 +76,23 @@ impl Plan {
         steps.chain(self.vms.iter().map(|(_, row)| ("VM", row)))
     }
 
-    /// The losses that the manifest would cause. The plan of a VM does not know the manifest's firewalls.
-    fn losses(&self) -> Vec<v1::Loss> {
+    /// The losses and warnings of all objects.
+    fn effects(&self) -> v1::Outcome {
+        // The plans of VMs and addresses do not know the manifest's firewalls.
         let has_firewalls =
-            self.steps.iter().any(|it| it.kind == "firewall" && !it.changes.is_empty());
-        let of_vms = self.vms.iter().flat_map(|(_, row)| &row.losses);
-        let of_vms = of_vms.filter(|loss| !(has_firewalls && loss.what == "firewall"));
-        self.steps.iter().flat_map(|step| &step.row.losses).chain(of_vms).cloned().collect()
+            self.steps.iter().any(|step| step.kind == "firewall" && step.object.is_some());
+        let mut losses = Vec::new();
+        for (kind, row) in self.rows() {
+            let is_blind = has_firewalls && matches!(kind, "VM" | "address");
+            let known = row.losses.iter().filter(|loss| !(is_blind && loss.what == "firewall"));
+            losses.extend(known.cloned());
+        }
+
+        v1::Outcome {
+            losses,
+            warnings: self.rows().flat_map(|(_, row)| row.warnings.clone()).collect(),
+            ..Default::default()
+        }
     }
 
     /// Counts the objects that would be refused, as in `1 of 2 VMs would be refused`. `None` for none.
@@ -82,8 +110,8 @@ async fn planned(session: &Session, mut manifest: Manifest) -> Result<Plan> {
     let others = steps.len();
     steps.extend(others::take_from_new_projects(&mut manifest, &awaited));
     let is_tentative = steps.len() > others;
-    steps.extend(objects::plan(session, &manifest).await?);
-    let networks = objects::assumed_networks(&steps);
+    steps.extend(objects::plan(session, &mut manifest).await?);
+    let networks = objects::assumed_networks(&steps)?;
     for group in &manifest.groups {
         steps.push(vm_groups::plan(session, group, networks.clone()).await?);
     }
@@ -107,15 +135,21 @@ async fn approve(session: &Session, plan: &Plan, state: &str) -> Result<()> {
         }
         return Err(Exit::Usage(text).into());
     }
+    approve_effects(session, &plan.effects()).await
+}
+
+/// Shows the losses and warnings of a dry run. On a terminal it asks about the losses.
+async fn approve_effects(session: &Session, dry_run: &v1::Outcome) -> Result<()> {
     if session.confirm.is_interactive() {
-        session.confirm_losses(&plan.losses(), 0).await?;
+        session.confirm_change(dry_run, Question::IfLosses).await?;
     }
+    session.warn_of(dry_run);
     Ok(())
 }
 
 /// Makes the changes in the order of their dependencies. Makes none if the plan refuses any.
 pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
-    let mut manifest = manifest::read(&apply.file, &apply.project.resolve(session))?;
+    let mut manifest = apply.manifest.read(session)?;
     let mut plan = planned(session, manifest.clone()).await?;
     approve(session, &plan, "nothing was changed").await?;
     let described = std::mem::take(&mut manifest.others);
@@ -133,7 +167,7 @@ pub(crate) async fn run(session: &Session, apply: Apply) -> Result<()> {
     for stage in [Stage::Networks, Stage::Firewalls, Stage::Joins] {
         objects::run(session, &plan.steps, stage).await?;
     }
-    let applied = vms::run(session, plan.vms).await;
+    let applied = vms::run(session, plan.vms, apply.stopped).await;
     // A VM that failed or still waits for a host does not hold up the rest.
     let applied = applied.and(objects::run(session, &plan.steps, Stage::AfterVms).await);
     applied.and(others::run(session, late).await)
@@ -149,9 +183,8 @@ fn announce(kind: &str, row: &v1::PlannedVm) {
 }
 
 /// Shows what `apply` would do. Fails if any object would be refused.
-pub(crate) async fn plan(session: &Session, apply: Apply) -> Result<()> {
-    let plan =
-        planned(session, manifest::read(&apply.file, &apply.project.resolve(session))?).await?;
+pub(crate) async fn plan(session: &Session, file: ManifestFile) -> Result<()> {
+    let plan = planned(session, file.read(session)?).await?;
     let (mut rows, mut columns) = (Vec::new(), PLAN_COLUMNS.to_vec());
     // Scripts rely on the columns and fields for a manifest that has only VMs.
     let has_kinds = !plan.steps.is_empty();
@@ -167,8 +200,6 @@ pub(crate) async fn plan(session: &Session, apply: Apply) -> Result<()> {
         columns.insert(0, column("KIND", |row| at(row, "kind")));
     }
     session.output.rows(&rows, &columns)?;
-    if !session.output.is_structured() {
-        session.warn_of_losses(&plan.losses(), 0);
-    }
+    session.warn_of(&plan.effects());
     plan.refusal().map_or(Ok(()), |refusal| bail!(refusal))
 }

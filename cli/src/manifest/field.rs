@@ -11,6 +11,7 @@ pub(super) use standby::STANDBY_DOCUMENT;
 use std::{net::Ipv4Addr, str::FromStr};
 
 use domain::network::{Ports, Prefix, Publish};
+use provision::Input;
 use serde_json::{Map, Value as Json, json};
 
 use super::tree::{LineError, Node, Value};
@@ -30,6 +31,8 @@ pub(super) struct Field {
     alias: &'static str,
     kind: FieldType,
     example: &'static str,
+    /// Its options in the .proto files, if it has been matched with them.
+    input: Option<&'static Input>,
 }
 
 /// The type of a field.
@@ -72,7 +75,7 @@ const LABELS: FieldType = FieldType::Map(&FieldType::Text);
 const PREFIXES: FieldType = FieldType::List(&FieldType::Prefix);
 
 const fn field(name: &'static str, kind: FieldType, example: &'static str) -> Field {
-    Field { name, alias: "", kind, example }
+    Field { name, alias: "", kind, example, input: None }
 }
 
 const fn alias(field: Field, alias: &'static str) -> Field {
@@ -234,7 +237,16 @@ impl Field {
             (FieldType::List(kind), Value::List(items)) => {
                 let mut read = Vec::new();
                 for (index, item) in items.iter().enumerate() {
-                    let mut value = self.read(kind, item, &format!("{path}[{index}]"), problems);
+                    let path = format!("{path}[{index}]");
+                    if self.input.is_some_and(|input| input.restricts)
+                        && matches!(item.value, Value::Null)
+                    {
+                        let problem =
+                            "has no value, which would lift a limit; add one or remove it";
+                        problems.add(item.line, &path, problem);
+                    }
+
+                    let mut value = self.read(kind, item, &path, problems);
                     if let Some(fields) = value.as_object_mut() {
                         fields.retain(|_, value| !value.is_null());
                     }
@@ -242,7 +254,9 @@ impl Field {
                     read.extend(value.as_array().cloned().unwrap_or_else(|| vec![value]));
                 }
                 read.retain(|value| !value.is_null());
-                read.into()
+
+                // `[null]`, as an unset variable gives, must not pass for a deliberate `[]`.
+                if read.is_empty() && !items.is_empty() { Json::Null } else { read.into() }
             }
             // One item needs no brackets.
             (FieldType::List(_), Value::Text(_) | Value::Fields(_)) => {
@@ -251,10 +265,13 @@ impl Field {
             }
             (kind, Value::Text(text)) => kind.parse_scalar(text).unwrap_or_else(|| {
                 let (remedy, example) = (kind.remedy(), self.example);
+
+                let is_secret = self.input.is_some_and(|input| input.secret);
+                let value = if is_secret { "its value".to_owned() } else { format!("{text:?}") };
                 problems.add(
                     node.line,
                     path,
-                    format!("{text:?} is not valid; {remedy}, as in `{example}`"),
+                    format!("{value} is not valid; {remedy}, as in `{example}`"),
                 );
                 Json::Null
             }),

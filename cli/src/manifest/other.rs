@@ -1,11 +1,12 @@
-//! The objects of a manifest that only the .proto files describe, and the keys of all objects.
+//! The objects of a manifest other than VMs and their groups, and the keys of all objects.
 
 use provision::{Kind, Source, Values, get};
 use serde_json::Value;
 
 use super::{
+    Document, dialect,
     field::{self, Problems, derived},
-    has_kind, merge, object,
+    has_kind, merge,
     tree::Node,
     vm_group,
 };
@@ -26,11 +27,10 @@ pub(super) fn kind_of(node: &Node) -> Option<&'static Kind> {
 /// Whether the kind has a reader of its own, which keeps the meaning of released manifests.
 pub(super) fn has_own_reader(kind: &Kind) -> bool {
     ["vm", vm_group::KIND].contains(&kind.name.as_str())
-        || object::KINDS.iter().any(|it| it.name == kind.name)
 }
 
 impl Described {
-    /// Reads a document whose default project is `project`. If the kind has its own reader, only the key is usable.
+    /// Reads a document whose default project is `project`. With a reader or a dialect, only the key is usable.
     pub(super) fn parse(
         node: &Node,
         path: &str,
@@ -39,7 +39,7 @@ impl Described {
     ) -> Option<Described> {
         let (kind, before) = (kind_of(node), problems.found.len());
         let name = kind.map_or("vm", |it| it.name.as_str());
-        let own = object::KINDS.iter().find(|it| it.name == name).map(|it| it.fields);
+        let own = kind.and_then(dialect::document).map(|(fields, _)| fields);
         let mut fields =
             field::read(own.unwrap_or_else(|| derived::document(name)), node, path, problems);
         if problems.found.len() > before {
@@ -70,6 +70,19 @@ impl Described {
         Some(Described { kind, fields })
     }
 
+    /// Translates a document that is written in its kind's dialect.
+    pub(super) fn from_dialect(
+        kind: &'static Kind,
+        document: Document,
+    ) -> Result<Described, String> {
+        let mut fields = dialect::read(kind, document.spec.unwrap_or_default())?;
+
+        // A standby has the name of its project.
+        let key = kind.key.iter().rev().zip([document.name, document.project]);
+        fields.extend(key.map(|(name, value)| (name.clone(), value.into())));
+        Ok(Described { kind, fields })
+    }
+
     /// Its project; empty if it has none.
     pub(crate) fn project(&self) -> &str {
         provision::text(&self.fields, "project")
@@ -89,6 +102,21 @@ impl Described {
 
     /// Returns the complete attributes: the file's, merged into those of `current` or into the defaults.
     pub(crate) fn wanted(&self, current: Option<&Values>) -> Values {
+        // These are replaced as a whole. A merge could leave a source or a port open that the file does not show.
+        if ["firewall", "standby"].contains(&self.kind.name.as_str()) {
+            let mut wanted = self.fields.clone();
+
+            // A file may name a standby's sites without their projects.
+            for name in ["to", "witness"] {
+                let site = current.map_or("", |current| provision::text(current, name));
+                if site.split_once('/').is_some_and(|(provider, _)| get(&wanted, name) == provider)
+                {
+                    wanted.insert(name.to_owned(), site.into());
+                }
+            }
+            return self.kind.complete(&wanted);
+        }
+
         let mut old = current.map(|it| self.kind.complete(it)).unwrap_or_default();
         // A default follows the attributes that it depends on.
         let followers = self.kind.inputs().filter(|it| !it.input.default_with.is_empty());

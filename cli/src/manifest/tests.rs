@@ -93,6 +93,14 @@ fn errors_name_the_field_and_a_remedy() {
         (other("firewall", "{to: {app: db}}"), "firewalls[0].spec: would accept everything"),
         (other("firewall", "{from: ~, ports: ~}"), "`from` is empty, which would accept"),
         (other("firewall", "{from: {app: ~}}"), "a label has no value"),
+        (other("firewall", "{from: {}, ports: [null]}"), "`ports` is empty, which would open"),
+        (other("firewall", "{ports: [~, ~]}"), "`ports` is empty, which would open"),
+        (other("firewall", "{fromPrefixes: [null], ports: 22}"), "`fromPrefixes` is empty"),
+        (
+            other("provider", "{credentials: 'key = hunter2'}"),
+            "credentials: its value is not valid",
+        ),
+        (other("store", "{secret: hunter2}"), "secret: its value is not valid"),
         (other("firewall", "{ports: http}"), "use 443, 53/udp"),
         (other("address", "{ip: fd00::1}"), "use an IPv4 address"),
         ([other("network", "{}"), other("network", "~")].join("---\n"), "network a of project"),
@@ -106,6 +114,7 @@ fn errors_name_the_field_and_a_remedy() {
         (vm("{memory: 1.0001G}"), "use a number of MiB"),
         (vm("{vcpus: 2.5}"), "use a whole number, as in `vcpus: 2`"),
         (vm("{until: 8h}"), "not a duration, as in `until: 2026-12-31T18:00:00Z`"),
+        (vm("{placement: {where: [~]}}"), "placement.where[0]: has no value, which would lift"),
         (vm("{where: eu}"), "belongs under `placement`"),
         (vm("{placement: {latency: {oslo: near}}}"), "latency.oslo: \"near\" is not valid"),
         (vm("{vcpus: -1}"), "use a whole number"),
@@ -228,10 +237,13 @@ fn written_firewalls_parse_to_the_same_spec() {
         json!({"fromPrefixes": ["10.0.0.0/8", "fd00::1"]}),
     ] {
         let firewall = json!({"name": "web", "project": "red", "spec": spec});
-        let object = Object::from(&serde_json::from_value::<v1::Firewall>(firewall).unwrap());
-        let text = documents([&object].into_iter()).unwrap();
+        let firewall: v1::Firewall = serde_json::from_value(firewall).unwrap();
+        let text = dialect::export("firewall", &[&firewall]).unwrap();
         let read = parse(text.as_bytes(), "default").unwrap_or_else(|it| panic!("{text}\n{it}"));
-        assert_eq!(read.objects[0].spec, object.spec, "{text}");
+
+        let mut values = read.objects[0].wanted(None);
+        values.retain(|name, value| !value.is_null() && name != "name" && name != "project");
+        assert_eq!(Some(serde_json::from_value(values.into()).unwrap()), firewall.spec, "{text}");
     }
 }
 

@@ -90,7 +90,12 @@ fn check_prefix(text: &str) -> Option<String> {
         return None;
     }
     let first = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
-    let first: String = first.chars().take(40).collect();
+
+    // Warnings end up in the logs of CI systems, and any line but a comment may have a password after its first word.
+    let is_comment = first.trim_start().starts_with('#');
+    let first_word = first.trim_start().split([' ', '\t', ':', '=']).next().unwrap_or_default();
+    let first: String = if is_comment { first } else { first_word }.chars().take(40).collect();
+
     let remedy = if text.lines().any(|line| line.starts_with("#cloud-config")) {
         "remove everything before the line `#cloud-config`"
     } else {

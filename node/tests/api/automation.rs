@@ -4,4 +4,5 @@ pub(crate) mod advice;
 mod clients;
 mod described;
 mod read_back;
+pub(crate) mod released_manifests;
 pub(crate) mod vm_groups;

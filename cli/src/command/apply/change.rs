@@ -3,8 +3,7 @@
 use anyhow::Result;
 use client::v1::{
     self, addresses_client::AddressesClient, firewalls_client::FirewallsClient,
-    networks_client::NetworksClient, standbys_client::StandbysClient,
-    vm_groups_client::VmGroupsClient, vms_client::VmsClient,
+    networks_client::NetworksClient, vm_groups_client::VmGroupsClient, vms_client::VmsClient,
 };
 
 use crate::{
@@ -26,7 +25,6 @@ pub(crate) enum Change {
     CreateVmGroup(Box<v1::CreateVmGroupRequest>),
     UpdateVmGroup(Box<v1::UpdateVmGroupRequest>),
     ScheduleVm(v1::ScheduleVmRequest),
-    SetStandby(Box<v1::SetStandbyRequest>),
 }
 
 impl Change {
@@ -82,7 +80,6 @@ impl Change {
             Change::CreateVmGroup(mut it) => send!(VmGroupsClient, create_vm_group, *it),
             Change::UpdateVmGroup(mut it) => send!(VmGroupsClient, update_vm_group, *it),
             Change::ScheduleVm(mut it) => send!(VmsClient, schedule_vm, it),
-            Change::SetStandby(mut it) => send!(StandbysClient, set_standby, *it),
         })
     }
 
@@ -103,7 +100,6 @@ impl Change {
             Change::UpdateAddress(it) => format!("address {} updated", it.address),
             Change::CreateVmGroup(it) => format!("VM group {} created", it.name),
             Change::UpdateVmGroup(it) => format!("VM group {} updated", it.vm_group),
-            Change::SetStandby(it) => format!("standby of project {} set", it.project),
             Change::ScheduleVm(it) => match &it.schedule {
                 Some(v1::VmSchedule { times, time_zone }) => {
                     format!("VM {} runs {}", it.vm, with_zone(times, time_zone))

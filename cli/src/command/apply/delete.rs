@@ -4,13 +4,15 @@ use std::{cmp::Reverse, path::PathBuf};
 
 use anyhow::{Context, Result};
 use clap::Args;
+use client::v1;
+use provision::Values;
 use serde_json::json;
 
 use super::others::report;
 use crate::{
     Session,
     command::compute::vm,
-    manifest,
+    manifest::{self, Described},
     output::{Column, at, column},
 };
 
@@ -22,7 +24,7 @@ pub struct Delete {
     file: PathBuf,
     #[command(flatten)]
     project: vm::Project,
-    /// Only show which objects would be deleted.
+    /// Only show which objects would be deleted, and what else would be lost.
     #[arg(long)]
     pub(crate) dry_run: bool,
 }
@@ -33,52 +35,77 @@ const COLUMNS: &[Column] = &[
     column("PROJECT", |row| at(row, "project")),
 ];
 
-/// Deletes each object before those that it needs.
+/// An object of the manifest, and its attributes in the cluster.
+type Existing = (Described, Values);
+
+/// Reads the objects that exist.
+async fn find_existing(session: &Session, objects: Vec<Described>) -> Result<Vec<Existing>> {
+    let mut existing = Vec::new();
+    for object in objects {
+        let kind = object.kind;
+        let Some(current) = session.cluster().read(kind, &object.fields).await? else {
+            session.hint(&format!("{}: does not exist", kind.describe(&object.fields)));
+            continue;
+        };
+
+        // A setting that has its default counts as missing.
+        let is_default = kind.is_only_set()
+            && session.cluster().check(&kind.deletion(&current)).await?.unchanged;
+        if !is_default {
+            existing.push((object, current));
+        }
+    }
+    Ok(existing)
+}
+
+/// Checks all deletions in their order. Returns their warnings, and the losses that outlast them.
+async fn check(session: &Session, existing: &[Existing]) -> Result<v1::Outcome> {
+    let calls = existing.iter().flat_map(|(object, current)| object.kind.deletion(current));
+    let mut checked = session.cluster().check(&calls.collect::<Vec<_>>()).await?;
+
+    let is_deleted = |loss: &v1::Loss| {
+        existing.iter().any(|(object, current)| {
+            object.kind.name == loss.kind.replace(' ', "-")
+                && provision::text(current, "project") == loss.project
+                && object.name() == loss.name
+        })
+    };
+    checked.losses.retain(|loss| loss.what == "undelete" || !is_deleted(loss));
+
+    // Nothing can be brought back into a project that is deleted too.
+    let is_project_deleted = |project: &str| {
+        existing.iter().any(|(object, _)| object.kind.name == "project" && object.name() == project)
+    };
+    checked
+        .warnings
+        .retain(|warning| warning.what != "disks" || !is_project_deleted(&warning.project));
+    Ok(checked)
+}
+
+/// Deletes each object before those that it needs. Deletes none if the cluster would refuse any.
 pub(crate) async fn run(session: &Session, options: Delete) -> Result<()> {
     let mut objects = manifest::read_keys(&options.file, &options.project.resolve(session))?;
     objects.sort_by_key(|object| Reverse(object.kind.rank()));
     session.ensure_provisioning("`delete`").await?;
-    let (mut existing, mut losses) = (Vec::new(), Vec::new());
-    for object in objects {
-        let (kind, cluster) = (object.kind, session.cluster());
-        let Some(current) = cluster.read(kind, &object.fields).await? else {
-            session.hint(&format!("{}: does not exist", kind.describe(&object.fields)));
-            continue;
-        };
-        match cluster.check(&kind.deletion(&current)).await {
-            // A setting that has its default.
-            Ok(checked) if checked.unchanged && kind.is_only_set() => continue,
-            Ok(checked) => losses.extend(checked.losses),
-            Err(error)
-                if matches!(
-                    reason(&error).as_str(),
-                    "DELETION_PROTECTED" | "PERMISSION_DENIED"
-                ) =>
-            {
-                return Err(error.context("nothing was deleted"));
-            }
-            // The objects that keep it from being deleted may go first.
-            Err(_) => {}
-        }
-        existing.push((object, current));
+
+    let existing = find_existing(session, objects).await.context("nothing was deleted")?;
+    let checked = check(session, &existing).await.context("nothing was deleted")?;
+
+    // The rows of a dry run have no place for these, so they are printed in every format.
+    if options.dry_run || session.confirm.is_interactive() || !session.output.is_structured() {
+        session.warn_of_losses(&checked.losses, checked.more_losses);
+        session.print_warnings(&checked.warnings);
     }
     if options.dry_run {
-        let row = |it: &manifest::Described| json!({"kind": it.kind.name, "name": it.name(), "project": it.project()});
-        return session
-            .output
-            .rows(&existing.iter().map(|(object, _)| row(object)).collect::<Vec<_>>(), COLUMNS);
+        let row = |(object, _): &Existing| json!({"kind": object.kind.name, "name": object.name(), "project": object.project()});
+        return session.output.rows(&existing.iter().map(row).collect::<Vec<_>>(), COLUMNS);
     }
-    if session.confirm.is_interactive() && !existing.is_empty() {
-        let is_deleted = |kind: &str, name: &str| {
-            existing
-                .iter()
-                .any(|(it, _)| it.kind.name == kind.replace(' ', "-") && it.name() == name)
-        };
-        losses.retain(|loss| !is_deleted(&loss.kind, &loss.name));
-        session.warn_of_losses(&losses, 0);
-        let names: Vec<_> = existing.iter().map(|(it, _)| it.kind.describe(&it.fields)).collect();
-        session.confirm.ask(&format!("Delete {}, with their disks?", names.join(", "))).await?;
+    if !existing.is_empty() {
+        let names = existing.iter().map(|(object, _)| object.kind.describe(&object.fields));
+        let names = names.collect::<Vec<_>>().join(", ");
+        session.confirm.ask(&format!("Delete {names}, with their disks?")).await?;
     }
+
     for (object, planned) in &existing {
         let (kind, cluster) = (object.kind, session.cluster());
         // An earlier deletion may have taken it along.
@@ -88,8 +115,4 @@ pub(crate) async fn run(session: &Session, options: Delete) -> Result<()> {
         report(session, object, "deleted", outcome).await?;
     }
     Ok(())
-}
-
-fn reason(error: &anyhow::Error) -> String {
-    error.downcast_ref().map(client::Error::reason).unwrap_or_default()
 }

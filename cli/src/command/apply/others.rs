@@ -1,18 +1,17 @@
-//! Plans and applies the objects of a manifest that only the .proto files describe.
+//! Plans and applies objects by the options of the .proto files.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result};
 use client::v1;
-use provision::{Attribute, Change, Invalid, Kind, Source, Values, get, mentions};
+use provision::{Attribute, Call, Change, Invalid, Kind, Source, Values, get, mentions};
+use serde_json::Value;
 
-use super::{
-    announce,
-    objects::{Step, is_refusal, text},
-};
+use super::{announce, objects::Step, show::format_value};
 use crate::{
     Session,
-    manifest::{Described, Manifest},
+    exit::Exit,
+    manifest::{Described, Manifest, dialect},
 };
 
 /// The kinds and names of the objects that the manifest creates or changes, and whether each is new.
@@ -23,32 +22,44 @@ pub(super) fn is_early(object: &Described) -> bool {
     Kind::named("vm").is_some_and(|vm| object.kind.rank() <= vm.rank())
 }
 
-fn row(project: &str, name: &str, action: &str) -> v1::PlannedVm {
+pub(super) fn new_row(project: &str, name: &str, action: &str) -> v1::PlannedVm {
     let [project, name, action] = [project, name, action].map(str::to_owned);
     v1::PlannedVm { project, name, action, ..Default::default() }
+}
+
+/// Records a refusal in the row. Fails for any other error.
+pub(super) fn settle(kind: &str, row: &mut v1::PlannedVm, checked: Result<()>) -> Result<()> {
+    let Err(error) = checked else { return Ok(()) };
+    if !is_refusal(&error) {
+        return Err(error.context(format!("{kind} {}", row.name)));
+    }
+
+    "refused".clone_into(&mut row.action);
+    row.message = error.to_string();
+    Ok(())
+}
+
+fn is_refusal(error: &anyhow::Error) -> bool {
+    error.is::<Exit>()
+        || error.is::<Invalid>()
+        || matches!(error.downcast_ref(), Some(client::Error::Refused(_)))
 }
 
 /// Returns a step for each of these objects, in the manifest's order, and those that other objects may wait for.
 pub(super) async fn plan(session: &Session, manifest: &Manifest) -> Result<(Vec<Step>, Awaited)> {
     let (mut steps, mut awaited) = (Vec::new(), Awaited::new());
-    if let Some(first) = manifest.others.first() {
+    if let Some(first) = manifest.others.first().or(manifest.objects.first()) {
         session.ensure_provisioning(&format!("`kind: {}`", first.kind.name)).await?;
     }
     for object in &manifest.others {
-        let (kind, mut row) =
-            (object.kind.name.as_str(), row(object.project(), &object.name(), "create"));
+        let kind = object.kind.name.as_str();
+        let mut row = new_row(object.project(), &object.name(), "create");
         let checked = check(session, object, &mut row).await;
         if row.action != "unchanged" && is_early(object) {
             awaited.insert((kind, row.name.clone()), row.action == "create");
         }
-        match checked {
-            Ok(()) => {}
-            Err(error) if is_refusal(&error) => {
-                (row.action, row.message) = ("refused".to_owned(), error.to_string())
-            }
-            Err(error) => return Err(error.context(format!("{kind} {}", row.name))),
-        }
-        steps.push(Step { kind, row, changes: Vec::new() });
+        settle(kind, &mut row, checked)?;
+        steps.push(Step::new(kind, row));
     }
     let vms = manifest.vms.iter().map(|it| ("vm", &it.name));
     let groups = manifest.groups.iter().map(|it| ("vm-group", &it.name));
@@ -79,78 +90,149 @@ pub(super) fn take_from_new_projects(manifest: &mut Manifest, awaited: &Awaited)
     let mut keep = |kind, project: &str, name: &str| {
         let is_new = awaited.get(&("project", project.to_owned())) == Some(&true);
         let message = format!("it is checked after project {project}");
-        let row = v1::PlannedVm { message, ..row(project, name, "create") };
-        steps.extend(is_new.then(|| Step { kind, row, changes: Vec::new() }));
+        let row = v1::PlannedVm { message, ..new_row(project, name, "create") };
+        steps.extend(is_new.then(|| Step::new(kind, row)));
         !is_new
     };
-    manifest.objects.retain(|it| {
-        keep(it.kind, if it.kind == "standby" { &it.name } else { &it.project }, &it.name)
-    });
+    manifest
+        .objects
+        .retain(|object| keep(object.kind.name.as_str(), object.project(), &object.name()));
     manifest.groups.retain(|it| keep("vm-group", &it.project, &it.name));
     manifest.vms.retain(|it| keep("VM", &it.project, &it.name));
     steps
 }
 
-/// Returns the attributes that differ between the object and the file.
-async fn differences(
-    session: &Session,
-    object: &Described,
-    values: (&Values, &Values),
-) -> Result<Vec<&'static Attribute>> {
-    let kind = object.kind;
-    let readable =
-        kind.inputs().filter(|it| it.source == Source::Object && !kind.key.contains(&it.name));
-    let changed = session.cluster().pending(kind, values, readable.collect()).await;
-    match changed.iter().find(|it| it.input.change == Change::Never) {
-        Some(fixed) => {
-            Err(Invalid(format!("`{}` cannot change; delete the {} first", fixed.name, kind.name))
-                .into())
+/// An object in the cluster and in the file.
+struct Difference {
+    kind: &'static Kind,
+    /// `None` for a new object.
+    current: Option<Values>,
+    wanted: Values,
+    /// The attributes of an existing object that differ.
+    changed: Vec<&'static Attribute>,
+}
+
+impl Difference {
+    async fn read(session: &Session, object: &Described) -> Result<Difference> {
+        let kind = object.kind;
+        let current = session.cluster().read(kind, &object.fields).await?;
+        let wanted = object.wanted(current.as_ref());
+
+        let mut changed = Vec::new();
+        if let Some(current) = &current {
+            let is_readable = |input: &&Attribute| {
+                input.source == Source::Object && !kind.key.contains(&input.name)
+            };
+            let readable = kind.inputs().filter(is_readable).collect();
+            changed = session.cluster().pending(kind, (current, &wanted), readable).await;
         }
-        None => Ok(changed),
+        Ok(Difference { kind, current, wanted, changed })
+    }
+
+    /// Returns the calls that the cluster can check. Fails if an attribute cannot change.
+    fn calls(&self) -> Result<Vec<Call>, Invalid> {
+        let Difference { kind, current, wanted, changed } = self;
+        let Some(current) = current else {
+            return Ok(Vec::from_iter(kind.creation(wanted).filter(|_| !kind.needs_files(wanted))));
+        };
+
+        if let Some(fixed) = changed.iter().find(|input| input.input.change == Change::Never) {
+            let problem = format!("`{}` cannot change; delete the {} first", fixed.name, kind.name);
+            return Err(Invalid(problem));
+        }
+        Ok(kind.changes(current, wanted, changed))
+    }
+
+    /// Returns the changed fields, as a file writes them.
+    fn changes(&self) -> Vec<v1::FieldChange> {
+        let Some(current) = &self.current else { return Vec::new() };
+        let old = dialect::show(self.kind, &self.kind.complete(current));
+        let new = dialect::show(self.kind, &self.wanted);
+
+        let mut names: Vec<_> = self.changed.iter().map(|input| input.name.clone()).collect();
+        if dialect::exists(self.kind) {
+            let all = [&old, &new].into_iter().filter_map(Value::as_object).flat_map(Values::keys);
+            let all: BTreeSet<_> = all.collect();
+            names = all.into_iter().filter(|name| old[*name] != new[*name]).cloned().collect();
+        }
+
+        let change = |field: String| v1::FieldChange {
+            old: format_value(&old[&field]),
+            new: format_value(&new[&field]),
+            field,
+        };
+        names.into_iter().map(change).collect()
     }
 }
 
 /// Describes an object's changes in `row`, and asks whether the cluster would accept them.
-async fn check(session: &Session, object: &Described, row: &mut v1::PlannedVm) -> Result<()> {
-    let (kind, cluster) = (object.kind, session.cluster());
-    let current = cluster.read(kind, &object.fields).await?;
-    let wanted = object.wanted(current.as_ref());
-    kind.check(&wanted)?;
-    let Some(current) = current else {
-        if let Some(missing) =
-            kind.inputs().find(|it| it.input.required && get(&object.fields, &it.name).is_null())
-        {
-            return Err(Invalid(format!(
-                "it is new and has no `{}`; add it under `spec`",
-                missing.name
-            ))
-            .into());
-        }
-        let call = kind.creation(&wanted).filter(|_| !kind.needs_files(&wanted));
-        row.losses = cluster.check(call.as_slice()).await?.losses;
-        return Ok(());
-    };
-    (row.action, row.takes) = ("update".to_owned(), "live".to_owned());
-    let (old, changed) =
-        (kind.complete(&current), differences(session, object, (&current, &wanted)).await?);
-    for Attribute { name, .. } in &changed {
-        let [old, new] = [&old, &wanted].map(|it| text(get(it, name)));
-        row.fields.push(name.clone());
-        row.changes.push(v1::FieldChange { field: name.clone(), old, new });
+pub(super) async fn check(
+    session: &Session,
+    object: &Described,
+    row: &mut v1::PlannedVm,
+) -> Result<()> {
+    let kind = object.kind;
+    let difference = Difference::read(session, object).await?;
+    let is_new = difference.current.is_none();
+    kind.check(&difference.wanted)?;
+    // A null removes a label. A new object has none, so there the null would only lift a limit.
+    if is_new && !dialect::exists(kind) {
+        kind.check(&object.fields)?;
     }
-    let checked = cluster.check(&kind.changes(&current, &wanted, &changed)).await?;
+
+    let is_missing =
+        |input: &&Attribute| input.input.required && get(&object.fields, &input.name).is_null();
+    if let Some(missing) = kind.inputs().find(is_missing).filter(|_| is_new) {
+        let problem = format!("it is new and has no `{}`; add it under `spec`", missing.name);
+        return Err(Invalid(problem).into());
+    }
+
+    row.changes = difference.changes();
+    row.fields = row.changes.iter().map(|change| change.field.clone()).collect();
+    let calls = difference.calls()?;
+    if !is_new {
+        "update".clone_into(&mut row.action);
+        "live".clone_into(&mut row.takes);
+    }
+    if kind.name == "firewall" {
+        dialect::check_empty_ports(object, difference.current.as_ref())?;
+    }
+
+    let checked = session.cluster().check(&calls).await?;
     // The file may only spell a value differently.
-    if checked.unchanged {
-        *row = self::row(&row.project, &row.name, "unchanged");
-    }
-    let secrets: Vec<_> =
-        object.unreadable().filter(|it| it.input.secret).map(|it| it.name.as_str()).collect();
-    if !secrets.is_empty() {
-        row.message =
-            format!("`{}` is used only when the {} is new", secrets.join("`, `"), kind.name);
+    if checked.unchanged && !is_new {
+        *row = new_row(&row.project, &row.name, "unchanged");
     }
     row.losses = checked.losses;
+    row.warnings = checked.warnings;
+
+    if let Some(current) = &difference.current {
+        row.message = doubts(object, current).join("; ");
+    }
     Ok(())
+}
+
+/// Returns the reasons why an existing object may not be what the file describes, although no field shows it.
+fn doubts(object: &Described, current: &Values) -> Vec<String> {
+    let mut doubts = Vec::new();
+    let kind = &object.kind.name;
+
+    let end = provision::text(current, "expires_at").parse::<jiff::Timestamp>();
+    if end.is_ok_and(|end| end <= jiff::Timestamp::now()) {
+        let project = provision::text(current, "project");
+        let option = if project.is_empty() { String::new() } else { format!(" -p {project}") };
+        doubts.push(format!(
+            "it has expired: to renew it, run `novacron {kind} revoke {}{option}` and apply again",
+            object.name()
+        ));
+    }
+
+    let unreadable: Vec<_> = object.unreadable().map(|input| input.name.as_str()).collect();
+    if !unreadable.is_empty() {
+        let names = unreadable.join("`, `");
+        doubts.push(format!("not compared: `{names}` is used only when the {kind} is new"));
+    }
+    doubts
 }
 
 /// Applies the objects, each after those that it may need, and stops at the first failure.
@@ -159,7 +241,7 @@ pub(super) async fn run(session: &Session, mut objects: Vec<(Described, Step)>) 
     for (object, Step { kind, row, .. }) in objects {
         announce(kind, &row);
         if row.action != "create" && !row.message.is_empty() {
-            session.hint(&format!("{kind} {}: {}", row.name, row.message));
+            eprintln!("{kind} {}: {}", row.name, row.message);
         }
         if row.action != "unchanged" {
             apply(session, &object).await.with_context(|| format!("{kind} {}", row.name))?;
@@ -168,15 +250,22 @@ pub(super) async fn run(session: &Session, mut objects: Vec<(Described, Step)>) 
     Ok(())
 }
 
-async fn apply(session: &Session, object: &Described) -> Result<()> {
-    let (kind, cluster) = (object.kind, session.cluster());
-    let current = cluster.read(kind, &object.fields).await?;
-    let wanted = object.wanted(current.as_ref());
-    if let Some(current) = current {
-        let changed = differences(session, object, (&current, &wanted)).await?;
-        let outcome = cluster.run(&kind.changes(&current, &wanted, &changed)).await?;
-        return report(session, object, "updated", outcome).await;
+/// Creates or updates an object.
+pub(super) async fn apply(session: &Session, object: &Described) -> Result<()> {
+    let kind = object.kind;
+    let cluster = session.cluster();
+    let difference = Difference::read(session, object).await?;
+    let calls = difference.calls()?;
+
+    // The plan could not know the effects of the objects before this one. A refusal recurs below.
+    if let Ok(checked) = cluster.check(&calls).await {
+        super::approve_effects(session, &checked).await?;
     }
+
+    if difference.current.is_some() {
+        return report(session, object, "updated", cluster.run(&calls).await?).await;
+    }
+    let wanted = difference.wanted;
     let created = cluster.create(kind, &wanted).await?;
     report(session, object, "created", cluster.finish_creation(kind, &wanted, &created).await?)
         .await?;
@@ -197,7 +286,11 @@ pub(super) async fn report(
     done: &str,
     outcome: v1::Outcome,
 ) -> Result<()> {
-    let what = format!("{} {done}", object.kind.describe(&object.fields));
+    let what = if object.kind.name == "standby" && done != "deleted" {
+        format!("standby of project {} set", object.project())
+    } else {
+        format!("{} {done}", object.kind.describe(&object.fields))
+    };
     session.finish(&what, Some(v1::Outcome { operation: String::new(), ..outcome })).await?;
     session.add_to_result("name", object.name());
     Ok(())

@@ -7,11 +7,9 @@ use crate::output::{Column, at, column, list, plain, wide};
 
 /// Describes each changed field with its old and new value, and when the change takes effect.
 pub(super) fn describe_changes(row: &v1::PlannedVm) -> String {
-    /// These fields may hold secrets, and CI systems keep the printed plan in their logs.
-    const REDACTED: [&str; 5] =
-        ["user_data", "user_data_bytes", "network_config", "cmdline", "unattend"];
     let changes = row.changes.iter().map(|change| {
-        if REDACTED.contains(&change.field.trim_start_matches("template.")) {
+        // A secret comes without its values.
+        if change.old.is_empty() && change.new.is_empty() {
             return format!("{} changes", change.field);
         }
         let value = |text: &str| if text.is_empty() { "-".to_owned() } else { plain(text) };
@@ -29,6 +27,14 @@ pub(super) fn describe_changes(row: &v1::PlannedVm) -> String {
         words.push_str("; replaces the group's VMs");
     }
     words
+}
+
+/// Formats a field as the cluster does for VMs: as JSON, or empty if it has no value.
+pub(super) fn format_value(value: &Value) -> String {
+    match value.to_string().as_str() {
+        "null" | "false" | "[]" | "\"\"" => String::new(),
+        json => json.to_owned(),
+    }
 }
 
 pub(super) const PLAN_COLUMNS: &[Column] = &[

@@ -24,9 +24,14 @@ pub(super) async fn plan(
         name: name.clone(),
         spec: Some(spec.clone()),
         networks,
+        omit_secrets: true,
     };
     let row = call!(session, VmGroupsClient, plan_vm_group, request).await;
     let mut row = row.with_context(|| format!("VM group {name}"))?;
+
+    // Older nodes ignore `omit_secrets` here.
+    proto::convert::vm::omit_planned_secrets(&mut row);
+
     // A manifest with the template that is back in use gives the failed one up.
     let ends_rollback =
         wanted.sets_template() && old.as_ref().is_some_and(|old| old.rollback.is_some());
@@ -49,5 +54,5 @@ pub(super) async fn plan(
             Some(Change::CreateVmGroup(request.into()))
         }
     };
-    Ok(Step { kind: KIND, row, changes: Vec::from_iter(change) })
+    Ok(Step { changes: Vec::from_iter(change), ..Step::new(KIND, row) })
 }

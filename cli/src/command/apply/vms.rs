@@ -83,7 +83,7 @@ pub(super) async fn plan(
     for vms in batches {
         let networks = networks.clone();
         let request =
-            v1::PlanVmsRequest { vms, freshness: None, exact: true, networks, omit_secrets: false };
+            v1::PlanVmsRequest { vms, freshness: None, exact: true, networks, omit_secrets: true };
         planned.extend(call!(session, VmsClient, plan_vms, request).await?.vms);
     }
     Ok(desired_vms.into_iter().zip(planned).collect())
@@ -119,18 +119,24 @@ fn batches(vms: impl Iterator<Item = v1::WantedVm>) -> Result<Vec<Vec<v1::Wanted
 }
 
 /// Sends all changes concurrently and waits for them. A failure affects only its VM, and the first one is returned.
-pub(super) async fn run(session: &Session, planned: Vec<(DesiredVm, v1::PlannedVm)>) -> Result<()> {
+/// New VMs are not started if `is_stopped`.
+pub(super) async fn run(
+    session: &Session,
+    planned: Vec<(DesiredVm, v1::PlannedVm)>,
+    is_stopped: bool,
+) -> Result<()> {
     let (total, mut changed) = (planned.len(), Vec::new());
     for (desired, row) in planned {
         announce("VM", &row);
         if row.action != "unchanged" {
-            let is_unplaceable = row.action == "create" && row.host.is_empty();
+            let is_unplaceable = row.action == "create" && row.host.is_empty() && !is_stopped;
             changed.push((desired, if is_unplaceable { row.message } else { String::new() }));
         }
     }
     let (changed, reasons): (Vec<_>, Vec<_>) = changed.into_iter().unzip();
     let changes = session.client.changes();
-    let results = stream::iter(changed).map(|desired| apply_vm(session, &changes, desired));
+    let results =
+        stream::iter(changed).map(|desired| apply_vm(session, &changes, desired, is_stopped));
     let results: Vec<ApplyResult> = results.buffered(CONCURRENCY).collect().await;
     // Scripts expect to wait for a host; `finish_vm` then prints the reason once.
     let ends_early = !session.no_wait && !session.has_timeout && std::io::stderr().is_terminal();
@@ -172,10 +178,15 @@ struct ApplyResult {
 }
 
 /// Creates or updates one VM.
-async fn apply_vm(session: &Session, changes: &ChangeStream, desired: DesiredVm) -> ApplyResult {
+async fn apply_vm(
+    session: &Session,
+    changes: &ChangeStream,
+    desired: DesiredVm,
+    is_stopped: bool,
+) -> ApplyResult {
     let (name, done) =
         (desired.name.clone(), if desired.old.is_none() { "created" } else { "updated" });
-    let outcome = send_change(session, changes, desired).await;
+    let outcome = send_change(session, changes, desired, is_stopped).await;
     if let Ok(outcome) = &outcome {
         let (what, operation) = (format!("VM {name} {done}"), &outcome.operation);
         session.pending.add(operation, still_running_text(&what, "accepted", operation));
@@ -188,6 +199,7 @@ async fn send_change(
     session: &Session,
     changes: &ChangeStream,
     desired: DesiredVm,
+    is_stopped: bool,
 ) -> Result<v1::Outcome> {
     let DesiredVm { project, name, old, spec } = desired;
     let mutation = session.client.new_mutation().await?;
@@ -200,7 +212,7 @@ async fn send_change(
                 project,
                 name,
                 spec,
-                stopped: false,
+                stopped: is_stopped,
                 from: None,
                 disk_images: Vec::new(),
             };

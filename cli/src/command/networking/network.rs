@@ -13,6 +13,7 @@ use clap::{ArgGroup, Args, Subcommand};
 use client::v1::{self, networks_client::NetworksClient};
 use domain::network::Prefix;
 use futures_util::future::join_all;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::{
@@ -23,7 +24,7 @@ use crate::{
     },
     confirm::{Confirm, Question},
     exit::{Exit, exit_code},
-    manifest::dialect::{self, Exported},
+    manifest::dialect,
     output::{Column, Format, at, column, list, number, showing, showing_used, wide},
 };
 
@@ -161,23 +162,29 @@ impl List {
         (project, Some(v1::Page { filter, page_size: 1000, ..Default::default() }))
     }
 
-    fn show<T: Exported>(&self, session: &Session, rows: &[T], columns: &[Column]) -> Result<()> {
+    fn show<T: Serialize>(
+        &self,
+        session: &Session,
+        kind: &str,
+        rows: &[T],
+        columns: &[Column],
+    ) -> Result<()> {
         if session.output.format == Format::Manifest {
-            return print_manifest(rows);
+            return print_manifest(kind, rows);
         }
         session.output.rows(rows, &showing(columns, "PROJECT", self.all_projects))
     }
 }
 
-fn show<T: Exported>(session: &Session, row: &T, columns: &[Column]) -> Result<()> {
+fn show<T: Serialize>(session: &Session, kind: &str, row: &T, columns: &[Column]) -> Result<()> {
     if session.output.format == Format::Manifest {
-        return print_manifest(slice::from_ref(row));
+        return print_manifest(kind, slice::from_ref(row));
     }
     session.output.row(row, columns)
 }
 
-fn print_manifest<T: Exported>(rows: &[T]) -> Result<()> {
-    print!("{}", dialect::export(rows)?);
+fn print_manifest(kind: &str, rows: &[impl Serialize]) -> Result<()> {
+    print!("{}", dialect::export(kind, rows)?);
     Ok(())
 }
 
@@ -242,7 +249,12 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         Verb::Create(options) => create(session, options).await,
         Verb::Get(Target { name, project }) => {
             let network = get(session, &project.resolve(session), &name).await?;
-            show(session, &network, &showing_used(COLUMNS, OPTIONAL, slice::from_ref(&network)))?;
+            show(
+                session,
+                "network",
+                &network,
+                &showing_used(COLUMNS, OPTIONAL, slice::from_ref(&network)),
+            )?;
             if session.output.is_table() { show_members(session, network).await } else { Ok(()) }
         }
         Verb::List(options) => {
@@ -250,7 +262,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::ListNetworksRequest { project, page, freshness: None };
             let (networks, _) =
                 all_pages!(session, NetworksClient, list_networks, request, networks);
-            options.show(session, &networks, &showing_used(COLUMNS, OPTIONAL, &networks))
+            options.show(session, "network", &networks, &showing_used(COLUMNS, OPTIONAL, &networks))
         }
         Verb::Update(options) => update(session, options).await,
         Verb::Delete(Delete { target: Target { name, project }, .. }) => {

@@ -64,7 +64,7 @@ pub(super) fn merge(
         } else {
             field.kind
         };
-        Field { kind, ..*field }
+        Field { kind, input: attribute.map(|&attribute| &attribute.input), ..*field }
     };
     let missing =
         attributes.iter().filter(|it| !written.iter().any(|field| field.has_name(&it.name)));
@@ -91,7 +91,7 @@ fn derive(attribute: &'static Attribute, is_json: bool) -> Field {
         ("", kind, value)
     });
     let example = format!("{}: {value}", if alias.is_empty() { name } else { alias }).leak();
-    Field { name, alias, kind, example }
+    Field { name, alias, kind, example, input: Some(&attribute.input) }
 }
 
 /// Returns the type of a value, and an example.

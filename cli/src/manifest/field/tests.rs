@@ -77,9 +77,9 @@ fn field_that_the_tables_lack_comes_from_the_proto_files() {
     assert_eq!((Json::from(found), problems.found), (expected, Vec::new()));
 }
 
-/// These three kinds have typed specs, which a new field does not reach by itself.
+/// A new field does not reach a dialect by itself.
 #[test]
-fn typed_specs_have_every_input() {
+fn dialects_have_every_input() {
     for (kind, fields) in [("network", NETWORK), ("firewall", FIREWALL), ("address", ADDRESS)] {
         for input in provision::Kind::named(kind).unwrap().inputs() {
             let is_known = derived::is_top_level(&input.name)

@@ -1,5 +1,9 @@
 //! The commands for scripts: manifests of every kind, `delete`, `api`, and the exit codes of `vm exec`.
 
+use eventually::eventually;
+use provision::{Attribute, Kind, Shape};
+use serde_json::{Value, json};
+
 use crate::{harness::Lab, shell::Shell};
 
 const SHOP: &str = "
@@ -42,10 +46,155 @@ async fn manifest_creates_changes_and_deletes_in_the_order_of_references() {
         ("delete -f shop.yaml", 1, "nothing was deleted"),
         ("vm update web -p shop --deletion-protection false", 0, ""),
         ("delete -f shop.yaml --dry-run", 0, "backup-policy"),
+        ("delete -f shop.yaml --dry-run", 0, "VM web can no longer be undeleted"),
         ("volume get data -p shop", 0, "web"),
         ("delete -f shop.yaml", 0, "project shop deleted"),
         ("delete -f shop.yaml", 0, "image os: does not exist"),
     ]);
+    lab.cluster.stop().await;
+}
+
+/// Returns an object for each secret in `attribute`, which sets only that secret.
+fn with_each_secret(attribute: &Attribute, is_in_secret: bool) -> Vec<Value> {
+    let is_secret = is_in_secret || attribute.input.secret;
+    let values = match attribute.shape {
+        Shape::Object(_) | Shape::List(_) => {
+            attribute.inputs().flat_map(|nested| with_each_secret(nested, is_secret)).collect()
+        }
+        // It is also a valid network configuration.
+        Shape::Text if is_secret => vec![json!("version: 2 # hunter2")],
+        Shape::Bytes if is_secret => vec![json!("aHVudGVy")],
+        Shape::Text | Shape::Bytes | Shape::Bool | Shape::Number | Shape::Map(_) => Vec::new(),
+    };
+    values.into_iter().map(|value| json!({&attribute.name: value})).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn plans_show_no_secret_in_any_format() {
+    let lab = Lab::start(1, 1, 0).await;
+    lab.create_image("tiny").await;
+    let shell = Shell::new(&lab);
+    let old = json!({"image": "tiny", "userData": "#!hunter1"});
+    let objects = json!([
+        {"kind": "vm", "name": "one", "spec": old},
+        {"kind": "vm-group", "name": "one", "spec": {"min": 0, "max": 1, "template": old}},
+    ]);
+    shell.write("m.json", &objects.to_string());
+    shell.ok("apply -f m.json");
+
+    for kind in Kind::all() {
+        for spec in kind.inputs().flat_map(|input| with_each_secret(input, false)) {
+            let object = json!({"kind": kind.name, "name": "one", "spec": spec});
+            shell.write("m.json", &object.to_string());
+            for format in ["json", "wide"] {
+                let output = shell.run(&format!("plan -f m.json -o {format}"));
+                assert!(output.out.contains("one"), "{object}: {}", output.err);
+
+                let text = output.out + &output.err;
+                assert!(!text.contains("hunter") && !text.contains("aHVudGVy"), "{object}: {text}");
+            }
+        }
+    }
+
+    let template = json!({"image": "tiny", "vcpus": 1, "memoryMib": 256, "userData": "#!hunter2"});
+    let spec = json!({"max": 1, "template": template});
+    shell.write(
+        "group.json",
+        &json!({"name": "one", "spec": spec, "omitSecrets": true}).to_string(),
+    );
+    let planned = shell.ok("api /v1/projects/default/vm-groups:plan --json @group.json").out;
+    assert!(planned.contains(r#"{"field":"template.user_data"}"#), "{planned}");
+    lab.cluster.stop().await;
+}
+
+const DATABASE: &str = "
+- {kind: network, name: lan}
+- {kind: firewall, name: pg, spec: {ports: 5432}}
+- {kind: vm, name: db, spec: {image: tiny, memory: 64M, nics: [lan], deletionProtection: true}}
+- {kind: volume, name: data, spec: {size: 16M, vm: db}}
+";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn deletion_is_checked_as_a_whole_and_names_what_it_takes_along() {
+    let lab = Lab::start_with_networks(1, 2).await;
+    lab.create_image("tiny").await;
+    let shell = Shell::new(&lab);
+    shell.write("all.yaml", DATABASE);
+    shell.write("db.yaml", "{kind: vm, name: db}");
+    shell.write("pg.yaml", "{kind: firewall, name: pg}");
+    shell.check(&[
+        ("apply -f all.yaml", 0, "volume data created"),
+        ("delete -f all.yaml --dry-run", 1, "DELETION_PROTECTED"),
+        ("delete -f all.yaml", 1, "nothing was deleted"),
+        ("vm update db --deletion-protection false", 0, ""),
+        // Only the last deletion, that of the network, is refused.
+        ("vm create other --image tiny --nic lan", 0, ""),
+        ("delete -f all.yaml", 1, "nothing was deleted"),
+        ("volume get data -o csv --columns vm", 0, "db"),
+        ("firewall get pg", 0, "pg"),
+        ("vm delete other --now", 0, ""),
+        ("delete -f pg.yaml --dry-run -o json", 0, "warning: VM db loses its last firewall"),
+        ("delete -f db.yaml --dry-run", 0, "warning: volume data"),
+        ("delete -f all.yaml", 0, "network lan deleted"),
+    ]);
+    lab.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn plan_and_apply_warn_before_they_act() {
+    let lab = Lab::start(1, 2, 0).await;
+    lab.create_image("tiny").await;
+    let shell = Shell::new(&lab);
+    shell.ok("project create shop");
+    shell.ok("vm-group create api -p shop --image tiny --min 1 --max 1");
+    shell.ok("vm-group wait api -p shop");
+    let check = |verb: &str, object: &str, code: i32, part: &str| {
+        shell.write("m.yaml", &format!("{{kind: {object}}}"));
+        shell.check(&[(&format!("{verb} -f m.yaml -p shop"), code, part)]);
+    };
+
+    // An object, and a part of the warning about it. The second `apply` of each has no warning.
+    for (object, warning) in [
+        ("credential, name: ci, spec: {role: admin}", "whole cluster"),
+        ("backup-policy, name: all, spec: {every: 1h}", "whole cluster"),
+        ("backup-policy, name: own, project: shop, spec: {every: 1h, labels: {a: b}}", ""),
+        ("backup-policy, name: own, spec: {every: 2h}", ""),
+        ("backup-policy, name: own, spec: {labels: {a: null}}", "own"),
+        ("vm, name: web, spec: {image: tiny, memory: 64M}", ""),
+        ("vm, name: web, spec: {vcpus: 2}", "web"),
+        ("vm-group, name: api, spec: {template: {vcpus: 2}}", "api"),
+    ] {
+        shell.write("m.yaml", &format!("{{kind: {object}}}"));
+        for (verb, warning) in [("plan", warning), ("apply", warning), ("apply", "")] {
+            let printed = shell.ok(&format!("{verb} -f m.yaml -p shop")).err;
+            let first = printed.lines().next().unwrap_or_default();
+            assert_eq!(first.starts_with("warning: "), !warning.is_empty(), "{object}: {printed}");
+            assert!(first.contains(warning), "{verb} {object}: {printed}");
+        }
+    }
+    shell.check(&[("api /v1/backup-policies/own", 0, r#""project":"shop""#)]);
+
+    check(
+        "apply",
+        "credential, name: x, spec: {only: power, labels: {team: ~}}",
+        2,
+        "`labels.team` is null",
+    );
+    check("plan", "image, name: tiny, spec: {disk: new.qcow2}", 0, "not compared: `disk`");
+    check("apply -o json", "image, name: tiny, spec: {disk: new.qcow2}", 0, "not compared: `disk`");
+    check("apply --stopped", "vm, name: cold, spec: {image: tiny}", 0, "created");
+    shell.check(&[("vm get cold -p shop -o json", 0, r#""power": "stopped""#)]);
+
+    let short_lived = "credential, name: brief, project: shop, spec: {role: viewer, ttl: 1}";
+    check("apply", short_lived, 0, "nct.");
+    eventually(async || {
+        let planned = shell.ok("plan -f m.yaml").out;
+        planned.contains("it has expired").then_some(()).ok_or(planned)
+    })
+    .await;
+    check("apply", short_lived, 0, "`novacron credential revoke brief -p shop`");
+    shell.ok("credential revoke brief -p shop");
+    check("apply", short_lived, 0, "nct.");
     lab.cluster.stop().await;
 }
 

@@ -87,15 +87,18 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             Change::CreateAddress(request).make(session).await?;
             report(session, &project, &name).await
         }
-        Verb::Get(Target { name, project }) => {
-            show(session, &get(session, &project.resolve(session), &name).await?, COLUMNS)
-        }
+        Verb::Get(Target { name, project }) => show(
+            session,
+            "address",
+            &get(session, &project.resolve(session), &name).await?,
+            COLUMNS,
+        ),
         Verb::List(options) => {
             let (project, page) = options.scope(session);
             let request = v1::ListAddressesRequest { project, page, freshness: None };
             let (addresses, _) =
                 all_pages!(session, AddressesClient, list_addresses, request, addresses);
-            options.show(session, &addresses, COLUMNS)
+            options.show(session, "address", &addresses, COLUMNS)
         }
         Verb::Update { target: Target { name, project }, vm, .. } => {
             let project = project.resolve(session);

@@ -171,7 +171,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
         }
         Verb::Get(Target { name, project }) => {
             let firewall = get(session, &project.resolve(session), &name).await?;
-            show(session, &firewall, COLUMNS)?;
+            show(session, "firewall", &firewall, COLUMNS)?;
             session.output.note(&describe(&firewall));
             Ok(())
         }
@@ -180,7 +180,7 @@ pub(crate) async fn run(session: &Session, verb: Verb) -> Result<()> {
             let request = v1::ListFirewallsRequest { project, page, freshness: None };
             let (firewalls, _) =
                 all_pages!(session, FirewallsClient, list_firewalls, request, firewalls);
-            options.show(session, &firewalls, COLUMNS)
+            options.show(session, "firewall", &firewalls, COLUMNS)
         }
         Verb::Update { target: Target { name, project }, rule } => {
             let v1::Firewall { project, spec, etag, .. } =

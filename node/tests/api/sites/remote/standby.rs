@@ -188,6 +188,14 @@ async fn manifest_replaces_the_whole_standby() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn released_standbys_keep_their_plans() {
+    let (ber, muc) = super::sites(1).await;
+    let transcript = include_str!("../../automation/released/standbys.txt");
+    crate::automation::released_manifests::replay(&ber.shell, transcript);
+    tokio::join!(ber.lab.cluster.stop(), muc.lab.cluster.stop());
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn standby_with_a_witness_fails_over_by_itself() {
     let dns = tempfile::NamedTempFile::new().unwrap();
     let ((mut ber, muc), ham) = tokio::join!(sites(dns.path()), Site::start(1));

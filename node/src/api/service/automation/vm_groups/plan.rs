@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::create_command;
 use crate::api::{
-    service::compute::vms::plan::{VALUE_BYTES_MAX, plan_networks, refuse},
+    service::compute::vms::plan::{VALUE_BYTES_MAX, add_effects, plan_networks, refuse},
     visible::CallerView,
 };
 
@@ -19,6 +19,10 @@ pub(super) fn plan(mut view: CallerView, message: &v1::PlanVmGroupRequest) -> v1
     if let Err(rejected) = create_or_update(&mut view, message, &mut row) {
         refuse(&mut row, rejected);
     }
+
+    if message.omit_secrets {
+        convert::vm::omit_planned_secrets(&mut row);
+    }
     row
 }
 
@@ -27,12 +31,12 @@ fn create_or_update(
     message: &v1::PlanVmGroupRequest,
     row: &mut v1::PlannedVm,
 ) -> Result<(), Rejected> {
-    let v1::PlanVmGroupRequest { project, name, spec, networks } = message;
+    let v1::PlanVmGroupRequest { project, name, spec, networks, .. } = message;
     plan_networks(view, networks)?;
     let Ok(old) = view.vm_group(project, name) else {
         "create".clone_into(&mut row.action);
         let command = create_command(view, project, name, spec.as_ref())?;
-        return view.preview(None, command).map(|outcome| row.losses = outcome.losses);
+        return view.preview(None, command).map(|outcome| add_effects(row, outcome));
     };
     let mut spec = spec.clone();
     if let Some(template) = spec.as_mut().and_then(|it| it.template.as_mut()) {
@@ -58,7 +62,7 @@ fn create_or_update(
         etag: None,
         rollout: Default::default(),
     };
-    view.preview(None, Command::VmGroup(command)).map(|outcome| row.losses = outcome.losses)
+    view.preview(None, Command::VmGroup(command)).map(|outcome| add_effects(row, outcome))
 }
 
 fn changes(old: v1::VmGroupSpec, new: v1::VmGroupSpec) -> Vec<v1::FieldChange> {

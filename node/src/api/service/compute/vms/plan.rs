@@ -1,7 +1,7 @@
 //! Dry run of creating or updating VMs. The commands are applied to a copy of the state, and the planner places the
 //! result. Nothing is proposed.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::BTreeMap;
 
 use domain::{
     envelope::Command,
@@ -10,17 +10,11 @@ use domain::{
     rejected::{Reason, Rejected, Violation},
     vm::{FIELDS, TakesEffect, VmCommand, VmSpec, needs_restart},
 };
-use proto::{
-    convert::{self, vm::SECRET_FIELDS},
-    field::camel_case,
-    v1,
-};
+use proto::{convert, field::camel_case, v1};
 use tonic::Status;
 
 use super::{create_command, explain::show_host_fit, update};
-use crate::api::{
-    Api, background::BackgroundWait, call, change::new_id, errors, visible::CallerView,
-};
+use crate::api::{Api, call, change::new_id, errors, visible::CallerView};
 
 /// Most VMs in one plan, and most networks.
 const VMS_MAX: usize = 1_000;
@@ -35,8 +29,6 @@ struct Plan {
     /// Each VM's index in `rows`.
     row_indexes: BTreeMap<VmId, usize>,
     has_clones: bool,
-    /// Whether background work has made a VM refuse its update.
-    must_wait: bool,
 }
 
 impl Api {
@@ -46,20 +38,11 @@ impl Api {
     ) -> Result<v1::PlanVmsResponse, Status> {
         check_count("vms", message.vms.len()).map_err(errors::rejected)?;
 
-        let message = Arc::new(message);
-        let mut wait = BackgroundWait::default();
-        let (vms, revision) = loop {
-            let view = self.view(message.freshness.as_ref()).await?;
-            let revision = view.revision();
-            let message = message.clone();
-            let planned = tokio::task::spawn_blocking(move || Plan::new(view, &message)).await;
-            let planned = planned.map_err(|_| Status::internal("planning failed unexpectedly"))?;
-            let plan = planned.map_err(errors::rejected)?;
-
-            if !(plan.must_wait && wait.pause().await) {
-                break (plan.rows, revision);
-            }
-        };
+        let view = self.view(message.freshness.as_ref()).await?;
+        let revision = view.revision();
+        let planned = tokio::task::spawn_blocking(move || Plan::new(view, &message)).await;
+        let planned = planned.map_err(|_| Status::internal("planning failed unexpectedly"))?;
+        let vms = planned.map_err(errors::rejected)?.rows;
 
         let is_shown = |it: &v1::FieldChange| it.field.contains("user_data") && !it.old.is_empty();
         if vms.iter().flat_map(|row| &row.changes).any(is_shown) {
@@ -100,6 +83,12 @@ pub(crate) fn refuse(row: &mut v1::PlannedVm, rejected: Rejected) {
     row.violations = violations
         .map(|it| v1::FieldViolation { field: it.field, description: it.message })
         .collect();
+}
+
+/// Copies the losses and warnings of a dry run into the row.
+pub(crate) fn add_effects(row: &mut v1::PlannedVm, outcome: v1::Outcome) {
+    row.losses = outcome.losses;
+    row.warnings = outcome.warnings;
 }
 
 /// The values of fields before and after, as the API shows them.
@@ -155,23 +144,15 @@ impl Plan {
         // The VMs may use the new networks.
         plan_networks(&mut view, &message.networks)?;
 
-        let mut plan = Plan {
-            view,
-            rows: Vec::new(),
-            row_indexes: BTreeMap::new(),
-            has_clones: false,
-            must_wait: false,
-        };
+        let mut plan =
+            Plan { view, rows: Vec::new(), row_indexes: BTreeMap::new(), has_clones: false };
         for (index, desired) in message.vms.iter().enumerate() {
             plan.add_vm(index, desired.clone(), message.exact);
         }
         plan.place();
 
-        for change in plan.rows.iter_mut().flat_map(|row| &mut row.changes) {
-            if message.omit_secrets && SECRET_FIELDS.contains(&&*change.field) {
-                change.old.clear();
-                change.new.clear();
-            }
+        if message.omit_secrets {
+            plan.rows.iter_mut().for_each(convert::vm::omit_planned_secrets);
         }
         Ok(plan)
     }
@@ -190,10 +171,7 @@ impl Plan {
         let decided = self.create_or_update(&request, &mut row, is_exact);
         match decided {
             Ok(vm) => drop(self.row_indexes.insert(vm, index)),
-            Err(rejected) => {
-                self.must_wait |= rejected.is_background;
-                refuse(&mut row, rejected);
-            }
+            Err(rejected) => refuse(&mut row, rejected),
         }
         self.rows.push(row);
     }
@@ -213,9 +191,13 @@ impl Plan {
             let patch = update::patch(&self.view, VmSpec::clone(spec), is_exact);
             let new = patch.clone().apply(&vm.spec);
             describe_update(row, &vm.spec, &new);
+
+            self.view.skip_automatic_snapshot(vm.id);
             let update = VmCommand::Update { vm: vm.id, patch: Box::new(patch), etag: None };
             let previewed = self.view.preview(None, Command::Vm(update));
-            row.losses = previewed.map_err(|it| with_immutable_fields(it, &vm.spec, &new))?.losses;
+            let outcome =
+                previewed.map_err(|rejected| with_immutable_fields(rejected, &vm.spec, &new))?;
+            add_effects(row, outcome);
             return Ok(vm.id);
         }
         self.view.dry_run(None, Command::Vm(command))?;
