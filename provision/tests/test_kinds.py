@@ -115,5 +115,7 @@ def test_every_kind_is_created_changed_imported_and_destroyed(tofu, resources):
     novacron("image delete linux")
     for noun in "vm", "volume", "vm-group", "firewall":
         assert get(f"{noun} list -A") == []
-    assert [get(f"{noun} list") for noun in ("image", "store", "provider", "issuer")] == [[]] * 4
+    assert [get(f"{noun} list") for noun in ("store", "provider", "issuer")] == [[]] * 3
+    # The deleted VMs still need it.
+    assert [(image["name"], image["retired"]) for image in get("image list")] == [("os", True)]
     assert get("alert-rule list") == rules
