@@ -2,6 +2,7 @@
 
 pub(crate) mod access;
 pub(crate) mod apply;
+mod background;
 pub mod cluster;
 pub mod conditional;
 pub mod conflicts;

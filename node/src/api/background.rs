@@ -3,9 +3,14 @@
 
 use std::time::Duration;
 
+use domain::rejected::Reason;
 use tokio::time::Instant;
+use tonic::Status;
 
-use super::call;
+use super::{call, errors};
+
+/// The reasons of the refusals that background work can cause.
+pub(super) const REASONS: [Reason; 3] = [Reason::VmBusy, Reason::VmState, Reason::BackupState];
 
 /// The longest wait of one request. It is shorter than the timeout of each of NovaCron's clients.
 const WAIT_MAX: Duration = Duration::from_secs(10);
@@ -28,6 +33,11 @@ impl BackgroundWait {
         tokio::time::sleep_until(next.min(deadline)).await;
         true
     }
+}
+
+/// Whether background work may have caused a refusal. Only a dry run can tell, since the leader's response has no mark.
+pub(super) fn may_have_caused(refusal: &Status) -> bool {
+    REASONS.iter().any(|reason| errors::has_reason(refusal, *reason))
 }
 
 /// Leaves half of the caller's timeout for the response. A timeout, unlike a refusal, would leave the outcome unknown.

@@ -61,19 +61,16 @@ async fn node_holds_a_request_until_an_automatic_snapshot_is_taken() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn plan_waits_for_an_automatic_snapshot() {
+async fn plan_ignores_an_automatic_snapshot() {
     let (lab, _, script) = during_snapshot(POLICY).await;
     let mut spec = get(&lab, &format!("{VMS}/web")).await["spec"].take();
     spec["disks"] = json!([{"sizeMib": 64}]);
     let body = json!({"vms": [{"name": "web", "spec": spec}]});
-    let mut request = Box::pin(rest(&lab, Method::POST, "/v1/vms:plan", Some(body)));
 
-    let early = tokio::time::timeout(Duration::from_secs(1), &mut request).await;
-    assert!(early.is_err(), "{early:?}");
+    let (_, plan) = rest(&lab, Method::POST, "/v1/vms:plan", Some(body)).await;
+    assert_eq!(plan["vms"][0]["action"], "update", "{plan}");
 
     script.release();
-    let (_, plan) = request.await;
-    assert_eq!(plan["vms"][0]["action"], "update", "{plan}");
     lab.cluster.stop().await;
 }
 
@@ -84,14 +81,38 @@ async fn command_outlasts_the_wait_of_the_node_until_its_timeout() {
     shell.check(&[("vm reboot web --timeout 5", 1, "VM_BUSY")]);
 
     let mut errors = BufReader::new(patient.stderr.take().unwrap()).lines();
-    assert_eq!(
-        errors.next().unwrap().unwrap(),
-        "waiting for an automatic snapshot or backup of the VM"
-    );
+    let notice = errors.next().unwrap().unwrap();
+    assert_eq!(notice, "waiting for an automatic snapshot, backup or check");
 
     script.release();
     assert!(patient.wait().unwrap().success());
     assert_eq!(get(&lab, &format!("{VMS}/web")).await["phase"], "stopped");
+    lab.cluster.stop().await;
+}
+
+/// The refusal is `VM_STATE`, not `VM_BUSY`.
+#[tokio::test(flavor = "multi_thread")]
+async fn migration_waits_until_the_host_has_dropped_a_snapshot() {
+    let (lab, shell, script) = during_snapshot("snapshot create web old --async").await;
+    script.release();
+    until("the snapshot's end", async || {
+        get(&lab, &format!("{VMS}/web")).await["operation"].as_str().is_none_or(str::is_empty)
+    })
+    .await;
+
+    // An expiry does the same.
+    script.hold();
+    script.arm("web", 0, Fault::Holds);
+    shell.ok("snapshot delete web old --yes");
+    until("the deletion", async || script.injected_call("web").is_some()).await;
+
+    let mut patient = shell.command("vm migrate web").spawn().unwrap();
+    let mut errors = BufReader::new(patient.stderr.take().unwrap()).lines();
+    let notice = errors.next().unwrap().unwrap();
+    assert_eq!(notice, "waiting for an automatic snapshot, backup or check");
+
+    script.release();
+    assert!(patient.wait().unwrap().success());
     lab.cluster.stop().await;
 }
 

@@ -11,8 +11,6 @@ use crate::{
     host::Capability,
     id::{BackupId, OperationId, VmId},
     name::Name,
-    operation::Kind,
-    principal::Principal,
     rejected::Rejected,
     vm::{self, Vm},
 };
@@ -126,18 +124,5 @@ pub(crate) fn release_for_backups(
 pub(crate) fn release(draft: &mut Draft, row: &Snapshot) {
     if row.taken && row.until_ms == 0 {
         draft.put(Snapshot { until_ms: draft.state().now_ms.max(1), ..row.clone() });
-    }
-}
-
-impl State {
-    /// Whether the VM is busy with a snapshot that no user has requested, on a host that can finish it.
-    pub(crate) fn is_taking_automatic_snapshot(&self, vm: &Vm) -> bool {
-        let Some(operation) = vm.operation.and_then(|id| self.operations.get(&id)) else {
-            return false;
-        };
-
-        operation.kind == Kind::Snapshot
-            && matches!(operation.author, Principal::Node(_))
-            && self.instance_of(vm.id).is_some_and(|instance| self.is_reachable(instance))
     }
 }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Vm, VmCommand, decide, evacuate::set_parent};
 use crate::{
-    Draft, State,
+    Draft,
     id::{OperationId, VmId},
     limit::BATCH_MAX,
     name::Name,
@@ -41,16 +41,6 @@ pub enum BatchAction {
 }
 
 impl BatchAction {
-    /// Whether the VM would refuse this action until background work has ended.
-    #[must_use]
-    pub fn waits_for_background(self, state: &State, vm: &Vm) -> bool {
-        let supersedes = matches!(
-            self,
-            BatchAction::Kill | BatchAction::Reset | BatchAction::Delete | BatchAction::DeleteNow
-        );
-        !supersedes && state.is_taking_automatic_snapshot(vm)
-    }
-
     /// The operation kind and command for one VM.
     fn command_for(self, vm: VmId, operation: OperationId) -> (Kind, VmCommand) {
         match self {

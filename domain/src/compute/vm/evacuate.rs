@@ -92,7 +92,8 @@ pub fn ensure_migratable(state: &State, vm: &Vm) -> Result<(), Rejected> {
     }
     if let Some(reason) = migration_blocker(state, vm) {
         let message = format!("VM {} cannot be migrated: {reason}", vm.name);
-        return Err(Rejected::new(Reason::VmState, message));
+        let is_background = state.delays_migration(vm);
+        return Err(Rejected { is_background, ..Rejected::new(Reason::VmState, message) });
     }
     if state.secondary_of(vm.id).is_some() {
         let message = format!(

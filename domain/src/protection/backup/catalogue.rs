@@ -77,16 +77,24 @@ pub(super) fn protect(draft: &mut Draft, id: BackupId, protected: bool) -> Resul
 /// Refuses while a user or a job needs the backup.
 fn ensure_unused(state: &State, row: &Backup) -> Result<(), Rejected> {
     let id = row.id();
-    let problem = if let Some(upload) = &row.upload {
-        format!("is not finished; cancel operation {} instead", upload.operation)
-    } else if row.protected && row.failure.is_none() {
-        "is protected; run `novacron backup unprotect` first".to_owned()
-    } else if state.restores().any(|(_, restore)| restore.backup == id) {
-        "is being restored; try again later".to_owned()
-    } else {
-        return Ok(());
-    };
-    Err(Rejected::new(Reason::BackupState, format!("backup {id} {problem}")))
+    let refusal =
+        |problem: &str| Rejected::new(Reason::BackupState, format!("backup {id} {problem}"));
+
+    if let Some(upload) = &row.upload {
+        let problem = format!("is not finished; cancel operation {} instead", upload.operation);
+        return Err(refusal(&problem));
+    }
+    if row.protected && row.failure.is_none() {
+        return Err(refusal("is protected; run `novacron backup unprotect` first"));
+    }
+
+    let restores = || state.restores().filter(|(_, restore)| restore.backup == id);
+    if restores().next().is_some() {
+        let is_background =
+            restores().all(|(_, restore)| state.runs_in_background(restore.operation));
+        return Err(Rejected { is_background, ..refusal("is being restored; try again later") });
+    }
+    Ok(())
 }
 
 pub(super) fn delete(draft: &mut Draft, id: BackupId) -> Result<(), Rejected> {

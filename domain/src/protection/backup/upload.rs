@@ -78,7 +78,8 @@ pub fn ensure_can_back_up(state: &State, vm: &Vm, store: &Name) -> Result<(), Re
     }
 
     if let Some(last) = state.upload_of(vm.id) {
-        return busy("its last backup is not finished; wait for it", is_background(state, last));
+        let is_background = state.is_uploading_in_background(last);
+        return busy("its last backup is not finished; wait for it", is_background);
     }
     snapshot::ensure_can_take(state, vm, true)?;
 
@@ -91,19 +92,11 @@ pub fn ensure_can_back_up(state: &State, vm: &Vm, store: &Name) -> Result<(), Re
         }
         // The manifest must describe the disks that the snapshot gets.
         Some(instance) if instance.changes < vm.changes => {
-            // No operation tracks this change. Usually the host begins a checkpoint, or merges an old one.
-            let is_progressing = instance.failure.is_none();
-            busy("a change of its disks is not finished; try again later", is_progressing)
+            let is_background = state.is_changing_disks_in_background(vm);
+            busy("a change of its disks is not finished; try again later", is_background)
         }
         Some(_) | None => Ok(()),
     }
-}
-
-/// Whether a policy has begun this upload, and the VM's host can finish it.
-fn is_background(state: &State, backup: &Backup) -> bool {
-    let instance = state.instance_of(backup.manifest.vm);
-    backup.manifest.policy.is_some()
-        && instance.is_some_and(|instance| state.is_reachable(instance))
 }
 
 /// Begins a backup that a user has requested.
@@ -363,7 +356,7 @@ pub(crate) fn ensure_not_uploaded(state: &State, row: &Snapshot) -> Result<(), R
     let Some(backup) = upload else { return Ok(()) };
     let message = format!("backup {} is being read from it; try again later", backup.id());
     Err(Rejected {
-        is_background: is_background(state, backup),
+        is_background: state.is_uploading_in_background(backup),
         ..Rejected::new(Reason::VmBusy, message)
     })
 }

@@ -148,12 +148,14 @@ fn create(draft: &mut Draft, new: NewStore) -> Result<(), Rejected> {
 
 fn run(draft: &mut Draft, name: &Name, job: PendingJob) -> Result<(), Rejected> {
     let state = draft.state();
-    if let Some(PendingJob { job, operation, .. }) = find(state, name)?.job {
+    let store = find(state, name)?;
+    if let Some(PendingJob { job, operation, .. }) = store.job {
         let job = job.noun();
         let message = format!(
             "store {name} is busy with a {job}; wait for operation {operation} or cancel it"
         );
-        return Err(Rejected::new(Reason::BackupState, message));
+        let is_background = store.failure.is_none() && state.runs_in_background(operation);
+        return Err(Rejected { is_background, ..Rejected::new(Reason::BackupState, message) });
     }
     let percent = Violation::check_range("read_percent", job.read_percent, 0..=100);
     Rejected::check_violations(percent.into_iter().collect())?;
@@ -170,9 +172,8 @@ fn run(draft: &mut Draft, name: &Name, job: PendingJob) -> Result<(), Rejected> 
 
 fn delete(draft: &mut Draft, name: &Name) -> Result<(), Rejected> {
     let job = find(draft.state(), name)?.job;
-    if let Some(user) = user_of(draft.state(), name) {
-        return Err(Rejected::new(Reason::BackupState, format!("store {name} is in use: {user}")));
-    }
+    ensure_unused(draft.state(), name)?;
+
     if let Some(job) = job {
         draft.add_effect(Effect::JobFailed(job.operation, "the store was deleted".to_owned()));
     }
@@ -212,16 +213,27 @@ pub(crate) fn cancel_jobs(draft: &mut Draft) {
     }
 }
 
-/// Describes something that needs the store, with the remedy.
-fn user_of(state: &State, store: &Name) -> Option<String> {
-    let mut policies = state.backup_policies.values();
-    let policy = policies.find(|policy| {
-        [&policy.rules.store, &policy.rules.copy_to].iter().any(|it| it.as_ref() == Some(store))
+/// Refuses while a policy, a backup or a restore needs the store.
+fn ensure_unused(state: &State, store: &Name) -> Result<(), Rejected> {
+    let refusal =
+        |user: &str| Rejected::new(Reason::BackupState, format!("store {store} is in use: {user}"));
+
+    let policy = state.backup_policies.values().find(|policy| {
+        policy.rules.store.as_ref() == Some(store) || policy.rules.copy_to.as_ref() == Some(store)
     });
-    let policy = policy.map(|it| format!("backup policy {} names it; change that first", it.name));
-    let is_busy = state.backups_at(store, CopyState::Uploading).next().is_some()
-        || state.restores().any(|(_, restore)| restore.store == *store);
-    policy.or_else(|| is_busy.then(|| "a backup or restore is running; try again later".to_owned()))
+    if let Some(policy) = policy {
+        return Err(refusal(&format!("backup policy {} names it; change that first", policy.name)));
+    }
+
+    let uploads = || state.backups_at(store, CopyState::Uploading);
+    let restores = || state.restores().filter(|(_, restore)| restore.store == *store);
+    if uploads().next().is_none() && restores().next().is_none() {
+        return Ok(());
+    }
+
+    let is_background = uploads().all(|backup| state.is_uploading_in_background(backup))
+        && restores().all(|(_, restore)| state.runs_in_background(restore.operation));
+    Err(Rejected { is_background, ..refusal("a backup or restore is running; try again later") })
 }
 
 /// Deletes the rows of deleted stores once the catalogue no longer names them.

@@ -89,10 +89,12 @@ pub(super) fn begin(draft: &mut Draft, project: &Name) -> Result<(), Rejected> {
     })?;
     remote::check_standby_site(draft, project, &outbound.to)?;
     let mut statuses = state.outbound_copies(&row).into_iter();
-    let stale = statuses.find_map(|it| Some((it.fault()?, it.name)));
-    let unfit = || vms.iter().find_map(|vm| Some((state.round_obstacle(vm)?, vm.name.clone())));
-    if let Some((reason, vm)) = stale.or_else(unfit) {
+    if let Some((reason, vm)) = statuses.find_map(|copy| Some((copy.fault()?, copy.name))) {
         return Err(refusal(format!("VM {vm}: {reason}")));
+    }
+    if let Some((reason, vm)) = vms.iter().find_map(|vm| Some((state.round_obstacle(vm)?, vm))) {
+        let is_background = state.is_taking_automatic_snapshot(vm);
+        return Err(Rejected { is_background, ..refusal(format!("VM {}: {reason}", vm.name)) });
     }
     if let Some(problem) = &outbound.problem {
         return Err(refusal(problem.clone()));

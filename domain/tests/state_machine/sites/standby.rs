@@ -219,6 +219,24 @@ impl Sites {
 }
 
 #[test]
+fn switchover_waits_for_a_snapshot_only_if_a_policy_takes_it() {
+    for has_policy in [true, false] {
+        let mut sites = Sites::new();
+        if has_policy {
+            set_policy(&mut sites.worlds[0], daily());
+        }
+        begin_backup(&mut sites.worlds[0]);
+
+        let refusal = sites.ask(0, StandbyCommand::SwitchOver(project())).unwrap_err();
+        let expected = (Reason::VmState, has_policy);
+        assert_eq!((refusal.reason, refusal.is_background), expected, "{refusal}");
+
+        run_hosts(&mut sites.worlds[0]);
+        sites.ask(0, StandbyCommand::SwitchOver(project())).unwrap();
+    }
+}
+
+#[test]
 fn failover_agrees_with_the_rehearsal_and_the_project_returns_with_the_differences() {
     let mut sites = Sites::new();
     let before = sites.worlds[1].state.vms[&id(1)].clone();
