@@ -23,8 +23,6 @@ use lab::{Cluster, ClusterOptions, SimulatedCloud, WallClock};
 use crate::workload::rentals::IMAGE;
 
 const NODES: usize = 3;
-/// The longest wait for a condition. A driver looks at an idle zone once a minute, and waits another minute for a
-/// machine that may still appear.
 /// The part of a VM's message that says that it waits for money.
 const OVER_BUDGET: &str = "over the budget";
 

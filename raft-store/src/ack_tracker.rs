@@ -162,6 +162,11 @@ impl AckTracker {
         acks
     }
 
+    /// The last log index that `node` is known to have acknowledged.
+    pub(crate) fn acknowledged_index(&self, node: NodeId) -> Option<u64> {
+        Some(self.acks().get(&node)?.position.last?.index)
+    }
+
     /// Checks that this node may vote and acknowledge entries.
     pub(crate) fn check_may_vote(&self) -> Result<(), &'static str> {
         if *self.lost_data.borrow() {

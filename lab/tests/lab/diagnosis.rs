@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use client::v1;
-use eventually::Wait;
+use eventually::{Wait, blocking::eventually};
 use novacron_lab::{Cluster, Hosts};
 use serde_json::{Value, json};
 
@@ -15,7 +15,7 @@ use crate::{
     ticking_guest::{TickingGuest, can_run},
 };
 
-/// How long a kernel may take to respond.
+/// How long a kernel may take to respond. Silence for this long is a result, so it is not the limit of other waits.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 impl TickingGuest {
@@ -140,9 +140,8 @@ async fn cause_of_a_stalled_guest_is_diagnosed() {
     }
     let id = awake.id.clone();
 
-    // By then the write of its first tick has completed, and no I/O is pending.
-    tokio::time::sleep(Duration::from_secs(2)).await;
-    let output = asleep.diagnose(&cluster).unwrap();
+    // The write of its first tick may still be pending.
+    let output = eventually(|| asleep.diagnose(&cluster));
     assert!(output.contains("its kernel responds"), "{output}");
 
     cluster.novacron(0, &["vm", "pause", "awake"]).unwrap();
@@ -158,7 +157,8 @@ async fn cause_of_a_stalled_guest_is_diagnosed() {
     }
     limits.insert("id".to_owned(), ledger.into());
     qmp(&cluster, 0, &id, "block_set_io_throttle", limits.into()).unwrap();
-    tokio::time::sleep(Duration::from_secs(2)).await;
-    let reason = awake.diagnose(&cluster).unwrap_err();
-    assert!(reason.contains("a disk does not respond"), "{reason}");
+    eventually(|| match awake.diagnose(&cluster) {
+        Err(reason) if reason.contains("a disk does not respond") => Ok(()),
+        other => Err(format!("{other:?}")),
+    });
 }

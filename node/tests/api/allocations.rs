@@ -77,7 +77,8 @@ fn no_cost_has_changed_by_a_tenth() {
         };
         let mut views = store.views();
         let idle = views.wait_for(|view| all_run(&view.state));
-        tokio::time::timeout(std::time::Duration::from_secs(600), idle).await.unwrap().unwrap();
+        // One thread places and starts all VMs, which takes minutes even on an idle machine.
+        tokio::time::timeout(2 * eventually::LIMIT, idle).await.unwrap().unwrap();
     });
     let idle_vm = kept_by_each_vm(&store.view().state);
     let read = cost_of(&runtime, async |turn| drop(get_vm(&client, &seeded(turn)).await.unwrap()));

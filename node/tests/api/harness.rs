@@ -220,7 +220,7 @@ pub async fn get_vm(client: &Client, name: &str) -> Result<v1::Vm, Error> {
         .await
 }
 
-/// Waits up to 60 s for the operation that a change started. The caller must check its status.
+/// Waits for the operation that a change started. The caller must check its status.
 pub async fn wait_done(client: &Client, outcome: &v1::Outcome) -> v1::Operation {
     client.wait(&outcome.operation, LIMIT, |_| ()).await.unwrap()
 }

@@ -82,6 +82,13 @@ impl Store {
         self.core.status()
     }
 
+    /// The last log index that `node` is known to have acknowledged. A follower learns it from the leader, a moment
+    /// later, and can then detect that the node has lost data.
+    #[must_use]
+    pub fn acknowledged_index(&self, node: NodeId) -> Option<u64> {
+        self.core.pool.ack_tracker.acknowledged_index(node)
+    }
+
     /// Adds a node as a learner. Only on the leader.
     ///
     /// # Errors

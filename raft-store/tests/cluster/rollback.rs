@@ -8,13 +8,13 @@
 use std::{path::Path, process::Command, time::Duration};
 
 use domain::id::NodeId;
-use eventually::LIMIT;
+use eventually::{LIMIT, until};
 use novacron_raft_store::{Store, StoreError, Timing};
 
 use crate::harness::{Cluster, create_project, name};
 
-/// Longer than an election, and than the interval at which the leader shares acknowledgements.
-const DETECTION_TIME: Duration = Duration::from_secs(4);
+/// Longer than an election. Only a period without a leader shows that none can be elected.
+const ELECTION_TIME: Duration = Duration::from_secs(4);
 
 fn run(program: &str, arguments: &[&Path]) {
     assert!(Command::new(program).args(arguments).status().unwrap().success());
@@ -36,6 +36,16 @@ async fn write(cluster: &Cluster, text: &str) {
         let text = format!("{text}-{n}");
         let request = text.bytes().fold(0, |sum, byte| sum * 256 + u128::from(byte));
         create_project(&cluster.leader().await, &text, request).await.unwrap();
+    }
+}
+
+/// Waits until its running peers know that `node` has acknowledged all writes so far.
+async fn await_shared_acks(cluster: &Cluster, node: NodeId) {
+    let written = cluster.leader().await.view().last_applied.unwrap().index;
+
+    for peer in cluster.running.values().filter(|store| store.node() != node) {
+        let knows = async || peer.acknowledged_index(node) >= Some(written);
+        until("the peer knows the node's acknowledgements", knows).await;
     }
 }
 
@@ -75,7 +85,7 @@ async fn roll_back_disk(survivor: usize) {
     run("cp", &["-a".as_ref(), &old_copy, &directory]);
     cluster.open(node).await;
     write(&cluster, "before").await;
-    tokio::time::sleep(DETECTION_TIME).await;
+    await_shared_acks(&cluster, node).await;
     cluster.stop(others[1]).await;
     write(&cluster, "late").await;
     cluster.stop(node).await;
@@ -86,7 +96,7 @@ async fn roll_back_disk(survivor: usize) {
     let left = cluster.open(others[survivor]).await;
     let store = cluster.try_open(node).await.unwrap();
     assert_refused(&cluster, node, store).await;
-    tokio::time::sleep(DETECTION_TIME).await;
+    tokio::time::sleep(ELECTION_TIME).await;
     // The peer has not won an election with the rolled-back node's vote.
     assert!(!left.status().is_leader);
     drop(left);
@@ -116,7 +126,7 @@ async fn copied_directory_waits_for_confirmation_by_peers() {
     run("cp", &["-a".as_ref(), &directory, &backup]);
     cluster.open(node).await;
     write(&cluster, "late").await;
-    tokio::time::sleep(DETECTION_TIME).await;
+    await_shared_acks(&cluster, node).await;
     cluster.stop(node).await;
     cluster.stop(leader).await;
     run("rm", &["-r".as_ref(), &directory]);
@@ -124,7 +134,7 @@ async fn copied_directory_waits_for_confirmation_by_peers() {
 
     let other = cluster.open(away).await;
     let store = cluster.try_open(node).await.unwrap();
-    tokio::time::sleep(DETECTION_TIME).await;
+    tokio::time::sleep(ELECTION_TIME).await;
     // The two are a majority, but must elect no leader: both lack the `late` writes.
     assert!(!other.status().is_leader && !store.status().is_leader);
     drop(other);

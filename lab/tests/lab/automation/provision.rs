@@ -2,7 +2,7 @@
 
 use std::{path::Path, process::Command, time::Duration};
 
-use eventually::until;
+use eventually::Wait;
 use novacron_lab::{Cluster, ClusterOptions, Guest, Hosts};
 use tokio::task::JoinHandle;
 
@@ -36,8 +36,13 @@ async fn apply_and_watch_outlast_the_leader() {
     cluster.await_voters(3).await.unwrap();
     let (client, pytest) =
         (cluster.client().unwrap(), start_pytest(&cluster, "test_leader_is_killed"));
-    until("many-20 exists", async || get(&client, "many-20").await.is_ok() || pytest.is_finished())
-        .await;
+
+    // Poll often, to kill the leader before the apply ends.
+    let wait = Wait::start().every(Duration::from_millis(20));
+    while get(&client, "many-20").await.is_err() && !pytest.is_finished() {
+        wait.pause("many-20 does not exist").await;
+    }
+
     let leader = cluster.leader().await.unwrap().unwrap();
     cluster.kill(leader).unwrap();
     tokio::time::sleep(Duration::from_secs(3)).await;

@@ -213,7 +213,7 @@ async fn lose_host(
     assert_eq!(stays_pids.len(), 1);
     let files = (1..=3).map(|host| cluster.console_file(&format!("h{host}"), &web.id));
     let consoles = ConsoleGrowth::watch(files.collect());
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    await_tick(cluster, &web.host, &web.id).await;
 
     let resumes = ResumeEvents::watch(cluster, victim);
     let others = cluster.client_without(victim).unwrap();
@@ -231,7 +231,7 @@ async fn lose_host(
             await_phase(&client, "web", "stopped").await;
             cluster.pause_driver(victim).unwrap();
             start_or_stop(&client, "web", "start").await;
-            // By then the node has sent the call.
+            // Give the node time to send the call. A paused driver shows no sign of it.
             tokio::time::sleep(Duration::from_secs(2)).await;
             cluster.pause(victim).unwrap();
         }
@@ -280,7 +280,8 @@ async fn lose_host(
         HostFailure::NodePaused => cluster.resume(victim).unwrap(),
         HostFailure::DriverPaused => {
             cluster.resume(victim).unwrap();
-            // Let the node take over the host again before the late call runs.
+            // Let the node try to take over the host before the late call runs. Without its driver it cannot succeed,
+            // so there is no state to wait for.
             tokio::time::sleep(Duration::from_secs(3)).await;
             cluster.resume_driver(victim).unwrap();
         }
@@ -435,6 +436,7 @@ async fn a_planned_upgrade_costs_no_guest() {
     assert_eq!(guests.len(), 1);
 
     cluster.terminate(victim).unwrap();
+    // Nothing may happen to the host or its guest in this time.
     tokio::time::sleep(DOWNTIME).await;
     let others = cluster.client_without(victim).unwrap();
     let row = hosts(&others).await.into_iter().find(|host| host.name == web.host).unwrap();

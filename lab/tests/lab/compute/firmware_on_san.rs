@@ -1,6 +1,6 @@
 //! The firmware disk on a SAN. The hosts are emulated machines, so one test does everything after one boot.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use domain::{
     Fence,
@@ -10,7 +10,7 @@ use domain::{
     vm::{Disk, HardwareVersion},
 };
 use drivers::{Driver, DriverError, LaunchSpec, OutgoingMigration};
-use eventually::eventually;
+use eventually::{LIMIT, Wait, eventually};
 use novacron_lab::SanHost;
 
 use super::driver::{LibvirtFixture, name};
@@ -18,8 +18,15 @@ use crate::{harness::programs, ticking_guest::can_run};
 
 type Host = LibvirtFixture<SanHost>;
 
+/// Repeats a call, for which an emulated host may be too slow at first. One attempt can take minutes.
 async fn call<T>(call: impl AsyncFn() -> Result<T, DriverError>) -> T {
-    eventually(async || call().await.map_err(|error| error.to_string())).await
+    let wait = Wait::start().within(2 * LIMIT).every(Duration::from_secs(2));
+    loop {
+        match call().await {
+            Ok(value) => return value,
+            Err(error) => wait.pause(error).await,
+        }
+    }
 }
 
 /// Begins the next entry of the log, and returns its layer.

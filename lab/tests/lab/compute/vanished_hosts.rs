@@ -1,6 +1,6 @@
 //! A host vanishes during a copy: its link is cut before its power, so it closes no connection.
 
-use eventually::blocking::eventually;
+use eventually::blocking::{eventually, until};
 use novacron_lab::{Cluster, Fencing, InjectedBug};
 
 use crate::ticking_guest::{can_run, real_cluster};
@@ -121,7 +121,7 @@ async fn replica_is_copied_elsewhere_when_its_host_vanishes() {
         return;
     }
     let mut cluster = real_cluster(Fencing::None, InjectedBug::Nothing).await;
-    create_db(&cluster);
+    let id = create_db(&cluster);
     cluster.limit_bandwidth(1, 4_000).unwrap();
     run(&cluster, "backup-policy set mirror --replica --bandwidth 1");
     let replica = |cluster: &Cluster, wanted: &str| {
@@ -129,7 +129,11 @@ async fn replica_is_copied_elsewhere_when_its_host_vanishes() {
         seen.contains(wanted).then_some(()).ok_or(seen)
     };
     eventually(|| replica(&cluster, ",h2"));
-    std::thread::sleep(std::time::Duration::from_secs(3));
+
+    // The target creates the replica's directory when the transfer begins.
+    let copies = cluster.instance_directory(1, &id).parent().unwrap().with_file_name("replicas");
+    until("the copy begins", || copies.read_dir().is_ok_and(|mut found| found.next().is_some()));
+
     vanish(&mut cluster, 1);
     run(&cluster, "host uncordon h3");
     eventually(|| replica(&cluster, "ok,h3"));

@@ -82,6 +82,7 @@ fn stopped_guard_keeps_its_watchdog_armed_only_if_guests_run() {
     stop(&mut guard);
     // The kernel reports a closed file asynchronously, possibly after the process has exited.
     until("it is disarmed, since no guest runs", || !watchdog.is_armed());
+    assert_eq!(watchdog.resets(), 0, "its timer has expired instead");
 
     std::fs::remove_file(&socket).unwrap();
     let mut guard = spawn_guard(host, watchdog.path());
@@ -110,6 +111,7 @@ fn watchdog_without_magic_close_is_not_relied_on() {
     guard.kill().unwrap();
     guard.wait().unwrap();
     until("it is disarmed", || !watchdog.is_armed());
+    assert_eq!(watchdog.resets(), 0, "its timer has expired instead");
 }
 
 #[test]

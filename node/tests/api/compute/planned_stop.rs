@@ -94,7 +94,11 @@ async fn a_node_that_is_stopped_for_a_while_is_not_fenced() {
     assert_eq!(refused.reason(), "LAST_VOTER", "{refused}");
 
     lab.cluster.start_node(2).await.unwrap();
-    await_host(&client, absent_host, |host| host.away_ms == 0 && host.fencing == "guard").await;
+    let back =
+        await_host(&client, absent_host, |host| host.away_ms == 0 && host.fencing == "guard");
+    tokio::time::timeout(BEFORE_ABSENCE_ENDS, back)
+        .await
+        .expect("the node does not end its absence");
     await_phase(&client, &web, "running").await;
     // A node that stops without an announcement is fenced.
     lab.cluster.stop_node(2).await;
