@@ -53,6 +53,46 @@ def test_module_changes_once_and_never_in_check_mode():
     assert [project["name"] for project in get("project list")] == ["default"]
 
 
+def test_module_warns_of_effects_and_hides_secrets():
+    def vm(**spec):
+        return {"kind": "vm", "name": "win", "spec": spec}
+
+    def warnings(*options, **arguments):
+        changed, text = play(*options, **arguments)
+        return changed, "\n".join(line for line in text.splitlines() if line.startswith("[WARNING]"))
+
+    image = {"kind": "image", "name": "setup"}
+    volume = {"kind": "volume", "name": "logs", "spec": {"size": "16M", "vm": "win"}}
+    windows = vm(image="setup", os="windows", unattend="<a>hunter1</a>", deletionProtection=True)
+    play(objects=[image, windows, volume])
+
+    text = play("--check", "--diff", objects=[vm(unattend="<a>hunter2</a>")])[1]
+    assert '"unattend": "(another secret)"' in text and "hunter" not in text, text
+    assert "VM win" in warnings("--check", objects=[vm(vcpus=2)])[1]
+    credential = {"kind": "credential", "name": "wide", "spec": {"role": "admin"}}
+    assert "whole cluster" in warnings("--check", objects=[credential], project="shop")[1]
+    assert "whole cluster" not in warnings("--check", objects=[credential])[1]
+    changed, text = warnings(objects=[{**image, "spec": {"disk": "new.qcow2"}}])
+    assert changed == 0 and "not compared: `disk`" in text, text
+    firewall = {"kind": "firewall", "name": "open", "spec": {"from": {"app": "web"}, "ports": [None]}}
+    assert "`ports` is empty" in play(objects=[firewall], code=2)[1]
+
+    for options in ["--check"], []:
+        assert "nothing was deleted" in play(*options, objects=[vm(), volume], state="absent", code=2)[1]
+    assert get("volume get logs")["vm"] == "win"
+    novacron("vm update win --deletion-protection false")
+    assert "volume logs" in warnings("--check", objects=[vm()], state="absent")[1]
+    play(objects=[image, vm(), volume], state="absent")
+
+
+def test_new_vm_that_should_be_stopped_never_starts():
+    objects = [{"kind": "image", "name": "cold"}, {"kind": "vm", "name": "cold", "spec": {"image": "cold"}}]
+    text = play("-v", objects=objects, power="stopped")[1]
+    assert get("vm get cold")["power"] == "stopped"
+    assert '"field": "power"' not in text, text
+    play(objects=objects, state="absent")
+
+
 def test_inventory_groups_vms_and_has_no_secrets():
     vm = {"image": "listed", "userData": "#!hunter2", "labels": {"app": "a.b"}, "description": "{{ 6 * 7 }}"}
     objects = [{"kind": "image", "name": "listed"}, {"kind": "vm", "name": "one", "spec": vm}]

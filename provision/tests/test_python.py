@@ -3,13 +3,18 @@
 import json
 import shutil
 import sys
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from itertools import islice
 from pathlib import Path
+from types import NoneType
+from typing import get_args, get_type_hints, is_typeddict
 
 import novacron
 import pytest
 from conftest import ROOT, run
+from novacron.client import result_type
+from novacron.messages import typed
 
 SPEC = {"image": "os", "vcpus": 1, "memoryMib": 64}
 
@@ -43,6 +48,51 @@ def test_client_changes_lists_waits_and_watches():
     assert client.delete_vm(vm="b", now=True)["kind"] == "vm"
 
 
+def test_responses_have_the_zeros_that_their_types_promise():
+    client = novacron.Client()
+    outcome = client.create_image(name="zero")
+    client.wait(client.create_vm(name="zero", spec={**SPEC, "image": "zero"}))
+    (listed,) = client.list_vms(page={"filter": "name=zero"})
+    (event,) = islice(client.watch(["vm"], since_revision=int(outcome["revision"])), 1)
+
+    for vm in client.get_vm(vm="zero"), listed, event["changes"][0]["vm"]:
+        assert vm["restartNeeded"] is False and vm["rental"] is None
+        assert vm["spec"]["failoverAfter"] == [] and vm["spec"]["rootDiskMib"] == 0
+        # What the cluster has left out is not sent back to it.
+        assert "restartNeeded" not in vm
+        with pytest.raises(KeyError):
+            vm["typo"]
+
+    listed["spec"]["labels"]["tier"] = "gold"
+    client.update_vm(vm="zero", spec=listed["spec"])
+    assert client.get_vm(vm="zero")["spec"]["labels"] == {"tier": "gold"}
+    client.wait(client.delete_vm(vm="zero", now=True))
+
+
+def test_every_field_of_every_message_can_be_read():
+    for message_type in filter(is_typeddict, vars(novacron.api).values()):
+        message = typed(message_type, {})
+        for name, annotation in get_type_hints(message_type).items():
+            assert (message[name] is None) == (NoneType in get_args(annotation)) and not message[name]
+    assert all(result_type(method) for method in novacron.api.METHODS)
+
+
+def test_change_beyond_the_project_is_a_warning():
+    client = novacron.Client(project="shop")
+    client.create_project(name="shop")
+    with pytest.warns(novacron.ScopeWarning, match="whole cluster") as caught:
+        client.create_credential(name="wide", role="viewer")
+    assert caught[0].filename == __file__
+
+    rule = {"signal": "vm-down", "test": "above"}
+    with warnings.catch_warnings(action="error"):
+        novacron.Client().create_credential(name="meant", role="viewer")
+        client.create_credential(name="narrow", role="viewer", project="shop")
+        client.set_alert_rule(alert_rule="down", rule={**rule, "project": "shop"})
+    with pytest.warns(novacron.ScopeWarning, match="down"):
+        client.set_alert_rule(alert_rule="down", rule=rule)
+
+
 def test_access_files_are_read_as_people_save_them(cluster):
     access = json.loads(cluster.read_text())
     for encoding in "utf-8-sig", "utf-16":
@@ -66,3 +116,5 @@ def test_wheel_works_outside_the_checkout():
     assert run("fresh/bin/python", "use.py") == "HOST-0001\n"
     Path("use.py").write_text("import novacron\nnovacron.Client().create_vm(spec={'memory': 1})\n")
     assert 'expected "VmSpec' in run("mypy", "--python-executable", "fresh/bin/python", "use.py", code=1)
+    Path("use.py").write_text("import novacron\nprint(novacron.Client().get_vm(vm='a')['rental']['machine'])\n")
+    assert '"Rental | None"' in run("mypy", "--python-executable", "fresh/bin/python", "use.py", code=1)

@@ -1,6 +1,7 @@
 """The messages and calls of the API. `make snapshots` writes this file; change the .proto files instead.
 
-Messages have the API's JSON: 64-bit numbers are strings, bytes are Base64, and zeros are left out.
+Messages have the API's JSON: 64-bit numbers are strings, bytes are Base64, and zeros are left out. A response
+yields the zero when such a field is read with `[]`, or None if the type allows that.
 """
 
 from __future__ import annotations
@@ -200,6 +201,7 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "ListLocations": ("GET", "/v1/locations", False, False),
     "SetLocation": ("POST", "/v1/locations/{location}", True, True),
     "DeleteLocation": ("DELETE", "/v1/locations/{location}", False, True),
+    "PlanChanges": ("POST", "/v1/changes:plan", True, False),
     "GetPool": ("GET", "/v1/pools/{pool}", False, False),
     "ListPools": ("GET", "/v1/pools", False, False),
     "CreateProvider": ("POST", "/v1/providers", True, True),
@@ -291,7 +293,11 @@ METHODS: dict[str, tuple[str, str, bool, bool]] = {
     "GetVolume": ("GET", "/v1/projects/{project}/volumes/{volume}", False, False),
     "ListVolumes": ("GET", "/v1/projects/{project}/volumes", False, False),
     "UpdateVolume": ("PATCH", "/v1/projects/{project}/volumes/{volume}", True, True),
+    "RenameVolume": ("POST", "/v1/projects/{project}/volumes/{volume}:rename", True, True),
     "DeleteVolume": ("DELETE", "/v1/projects/{project}/volumes/{volume}", False, True),
+    "ListDeletedVolumes": ("GET", "/v1/projects/{project}/deleted-volumes", False, False),
+    "UndeleteVolume": ("POST", "/v1/projects/{project}/deleted-volumes/{volume}:undelete", True, True),
+    "PurgeVolume": ("DELETE", "/v1/projects/{project}/deleted-volumes/{volume}", False, True),
     "AttachVolume": ("POST", "/v1/projects/{project}/volumes/{volume}:attach", True, True),
     "DetachVolume": ("POST", "/v1/projects/{project}/volumes/{volume}:detach", True, True),
     "MoveVolume": ("POST", "/v1/projects/{project}/volumes/{volume}:move", True, True),
@@ -302,7 +308,7 @@ class AcquireLockResponse(TypedDict, total=False):
     held: bool
     fence: int | str
     ttlMs: int | str
-    outcome: Outcome
+    outcome: Outcome | None
 
 
 class Address(TypedDict, total=False):
@@ -327,7 +333,7 @@ class AdoptableVm(TypedDict, total=False):
     uuid: str
     name: str
     phase: str
-    spec: VmSpec
+    spec: VmSpec | None
     macs: list[str]
     disks: list[str]
     lost: list[str]
@@ -352,11 +358,11 @@ class Advice(TypedDict, total=False):
     outOfDate: bool
     automatic: bool
     changedAt: str
-    quietHour: int
+    quietHour: int | None
     operations: list[str]
     currency: str
-    before: AdviceSize
-    after: AdviceSize
+    before: AdviceSize | None
+    after: AdviceSize | None
     command: str
 
 
@@ -388,7 +394,7 @@ class Alert(TypedDict, total=False):
     project: str
     state: str
     severity: str
-    value: int | str
+    value: int | str | None
     summary: str
     beganAt: str
     firedAt: str
@@ -468,8 +474,8 @@ class Backup(TypedDict, total=False):
     sizeMib: int | str
     addedBytes: int | str
     protected: bool
-    test: BootTest
-    spec: VmSpec
+    test: BootTest | None
+    spec: VmSpec | None
     etag: int | str
     readBytes: int | str
     foreign: bool
@@ -497,7 +503,7 @@ class BackupPolicy(TypedDict, total=False):
     everySeconds: int
     hours: str
     timeZone: str
-    keep: Retention
+    keep: Retention | None
     skipDisks: list[str]
     bandwidthMibPerSecond: int
     mustFreeze: bool
@@ -555,7 +561,7 @@ class BootTest(TypedDict, total=False):
 class Budget(TypedDict, total=False):
     project: str
     provider: str
-    budgetMicros: int | str
+    budgetMicros: int | str | None
     month: str
     endsAt: str
     spentMicros: int | str
@@ -565,7 +571,7 @@ class Budget(TypedDict, total=False):
 
 
 class BudgetChange(TypedDict, total=False):
-    budgetMicros: int | str
+    budgetMicros: int | str | None
 
 
 class CapacityForecast(TypedDict, total=False):
@@ -584,19 +590,19 @@ class Change(TypedDict, total=False):
     kind: str
     object: str
     deleted: bool
-    vm: Vm
-    operation: Operation
-    host: Host
-    image: Image
-    lock: Lock
-    alert: Alert
+    vm: Vm | None
+    operation: Operation | None
+    host: Host | None
+    image: Image | None
+    lock: Lock | None
+    alert: Alert | None
     name: str
     project: str
     verb: str
     by: str
     key: str
-    vmBefore: Vm
-    hostBefore: Host
+    vmBefore: Vm | None
+    hostBefore: Host | None
 
 
 class CheckCredentialResponse(TypedDict, total=False):
@@ -613,7 +619,7 @@ class CheckTermsResponse(TypedDict, total=False):
 
 
 class CloudOptions(TypedDict, total=False):
-    rent: Rent
+    rent: Rent | None
     image: str
     via: str
     test: bool
@@ -725,34 +731,34 @@ class Cost(TypedDict, total=False):
     totalMicros: int | str
     expectedMicros: int | str
     microsPerHour: int | str
-    budget: Budget
+    budget: Budget | None
     dayMicros: list[int | str]
     expectedDayMicros: list[int | str]
 
 
 class CreateCredentialResponse(TypedDict, total=False):
-    outcome: Outcome
+    outcome: Outcome | None
     bearer: str
 
 
 class CreateDataKeyResponse(TypedDict, total=False):
-    outcome: Outcome
+    outcome: Outcome | None
     recoveryKey: str
 
 
 class CreateNetworkRequest(TypedDict, total=False):
-    mutation: Mutation
+    mutation: Mutation | None
     project: str
     name: str
     private: bool
     prefix: str
     ipv6: str
     routed: list[str]
-    vlan: Vlan
+    vlan: Vlan | None
 
 
 class CreateTokenResponse(TypedDict, total=False):
-    outcome: Outcome
+    outcome: Outcome | None
     token: str
 
 
@@ -804,6 +810,17 @@ class DeletedVm(TypedDict, total=False):
     misplacement: str
 
 
+class DeletedVolume(TypedDict, total=False):
+    id: str
+    project: str
+    name: str
+    deletedAt: str
+    expiresInSeconds: int | str
+    sizeMib: int
+    pool: str
+    onHold: bool
+
+
 class DeviceQuota(TypedDict, total=False):
     kinds: dict[str, int]
 
@@ -847,20 +864,20 @@ class FieldViolation(TypedDict, total=False):
 class FinishDeviceSignInResponse(TypedDict, total=False):
     status: str
     bearer: str
-    session: Session
+    session: Session | None
 
 
 class Firewall(TypedDict, total=False):
     project: str
     name: str
     spec: FirewallSpec
-    protectedVms: VmSelection
-    sourceVms: VmSelection
-    unprotectedVms: VmSelection
+    protectedVms: VmSelection | None
+    sourceVms: VmSelection | None
+    unprotectedVms: VmSelection | None
     etag: int | str
 
 
-FirewallSpec = TypedDict("FirewallSpec", {"to": "dict[str, str]", "from": "LabelSelector", "fromPrefixes": "list[str]", "ports": "list[str]"}, total=False)
+FirewallSpec = TypedDict("FirewallSpec", {"to": "dict[str, str]", "from": "LabelSelector | None", "fromPrefixes": "list[str]", "ports": "list[str]"}, total=False)
 
 
 Forecast = TypedDict("Forecast", {"stepSeconds": "int", "from": "int | str", "resources": "list[ResourceForecast]", "quietHour": "int | str", "unavailable": "str", "availableAt": "int | str", "silent": "list[str]"}, total=False)
@@ -923,11 +940,11 @@ class Host(TypedDict, total=False):
     cpu: str
     cpuModels: list[str]
     capabilities: list[str]
-    freeDiskMib: int | str
+    freeDiskMib: int | str | None
     description: str
     bridges: list[str]
     bridgesKnown: bool
-    link: HostLink
+    link: HostLink | None
     networkProblem: str
     unreachablePeers: list[UnreachablePeer]
     power: str
@@ -978,8 +995,8 @@ class HostVerdict(TypedDict, total=False):
     fits: bool
     reasons: list[str]
     freePpm: int
-    rental: Rental
-    costMicrosPerHour: int | str
+    rental: Rental | None
+    costMicrosPerHour: int | str | None
     country: str
     latencyMs: dict[str, int]
 
@@ -995,6 +1012,7 @@ class Image(TypedDict, total=False):
     diskMib: int
     project: str
     os: str
+    retired: bool
 
 
 class ImageFile(TypedDict, total=False):
@@ -1062,7 +1080,7 @@ class ListAdviceResponse(TypedDict, total=False):
     revision: int | str
     changes: int
     savesMicrosPerMonth: int | str
-    boundMicrosPerMonth: int | str
+    boundMicrosPerMonth: int | str | None
     calculatedAt: str
     refreshing: bool
     currency: str
@@ -1136,6 +1154,12 @@ class ListCredentialsResponse(TypedDict, total=False):
 
 class ListDeletedVmsResponse(TypedDict, total=False):
     deletedVms: list[DeletedVm]
+    nextPageToken: str
+    revision: int | str
+
+
+class ListDeletedVolumesResponse(TypedDict, total=False):
+    deletedVolumes: list[DeletedVolume]
     nextPageToken: str
     revision: int | str
 
@@ -1323,7 +1347,7 @@ class ListVmsResponse(TypedDict, total=False):
     vms: list[Vm]
     nextPageToken: str
     revision: int | str
-    counts: VmCounts
+    counts: VmCounts | None
 
 
 class ListVolumesResponse(TypedDict, total=False):
@@ -1436,8 +1460,8 @@ class MigrationPolicy(TypedDict, total=False):
     connections: int
     roundsMax: int
     stalledDowntimeMs: int
-    deadlineMs: int | str
-    deadlineMsPerGib: int | str
+    deadlineMs: int | str | None
+    deadlineMsPerGib: int | str | None
     whenSilent: str
     etag: int | str
 
@@ -1467,8 +1491,8 @@ class Network(TypedDict, total=False):
     ipv6: str
     routed: list[str]
     joined: list[NetworkName]
-    vlan: Vlan
-    vms: VmSelection
+    vlan: Vlan | None
+    vms: VmSelection | None
     mtu: int
     etag: int | str
     private: bool
@@ -1506,8 +1530,8 @@ class Node(TypedDict, total=False):
     peerAddress: str
     apiAddress: str
     role: str
-    silentMs: int | str
-    behind: int | str
+    silentMs: int | str | None
+    behind: int | str | None
     diskUsedPercent: int
     version: str
     protocolMax: int
@@ -1538,7 +1562,7 @@ class Offers(TypedDict, total=False):
     ports: str
 
 
-Operation = TypedDict("Operation", {"id": "str", "kind": "str", "project": "str", "vm": "str", "status": "str", "done": "bool", "message": "str", "createdAt": "str", "endedAt": "str", "etag": "int | str", "step": "str", "steps": "list[OperationStep]", "progress": "CopyProgress", "priority": "int", "class": "str", "parent": "str", "host": "str", "failures": "int", "ready": "bool", "traceId": "str", "migrationPolicy": "str", "volume": "str", "backup": "str", "store": "str"}, total=False)
+Operation = TypedDict("Operation", {"id": "str", "kind": "str", "project": "str", "vm": "str", "status": "str", "done": "bool", "message": "str", "createdAt": "str", "endedAt": "str", "etag": "int | str", "step": "str", "steps": "list[OperationStep]", "progress": "CopyProgress | None", "priority": "int", "class": "str", "parent": "str", "host": "str", "failures": "int", "ready": "bool", "traceId": "str", "migrationPolicy": "str", "volume": "str", "backup": "str", "store": "str"}, total=False)
 
 
 class OperationStep(TypedDict, total=False):
@@ -1566,6 +1590,7 @@ class Outcome(TypedDict, total=False):
     losses: list[Loss]
     moreLosses: int
     unchanged: bool
+    warnings: list[Warning]
 
 
 class Page(TypedDict, total=False):
@@ -1592,9 +1617,32 @@ class PlacementRules(TypedDict, total=False):
     preferApartFrom: dict[str, str]
 
 
+class PlanChangesResponse(TypedDict, total=False):
+    results: list[PlannedResult]
+
+
 class PlanVmsResponse(TypedDict, total=False):
     vms: list[PlannedVm]
     revision: int | str
+
+
+class PlannedCall(TypedDict, total=False):
+    method: str
+    request: str
+
+
+class PlannedRefusal(TypedDict, total=False):
+    code: int
+    reason: str
+    message: str
+    details: str
+
+
+class PlannedResult(TypedDict, total=False):
+    outcome: Outcome | None
+    object: str
+    refusal: PlannedRefusal | None
+    unfinished: bool
 
 
 class PlannedVm(TypedDict, total=False):
@@ -1606,19 +1654,20 @@ class PlannedVm(TypedDict, total=False):
     host: str
     message: str
     changes: list[FieldChange]
-    rental: Rental
+    rental: Rental | None
     hosts: list[HostVerdict]
     violations: list[FieldViolation]
-    costMicrosPerHour: int | str
+    costMicrosPerHour: int | str | None
     losses: list[Loss]
+    warnings: list[Warning]
 
 
 class Pool(TypedDict, total=False):
     id: str
     name: str
     hosts: list[str]
-    sizeMib: int | str
-    freeMib: int | str
+    sizeMib: int | str | None
+    freeMib: int | str | None
     bookedMib: int | str
     bookableMib: int | str
     namesakes: list[str]
@@ -1638,17 +1687,17 @@ class Project(TypedDict, total=False):
     name: str
     vms: int
     etag: int | str
-    quota: Quota
-    usage: Usage
-    offers: Offers
+    quota: Quota | None
+    usage: Usage | None
+    offers: Offers | None
     isolated: bool
-    budget: Budget
+    budget: Budget | None
     costLabel: str
     description: str
     natSpansHosts: bool
-    advice: AdvicePolicy
+    advice: AdvicePolicy | None
     requiresEncryption: bool
-    deviceQuota: DeviceQuota
+    deviceQuota: DeviceQuota | None
     deviceUsage: dict[str, int]
 
 
@@ -1673,7 +1722,7 @@ class Provider(TypedDict, total=False):
     prices: list[CorrectedPrice]
     credentialsAt: str
     currency: str
-    budget: Budget
+    budget: Budget | None
     tariffs: list[Tariff]
     options: dict[str, str]
     regions: list[str]
@@ -1683,12 +1732,12 @@ Queue = TypedDict("Queue", {"class": "str", "urgency": "str", "workers": "int | 
 
 
 class Quota(TypedDict, total=False):
-    vms: int | str
-    vcpus: int | str
-    memoryMib: int | str
-    diskMib: int | str
-    operations: int | str
-    snapshots: int | str
+    vms: int | str | None
+    vcpus: int | str | None
+    memoryMib: int | str | None
+    diskMib: int | str | None
+    operations: int | str | None
+    snapshots: int | str | None
 
 
 class Quote(TypedDict, total=False):
@@ -1724,7 +1773,7 @@ class ReadSnapshotResponse(TypedDict, total=False):
 
 
 class RemoteOptions(TypedDict, total=False):
-    keepSeconds: int
+    keepSeconds: int | None
     networks: dict[str, str]
     pools: dict[str, str]
 
@@ -1743,7 +1792,7 @@ class RentOffer(TypedDict, total=False):
     provider: str
     vmPriceMaxMicrosPerHour: int | str
     priceMaxMicrosPerHour: int | str
-    regions: OfferedRegions
+    regions: OfferedRegions | None
 
 
 class Rental(TypedDict, total=False):
@@ -1761,7 +1810,7 @@ class Replica(TypedDict, total=False):
     message: str
     policy: str
     host: str
-    ageSeconds: int | str
+    ageSeconds: int | str | None
     maxAgeSeconds: int
     updatedRevision: int | str
     updatingHost: str
@@ -1776,11 +1825,11 @@ class ResourceCapacity(TypedDict, total=False):
     pool: str
     capacity: float
     allocated: float
-    busyPercent: int
-    growthPerMonth: float
-    fullInDays: int
-    earliestDays: int
-    latestDays: int
+    busyPercent: int | None
+    growthPerMonth: float | None
+    fullInDays: int | None
+    earliestDays: int | None
+    latestDays: int | None
     measured: list[MeasuredPoint]
     points: list[ForecastPoint]
 
@@ -1792,8 +1841,8 @@ class ResourceForecast(TypedDict, total=False):
     points: list[ForecastPoint]
     horizons: list[ForecastHorizon]
     yesterday: list[ForecastPoint]
-    heldPercent: int
-    worstMiss: MeasuredPoint
+    heldPercent: int | None
+    worstMiss: MeasuredPoint | None
 
 
 class RestoreAsVolumes(TypedDict, total=False):
@@ -1805,7 +1854,7 @@ class RestoreToNewVm(TypedDict, total=False):
     name: str
     project: str
     network: bool
-    spec: VmSpec
+    spec: VmSpec | None
     stopped: bool
     onNetwork: str
 
@@ -1861,7 +1910,7 @@ class SavingsMonth(TypedDict, total=False):
     savedMicros: int | str
     costMicros: int | str
     usedCpuHours: int | str
-    microsPerUsedCpuHour: int | str
+    microsPerUsedCpuHour: int | str | None
 
 
 class SearchHit(TypedDict, total=False):
@@ -1934,7 +1983,7 @@ class Snapshot(TypedDict, total=False):
     name: str
     state: str
     frozen: bool
-    spec: VmSpec
+    spec: VmSpec | None
     createdAt: str
     expiresInSeconds: int | str
     etag: int | str
@@ -1954,15 +2003,15 @@ class Standby(TypedDict, total=False):
     project: str
     state: str
     message: str
-    outbound: StandbySide
-    inbound: StandbySide
+    outbound: StandbySide | None
+    inbound: StandbySide | None
     runs: list[StandbyRun]
     unoffered: str
 
 
 class StandbyCopy(TypedDict, total=False):
     vm: str
-    ageSeconds: int | str
+    ageSeconds: int | str | None
     overdue: bool
     message: str
     after: list[str]
@@ -1985,9 +2034,9 @@ class StandbyRun(TypedDict, total=False):
 class StandbyRunVm(TypedDict, total=False):
     vm: str
     state: str
-    ageSeconds: int | str
-    startedMs: int | str
-    upMs: int | str
+    ageSeconds: int | str | None
+    startedMs: int | str | None
+    upMs: int | str | None
     check: str
     message: str
 
@@ -2003,7 +2052,7 @@ class StandbySide(TypedDict, total=False):
 
 class StandbySpec(TypedDict, total=False):
     to: str
-    remote: RemoteOptions
+    remote: RemoteOptions | None
     bandwidthMibPerSecond: int
     rpoSeconds: int
     rtoSeconds: int
@@ -2026,8 +2075,8 @@ class Store(TypedDict, total=False):
     onHold: bool
     backups: int | str
     damagedBackups: int | str
-    usedBytes: int | str
-    freeBytes: int | str
+    usedBytes: int | str | None
+    freeBytes: int | str | None
     job: str
     operation: str
     results: list[StoreJobResult]
@@ -2116,14 +2165,14 @@ class Usage(TypedDict, total=False):
 
 
 class UsageHistory(TypedDict, total=False):
-    total: Series
+    total: Series | None
     parts: list[UsagePart]
     partCount: int
 
 
 class UsagePart(TypedDict, total=False):
     name: str
-    mean: Sample
+    mean: Sample | None
     samples: list[Sample]
 
 
@@ -2131,7 +2180,7 @@ class Use(TypedDict, total=False):
     project: str
     name: str
     host: str
-    sample: Sample
+    sample: Sample | None
 
 
 class Version(TypedDict, total=False):
@@ -2162,22 +2211,23 @@ class Vm(TypedDict, total=False):
     etag: int | str
     macs: list[str]
     addresses: list[str]
-    rental: Rental
+    rental: Rental | None
     adopted: bool
-    costMicrosPerHour: int | str
+    costMicrosPerHour: int | str | None
     misplacement: str
     nicAddresses: list[NicAddress]
     dnsName: str
     externalAddress: str
     firewalls: list[str]
     group: str
-    membership: VmMembership
-    schedule: VmSchedule
+    membership: VmMembership | None
+    schedule: VmSchedule | None
     specEtag: int | str
     power: str
-    clonedFrom: SnapshotOfVm
+    clonedFrom: SnapshotOfVm | None
     hidden: list[str]
     userDataSha256: str
+    predecessors: list[str]
 
 
 class VmCounts(TypedDict, total=False):
@@ -2207,12 +2257,12 @@ class VmGroup(TypedDict, total=False):
     desired: int
     counts: VmGroupCounts
     templateVersion: int
-    rollback: VmGroupRollback
+    rollback: VmGroupRollback | None
     paused: bool
-    manualCount: int
+    manualCount: int | None
     manualUntil: str
-    load: float
-    costMicrosPerHour: int | str
+    load: float | None
+    costMicrosPerHour: int | str | None
     dnsName: str
     createdAt: str
     etag: int | str
@@ -2251,7 +2301,7 @@ class VmGroupHistory(TypedDict, total=False):
 
 class VmGroupReason(TypedDict, total=False):
     source: str
-    count: int
+    count: int | None
     message: str
     decisive: bool
 
@@ -2266,8 +2316,8 @@ class VmGroupRollback(TypedDict, total=False):
 
 class VmGroupSample(TypedDict, total=False):
     at: int | str
-    load: float
-    needed: float
+    load: float | None
+    needed: float | None
     vms: float
 
 
@@ -2279,8 +2329,8 @@ class VmGroupSpec(TypedDict, total=False):
     schedule: list[str]
     timeZone: str
     healthCheck: str
-    graceSeconds: int
-    drainSeconds: int
+    graceSeconds: int | None
+    drainSeconds: int | None
     notSpot: int
 
 
@@ -2316,14 +2366,14 @@ class VmSpec(TypedDict, total=False):
     host: str
     labels: dict[str, str]
     failover: str
-    failoverPriority: int
+    failoverPriority: int | None
     failoverAfter: list[str]
-    placement: PlacementRules
+    placement: PlacementRules | None
     pool: str
     cpu: str
     userDataBytes: str
     networkConfig: str
-    rent: Rent
+    rent: Rent | None
     firmware: str
     tpm: bool
     diskBus: str
@@ -2367,7 +2417,15 @@ class Volume(TypedDict, total=False):
     encrypt: bool
 
 
-WantedVm = TypedDict("WantedVm", {"project": "str", "name": "str", "spec": "VmSpec", "from": "SnapshotOfVm"}, total=False)
+WantedVm = TypedDict("WantedVm", {"project": "str", "name": "str", "spec": "VmSpec | None", "from": "SnapshotOfVm | None"}, total=False)
+
+
+class Warning(TypedDict, total=False):
+    kind: str
+    project: str
+    name: str
+    what: str
+    message: str
 
 
 class WriteBlocksResponse(TypedDict, total=False):
@@ -2677,9 +2735,9 @@ class Methods:
         """Adopts a VM that was on a host before the cluster knew it. Its guest keeps running, and nothing is copied."""
         return cast(Outcome, self.call("AdoptVm", {"mutation": mutation, "host": host, "domain": domain, "project": project, "name": name, "acceptLosses": accept_losses}))
 
-    def get_vm(self, *, project: str | None = None, vm: str, freshness: Freshness | None = None) -> Vm:
+    def get_vm(self, *, project: str | None = None, vm: str, freshness: Freshness | None = None, omit_secrets: bool | None = None) -> Vm:
         """Returns a VM."""
-        return cast(Vm, self.call("GetVm", {"project": project, "vm": vm, "freshness": freshness}))
+        return cast(Vm, self.call("GetVm", {"project": project, "vm": vm, "freshness": freshness, "omitSecrets": omit_secrets}))
 
     def list_vms(self, *, project: str | None = None, page: Page | None = None, freshness: Freshness | None = None, query: str | None = None, counts: bool | None = None, omit_secrets: bool | None = None) -> Rows[Vm]:
         """Lists VMs, a page at a time."""
@@ -2773,9 +2831,9 @@ class Methods:
         """Backs up all disks of a VM, even while its guest runs. The backup stays until a user deletes it."""
         return cast(Outcome, self.call("CreateBackup", {"mutation": mutation, "project": project, "vm": vm, "store": store, "mustFreeze": must_freeze}))
 
-    def get_backup(self, *, freshness: Freshness | None = None, project: str | None = None, backup: str) -> Backup:
+    def get_backup(self, *, freshness: Freshness | None = None, project: str | None = None, backup: str, omit_secrets: bool | None = None) -> Backup:
         """Returns a backup."""
-        return cast(Backup, self.call("GetBackup", {"freshness": freshness, "project": project, "backup": backup}))
+        return cast(Backup, self.call("GetBackup", {"freshness": freshness, "project": project, "backup": backup, "omitSecrets": omit_secrets}))
 
     def list_backups(self, *, project: str | None = None, page: Page | None = None, freshness: Freshness | None = None, vm: str | None = None) -> Rows[Backup]:
         """Lists backups by VM, oldest first, a page at a time."""
@@ -2942,7 +3000,7 @@ class Methods:
         return cast(Outcome, self.call("RemoveHost", {"mutation": mutation, "host": host}))
 
     def create_image(self, *, mutation: Mutation | None = None, name: str | None = None, files: list[ImageFile] | None = None, origin: str | None = None, holder: str | None = None, project: str | None = None, os: str | None = None) -> Outcome:
-        """Creates an image from uploaded files."""
+        """Creates an image from uploaded files. A retired image with the same name and files is put back into use."""
         return cast(Outcome, self.call("CreateImage", {"mutation": mutation, "name": name, "files": files, "origin": origin, "holder": holder, "project": project, "os": os}))
 
     def upload_image_piece(self, *, upload: str | None = None, size_bytes: int | str | None = None, offset: int | str | None = None, data: str | None = None, holder: str | None = None) -> UploadImagePieceResponse:
@@ -2957,9 +3015,9 @@ class Methods:
         """Lists images, a page at a time."""
         return self.rows("ListImages", "images", {"page": page, "freshness": freshness})
 
-    def delete_image(self, *, mutation: Mutation | None = None, image: str, project: str | None = None) -> Outcome:
-        """Deletes an image that no VM uses."""
-        return cast(Outcome, self.call("DeleteImage", {"mutation": mutation, "image": image, "project": project}))
+    def delete_image(self, *, mutation: Mutation | None = None, image: str, project: str | None = None, retire: bool | None = None) -> Outcome:
+        """Deletes an image that no VM uses, or retires one that is in use."""
+        return cast(Outcome, self.call("DeleteImage", {"mutation": mutation, "image": image, "project": project, "retire": retire}))
 
     def acquire_lock(self, *, mutation: Mutation | None = None, project: str | None = None, lock: str, owner: str | None = None, ttl_ms: int | str | None = None, wait_ms: int | str | None = None) -> AcquireLockResponse:
         """Acquires a lock, or waits for it. One call waits 30 s at most."""
@@ -3153,6 +3211,10 @@ class Methods:
         """Deletes a location that no VM names."""
         return cast(Outcome, self.call("DeleteLocation", {"mutation": mutation, "location": location}))
 
+    def plan_changes(self, *, calls: list[PlannedCall] | None = None) -> PlanChangesResponse:
+        """Makes calls one after the other on a copy of the state, and changes nothing. So it can check a replacement, and show an object as a change would leave it. Each call needs its own role."""
+        return cast(PlanChangesResponse, self.call("PlanChanges", {"calls": calls}))
+
     def get_pool(self, *, pool: str, freshness: Freshness | None = None) -> Pool:
         """Returns a pool."""
         return cast(Pool, self.call("GetPool", {"pool": pool, "freshness": freshness}))
@@ -3173,9 +3235,9 @@ class Methods:
         """Lists providers, a page at a time."""
         return self.rows("ListProviders", "providers", {"page": page, "freshness": freshness})
 
-    def update_provider(self, *, mutation: Mutation | None = None, provider: str, credentials: str | None = None, profile: str | None = None, vcpus_max: int | None = None, price_max_micros_per_hour: int | str | None = None, etag: int | str | None = None, budget: BudgetChange | None = None, options: dict[str, str] | None = None, proxy_password: str | None = None, node_role: bool | None = None, update_mask: str | None = None) -> Outcome:
-        """Changes the limits, budget, options or credentials of a provider. They are used from the next call to the cloud on."""
-        return cast(Outcome, self.call("UpdateProvider", {"mutation": mutation, "provider": provider, "credentials": credentials, "profile": profile, "vcpusMax": vcpus_max, "priceMaxMicrosPerHour": price_max_micros_per_hour, "etag": etag, "budget": budget, "options": options, "proxyPassword": proxy_password, "nodeRole": node_role, "updateMask": update_mask}))
+    def update_provider(self, *, mutation: Mutation | None = None, provider: str, credentials: str | None = None, profile: str | None = None, vcpus_max: int | None = None, price_max_micros_per_hour: int | str | None = None, etag: int | str | None = None, budget: BudgetChange | None = None, options: dict[str, str] | None = None, proxy_password: str | None = None, node_role: bool | None = None, update_mask: str | None = None, regions: list[str] | None = None) -> Outcome:
+        """Changes the limits, budget, regions, options or credentials of a provider. They apply from the next call to the cloud."""
+        return cast(Outcome, self.call("UpdateProvider", {"mutation": mutation, "provider": provider, "credentials": credentials, "profile": profile, "vcpusMax": vcpus_max, "priceMaxMicrosPerHour": price_max_micros_per_hour, "etag": etag, "budget": budget, "options": options, "proxyPassword": proxy_password, "nodeRole": node_role, "updateMask": update_mask, "regions": regions}))
 
     def get_mapped_image(self, *, provider: str, region: str, image: str, freshness: Freshness | None = None) -> MappedImage:
         """Returns the provider's name for an image in a region."""
@@ -3321,17 +3383,17 @@ class Methods:
         """Takes a snapshot of all disks of a VM, even while its guest runs."""
         return cast(Outcome, self.call("CreateSnapshot", {"mutation": mutation, "project": project, "vm": vm, "name": name, "mustFreeze": must_freeze}))
 
-    def get_snapshot(self, *, project: str | None = None, vm: str, snapshot: str, freshness: Freshness | None = None) -> Snapshot:
+    def get_snapshot(self, *, project: str | None = None, vm: str, snapshot: str, freshness: Freshness | None = None, omit_secrets: bool | None = None) -> Snapshot:
         """Returns a snapshot."""
-        return cast(Snapshot, self.call("GetSnapshot", {"project": project, "vm": vm, "snapshot": snapshot, "freshness": freshness}))
+        return cast(Snapshot, self.call("GetSnapshot", {"project": project, "vm": vm, "snapshot": snapshot, "freshness": freshness, "omitSecrets": omit_secrets}))
 
     def read_snapshot(self, *, project: str | None = None, vm: str, snapshot: str, offset: int | str | None = None) -> ReadSnapshotResponse:
         """Reads the root disk of a snapshot, a range at a time."""
         return cast(ReadSnapshotResponse, self.call("ReadSnapshot", {"project": project, "vm": vm, "snapshot": snapshot, "offset": offset}))
 
-    def list_snapshots(self, *, project: str | None = None, vm: str, page: Page | None = None, freshness: Freshness | None = None) -> Rows[Snapshot]:
+    def list_snapshots(self, *, project: str | None = None, vm: str, page: Page | None = None, freshness: Freshness | None = None, omit_secrets: bool | None = None) -> Rows[Snapshot]:
         """Lists the snapshots of a VM, a page at a time."""
-        return self.rows("ListSnapshots", "snapshots", {"project": project, "vm": vm, "page": page, "freshness": freshness})
+        return self.rows("ListSnapshots", "snapshots", {"project": project, "vm": vm, "page": page, "freshness": freshness, "omitSecrets": omit_secrets})
 
     def delete_snapshot(self, *, mutation: Mutation | None = None, project: str | None = None, vm: str, snapshot: str) -> Outcome:
         """Deletes a snapshot. The VM keeps its data; the disk space is freed in the background."""
@@ -3453,21 +3515,21 @@ class Methods:
         """Creates a group. Its VMs follow within seconds."""
         return cast(Outcome, self.call("CreateVmGroup", {"mutation": mutation, "project": project, "name": name, "spec": spec}))
 
-    def get_vm_group(self, *, project: str | None = None, vm_group: str, freshness: Freshness | None = None) -> VmGroup:
+    def get_vm_group(self, *, project: str | None = None, vm_group: str, freshness: Freshness | None = None, omit_secrets: bool | None = None) -> VmGroup:
         """Returns a group."""
-        return cast(VmGroup, self.call("GetVmGroup", {"project": project, "vmGroup": vm_group, "freshness": freshness}))
+        return cast(VmGroup, self.call("GetVmGroup", {"project": project, "vmGroup": vm_group, "freshness": freshness, "omitSecrets": omit_secrets}))
 
-    def list_vm_groups(self, *, project: str | None = None, page: Page | None = None, freshness: Freshness | None = None) -> Rows[VmGroup]:
+    def list_vm_groups(self, *, project: str | None = None, page: Page | None = None, freshness: Freshness | None = None, omit_secrets: bool | None = None) -> Rows[VmGroup]:
         """Lists groups, a page at a time."""
-        return self.rows("ListVmGroups", "vmGroups", {"project": project, "page": page, "freshness": freshness})
+        return self.rows("ListVmGroups", "vmGroups", {"project": project, "page": page, "freshness": freshness, "omitSecrets": omit_secrets})
 
     def update_vm_group(self, *, mutation: Mutation | None = None, project: str | None = None, vm_group: str, spec: VmGroupSpec | None = None, etag: int | str | None = None, dismiss_rollback: bool | None = None, update_mask: str | None = None, relabel: bool | None = None, replace_vms: bool | None = None) -> Outcome:
         """Replaces the spec of a group. If three VMs of a new template fail, the last healthy template returns."""
         return cast(Outcome, self.call("UpdateVmGroup", {"mutation": mutation, "project": project, "vmGroup": vm_group, "spec": spec, "etag": etag, "dismissRollback": dismiss_rollback, "updateMask": update_mask, "relabel": relabel, "replaceVms": replace_vms}))
 
-    def plan_vm_group(self, *, project: str | None = None, name: str | None = None, spec: VmGroupSpec | None = None, networks: list[CreateNetworkRequest] | None = None) -> PlannedVm:
+    def plan_vm_group(self, *, project: str | None = None, name: str | None = None, spec: VmGroupSpec | None = None, networks: list[CreateNetworkRequest] | None = None, omit_secrets: bool | None = None) -> PlannedVm:
         """Shows which fields creating or updating a group would change, or why it would be refused. It changes nothing."""
-        return cast(PlannedVm, self.call("PlanVmGroup", {"project": project, "name": name, "spec": spec, "networks": networks}))
+        return cast(PlannedVm, self.call("PlanVmGroup", {"project": project, "name": name, "spec": spec, "networks": networks, "omitSecrets": omit_secrets}))
 
     def scale_vm_group(self, *, mutation: Mutation | None = None, project: str | None = None, vm_group: str, count: int | None = None, until: str | None = None) -> Outcome:
         """Sets the number of VMs for a time, whatever the load and the schedule ask for."""
@@ -3489,9 +3551,9 @@ class Methods:
         """Posts the current load of a group with the target `load=N`, to any node. It writes nothing to the log. This is the only call that a credential with `only` may make."""
         return cast(PostVmGroupLoadResponse, self.call("PostVmGroupLoad", {"project": project, "vmGroup": vm_group, "load": load}))
 
-    def explain_vm_group(self, *, project: str | None = None, vm_group: str, freshness: Freshness | None = None) -> VmGroupExplanation:
+    def explain_vm_group(self, *, project: str | None = None, vm_group: str, freshness: Freshness | None = None, omit_secrets: bool | None = None) -> VmGroupExplanation:
         """Explains the group's number of VMs."""
-        return cast(VmGroupExplanation, self.call("ExplainVmGroup", {"project": project, "vmGroup": vm_group, "freshness": freshness}))
+        return cast(VmGroupExplanation, self.call("ExplainVmGroup", {"project": project, "vmGroup": vm_group, "freshness": freshness, "omitSecrets": omit_secrets}))
 
     def get_vm_group_history(self, *, project: str | None = None, vm_group: str, since_seconds: int | None = None, freshness: Freshness | None = None) -> VmGroupHistory:
         """Returns the group's load and number of VMs over time, and their forecast."""
@@ -3517,17 +3579,33 @@ class Methods:
         """Grows a volume, or changes whether it is deleted with its VM."""
         return cast(Outcome, self.call("UpdateVolume", {"mutation": mutation, "project": project, "volume": volume, "sizeMib": size_mib, "deleteWithVm": delete_with_vm, "etag": etag, "updateMask": update_mask}))
 
-    def delete_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str, etag: int | str | None = None) -> Outcome:
-        """Deletes a volume that no VM has, with all data on it."""
-        return cast(Outcome, self.call("DeleteVolume", {"mutation": mutation, "project": project, "volume": volume, "etag": etag}))
+    def rename_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str, new_name: str | None = None) -> Outcome:
+        """Gives a volume another name. Its VM keeps it, with the same serial number."""
+        return cast(Outcome, self.call("RenameVolume", {"mutation": mutation, "project": project, "volume": volume, "newName": new_name}))
+
+    def delete_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str, etag: int | str | None = None, now: bool | None = None) -> Outcome:
+        """Deletes a volume that no VM has. If a VM has had it, its data are kept for a day."""
+        return cast(Outcome, self.call("DeleteVolume", {"mutation": mutation, "project": project, "volume": volume, "etag": etag, "now": now}))
+
+    def list_deleted_volumes(self, *, project: str | None = None, page: Page | None = None, freshness: Freshness | None = None) -> Rows[DeletedVolume]:
+        """Lists the volumes that can be brought back, by name."""
+        return self.rows("ListDeletedVolumes", "deletedVolumes", {"project": project, "page": page, "freshness": freshness})
+
+    def undelete_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str, name: str | None = None) -> Outcome:
+        """Brings a deleted volume back with its data. It needs quota and space like a new one."""
+        return cast(Outcome, self.call("UndeleteVolume", {"mutation": mutation, "project": project, "volume": volume, "name": name}))
+
+    def purge_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str) -> Outcome:
+        """Removes the data of a deleted volume now."""
+        return cast(Outcome, self.call("PurgeVolume", {"mutation": mutation, "project": project, "volume": volume}))
 
     def attach_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str, vm: str | None = None) -> Outcome:
         """Attaches a volume to a VM, even while its guest runs."""
         return cast(Outcome, self.call("AttachVolume", {"mutation": mutation, "project": project, "volume": volume, "vm": vm}))
 
-    def detach_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str) -> Outcome:
+    def detach_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str, for_deletion: bool | None = None) -> Outcome:
         """Detaches a volume from its VM. A running guest is asked to release it; unmount its file systems first."""
-        return cast(Outcome, self.call("DetachVolume", {"mutation": mutation, "project": project, "volume": volume}))
+        return cast(Outcome, self.call("DetachVolume", {"mutation": mutation, "project": project, "volume": volume, "forDeletion": for_deletion}))
 
     def move_volume(self, *, mutation: Mutation | None = None, project: str | None = None, volume: str, pool: str | None = None, encrypt: bool | None = None) -> Outcome:
         """Moves a volume to another storage pool, or from a pool to the host of its VM. The guest may run and write to it. If the operation is cancelled or fails, the volume stays where it was."""

@@ -8,16 +8,18 @@ import socket
 import ssl
 import time
 import uuid
+import warnings
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, suppress
 from http.client import HTTPConnection, HTTPException, HTTPResponse
 from pathlib import Path
-from typing import Any
+from typing import Any, get_args
 from urllib.parse import quote, urlencode, urlsplit
 
 from . import access as access_file
 from .api import METHODS, Event, Methods, Operation, Outcome
-from .errors import Error, Failed, Refused, Unreachable
+from .errors import Error, Failed, Refused, ScopeWarning, Unreachable
+from .messages import typed, types_of
 from .rows import Rows
 
 CONNECT_TIMEOUT_S = 5
@@ -39,6 +41,22 @@ def query(fields: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, st
 
 def camel_case(name: str) -> str:
     return re.sub(r"_(.)", lambda match: match[1].upper(), name)
+
+
+def result_type(method: str) -> Any:
+    """Returns the type that the method for a call, such as `ListVms`, declares as its result."""
+    name = re.sub(r"(?<=.)([A-Z])", r"_\1", method).lower()
+    return types_of(getattr(Methods, name))["return"]
+
+
+def warn_of_scope(response: Mapping[str, Any], project: str) -> None:
+    """Warns if a change reaches further than the client's project suggests."""
+    outcome = response.get("outcome", response)
+    surprises = ["scope"] if project in ("", "default") else ["scope", "cluster_wide"]
+    for note in [*outcome.get("warnings", []), *outcome.get("losses", [])]:
+        if isinstance(note, Mapping) and note.get("what") in surprises:
+            # The frames are those of this function, `call`, the method and its caller.
+            warnings.warn(note["message"], ScopeWarning, stacklevel=4)
 
 
 class Client(Methods):
@@ -83,7 +101,8 @@ class Client(Methods):
         is_repeatable = is_change or verb == "GET" or method == "WaitOperation"
         while True:
             try:
-                return self._exchange(verb, path, body, deadline, is_repeatable)
+                response = self._exchange(verb, path, body, deadline, is_repeatable)
+                break
             except Refused as refusal:
                 if time.monotonic() > deadline:
                     raise
@@ -93,13 +112,18 @@ class Client(Methods):
                     raise
                 time.sleep(random.uniform(0.02, 0.1))
 
+        if is_change:
+            warn_of_scope(response, self.project)
+        return typed(result_type(method), response)
+
     def rows(self, method: str, field: str, request: Mapping[str, Any]) -> Rows[Any]:
         """Returns the rows in `field` of all pages."""
         rows: Rows[Any] = Rows()
+        row_type = next(iter(get_args(result_type(method))), None)
         page = {"pageSize": 1000, **(request.get("page") or {})}
         while True:
             response = self.call(method, {**request, "page": page})
-            rows.extend(response.get(field, []))
+            rows.extend(typed(row_type, row) for row in response.get(field, []))
             rows.revision = rows.revision or int(response.get("revision", 0))
             if not response.get("nextPageToken"):
                 return rows
@@ -133,7 +157,7 @@ class Client(Methods):
                         event = message.get("event")
                         since_revision = int(event["revision"] if event else message.get("bookmark", since_revision))
                         if event:
-                            yield event
+                            yield typed(Event, event)
                         deadline = time.monotonic() + self.timeout
                 raise HTTPException("the stream has ended")
             except (OSError, HTTPException, Refused) as error:

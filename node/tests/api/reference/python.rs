@@ -10,7 +10,8 @@ use crate::call::Call;
 const KEYWORDS: [&str; 6] = ["class", "from", "global", "import", "in", "pass"];
 const HEADER: &str = r#""""The messages and calls of the API. `make snapshots` writes this file; change the .proto files instead.
 
-Messages have the API's JSON: 64-bit numbers are strings, bytes are Base64, and zeros are left out.
+Messages have the API's JSON: 64-bit numbers are strings, bytes are Base64, and zeros are left out. A response
+yields the zero when such a field is read with `[]`, or None if the type allows that.
 """
 
 from __future__ import annotations
@@ -48,6 +49,13 @@ fn type_of(field: &FieldDescriptor) -> String {
     if field.is_list() { format!("list[{item}]") } else { item }
 }
 
+/// Returns the type of a message's field. It allows `None` if an absent value differs from zero.
+fn field_type(field: &FieldDescriptor) -> String {
+    let always_set = field.parent_pool().get_extension_by_name("novacron.always_set").unwrap();
+    let may_be_absent = field.supports_presence() && !field.options().has_extension(&always_set);
+    format!("{}{}", type_of(field), if may_be_absent { " | None" } else { "" })
+}
+
 fn nested(message: &MessageDescriptor) -> Vec<MessageDescriptor> {
     message.fields().filter_map(|field| field.kind().as_message().cloned()).collect()
 }
@@ -57,12 +65,14 @@ fn class(message: &MessageDescriptor) -> String {
     if message.fields().any(|it| KEYWORDS.contains(&it.name())) {
         let fields: Vec<_> = message
             .fields()
-            .map(|it| format!("{:?}: {:?}", it.json_name(), type_of(&it)))
+            .map(|field| format!("{:?}: {:?}", field.json_name(), field_type(&field)))
             .collect();
         return format!("{name} = TypedDict({name:?}, {{{}}}, total=False)\n", fields.join(", "));
     }
-    let fields: String =
-        message.fields().map(|it| format!("    {}: {}\n", it.json_name(), type_of(&it))).collect();
+    let fields: String = message
+        .fields()
+        .map(|field| format!("    {}: {}\n", field.json_name(), field_type(&field)))
+        .collect();
     format!(
         "class {name}(TypedDict, total=False):\n{}",
         if fields.is_empty() { "    pass\n" } else { &fields }

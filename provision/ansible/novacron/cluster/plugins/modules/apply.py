@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 from typing import Any
 
@@ -11,7 +12,9 @@ from ansible.module_utils.basic import AnsibleModule
 DOCUMENTATION = """
 module: apply
 short_description: Creates, changes or deletes objects of a NovaCron cluster
-description: Calls the command line, which finds the cluster. It supports check mode and diff mode.
+description:
+  - Calls the command line, which finds the cluster. It supports check mode and diff mode.
+  - Losses, reboots, rollouts and fields that cannot be compared are warnings, also in check mode.
 options:
   objects:
     description: The documents of a manifest. Set C(no_log) on a task whose documents have secrets.
@@ -54,7 +57,6 @@ outcomes:
 """
 
 Row = dict[str, Any]
-SECRETS = ("cmdline", "network_config", "user_data", "user_data_bytes")
 NOT_FOUND = 4
 
 
@@ -73,14 +75,39 @@ class Task:
         self.module = module
         self.program = module.get_bin_path("novacron", required=True)
         self.outcomes: list[Row] = []
+        self.warnings: set[str] = set()
+
+    def warn(self, message: str) -> None:
+        if message not in self.warnings:
+            self.warnings.add(message)
+            self.module.warn(message)
+
+    def warn_of_effects(self, rows: list[Row]) -> None:
+        """Passes on the losses and warnings in the rows of a plan, or in outcomes."""
+        project = self.module.params["project"] or os.environ.get("NOVACRON_PROJECT") or "default"
+        for row in rows:
+            for effect in [*row.get("losses", []), *row.get("warnings", [])]:
+                # An object of the whole cluster surprises only those who have chosen a project.
+                if effect["what"] != "cluster_wide" or project != "default":
+                    self.warn(effect["message"])
 
     def run(self, *arguments: str, project: str | None = None, may_be_missing: bool = False) -> Any:
+        """Runs a command in a project, by default the task's."""
+        project = project or self.module.params["project"]
+        return self.execute([*arguments, *([f"--project={project}"] if project else [])], may_be_missing)
+
+    def execute(self, arguments: list[str], may_be_missing: bool = False) -> Any:
         """Runs a command with the objects as its input, and returns its JSON. Ends the task if it fails."""
-        options = {"project": project or self.module.params["project"], "timeout": self.module.params["timeout"]}
-        command = [self.program, *arguments, "--output=json", *(f"--{k}={v}" for k, v in options.items() if v)]
+        timeout = self.module.params["timeout"]
+        command = [self.program, *arguments, "--output=json", *([f"--timeout={timeout}"] if timeout else [])]
         code, out, err = self.module.run_command(
             command, data=json.dumps(self.module.params["objects"]), expand_user_and_vars=False
         )
+
+        for line in err.splitlines():
+            if line.startswith("warning: "):
+                self.warn(line.removeprefix("warning: "))
+
         if code == NOT_FOUND and may_be_missing:
             return None
         if code:
@@ -106,19 +133,31 @@ class Task:
             self.run("delete", "--file=-")
         return rows
 
-    def apply(self) -> list[Row]:
-        self.refuse_empty_lists()
-        rows = [{"kind": "vm", **row} for row in self.run("plan", "--file=-") if row["action"] != "unchanged"]
+    def plan(self) -> list[Row]:
+        """Returns the rows of the objects that would change."""
+        rows = [{"kind": "vm", **row} for row in self.run("plan", "--file=-")]
+        self.warn_of_effects(rows)
+
         for row in rows:
             row.pop("hosts", None)
-            for loss in row.get("losses", []):
-                self.module.warn(loss["message"])
+            # A creation itself settles the doubts that the plan has about it.
+            if row.get("message") and (row["action"] != "create" or self.module.check_mode):
+                self.warn(f"{row['kind']} {row['name']}: {row['message']}")
             for change in row.get("changes", []):
-                if change["field"].removeprefix("template.") in SECRETS:
+                # A secret comes without its values.
+                if "old" not in change and "new" not in change:
                     change.update(old="(secret)", new="(another secret)")
+        return [row for row in rows if row["action"] != "unchanged"]
+
+    def apply(self) -> list[Row]:
+        self.refuse_empty_lists()
+        rows = self.plan()
+
         if rows and not self.module.check_mode:
-            applied = self.run("apply", "--file=-")
+            stopped = ["--stopped"] if self.module.params["power"] == "stopped" else []
+            applied = self.run("apply", "--file=-", *stopped)
             self.outcomes = applied if isinstance(applied, list) else [applied]
+            self.warn_of_effects(self.outcomes)
         return rows + [row for vm in self.of_kind("vm") for row in self.switch(vm)]
 
     def switch(self, document: Row) -> list[Row]:
@@ -127,9 +166,14 @@ class Task:
         vm = power and self.run("vm", "get", name, project=field(document, "project"), may_be_missing=True)
         if not vm or vm.get("power") == power:
             return []
-        if not self.module.check_mode:
-            verb = "stop" if power == "stopped" else "resume" if vm.get("power") == "paused" else "start"
+
+        verb = "stop" if power == "stopped" else "resume" if vm.get("power") == "paused" else "start"
+        if self.module.check_mode:
+            path = f"/v1/projects/{vm['project']}/vms/{vm['id']}:{verb}"
+            self.warn_of_effects([self.execute(["api", path, '--json={"mutation": {"validateOnly": true}}'])])
+        else:
             self.run("vm", verb, vm["id"], project=vm["project"])
+
         change = {"field": "power", "old": vm.get("power"), "new": power}
         return [{"kind": "vm", "name": name, "project": vm["project"], "action": "update", "changes": [change]}]
 
